@@ -24,6 +24,8 @@ internal sealed class FollowedPartition(
     private readonly OffsetWaiters _visibleWaiters = new();
     private LogMarks _marks = new(lease.Partition, lease.Epoch, lease.LogStartOffset, lease.EndOffset, lease.EndOffset);
     private long? _readAt;
+    private long? _endConfirmedAt;
+    private long _waitedAt;
 
     public TopicPartition Partition { get; } = lease.Partition;
 
@@ -32,9 +34,6 @@ internal sealed class FollowedPartition(
     public AppendResult? ReadRefusal => null;
 
     public bool HidesAnswered => answeredEarly(Partition).IsHiddenFrom(Marks);
-
-    /// <summary>When a reader last began to wait, as a timestamp of the clock.</summary>
-    public long WaitedAt { get; private set; }
 
     /// <summary>The marks as last read.</summary>
     public LogMarks Marks
@@ -48,12 +47,23 @@ internal sealed class FollowedPartition(
         }
     }
 
-    /// <summary>Whether a read at an offset needs newer marks: it would find nothing, and the marks are older than allowed.</summary>
+    /// <summary>Whether a read at an offset needs newer marks: a read at the end needs a recent end, others also a recent start.</summary>
     public bool MustRefresh(long offset, TimeSpan ageMax)
     {
         lock (_lock)
         {
-            return offset >= _marks.HighWatermark && !(_readAt is { } readAt && clock.GetElapsedTime(readAt) <= ageMax);
+            return !IsRecent(_readAt) && !(offset >= _marks.HighWatermark && IsRecent(_endConfirmedAt));
+        }
+
+        bool IsRecent(long? time) => time is { } at && clock.GetElapsedTime(at) < ageMax;
+    }
+
+    /// <summary>Whether no reader has waited for this time.</summary>
+    public bool IsIdleFor(TimeSpan time)
+    {
+        lock (_lock)
+        {
+            return _waiters.Count == 0 && clock.GetElapsedTime(_waitedAt) > time;
         }
     }
 
@@ -62,7 +72,7 @@ internal sealed class FollowedPartition(
     {
         lock (_lock)
         {
-            _readAt = clock.GetTimestamp();
+            _endConfirmedAt = clock.GetTimestamp();
         }
     }
 
@@ -105,6 +115,11 @@ internal sealed class FollowedPartition(
     public PartitionFetch Read(in FetchPartition request, int bytesMax, bool wholeFirst, FetchHold? hold, out bool belowTail)
     {
         LogMarks marks = Marks;
+        if (request.Offset > marks.End && answeredEarly(Partition) is var early && early.IsHiddenFrom(marks))
+        {
+            // A client may seek to an offset that was acknowledged but is not committed yet.
+            marks = marks with { End = early.EndOffset };
+        }
         (BrokerErrorCode error, string? message) = marks.Check(request with { LeaderEpoch = -1 });
         belowTail = error == BrokerErrorCode.None && request.Offset < marks.HighWatermark;
         return marks.Answer(error, message, hold);
@@ -137,6 +152,7 @@ internal sealed class FollowedPartition(
         lock (_lock)
         {
             _waiters.Remove(waiter);
+            _waitedAt = clock.GetTimestamp();
         }
     }
 
@@ -173,7 +189,7 @@ internal sealed class FollowedPartition(
 
     private void Follow()
     {
-        WaitedAt = clock.GetTimestamp();
+        Volatile.Write(ref _waitedAt, clock.GetTimestamp());
         follow(this);
     }
 }

@@ -39,21 +39,22 @@ internal sealed class FollowedPartitions(
     /// <summary>How long a partition is followed after the last wait of a reader. Consumers usually read again at once.</summary>
     private static readonly TimeSpan FollowedFor = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long a fetch waits for newer marks if it can return records without them.</summary>
+    private static readonly TimeSpan RefreshWaitMax = TimeSpan.FromMilliseconds(500);
+
     private readonly ConcurrentDictionary<TopicPartition, FollowedPartition> _partitions = new();
     private readonly ConcurrentDictionary<TopicPartition, FollowedPartition> _followed = new();
     private readonly ConcurrentDictionary<Guid, bool> _asked = new();
     private readonly AsyncSignal _wake = new(clock);
     private int _isFollowing;
+    private long _refreshTimedOutAt;
 
     /// <summary>Finds a partition. Null if there is no such partition.</summary>
     public FollowedPartition? Find(TopicPartition partition)
     {
         if (!catalog.Contains(partition))
         {
-            if (_partitions.TryRemove(partition, out FollowedPartition? gone))
-            {
-                gone.SetLogStart(long.MaxValue); // wakes its readers, which then learn that the topic was deleted
-            }
+            _partitions.TryRemove(partition, out _);
             return null;
         }
         return _partitions.TryGetValue(partition, out FollowedPartition? known) ? known : _partitions.GetOrAdd(partition, Create);
@@ -91,20 +92,49 @@ internal sealed class FollowedPartitions(
         peers.Forget(process => cluster.View.Find(process) is null);
     }
 
-    /// <summary>Reads the marks of the followed partitions in which a fetch would find nothing, unless they are fresh.</summary>
-    public async ValueTask RefreshAsync(IReadOnlyList<FetchPartition> wanted, CancellationToken ct)
+    /// <summary>Reads the marks of the followed partitions of a fetch, unless they are fresh.</summary>
+    public async ValueTask RefreshAsync(FetchRequest request, CancellationToken ct)
     {
+        // A client that reads without waiting expects the records that it has just produced. Fetches with a budget are those of Kafka consumers,
+        // which fetch again anyway.
+        TimeSpan ageMax = request.WaitMax == TimeSpan.Zero && request.Budget is null ? TimeSpan.Zero : AgeMax;
         List<TopicPartition>? old = null;
-        for (int i = 0; i < wanted.Count; i++)
+        bool hasRecords = false;
+        for (int i = 0; i < request.Partitions.Count; i++)
         {
-            if (FindReadable(wanted[i].Partition) is FollowedPartition partition && partition.MustRefresh(wanted[i].Offset, AgeMax))
+            FetchPartition wanted = request.Partitions[i];
+            if (FindReadable(wanted.Partition) is FollowedPartition partition)
             {
-                (old ??= []).Add(partition.Partition);
+                hasRecords |= wanted.Offset < partition.Marks.HighWatermark;
+                if (partition.MustRefresh(wanted.Offset, ageMax))
+                {
+                    (old ??= []).Add(partition.Partition);
+                }
             }
         }
         if (old is not null)
         {
-            await TryReadAsync(old, ct);
+            await (hasRecords ? TryReadBrieflyAsync(old, ct) : TryReadAsync(old, ct));
+        }
+    }
+
+    // Pauses after a timeout. Otherwise every fetch of known records would wait while the metadata hangs.
+    private async Task TryReadBrieflyAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken ct)
+    {
+        long timedOutAt = Volatile.Read(ref _refreshTimedOutAt);
+        if (timedOutAt != 0 && clock.GetElapsedTime(timedOutAt) < AgeMax)
+        {
+            return;
+        }
+        using CancellationTokenSource limit = new(RefreshWaitMax, clock);
+        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
+        try
+        {
+            await TryReadAsync(partitions, either.Token);
+        }
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        {
+            Volatile.Write(ref _refreshTimedOutAt, clock.GetTimestamp());
         }
     }
 
@@ -142,25 +172,21 @@ internal sealed class FollowedPartitions(
         }
         if (Interlocked.Exchange(ref _isFollowing, 1) == 0)
         {
-            _ = loops.RunAsync(BackgroundLoop.PartitionNews, FollowAsync, CancellationToken.None);
+            _ = loops.RunAsync(BackgroundLoop.PartitionNews, _ => FollowAsync(), CancellationToken.None);
         }
     }
 
-    private async Task FollowAsync(CancellationToken ct)
+    private async Task FollowAsync()
     {
         while (true)
         {
             foreach ((TopicPartition partition, FollowedPartition followed) in _followed)
             {
-                if (findLed(partition) is { } led && IsCurrent(led))
+                if (FindReadable(partition) != followed || followed.IsIdleFor(FollowedFor))
                 {
-                    // This process leads it now.
+                    // The partition is deleted, led by this process, or idle. Even then a reader may just have begun to wait.
                     _followed.TryRemove(partition, out _);
                     followed.WakeReaders();
-                }
-                else if (clock.GetElapsedTime(followed.WaitedAt) > FollowedFor)
-                {
-                    _followed.TryRemove(partition, out _);
                 }
             }
             if (_followed.IsEmpty)
@@ -171,42 +197,34 @@ internal sealed class FollowedPartitions(
                     return;
                 }
             }
-            List<TopicPartition> withoutLeader = [];
             foreach (IGrouping<ClusterNode?, FollowedPartition> led in _followed.Values.GroupBy(p => cluster.View.LeaderOf(p.Partition).Node))
             {
-                if (led.Key is not { } leader)
+                if (_asked.TryAdd(led.Key?.Incarnation ?? Guid.Empty, true))
                 {
-                    withoutLeader.AddRange(led.Select(p => p.Partition));
+                    _ = AskAsync(led.Key, [.. led]);
                 }
-                else if (_asked.TryAdd(leader.Incarnation, true))
-                {
-                    _ = AskAsync(leader, [.. led]);
-                }
-            }
-            if (withoutLeader.Count > 0)
-            {
-                await TryReadAsync(withoutLeader, ct);
             }
             await _wake.WaitAsync(AskInterval);
         }
     }
 
-    // Asks a leader once. The loop asks again.
-    private async Task AskAsync(ClusterNode leader, List<FollowedPartition> partitions)
+    // Asks a leader once, or the metadata if there is no leader. The loop asks again.
+    private async Task AskAsync(ClusterNode? leader, List<FollowedPartition> partitions)
     {
+        bool mayAskAtOnce = false;
         try
         {
-            IReadOnlyList<PartitionNews>? news = await peers.AwaitNewsAsync(
+            IReadOnlyList<PartitionNews>? news = leader is null ? null : await peers.AwaitNewsAsync(
                 leader, [.. partitions.Select(p => new KnownEnd(p.Partition, p.Marks.HighWatermark))], AskInterval);
-            if (await ApplyAsync(partitions, news))
-            {
-                return;
-            }
-            await Task.Delay(AskInterval, clock);
+            mayAskAtOnce = await ApplyAsync(partitions, news);
         }
         finally
         {
-            _asked.TryRemove(leader.Incarnation, out _);
+            if (!mayAskAtOnce)
+            {
+                await Task.Delay(AskInterval, clock);
+            }
+            _asked.TryRemove(leader?.Incarnation ?? Guid.Empty, out _);
             _wake.Set();
         }
     }

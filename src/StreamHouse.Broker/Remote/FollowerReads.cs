@@ -11,7 +11,7 @@ internal sealed class FollowerReads(FollowedPartitions followed, FetchCoordinato
     /// <summary>See <see cref="IPartitions.FetchAsync"/>.</summary>
     public async ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken ct)
     {
-        await followed.RefreshAsync(request.Partitions, ct);
+        await followed.RefreshAsync(request, ct);
         return await fetches.FetchAsync(request, ct);
     }
 }

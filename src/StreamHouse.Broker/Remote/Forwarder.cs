@@ -106,7 +106,7 @@ internal sealed class Forwarder(
         {
             await cluster.ReadAsync();
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or BrokerException)
         {
             // Continue with the last known leaders.
         }

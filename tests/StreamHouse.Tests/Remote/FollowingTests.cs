@@ -1,0 +1,187 @@
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Remote;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Groups;
+
+namespace StreamHouse.Tests.Remote;
+
+/// <summary>How an API server keeps up with the partitions of an agent.</summary>
+public sealed class FollowingTests : IAsyncLifetime
+{
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan BelowBarrierTimeout = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan UntilMarksAreOld = TimeSpan.FromSeconds(1.1);
+
+    private readonly TaskCompletionSource _resumed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private ClusterRig _rig = null!;
+    private ClusterProcess _agent = null!;
+    private ClusterProcess _api = null!;
+    private TopicPartition _partition;
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        _rig = await ClusterRig.StartAsync();
+        _agent = await _rig.AddAsync("a");
+        _api = await _rig.AddAsync("api", capacity: 0);
+        _partition = await CreateAsync("t");
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        _resumed.TrySetResult();
+        return _rig.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_fetch_that_has_waited_long_still_learns_of_new_records()
+    {
+        Task<PartitionFetch> waiting = FetchAsync(0, LongWait);
+        await Task.Delay(TimeSpan.FromSeconds(6), Ct);
+
+        await AppendAsync(_agent);
+
+        (await waiting.WaitAsync(Patience, Ct)).HighWatermark.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_read_that_does_not_wait_sees_acknowledged_records()
+    {
+        await FetchAsync(0, TimeSpan.Zero);
+        await AppendAsync(_api);
+
+        (await FetchAsync(0, TimeSpan.Zero)).HighWatermark.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_reader_of_old_records_learns_the_new_end()
+    {
+        await AppendAsync(_agent);
+        await FetchAsync(0, LongWait);
+        await AppendAsync(_agent);
+        await Task.Delay(UntilMarksAreOld, Ct);
+
+        (await FetchAsync(0, LongWait)).HighWatermark.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task Deleted_records_are_not_served_while_another_reader_waits_at_the_end()
+    {
+        await AppendAsync(_agent);
+        await FetchAsync(0, LongWait);
+        Task<PartitionFetch> waiting = FetchAsync(1, TimeSpan.FromSeconds(1.5));
+        await _agent.Broker.Partitions.DeleteRecordsAsync(_partition, 1, Ct);
+        await Task.Delay(UntilMarksAreOld, Ct);
+
+        (await FetchAsync(0, LongWait)).Error.ShouldBe(BrokerErrorCode.OffsetOutOfRange);
+        await waiting;
+    }
+
+    [Fact]
+    public async Task Known_records_are_served_while_the_metadata_hangs()
+    {
+        TopicPartition empty = await CreateAsync("empty");
+        await AppendAsync(_agent);
+        await FetchAsync(0, LongWait);
+        _api.Metadata.BeforeLeaseRead = () => _resumed.Task;
+
+        PartitionFetch read = await FetchAsync(LongWait, new(_partition, 0, 1 << 20), new(empty, 0, 1 << 20)).WaitAsync(BelowBarrierTimeout, Ct);
+
+        (read.Error, read.HighWatermark).ShouldBe((BrokerErrorCode.None, 1));
+    }
+
+    [Fact]
+    public async Task An_offset_that_was_acknowledged_before_its_commit_is_in_range()
+    {
+        _agent.Metadata.BeforeCommit = _ => _resumed.Task;
+        await AppendAsync(_api, Acks.Leader);
+        (await AppendAsync(_api, Acks.Leader)).BaseOffset.ShouldBe(1);
+
+        (await FetchAsync(1, TimeSpan.Zero)).Error.ShouldBe(BrokerErrorCode.None);
+        (await FetchAsync(3, TimeSpan.Zero)).Error.ShouldBe(BrokerErrorCode.OffsetOutOfRange);
+    }
+
+    [Fact]
+    public async Task A_waiting_fetch_learns_that_its_topic_was_deleted()
+    {
+        await FetchAsync(0, TimeSpan.Zero);
+        Task<PartitionFetch> waiting = FetchAsync(0, LongWait);
+
+        await _api.Broker.TopicAdmin.DeleteAsync(_partition.Topic, Ct);
+
+        (await waiting.WaitAsync(Patience, Ct)).Error.ShouldBe(BrokerErrorCode.UnknownTopic);
+    }
+
+    [Fact]
+    public async Task A_partition_without_a_leader_does_not_delay_the_news_of_others()
+    {
+        _agent.Metadata.OnCall = Failing(nameof(ILeaseStore.TakeLeasesAsync), () => new MetadataUnavailableException("The test says so."));
+        TopicDescription orphan = _api.Broker.Topics.Find("t")! with { Id = new TopicId(Guid.NewGuid()), Name = "orphan" };
+        await _rig.Store.CreateTopicAsync(orphan, Ct);
+        await EngineRig.UntilAsync(() => _api.Broker.Topics.Find("orphan") is not null);
+        await FetchAsync(TimeSpan.FromMilliseconds(300), new(_partition, 0, 1 << 20), new(new(orphan.Id, 0), 0, 1 << 20));
+        Task<PartitionFetch> waiting = FetchAsync(0, LongWait);
+        _api.Metadata.BeforeLeaseRead = () => _resumed.Task;
+        await Task.Delay(700, Ct);
+
+        await AppendAsync(_agent);
+
+        (await waiting.WaitAsync(BelowBarrierTimeout, Ct)).HighWatermark.ShouldBe(1);
+    }
+
+    /// <summary>PostgreSQL does that while a password is being changed.</summary>
+    [Fact]
+    public async Task Appends_continue_if_the_metadata_refuses_the_search_for_a_leader()
+    {
+        DirectPeerCalls peers = new(_ => null)
+        {
+            Answer = static call => new PeerAnswer(PeerArrival.Answered, call == 1 ? AppendResult.Refused(BrokerErrorCode.NotLeader, "moved") : default),
+        };
+        ClusterProcess api = await _rig.AddAsync("api-2", capacity: 0, peers: peers);
+        await api.Broker.Cluster.ReadAsync(isFresh: true);
+        api.Metadata.OnCall = Failing(nameof(ISessionStore.ReadChangesAsync), () => new BrokerException(BrokerErrorCode.StorageFailed, "Wrong password."));
+
+        (await AppendAsync(api)).Error.ShouldBe(BrokerErrorCode.None);
+    }
+
+    private static Action<string> Failing(string method, Func<Exception> fault) => called =>
+    {
+        if (called == method)
+        {
+            throw fault();
+        }
+    };
+
+    private async Task<TopicPartition> CreateAsync(string topic)
+    {
+        TopicPartition partition = new((await _agent.Broker.TopicAdmin.CreateAsync(topic, 1, null, TopicConfig.Default, Ct)).Id, 0);
+        await EngineRig.UntilAsync(async () => (await _api.Broker.Cluster.ReadAsync(isFresh: true))!.LeaderOf(partition).Node is not null
+            && _api.Broker.Topics.Find(topic) is not null && _agent.Broker.Partitions.Describe(partition).Online);
+        return partition;
+    }
+
+    private Task<AppendResult> AppendAsync(ClusterProcess process, Acks acks = Acks.All)
+    {
+        byte[] batch = EngineRig.Batch(["value"]);
+        SharedBuffer buffer = process.Broker.Buffers.Rent(batch.Length);
+        batch.CopyTo(buffer.Span);
+        Task<AppendResult> answer = process.Broker.Partitions.Append(new AppendRequest(_partition, new BufferSlice(buffer, 0, batch.Length), acks));
+        buffer.Release();
+        return answer.WaitAsync(Patience, Ct);
+    }
+
+    private Task<PartitionFetch> FetchAsync(long offset, TimeSpan wait) => FetchAsync(wait, new FetchPartition(_partition, offset, 1 << 20));
+
+    // Returns the error and the marks of the first partition.
+    private async Task<PartitionFetch> FetchAsync(TimeSpan wait, params FetchPartition[] wanted)
+    {
+        using FetchResult result = await _api.Broker.Partitions.FetchAsync(new FetchRequest(wanted, 1, 1 << 20, wait), Ct);
+        return result.Partitions[0];
+    }
+}
