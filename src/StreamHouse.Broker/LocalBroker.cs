@@ -146,7 +146,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             (Groups as GroupCoordinator)?.Expiry.Expect(lastSeen);
         }
         FollowedPartitions? followed = _followed = cluster is null || ports.PeerCalls is null ? null : new FollowedPartitions(
-            _catalog, _led.Find, cluster, barrier, manifest, ports.PeerCalls, _forwarder is null ? static _ => default : _forwarder.AnsweredEarly, _loops, ports.Clock);
+            _catalog, _led.Find, cluster, barrier, manifest, ports.PeerCalls, _loops, ports.Clock);
         FollowerReads? followerReads = null;
         if (followed is not null)
         {
@@ -162,7 +162,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             start.ClusterId, ports, _catalog, _led, fetches, followerReads, linearizable, offsets, _epochs, marks, Uploads.Of);
         Partitions = _forwarder is null || followed is null || followerReads is null ? _requests : new RemotePartitions(
             start.ClusterId, ports, _catalog, _forwarder, followed, followerReads, linearizable, offsets, _epochs, marks);
-        Peer = new PeerRequests(_requests, _led, slices, ports.Clock, options.Break);
+        Peer = new PeerRequests(_requests.Append, _led, slices, ports.Clock, options.Break);
         Cluster = new LocalCluster(cluster, _member, admin, _settings);
         HealthMonitor health = new(ports, CheckMetadataAsync, _storage, _memory, _catalog, _forwarder is null || _member is null ? null : _member.FindAgentFault);
         Server = new LocalServer(options, _leadership, ports.Metadata, health, _catalog, _led, marks, Describe, forwardsAll: _forwarder is not null);

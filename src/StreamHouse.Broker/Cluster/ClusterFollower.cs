@@ -22,6 +22,19 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock)
     /// <summary>The last view.</summary>
     public ClusterView View => _view;
 
+    /// <summary>Like <see cref="ReadAsync"/>, but keeps the last view if the metadata fails.</summary>
+    public async Task TryReadAsync()
+    {
+        try
+        {
+            await ReadAsync();
+        }
+        catch (Exception e) when (e is IOException or BrokerException)
+        {
+            // The caller continues with the last known leaders.
+        }
+    }
+
     /// <summary>Reads the changes since the last view, including all that were made before this call.</summary>
     /// <returns>The changes. <see cref="View"/> includes them.</returns>
     /// <exception cref="MetadataUnavailableException">The metadata did not respond.</exception>

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.InteropServices;
 using StreamHouse.Broker.Diagnostics;
 
@@ -227,9 +228,10 @@ internal sealed class LogWriter : IAsyncDisposable
         return false;
     }
 
-    // Forgets the groups that ended first. Their batches must be written, and the caller must hold the lock.
+    // Forgets the groups that ended first. Their batches must be written.
     private void ForgetEnded(int count)
     {
+        Debug.Assert(_lock.IsHeldByCurrentThread, "The lock guards the groups.");
         for (int i = 0; i < count; i++)
         {
             _lastIndexes.Remove(_ended[i]);

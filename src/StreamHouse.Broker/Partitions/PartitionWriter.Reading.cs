@@ -89,6 +89,18 @@ internal sealed partial class PartitionWriter
         }
     }
 
+    /// <summary>See <see cref="PartitionLog.AnsweredEarlyEnd"/>.</summary>
+    public long AnsweredEarlyEnd
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _log.AnsweredEarlyEnd;
+            }
+        }
+    }
+
     /// <inheritdoc/>
     public bool HidesAnswered
     {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Reading;
@@ -207,6 +208,7 @@ internal sealed partial class PartitionWriter : IReadablePartition
     /// </summary>
     public void Watch(long since)
     {
+        Debug.Assert(_lock.IsHeldByCurrentThread, "The lock guards the flag.");
         if (!_watched)
         {
             _watched = true;

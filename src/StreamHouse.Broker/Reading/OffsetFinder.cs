@@ -7,11 +7,14 @@ namespace StreamHouse.Broker.Reading;
 /// <summary>Finds offsets by position or time.</summary>
 internal sealed class OffsetFinder(TieredReader tiered, EpochHistory epochs, TimeProvider clock)
 {
+    /// <summary>Whether the result of a query depends on the newest records.</summary>
+    public static bool NeedsNewest(OffsetQuery query) => query is OffsetQuery.Latest or OffsetQuery.ByTimestamp or OffsetQuery.MaxTimestamp;
+
     /// <summary>See <see cref="IPartitions.FindOffsetAsync"/>.</summary>
     public async Task<OffsetResult> FindAsync(
         IReadablePartition partition, OffsetQuery query, long timestampMs, OffsetPatience patience, CancellationToken ct)
     {
-        if (query is OffsetQuery.Latest or OffsetQuery.ByTimestamp or OffsetQuery.MaxTimestamp)
+        if (NeedsNewest(query))
         {
             await SeeAnsweredAsync(partition, patience, ct);
         }

@@ -13,11 +13,9 @@ namespace StreamHouse.Broker.Remote;
 /// </summary>
 /// <param name="topic">The topic's name.</param>
 /// <param name="lease">The partition's lease. It may be outdated.</param>
-/// <param name="answeredEarly">See <see cref="Forwarder.AnsweredEarly"/>.</param>
 /// <param name="follow">Called when a reader begins to wait.</param>
 /// <param name="clock">Measures the age of the marks.</param>
-internal sealed class FollowedPartition(
-    string topic, Lease lease, Func<TopicPartition, EarlyAnswer> answeredEarly, Action<FollowedPartition> follow, TimeProvider clock) : IReadablePartition
+internal sealed class FollowedPartition(string topic, Lease lease, Action<FollowedPartition> follow, TimeProvider clock) : IReadablePartition
 {
     private readonly Lock _lock = new();
     private readonly List<FetchWaiter> _waiters = [];
@@ -33,9 +31,9 @@ internal sealed class FollowedPartition(
 
     public AppendResult? ReadRefusal => null;
 
-    public bool HidesAnswered => answeredEarly(Partition).IsHiddenFrom(Marks);
+    public bool HidesAnswered => Marks is var marks && marks.End > marks.HighWatermark;
 
-    /// <summary>The marks as last read.</summary>
+    /// <summary>The marks as last read. Their end includes the records that the leader has acknowledged before their commit.</summary>
     public LogMarks Marks
     {
         get
@@ -52,7 +50,7 @@ internal sealed class FollowedPartition(
     {
         lock (_lock)
         {
-            return !IsRecent(_readAt) && !(offset >= _marks.HighWatermark && IsRecent(_endConfirmedAt));
+            return offset > _marks.End || !(IsRecent(_readAt) || (offset >= _marks.HighWatermark && IsRecent(_endConfirmedAt)));
         }
 
         bool IsRecent(long? time) => time is { } at && clock.GetElapsedTime(at) < ageMax;
@@ -94,11 +92,27 @@ internal sealed class FollowedPartition(
             _readAt = isFresh ? clock.GetTimestamp() : _readAt;
             bool isNews = start > _marks.Start || end > _marks.HighWatermark;
             end = Math.Max(end, _marks.HighWatermark);
-            _marks = _marks with { Epoch = Math.Max(epoch, _marks.Epoch), Start = Math.Max(start, _marks.Start), HighWatermark = end, End = end };
+
+            // A new leader does not have the uncommitted records of the former one.
+            long answered = epoch > _marks.Epoch ? end : Math.Max(end, _marks.End);
+            _marks = new LogMarks(Partition, Math.Max(epoch, _marks.Epoch), Math.Max(start, _marks.Start), end, answered);
             if (isNews)
             {
                 _waiters.ForEach(static w => w.Wake());
                 _visibleWaiters.OnReached(end);
+            }
+        }
+    }
+
+    /// <summary>Applies the marks that a leader has reported.</summary>
+    public void Advance(in PartitionStatus reported)
+    {
+        lock (_lock)
+        {
+            Advance(reported.LeaderEpoch, reported.LogStartOffset, reported.HighWatermark);
+            if (reported.LeaderEpoch == _marks.Epoch)
+            {
+                _marks = _marks with { End = Math.Max(_marks.End, reported.LogEndOffset) };
             }
         }
     }
@@ -115,11 +129,6 @@ internal sealed class FollowedPartition(
     public PartitionFetch Read(in FetchPartition request, int bytesMax, bool wholeFirst, FetchHold? hold, out bool belowTail)
     {
         LogMarks marks = Marks;
-        if (request.Offset > marks.End && answeredEarly(Partition) is var early && early.IsHiddenFrom(marks))
-        {
-            // A client may seek to an offset that was acknowledged but is not committed yet.
-            marks = marks with { End = early.EndOffset };
-        }
         (BrokerErrorCode error, string? message) = marks.Check(request with { LeaderEpoch = -1 });
         belowTail = error == BrokerErrorCode.None && request.Offset < marks.HighWatermark;
         return marks.Answer(error, message, hold);
@@ -161,12 +170,11 @@ internal sealed class FollowedPartition(
         Task answered;
         lock (_lock)
         {
-            EarlyAnswer early = answeredEarly(Partition);
-            if (!early.IsHiddenFrom(_marks))
+            if (!HidesAnswered)
             {
                 return Task.CompletedTask;
             }
-            answered = _visibleWaiters.AddAsync(early.EndOffset, ct);
+            answered = _visibleWaiters.AddAsync(_marks.End, ct);
         }
         Follow();
         return answered;

@@ -23,12 +23,11 @@ namespace StreamHouse.Broker.Remote;
 /// <param name="barrier">Reads the marks from the metadata.</param>
 /// <param name="manifest">Gets the new slices.</param>
 /// <param name="peers">Asks the leaders.</param>
-/// <param name="answeredEarly">See <see cref="Forwarder.AnsweredEarly"/>.</param>
 /// <param name="loops">Runs the loop.</param>
 /// <param name="clock">The clock.</param>
 internal sealed class FollowedPartitions(
-    TopicCatalog catalog, Func<TopicPartition, IReadablePartition?> findLed, ClusterFollower cluster, ReadBarrier barrier, ManifestCache manifest, IPeerCalls peers,
-    Func<TopicPartition, EarlyAnswer> answeredEarly, BackgroundLoops loops, TimeProvider clock)
+    TopicCatalog catalog, Func<TopicPartition, IReadablePartition?> findLed, ClusterFollower cluster, ReadBarrier barrier, ManifestCache manifest,
+    IPeerCalls peers, BackgroundLoops loops, TimeProvider clock)
 {
     /// <summary>How long a leader waits for new records, and how often the metadata is read if no leader responds.</summary>
     private static readonly TimeSpan AskInterval = TimeSpan.FromMilliseconds(250);
@@ -116,6 +115,37 @@ internal sealed class FollowedPartitions(
         {
             await (hasRecords ? TryReadBrieflyAsync(old, ct) : TryReadAsync(old, ct));
         }
+
+        // A client may seek to an offset that is acknowledged but not committed yet.
+        OffsetPatience? patience = null;
+        for (int i = 0; i < request.Partitions.Count; i++)
+        {
+            if (FindReadable(request.Partitions[i].Partition) is FollowedPartition partition && request.Partitions[i].Offset > partition.Marks.End)
+            {
+                await AskForAnsweredAsync(partition, patience ??= new OffsetPatience());
+            }
+        }
+    }
+
+    /// <summary>
+    /// Asks the leader for the end of the records that it has acknowledged before their commit, as with <see cref="Acks.Leader"/>. The metadata does
+    /// not know them. Read the metadata first, because it names the current leader's epoch.
+    /// </summary>
+    public async Task AskForAnsweredAsync(FollowedPartition partition, OffsetPatience patience)
+    {
+        if (patience.Left(clock) <= TimeSpan.Zero)
+        {
+            return;
+        }
+        if (cluster.View.LeaderOf(partition.Partition).Epoch < partition.Marks.Epoch)
+        {
+            await cluster.TryReadAsync();
+        }
+        if (cluster.View.LeaderOf(partition.Partition).Node is { } leader)
+        {
+            KnownEnd known = new(partition.Partition, partition.Marks.HighWatermark);
+            await ApplyAsync([partition], await peers.AwaitNewsAsync(leader, [known], TimeSpan.Zero));
+        }
     }
 
     // Pauses after a timeout. Otherwise every fetch of known records would wait while the metadata hangs.
@@ -162,7 +192,7 @@ internal sealed class FollowedPartitions(
 
     private FollowedPartition Create(TopicPartition partition) => new(
         catalog.Find(partition.Topic)?.Name ?? "", cluster.View.FindLease(partition) ?? new Lease(partition, 0, 0, null, null, 0, 0, TopicDeleted: false),
-        answeredEarly, Follow, clock);
+        Follow, clock);
 
     private void Follow(FollowedPartition partition)
     {
@@ -251,7 +281,7 @@ internal sealed class FollowedPartitions(
                 // A leader that has not got the answer to a commit yet would tell its older marks again at once.
                 isBehind |= partition.Marks.HighWatermark > now.HighWatermark;
                 manifest.Add(now.Partition, slices);
-                partition.Advance(now.LeaderEpoch, now.LogStartOffset, now.HighWatermark);
+                partition.Advance(now);
             }
         }
         if (moved.Count > 0)

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Producers;
@@ -13,7 +14,7 @@ namespace StreamHouse.Broker.Remote;
 /// </summary>
 internal sealed class ForwardLane(Forwarder forwarder)
 {
-    /// <summary>How often refused batches are sent again before their clients get the refusal.</summary>
+    /// <summary>Refused batches are resent once at once, then three times after a pause. After that their clients get the refusal.</summary>
     private const int RetriesMax = 4;
 
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(100);
@@ -26,19 +27,6 @@ internal sealed class ForwardLane(Forwarder forwarder)
     private int _unanswered;
     private int _retries;
     private bool _isStopped;
-    private EarlyAnswer _answeredEarly;
-
-    /// <summary>See <see cref="Forwarder.AnsweredEarly"/>.</summary>
-    public EarlyAnswer AnsweredEarly
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _answeredEarly;
-            }
-        }
-    }
 
     /// <summary>Sends a batch, or queues it behind refused ones, before the method returns.</summary>
     public Task<AppendResult> Append(in AppendRequest request)
@@ -67,7 +55,9 @@ internal sealed class ForwardLane(Forwarder forwarder)
 
     private void Send(Forwarded append)
     {
-        RefusedBatch? missing = ProducerStamp.TryRead(new RecordBatchView(append.Request.Batch.Span), out ProducerStamp stamp) ? _refused.Find(stamp) : null;
+        Debug.Assert(_lock.IsHeldByCurrentThread, "The lock orders the batches.");
+        RecordBatchView batch = new(append.Request.Batch.Span);
+        RefusedBatch? missing = ProducerStamp.TryRead(batch, out ProducerStamp stamp) ? _refused.Find(stamp) : null;
         _unanswered++;
         append.Sent = forwarder.SendAsync(new PeerAppend(append.Request, _attempt, _position++, missing));
     }
@@ -113,7 +103,7 @@ internal sealed class ForwardLane(Forwarder forwarder)
     {
         PeerArrival.NotSent => true,
         PeerArrival.Unknown => new RecordBatchView(append.Request.Batch.Span).HasProducerId || forwarder.Break == EngineBreak.ForwardUnknownAgain,
-        _ => answer.Result.Error is BrokerErrorCode.NotLeader or BrokerErrorCode.ShuttingDown,
+        _ => PeerAppend.EndsAttempt(answer.Result.Error),
     };
 
     // Called when no batch is in flight. New appends wait until this method sends them.
@@ -132,6 +122,7 @@ internal sealed class ForwardLane(Forwarder forwarder)
         List<Forwarded> again;
         lock (_lock)
         {
+            Debug.Assert(_unanswered == 0 || forwarder.Break == EngineBreak.OvertakeInLanes, "A batch in flight could overtake the resent ones.");
             _attempt++;
             _position = 0;
             _isStopped = false;
@@ -162,14 +153,6 @@ internal sealed class ForwardLane(Forwarder forwarder)
 
     private void Complete(Forwarded append, in AppendResult result)
     {
-        if (result.Error == BrokerErrorCode.None && append.Request.Acks != Acks.All)
-        {
-            lock (_lock)
-            {
-                EarlyAnswer early = new(result.LeaderEpoch, result.BaseOffset + result.RecordCount);
-                _answeredEarly = early.Epoch > _answeredEarly.Epoch || early.EndOffset > _answeredEarly.EndOffset ? early : _answeredEarly;
-            }
-        }
         forwarder.Memory.EndWait(append.Request.Batch.Length);
         append.Request.Batch.Owner.Release();
         append.Answer.TrySetResult(result);

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Partitions;
-using StreamHouse.Broker.Reading;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
@@ -42,9 +41,6 @@ internal sealed class Forwarder(
         return _lanes.GetOrAdd(request.Partition, static (_, f) => new ForwardLane(f), this).Append(request);
     }
 
-    /// <summary>The newest record that was acknowledged before it was readable, as with <see cref="Acks.Leader"/>.</summary>
-    public EarlyAnswer AnsweredEarly(TopicPartition partition) => _lanes.TryGetValue(partition, out ForwardLane? lane) ? lane.AnsweredEarly : default;
-
     /// <summary>Sends a batch to the process that leads its partition now.</summary>
     public Task<PeerAnswer> SendAsync(in PeerAppend append)
     {
@@ -70,7 +66,7 @@ internal sealed class Forwarder(
                 {
                     return await ask(peers, leader);
                 }
-                catch (BrokerException e) when (e.Code == BrokerErrorCode.NotLeader && !isAgain)
+                catch (BrokerException e) when (e.Code is BrokerErrorCode.NotLeader or BrokerErrorCode.Fenced && !isAgain)
                 {
                     // Look for the new leader.
                 }
@@ -100,17 +96,7 @@ internal sealed class Forwarder(
     }
 
     /// <summary>Reads the current leaders of all partitions from the metadata.</summary>
-    public async Task FindLeadersAsync()
-    {
-        try
-        {
-            await cluster.ReadAsync();
-        }
-        catch (Exception e) when (e is IOException or BrokerException)
-        {
-            // Continue with the last known leaders.
-        }
-    }
+    public Task FindLeadersAsync() => cluster.TryReadAsync();
 
     /// <summary>Forgets deleted topics and processes that have ended.</summary>
     public void DropUnused()
@@ -141,13 +127,4 @@ internal sealed class Forwarder(
 
     private static Task<PeerAnswer> NotSent(string message) =>
         Task.FromResult(new PeerAnswer(PeerArrival.NotSent, AppendResult.Refused(BrokerErrorCode.NotLeader, message)));
-}
-
-/// <summary>A record that was acknowledged before it was readable.</summary>
-/// <param name="Epoch">The epoch of the leader that acknowledged it. A later leader may not have it.</param>
-/// <param name="EndOffset">The offset after it.</param>
-internal readonly record struct EarlyAnswer(long Epoch, long EndOffset)
-{
-    /// <summary>Whether a reader with these marks may miss the record.</summary>
-    public bool IsHiddenFrom(in LogMarks marks) => EndOffset > marks.HighWatermark && Epoch >= marks.Epoch;
 }

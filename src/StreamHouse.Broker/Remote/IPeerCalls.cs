@@ -18,7 +18,7 @@ public interface IPeerCalls
     /// <param name="leader">The process that leads them.</param>
     /// <param name="known">The partitions, with the ends that the caller knows.</param>
     /// <param name="wait">The longest wait.</param>
-    /// <returns>The partitions whose end differs. Null if the process did not answer.</returns>
+    /// <returns>The partitions whose end differs, or that have acknowledged records above it. Null if the process did not answer.</returns>
     Task<IReadOnlyList<PartitionNews>?> AwaitNewsAsync(ClusterNode leader, IReadOnlyList<KnownEnd> known, TimeSpan wait);
 
     /// <summary>Sends a request of a consumer group to its coordinator, once.</summary>
@@ -53,6 +53,10 @@ public readonly record struct PeerAppend(AppendRequest Request, int Attempt, int
     /// The leader epoch for which it is sent. A batch from a broken connection can arrive very late, when later ones are stored under another epoch.
     /// </summary>
     public long Epoch { get; init; }
+
+    /// <summary>Whether an error says that the batch was not stored and that the sender must look for the leader.</summary>
+    internal static bool EndsAttempt(BrokerErrorCode error) =>
+        error is BrokerErrorCode.NotLeader or BrokerErrorCode.Fenced or BrokerErrorCode.ShuttingDown;
 }
 
 /// <summary>The outcome of a batch that was meant for another process.</summary>
@@ -74,7 +78,7 @@ public enum PeerArrival
 }
 
 /// <summary>News of a partition.</summary>
-/// <param name="Status">Its marks.</param>
+/// <param name="Status">Its marks. The log end is that of the acknowledged records, which need not be committed yet.</param>
 /// <param name="Slices">The slices after the end that the caller knows. Empty if the caller must read them from the metadata.</param>
 public readonly record struct PartitionNews(PartitionStatus Status, IReadOnlyList<SegmentRow> Slices);
 

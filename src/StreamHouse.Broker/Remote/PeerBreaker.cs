@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using StreamHouse.Broker.Clocks;
 
 namespace StreamHouse.Broker.Remote;
@@ -57,6 +58,7 @@ internal sealed class PeerBreaker(TimeProvider clock, IRandomSource random, long
         lock (_lock)
         {
             _openBytes -= bytes;
+            Debug.Assert(_openBytes >= 0, "Each request has one outcome.");
             _heardAt = clock.GetTimestamp();
             (_failures, _tries) = (0, false);
         }
@@ -68,6 +70,7 @@ internal sealed class PeerBreaker(TimeProvider clock, IRandomSource random, long
         lock (_lock)
         {
             _openBytes -= bytes;
+            Debug.Assert(_openBytes >= 0, "Each request has one outcome.");
             if (_failures >= FailuresMax && !_tries)
             {
                 // The request was sent before the pause, as all that a broken connection loses at once.

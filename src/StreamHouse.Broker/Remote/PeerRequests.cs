@@ -12,7 +12,7 @@ public sealed class PeerRequests
 {
     private static readonly TimeSpan IdleMax = TimeSpan.FromMinutes(10);
 
-    private readonly IPartitions _partitions;
+    private readonly Func<AppendRequest, PartitionWriter?, Task<AppendResult>> _append;
     private readonly TimeProvider _clock;
     private readonly LedPartitions _led;
     private readonly WaitTimeouts _timeouts;
@@ -20,9 +20,10 @@ public sealed class PeerRequests
     private readonly EngineBreak _broken;
     private readonly ConcurrentDictionary<(Guid Sender, TopicPartition Partition), Lane> _lanes = new();
 
-    internal PeerRequests(IPartitions partitions, LedPartitions led, NewSlices slices, TimeProvider clock, EngineBreak broken)
+    internal PeerRequests(
+        Func<AppendRequest, PartitionWriter?, Task<AppendResult>> append, LedPartitions led, NewSlices slices, TimeProvider clock, EngineBreak broken)
     {
-        (_partitions, _led, _slices, _clock, _timeouts, _broken) = (partitions, led, slices, clock, new WaitTimeouts(clock), broken);
+        (_append, _led, _slices, _clock, _timeouts, _broken) = (append, led, slices, clock, new WaitTimeouts(clock), broken);
     }
 
     /// <summary>Appends a batch that a client has sent to another process. Call it in the order of arrival.</summary>
@@ -38,9 +39,10 @@ public sealed class PeerRequests
             {
                 return Task.FromResult(lane.Refusal ?? AppendResult.Refused(BrokerErrorCode.NotLeader, "An earlier batch has not arrived. Send both again."));
             }
-            if (_led.Find(append.Request.Partition) is { } writer && writer.Epoch != append.Epoch)
+            PartitionWriter? writer = _led.Find(append.Request.Partition);
+            if (writer is not null && writer.Epoch != append.Epoch)
             {
-                AppendResult refusal = AppendResult.Refused(BrokerErrorCode.NotLeader, "The batch was sent to this server's leadership of an earlier or later epoch. Send it again.");
+                AppendResult refusal = AppendResult.Refused(BrokerErrorCode.NotLeader, "The batch names another leader epoch. Send it again.");
                 lane.Note(append.Attempt, refusal);
                 return Task.FromResult(refusal);
             }
@@ -48,7 +50,7 @@ public sealed class PeerRequests
             {
                 _led.NoteRefused(append.Request, missing);
             }
-            Task<AppendResult> answer = _partitions.Append(append.Request);
+            Task<AppendResult> answer = _append(append.Request, writer);
             if (answer.IsCompletedSuccessfully)
             {
                 lane.Note(append.Attempt, answer.Result);
@@ -65,6 +67,10 @@ public sealed class PeerRequests
     public async Task<IReadOnlyList<PartitionNews>> AwaitNewsAsync(IReadOnlyList<KnownEnd> known, TimeSpan wait, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(known);
+        if (wait <= TimeSpan.Zero)
+        {
+            return FindNews(known);
+        }
         FetchWaiter waiter = new(missingBytes: 1);
         List<IReadablePartition> waitsOn = new(known.Count);
         try
@@ -108,12 +114,14 @@ public sealed class PeerRequests
         List<PartitionNews> news = [];
         foreach (KnownEnd end in known)
         {
-            PartitionStatus now = _led.Describe(end.Partition);
+            PartitionWriter? writer = _led.Find(end.Partition);
+            PartitionStatus now = writer?.Describe() ?? PartitionStatus.Offline(end.Partition);
             if (_broken == EngineBreak.NoticeBeforeCommit)
             {
                 now = now with { HighWatermark = now.LogEndOffset };
             }
-            if (!now.Online || now.HighWatermark != end.EndOffset)
+            now = now with { LogEndOffset = Math.Max(now.HighWatermark, writer?.AnsweredEarlyEnd ?? 0) };
+            if (!now.Online || now.HighWatermark != end.EndOffset || now.LogEndOffset > end.EndOffset)
             {
                 news.Add(new PartitionNews(now, now.Online ? _slices.From(end.Partition, end.EndOffset) : []));
             }
@@ -135,6 +143,7 @@ public sealed class PeerRequests
     {
         private int _attempt;
         private int _next;
+        private long _epoch;
 
         /// <summary>When the last append came, as a timestamp of the clock.</summary>
         public long UsedAt { get; set; }
@@ -153,13 +162,18 @@ public sealed class PeerRequests
             {
                 return false;
             }
-            _next++;
+            if (_next > 0 && append.Epoch != _epoch)
+            {
+                // The writer of the earlier epoch may have refused a batch a moment ago.
+                return false;
+            }
+            (_next, _epoch) = (_next + 1, append.Epoch);
             return true;
         }
 
         public void Note(int attempt, in AppendResult result)
         {
-            if (attempt == _attempt && result.Error is BrokerErrorCode.NotLeader or BrokerErrorCode.ShuttingDown)
+            if (attempt == _attempt && PeerAppend.EndsAttempt(result.Error))
             {
                 Refusal ??= result;
             }

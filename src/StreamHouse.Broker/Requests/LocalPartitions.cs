@@ -23,15 +23,18 @@ internal sealed class LocalPartitions(
     /// <summary>Refuses all further appends.</summary>
     public void Stop() => Volatile.Write(ref _stopping, true);
 
-    public Task<AppendResult> Append(in AppendRequest request)
+    public Task<AppendResult> Append(in AppendRequest request) => Append(request, led.Find(request.Partition));
+
+    /// <summary>Appends to a writer that the caller has checked. Refuses the batch if there is no writer.</summary>
+    public Task<AppendResult> Append(AppendRequest request, PartitionWriter? writer)
     {
         if (Volatile.Read(ref _stopping))
         {
             return Task.FromResult(AppendResult.Refused(BrokerErrorCode.ShuttingDown, "The server is shutting down. Retry until it is back."));
         }
-        if (led.Find(request.Partition) is { } partition)
+        if (writer is not null)
         {
-            return partition.Append(request);
+            return writer.Append(request);
         }
         (BrokerErrorCode code, string message) = Explain(request.Partition);
         AppendResult refusal = AppendResult.Refused(code, message);

@@ -28,8 +28,12 @@ internal sealed class RemotePartitions(
         TopicPartition partition, OffsetQuery query, long timestampMs, ReadConsistency consistency, OffsetPatience patience, CancellationToken ct) =>
         StorageFaults.TranslateAsync(async () =>
         {
-            IReadablePartition found = Follow(partition);
+            FollowedPartition found = Follow(partition);
             await linearizable.ConfirmAsync(found, ct);
+            if (OffsetFinder.NeedsNewest(query))
+            {
+                await followed.AskForAnsweredAsync(found, patience);
+            }
             return await offsets.FindAsync(found, query, timestampMs, patience, ct);
         });
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
@@ -251,9 +252,10 @@ public sealed class SegmentCache : IDisposable
         return block;
     }
 
-    // Call under the lock. Returns the block if its load may start now. Otherwise the block waits in the queue and holds no memory.
+    // Returns the block if its load may start now. Otherwise the block waits in the queue and holds no memory.
     private SegmentBlock? Admit(SegmentBlock block)
     {
+        Debug.Assert(_lock.IsHeldByCurrentThread, "The lock guards the queue.");
         if (_loads >= _loadsMax)
         {
             _waiting.Enqueue(block);

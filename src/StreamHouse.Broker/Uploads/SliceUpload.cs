@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
@@ -156,6 +157,7 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
 
     private void Resolve(ObjectCommit commit, List<SealedSlice> slices, IReadOnlyList<SliceOutcome> outcomes, TimeSpan duration)
     {
+        Debug.Assert(outcomes.Count == slices.Count, "Each slice has an outcome.");
         int fenced = 0;
         for (int i = 0; i < slices.Count; i++)
         {

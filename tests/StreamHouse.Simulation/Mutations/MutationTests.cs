@@ -23,10 +23,21 @@ public sealed class MutationTests
 
     [Theory]
     [MemberData(nameof(Breaks))]
-    public void A_break_is_caught_within_its_number_of_seeds(string name, string rule, int seedsMax)
+    public void A_break_is_caught_within_its_number_of_seeds(string name, string rule, int seedsMax) =>
+        AssertCaught(name, rule, AllScenarios.Find(DeliberateBreak.Find(name)!.Scenario)!, seedsMax);
+
+    [Fact]
+    public void A_forward_after_the_fence_is_caught() =>
+        AssertCaught(nameof(Mutation.SkipTheFence), "store a forwarded batch after the fence", new ApiServers(), seedsMax: 10);
+
+    [Fact]
+    public void Every_break_is_tried() =>
+        DeliberateBreak.All.Select(b => b.Name).Order().ShouldBe(
+            Enum.GetNames<Mutation>().Concat(Enum.GetNames<EngineBreak>()).Where(n => n != nameof(Mutation.None)).Distinct().Order());
+
+    private static void AssertCaught(string name, string rule, Scenario scenario, int seedsMax)
     {
         DeliberateBreak broken = DeliberateBreak.Find(name)!;
-        Scenario scenario = AllScenarios.Find(broken.Scenario)!;
         for (ulong seed = 1; seed <= (ulong)seedsMax; seed++)
         {
             SeedResult result = SeedRun.Run(scenario, seed, breakIt: broken.Apply);
@@ -37,11 +48,6 @@ public sealed class MutationTests
                 return;
             }
         }
-        Assert.Fail($"{name} ({rule}) went unnoticed in {seedsMax} seeds of scenario '{broken.Scenario}'.");
+        Assert.Fail($"{name} ({rule}) went unnoticed in {seedsMax} seeds of scenario '{scenario.Name}'.");
     }
-
-    [Fact]
-    public void Every_break_is_tried() =>
-        DeliberateBreak.All.Select(b => b.Name).Order().ShouldBe(
-            Enum.GetNames<Mutation>().Concat(Enum.GetNames<EngineBreak>()).Where(n => n != nameof(Mutation.None)).Distinct().Order());
 }

@@ -100,11 +100,61 @@ public sealed class FollowingTests : IAsyncLifetime
     public async Task An_offset_that_was_acknowledged_before_its_commit_is_in_range()
     {
         _agent.Metadata.BeforeCommit = _ => _resumed.Task;
-        await AppendAsync(_api, Acks.Leader);
-        (await AppendAsync(_api, Acks.Leader)).BaseOffset.ShouldBe(1);
+        await AppendAsync(_agent, Acks.Leader);
+        (await AppendAsync(_agent, Acks.Leader)).BaseOffset.ShouldBe(1);
 
         (await FetchAsync(1, TimeSpan.Zero)).Error.ShouldBe(BrokerErrorCode.None);
         (await FetchAsync(3, TimeSpan.Zero)).Error.ShouldBe(BrokerErrorCode.OffsetOutOfRange);
+    }
+
+    [Fact]
+    public async Task The_latest_offset_includes_records_that_another_server_has_committed()
+    {
+        for (int end = 1; end <= 10; end++)
+        {
+            await AppendAsync(_agent);
+            (await FindLatestAsync()).Offset.ShouldBe(end);
+        }
+    }
+
+    [Fact]
+    public async Task The_latest_offset_waits_for_records_that_another_server_has_acknowledged_before_their_commit()
+    {
+        _agent.Metadata.BeforeCommit = _ => _resumed.Task;
+        await AppendAsync(_agent, Acks.Leader);
+
+        Task<OffsetResult> latest = FindLatestAsync();
+        await EngineRig.UntilAsync(() => latest.IsCompleted || _api.Broker.Partitions.Describe(_partition).LogEndOffset == 1);
+        _resumed.SetResult();
+
+        (await latest).Offset.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_waiting_fetch_learns_of_new_records_from_the_metadata_if_the_leader_does_not_answer()
+    {
+        _api = await _rig.AddAsync("api-2", capacity: 0, peers: new DirectPeerCalls(_ => null));
+        await FetchAsync(0, TimeSpan.Zero);
+        Task<PartitionFetch> waiting = FetchAsync(0, LongWait);
+
+        await AppendAsync(_agent);
+
+        (await waiting.WaitAsync(Patience, Ct)).HighWatermark.ShouldBe(1);
+    }
+
+    [Theory]
+    [InlineData(BrokerErrorCode.NotLeader)]
+    [InlineData(BrokerErrorCode.Fenced)]
+    [InlineData(BrokerErrorCode.ShuttingDown)]
+    public async Task A_batch_that_a_former_leader_refuses_is_resent_four_times(BrokerErrorCode error)
+    {
+        DirectPeerCalls peers = new(_ => null) { Answer = _ => new PeerAnswer(PeerArrival.Answered, AppendResult.Refused(error, "moved")) };
+        ClusterProcess api = await _rig.AddAsync("api-2", capacity: 0, peers: peers);
+        await api.Broker.Cluster.ReadAsync(isFresh: true);
+
+        (await AppendAsync(api)).Error.ShouldBe(error);
+
+        peers.Answered.ShouldBe(5);
     }
 
     [Fact]
@@ -175,6 +225,9 @@ public sealed class FollowingTests : IAsyncLifetime
         buffer.Release();
         return answer.WaitAsync(Patience, Ct);
     }
+
+    private Task<OffsetResult> FindLatestAsync() =>
+        _api.Broker.Partitions.FindOffsetAsync(_partition, OffsetQuery.Latest, 0, ReadConsistency.Strong, Ct);
 
     private Task<PartitionFetch> FetchAsync(long offset, TimeSpan wait) => FetchAsync(wait, new FetchPartition(_partition, offset, 1 << 20));
 

@@ -86,7 +86,7 @@ internal static class PeerMessages
         AwaitNewsResponse.Types.Marks marks = new()
         {
             Partition = Of(status.Partition), IsLed = status.Online, LeaderEpoch = status.LeaderEpoch, LogStartOffset = status.LogStartOffset,
-            EndOffset = status.HighWatermark,
+            EndOffset = status.HighWatermark, AcknowledgedEndOffset = status.LogEndOffset,
         };
         marks.Slices.AddRange(news.Slices.Select(s => new AwaitNewsResponse.Types.Slice
         {
@@ -101,7 +101,8 @@ internal static class PeerMessages
         TopicPartition partition = Of(marks.Partition);
         return new PartitionNews(
             new PartitionStatus(
-                partition, marks.LeaderEpoch, marks.LogStartOffset, marks.EndOffset, marks.EndOffset, marks.EndOffset, TailBytes: 0, marks.IsLed),
+                partition, marks.LeaderEpoch, marks.LogStartOffset, marks.EndOffset, marks.EndOffset, marks.AcknowledgedEndOffset, TailBytes: 0,
+                marks.IsLed),
             [
                 .. marks.Slices.Select(s => new SegmentRow(
                     partition, s.BaseOffset, s.EndOffset, s.LeaderEpoch, IdOf(s.ObjectId), s.ObjectKey, s.ObjectBytes, s.Position, s.Length, s.MaxTimestampMs,
