@@ -22,16 +22,17 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock)
     /// <summary>The last view.</summary>
     public ClusterView View => _view;
 
-    /// <summary>Like <see cref="ReadAsync"/>, but keeps the last view if the metadata fails.</summary>
-    public async Task TryReadAsync()
+    /// <summary>Like <see cref="ReadAsync"/>, but returns false and keeps the last view if the metadata fails.</summary>
+    public async Task<bool> TryReadAsync()
     {
         try
         {
             await ReadAsync();
+            return true;
         }
         catch (Exception e) when (e is IOException or BrokerException)
         {
-            // The caller continues with the last known leaders.
+            return false;
         }
     }
 

@@ -107,11 +107,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         do
         {
             await Task.Delay(LeaderInterval, _ports.Clock);
-            try
-            {
-                await _cluster.ReadAsync();
-            }
-            catch (IOException)
+            if (!await _cluster.TryReadAsync())
             {
                 return;
             }

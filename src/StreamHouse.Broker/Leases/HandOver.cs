@@ -225,18 +225,7 @@ internal sealed class HandOver(
     }
 
     // If the metadata does not respond, appends continue to wait: the leases may be released, and then no commit could succeed.
-    private async Task<bool> TryReadAsync()
-    {
-        try
-        {
-            await cluster.ReadAsync();
-            return true;
-        }
-        catch (IOException)
-        {
-            return false;
-        }
-    }
+    private Task<bool> TryReadAsync() => cluster.TryReadAsync();
 
     private Miss? FindMiss(Guid successor) =>
         _missed.TryGetValue(successor, out Miss? miss) && clock.GetElapsedTime(miss.At) < options.SessionTimeToLive ? miss : null;

@@ -231,7 +231,7 @@ internal sealed class LogWriter : IAsyncDisposable
     // Forgets the groups that ended first. Their batches must be written.
     private void ForgetEnded(int count)
     {
-        Debug.Assert(_lock.IsHeldByCurrentThread, "The lock guards the groups.");
+        Debug.Assert(_gate.IsHeldByCurrentThread, "The lock guards the groups.");
         for (int i = 0; i < count; i++)
         {
             _lastIndexes.Remove(_ended[i]);
