@@ -80,7 +80,7 @@ internal sealed class PartitionRoutes(int firstShare)
     }
 
     private Route GetOrAdd(TopicPartition partition) =>
-        _routes.GetOrAdd(partition, static (_, routes) => new Route(new Turn(Interlocked.Increment(ref routes._nextShare))), this);
+        _routes.GetOrAdd(partition, static (_, routes) => new Route(new Turn(Interlocked.Increment(ref routes._nextShare)) { Returns = true }), this);
 
     /// <summary>The way to one partition.</summary>
     /// <param name="turn">Selects the server while the leader is not known.</param>

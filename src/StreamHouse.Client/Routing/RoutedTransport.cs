@@ -29,7 +29,7 @@ internal sealed class RoutedTransport : IClientTransport
     /// <param name="random">Spreads clients over the servers.</param>
     public RoutedTransport(StreamHouseClientOptions options, Func<string, IClientTransport> connect, TimeProvider clock, Random random)
     {
-        _servers = new ServerConnections(options.AddressesInUse, connect);
+        _servers = new ServerConnections(options.AddressesInUse, connect, clock);
         _checks = new ServerChecks(_servers, options.Zone, options.Retry, clock, random);
         _routes = new PartitionRoutes(random.Next());
         _calls = new Turn(random.Next());

@@ -41,4 +41,10 @@ internal sealed class Turn(int share)
 
     /// <summary>How many servers have lost this turn, because they responded with an error that another server may not have.</summary>
     public int Passed { get; set; }
+
+    /// <summary>When a server last lost this turn, as a timestamp of the clock.</summary>
+    public long PassedAt { get; set; }
+
+    /// <summary>Whether the turn returns to its first server after a while. Otherwise one error would move a partition out of its zone for ever.</summary>
+    public bool Returns { get; init; }
 }

@@ -8,17 +8,21 @@ namespace StreamHouse.Client.Routing;
 /// </summary>
 internal sealed class ServerConnections : IAsyncDisposable
 {
+    private static readonly TimeSpan TurnReturnsAfter = TimeSpan.FromMinutes(1);
+
     private readonly Lock _lock = new();
     private readonly SortedDictionary<string, ServerConnection> _open = new(StringComparer.Ordinal);
     private readonly Func<string, IClientTransport> _connect;
+    private readonly TimeProvider _clock;
     private ServerChoice _choice;
 
     /// <summary>Connects to the configured servers.</summary>
     /// <param name="configured">The addresses that the user has configured. Their connections stay open.</param>
     /// <param name="connect">Connects to one server.</param>
-    public ServerConnections(IEnumerable<string> configured, Func<string, IClientTransport> connect)
+    /// <param name="clock">Measures when a turn returns.</param>
+    public ServerConnections(IEnumerable<string> configured, Func<string, IClientTransport> connect, TimeProvider clock)
     {
-        _connect = connect;
+        (_connect, _clock) = (connect, clock);
         foreach (string server in configured.Distinct())
         {
             _open.Add(server, new ServerConnection(server, connect(server), isConfigured: true));
@@ -84,6 +88,7 @@ internal sealed class ServerConnections : IAsyncDisposable
             if (failed == AnyLocked(turn))
             {
                 turn.Passed++;
+                turn.PassedAt = _clock.GetTimestamp();
             }
         }
     }
@@ -187,7 +192,14 @@ internal sealed class ServerConnections : IAsyncDisposable
         return connection;
     }
 
-    private ServerConnection AnyLocked(Turn turn) => _choice.Find(turn) ?? _open.Values.MinBy(c => c.RestsUntil)!;
+    private ServerConnection AnyLocked(Turn turn)
+    {
+        if (turn is { Returns: true, Passed: > 0 } && _clock.GetElapsedTime(turn.PassedAt) >= TurnReturnsAfter)
+        {
+            turn.Passed = 0;
+        }
+        return _choice.Find(turn) ?? _open.Values.MinBy(c => c.RestsUntil)!;
+    }
 
     private void CloseIfUnused(ServerConnection connection)
     {

@@ -240,7 +240,7 @@ public sealed class RoutedTransportTests : IAsyncDisposable
     [Fact]
     public void A_connection_stays_open_while_requests_use_it() => _time.Run(() =>
     {
-        ServerConnections connections = new(["a"], _fleet.Connect);
+        ServerConnections connections = new(["a"], _fleet.Connect, _time);
         ServerConnection first = connections.Enter("b");
         ServerConnection second = connections.Enter("b");
         connections.Failed(first);

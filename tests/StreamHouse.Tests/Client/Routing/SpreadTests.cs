@@ -178,6 +178,23 @@ public sealed class SpreadTests : IAsyncDisposable
     });
 
     [Fact]
+    public void Partitions_return_to_the_zone_after_a_passing_error() => _time.Run(() =>
+    {
+        (_fleet.Zones["a"], _fleet.Zones["b"]) = ("west", "east");
+        Producer producer = NewProducer(Connect(["a", "b"], "east"));
+        Send(producer, All);
+        _fleet.Faults["b"] = StreamHouseErrorCode.Overloaded;
+        Send(producer, All);
+        ServersOf(All).Distinct().ShouldBe(["a"]);
+
+        _fleet.Faults.Clear();
+        _time.Advance(TimeSpan.FromSeconds(61));
+        Send(producer, All);
+
+        ServersOf(All).Distinct().ShouldBe(["b"]);
+    });
+
+    [Fact]
     public void Silent_server_delays_the_search_for_zones_by_a_second_at_most() => _time.Run(() =>
     {
         (_fleet.Zones["a"], _fleet.Zones["b"]) = ("east", "west");
