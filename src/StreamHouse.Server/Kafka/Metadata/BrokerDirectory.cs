@@ -19,7 +19,7 @@ internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options)
     }
 
     /// <summary>Whether this server is in a zone.</summary>
-    public bool IsIn(string zone) => cluster.View is { } view && ZoneOfThisServer(view) == zone;
+    public bool IsIn(string zone) => cluster.View is { } view && FindOwnSession(view)?.Zone == zone;
 
     /// <summary>Lists all brokers from memory. Null if no broker is in the given zone.</summary>
     public BrokerList? FindIn(string zone, KafkaClient client) =>
@@ -30,12 +30,15 @@ internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options)
     {
         if (options.Leaders == KafkaLeaders.Api)
         {
-            List<KafkaBroker> servers = Find(view.Nodes.Where(n => n.Session.Capacity == 0 && !n.IsDraining), listener, out KafkaBroker? me);
+            // Only those of this agent group, because each agent group has its own consumer groups and offsets.
+            Session? own = FindOwnSession(view);
+            List<KafkaBroker> servers = Find(
+                view.Nodes.Where(n => n.Session.Capacity == 0 && !n.IsDraining && (own is null || n.Session.AgentGroup == own.AgentGroup)),
+                listener, out KafkaBroker? me);
             if (servers.Count > 0)
             {
                 // Prefer API servers in the zone of this server, because the client or its load balancer has chosen this server.
-                string? zone = ZoneOfThisServer(view);
-                List<KafkaBroker> near = servers.FindAll(s => s.Zone == zone);
+                List<KafkaBroker> near = servers.FindAll(s => s.Zone == own?.Zone);
                 return new BrokerList(view, me ?? servers[0], servers) { Forwarders = near.Count > 0 ? near : servers };
             }
         }
@@ -48,13 +51,13 @@ internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options)
         return new BrokerList(view, known ?? self, brokers);
     }
 
-    private string? ZoneOfThisServer(IClusterView view)
+    private Session? FindOwnSession(IClusterView view)
     {
         for (int i = 0; i < view.Nodes.Count; i++)
         {
             if (view.Nodes[i].NodeId == options.NodeId)
             {
-                return view.Nodes[i].Session.Zone;
+                return view.Nodes[i].Session;
             }
         }
         return null;

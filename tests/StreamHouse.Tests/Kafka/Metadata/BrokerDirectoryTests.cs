@@ -53,6 +53,20 @@ public sealed class BrokerDirectoryTests
         Leaders(await ListAsync([Agent(1, "a"), Agent(2, "a")], asked: 1, KafkaLeaders.Api)).ShouldAllBe(l => l.Id <= 2 && l.Epoch == 7);
     }
 
+    /// <summary>Each agent group has its own consumer groups, so a coordinator in another one would not know the committed offsets.</summary>
+    [Fact]
+    public async Task Clients_stay_with_the_api_servers_of_their_agent_group()
+    {
+        ClusterNode[] nodes = [Agent(1, "a"), Agent(2, "a", group: "other"), Api(3, "a"), Agent(4, "a", group: "other", capacity: 0)];
+        foreach ((int asked, int expected) in new[] { (1, 3), (2, 4), (3, 3), (4, 4) })
+        {
+            BrokerList brokers = await ListAsync(nodes, asked, KafkaLeaders.Api);
+
+            Enumerable.Range(0, 4).Select(shard => brokers.FindCoordinator(new TopicPartition(Topic, shard))!.Id).Distinct().ShouldBe([expected]);
+            brokers.Brokers.ShouldHaveSingleItem("clients ask any broker for the coordinator");
+        }
+    }
+
     [Fact]
     public async Task Server_that_has_not_joined_yet_names_itself_too()
     {
