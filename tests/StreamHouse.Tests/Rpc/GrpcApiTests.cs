@@ -18,6 +18,7 @@ using StreamHouse.Rpc.V1;
 using StreamHouse.Rpc.Wire;
 using StreamHouse.Server.Grpc;
 using StreamHouse.Server.Grpc.Health;
+using StreamHouse.Server.Hosting;
 using StreamHouse.Tests.Http;
 using StreamHouse.Tests.Support;
 using Status = Grpc.Health.V1.HealthCheckResponse.Types.ServingStatus;
@@ -203,6 +204,33 @@ public sealed class GrpcApiTests
             new ProducerService.ProducerServiceClient(server.Channel).ProduceAsync(request, cancellationToken: Ct).ResponseAsync);
 
         refused.Detail().ShouldNotBeNull(refused.Message).Code.ShouldBe(ErrorCode.CorruptBatch);
+    }
+
+    [Fact]
+    public async Task Compressed_request_cannot_exceed_the_limit()
+    {
+        await CreateTopicAsync();
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(_broker, new GrpcOptions { RequestMessageBytesMax = 64 * 1024 });
+        ProduceRequest request = new() { Topic = "t", Batch = ByteString.CopyFrom(new byte[1_000_000]) };
+
+        RpcException refused = await Should.ThrowAsync<RpcException>(new ProducerService.ProducerServiceClient(server.Channel)
+            .ProduceAsync(request, new() { { "grpc-internal-encoding-request", "gzip" } }, cancellationToken: Ct).ResponseAsync);
+
+        refused.StatusCode.ShouldBe(StatusCode.ResourceExhausted, refused.Message);
+    }
+
+    [Fact]
+    public async Task IO_error_of_a_handler_is_not_taken_for_a_client_that_has_left()
+    {
+        using LogLines log = new() { LevelMin = LogLevel.Error };
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(
+            _broker, logs: log, register: static services => services.AddSingleton(new ServerIdentity("/folder/that/is/gone")));
+
+        RpcException failure = await Should.ThrowAsync<RpcException>(
+            new AdminService.AdminServiceClient(server.Channel).GetStatusAsync(new GetStatusRequest(), cancellationToken: Ct).ResponseAsync);
+
+        failure.StatusCode.ShouldBe(StatusCode.Internal);
+        log.All.ShouldHaveSingleItem().ShouldContain("/streamhouse.v1.AdminService/GetStatus");
     }
 
     private Task<TopicDescription> CreateTopicAsync() => _broker.CreateAsync("t", 1, null, TopicConfig.Default, Ct);

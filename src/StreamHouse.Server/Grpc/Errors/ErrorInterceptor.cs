@@ -46,11 +46,18 @@ internal sealed class ErrorInterceptor(IBroker broker, ILogger<ErrorInterceptor>
         {
             await continuation(requestStream, responseStream, context);
         }
+        catch (IOException)
+        {
+            // Kestrel reports a reset stream to its reader as an I/O error. Only these handlers read requests themselves.
+            throw Cancelled();
+        }
         catch (Exception e)
         {
             throw Map(e, context);
         }
     }
+
+    private static RpcException Cancelled() => new(new Status(StatusCode.Cancelled, "The call was cancelled."));
 
     private RpcException Map(Exception exception, ServerCallContext context)
     {
@@ -63,10 +70,10 @@ internal sealed class ErrorInterceptor(IBroker broker, ILogger<ErrorInterceptor>
             case MalformedMessageException:
                 return new RpcException(new Status(StatusCode.InvalidArgument, exception.Message));
         }
-        if (exception is OperationCanceledException or IOException || context.CancellationToken.IsCancellationRequested)
+        if (exception is OperationCanceledException || context.CancellationToken.IsCancellationRequested)
         {
-            // The client is gone and gets no status. Kestrel reports a reset stream as an I/O error.
-            return new RpcException(new Status(StatusCode.Cancelled, "The call was cancelled."));
+            // The client is gone and gets no status.
+            return Cancelled();
         }
         Log.HandlerFailed(log, context.Method, exception);
         return new RpcException(new Status(StatusCode.Internal, "The server failed to handle the call. Its log contains the cause."));
