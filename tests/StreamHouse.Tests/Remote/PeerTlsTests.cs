@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using StreamHouse.Server.Fleet.Peers;
 using StreamHouse.Server.Hosting;
+using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Remote;
@@ -122,8 +123,35 @@ public sealed class PeerTlsTests : IDisposable
         third.ShouldBe(second);
         await ShouldLogAsync("Using the renewed certificate");
         await ShouldLogAsync("so the old one stays in use");
+    }
 
-        static string SerialOf(PeerCertificates certificates) => certificates.ForServer(_ => { }).ServerCertificateContext!.TargetCertificate.SerialNumber;
+    /// <summary>The clock of the authority may be ahead of this server's.</summary>
+    [Fact]
+    public void Renewed_certificate_that_comes_early_is_used_once_it_is_valid()
+    {
+        ShiftedClock clock = new();
+        clock.Shift(TimeSpan.FromHours(-2));
+        PeerCertificates certificates = new(OptionsOf(_fleet, "a"), clock, _log);
+        string first = SerialOf(certificates);
+        _fleet.Issue("a", validFrom: TimeSpan.FromHours(-1));
+        (SerialOf(certificates), SerialOf(certificates)).ShouldBe((first, first));
+        _log.All.ShouldHaveSingleItem();
+
+        clock.Shift(TimeSpan.FromHours(2));
+
+        SerialOf(certificates).ShouldNotBe(first);
+    }
+
+    [Fact]
+    public async Task Certificate_of_a_stranger_cannot_make_the_server_fetch_a_URL()
+    {
+        using TcpListener target = new(IPAddress.Loopback, 0);
+        target.Start();
+        _stranger.Url = $"http://{target.LocalEndpoint}/authority";
+
+        await Server_answers_nobody_without_a_valid_certificate("stranger", "its certificate is not valid here");
+
+        target.Pending().ShouldBeFalse();
     }
 
     [Fact]
@@ -146,6 +174,8 @@ public sealed class PeerTlsTests : IDisposable
             return refusal.Message;
         }
     }
+
+    private static string SerialOf(PeerCertificates certificates) => certificates.ForServer(_ => { }).ServerCertificateContext!.TargetCertificate.SerialNumber;
 
     private static PeerOptions OptionsOf(TestAuthority authority, string name)
     {

@@ -24,6 +24,9 @@ internal sealed class TestAuthority : IDisposable
     /// <summary>The file with the authority's certificate.</summary>
     public string Path { get; }
 
+    /// <summary>The URL of the authority's certificate that new certificates name. Null for none.</summary>
+    public string? Url { get; set; }
+
     /// <summary>Issues a certificate.</summary>
     /// <param name="name">The name of its files, without their endings.</param>
     /// <param name="validFrom">When it becomes valid, relative to now.</param>
@@ -33,6 +36,10 @@ internal sealed class TestAuthority : IDisposable
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         CertificateRequest request = new($"CN={name}", key, HashAlgorithmName.SHA256);
+        if (Url is not null)
+        {
+            request.CertificateExtensions.Add(new X509AuthorityInformationAccessExtension(null, [Url]));
+        }
         using X509Certificate2 certificate = request.Create(
             _certificate, DateTimeOffset.UtcNow + (validFrom ?? TimeSpan.FromDays(-1)), DateTimeOffset.UtcNow + (validUntil ?? TimeSpan.FromDays(1)),
             RandomNumberGenerator.GetBytes(8));

@@ -19,6 +19,7 @@ internal sealed class PeerCertificates
     private readonly ILogger _log;
     private readonly Lock _lock = new();
     private string _seen;
+    private string? _loggedFault;
     private Files _files;
 
     /// <param name="options">The paths of the files.</param>
@@ -76,7 +77,11 @@ internal sealed class PeerCertificates
 
     private static X509ChainPolicy PolicyOf(X509Certificate2Collection authority)
     {
-        X509ChainPolicy policy = new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        // No downloads. Otherwise a stranger's certificate could make this server request any URL, and block a thread meanwhile.
+        X509ChainPolicy policy = new()
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true,
+        };
         policy.CustomTrustStore.AddRange(authority);
         return policy;
     }
@@ -91,14 +96,19 @@ internal sealed class PeerCertificates
                 string texts = ReadTexts();
                 if (texts != _seen)
                 {
-                    _seen = texts;
+                    // If this fails, the next connection tries again, because a certificate may become valid later.
                     _files = Read();
+                    (_seen, _loggedFault) = (texts, null);
                     _log.PeerCertificateRenewed(_files.Own.TargetCertificate.NotAfter);
                 }
             }
             catch (StartupException e)
             {
-                _log.PeerCertificateUnusable(e.Message);
+                if (e.Message != _loggedFault)
+                {
+                    _loggedFault = e.Message;
+                    _log.PeerCertificateUnusable(e.Message);
+                }
             }
             return _files;
         }
