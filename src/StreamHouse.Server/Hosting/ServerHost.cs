@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net;
 using System.Runtime.InteropServices;
-using Grpc.AspNetCore.Server.Model;
 using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Contracts;
@@ -195,10 +194,7 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
         services.AddSingleton(identity).AddSingleton<IBroker>(engine.Broker).AddSingleton(metrics);
         services.AddSingleton(settings.Get<ProduceOptions>()).AddSingleton(settings.Get<ConsumeOptions>());
         services.AddGrpcApi(settings.Get<GrpcOptions>());
-        services.AddSingleton(engine.Broker.Peer);
-        services.AddSingleton<PeerService>();
-        services.AddGrpc().AddServiceOptions<PeerService>(static peers => peers.MaxReceiveMessageSize = null);
-        services.AddSingleton<IServiceMethodProvider<PeerService>>(static s => s.GetRequiredService<PeerService>());
+        PeerService.Register(services, engine.Broker.Peer);
     }
 
     private void MapGrpc(WebApplication app)

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Text.RegularExpressions;
 using Google.Protobuf;
-using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
@@ -245,8 +244,7 @@ public sealed class ErrorTests : IAsyncLifetime
     {
         _servers.Add(await GrpcTestServer.StartAsync(
             broker, configure: static app => ((IEndpointRouteBuilder)app).MapGrpcService<PeerService>(),
-            register: services => services.AddSingleton(new ServerIdentity(null)).AddSingleton(broker.Peer).AddSingleton<PeerService>()
-                .AddSingleton<IServiceMethodProvider<PeerService>>(static s => s.GetRequiredService<PeerService>())));
+            register: services => PeerService.Register(services.AddSingleton(new ServerIdentity(null)), broker.Peer)));
         return _servers[^1].Address;
     }
 

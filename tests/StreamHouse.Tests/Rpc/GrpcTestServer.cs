@@ -33,6 +33,8 @@ internal sealed class GrpcTestServer : IAsyncDisposable
 
     public IServiceProvider Services => _listener.Services;
 
+    public int Connections => _listener.Connections;
+
     /// <summary>Serves the product's API for a broker.</summary>
     public static Task<GrpcTestServer> StartAsync(
         IBroker broker, GrpcOptions? options = null, ILoggerFactory? logs = null, Action<IApplicationBuilder>? configure = null,

@@ -10,7 +10,7 @@ using AppendRequest = StreamHouse.Rpc.Peer.V1.AppendRequest;
 
 namespace StreamHouse.Server.Fleet.Peers;
 
-/// <summary>One stream of appends to another server. When it breaks, all open appends end with an unknown outcome.</summary>
+/// <summary>One stream of appends to another server. It ends when it is idle. If it breaks, the appends in flight have an unknown outcome.</summary>
 internal sealed class AppendStream
 {
     private readonly Channel<(ulong Correlation, PeerAppend Append)> _outgoing =
@@ -19,12 +19,14 @@ internal sealed class AppendStream
     private readonly ConcurrentDictionary<ulong, Open> _open = new();
     private readonly ByteString _sender;
     private readonly TimeSpan _answerTimeout;
+    private readonly TimeSpan _idleMax;
     private long _correlation;
+    private long _usedAt = Environment.TickCount64;
     private volatile bool _hasEnded;
 
-    public AppendStream(CallInvoker server, ByteString sender, TimeSpan answerTimeout)
+    public AppendStream(CallInvoker server, ByteString sender, TimeSpan answerTimeout, TimeSpan idleMax)
     {
-        (_sender, _answerTimeout) = (sender, answerTimeout);
+        (_sender, _answerTimeout, _idleMax) = (sender, answerTimeout, idleMax);
         _ = RunAsync(server);
     }
 
@@ -37,6 +39,7 @@ internal sealed class AppendStream
         ulong correlation = (ulong)Interlocked.Increment(ref _correlation);
         Open open = new(Environment.TickCount64);
         _open[correlation] = open;
+        Volatile.Write(ref _usedAt, open.SentAt);
         if (!_outgoing.Writer.TryWrite((correlation, append)) && _open.TryRemove(correlation, out _))
         {
             open.Answer.TrySetResult(Failed(PeerArrival.NotSent, "The connection to the partition's leader has just ended."));
@@ -52,7 +55,7 @@ internal sealed class AppendStream
         {
             using AsyncDuplexStreamingCall<AppendRequest, AppendResponse> call =
                 server.AsyncDuplexStreamingCall(Rpc.Peer.V1.PeerService.Append, null, new CallOptions(cancellationToken: cut.Token));
-            Task writing = WriteAsync(call.RequestStream, cut);
+            Task writing = WriteAsync(call, cut);
             Task watching = WatchAsync(cut);
             try
             {
@@ -91,16 +94,18 @@ internal sealed class AppendStream
         }
     }
 
-    private async Task WriteAsync(IClientStreamWriter<AppendRequest> requests, CancellationTokenSource cut)
+    private async Task WriteAsync(AsyncDuplexStreamingCall<AppendRequest, AppendResponse> call, CancellationTokenSource cut)
     {
         try
         {
+            // Wait until the server accepts the stream. If it is gone, the batches are certainly not stored and may go to the next leader.
+            await call.ResponseHeadersAsync.WaitAsync(cut.Token);
             await foreach ((ulong correlation, PeerAppend append) in _outgoing.Reader.ReadAllAsync(cut.Token))
             {
                 if (_open.TryGetValue(correlation, out Open? open))
                 {
                     open.IsSent = true;
-                    await requests.WriteAsync(PeerMessages.Of(append, _sender, correlation));
+                    await call.RequestStream.WriteAsync(PeerMessages.Of(append, _sender, correlation));
                 }
             }
         }
@@ -111,16 +116,22 @@ internal sealed class AppendStream
         }
     }
 
-    // Ends the stream if a response is overdue, because a frozen server keeps its connections open.
+    // Ends the stream if a response is overdue, because a frozen server keeps its connections open. Ends an idle one, so that its connection can close.
     private async Task WatchAsync(CancellationTokenSource cut)
     {
+        TimeSpan interval = (_idleMax < _answerTimeout ? _idleMax : _answerTimeout) / 4;
         while (!cut.IsCancellationRequested)
         {
-            await Task.Delay(_answerTimeout / 4, cut.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(interval, cut.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             long oldest = Environment.TickCount64 - (long)_answerTimeout.TotalMilliseconds;
-            if (_open.Values.Any(o => o.SentAt < oldest))
+            if (_open.Values.Any(o => o.SentAt < oldest) || (_hasEnded && _open.IsEmpty))
             {
                 cut.Cancel();
+            }
+            else if (_open.IsEmpty && Environment.TickCount64 - Volatile.Read(ref _usedAt) >= _idleMax.TotalMilliseconds)
+            {
+                // Cut it in the next round, because a caller may have just chosen this stream.
+                _hasEnded = true;
             }
         }
     }

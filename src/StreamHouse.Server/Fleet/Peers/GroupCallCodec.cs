@@ -2,6 +2,7 @@ using System.Text.Json;
 using Google.Protobuf;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Rpc.Wire;
 
 namespace StreamHouse.Server.Fleet.Peers;
 
@@ -24,7 +25,17 @@ internal static class GroupCallCodec
 
     public static ByteString Encode<T>(T value) => UnsafeByteOperations.UnsafeWrap(JsonSerializer.SerializeToUtf8Bytes(value, value?.GetType() ?? typeof(T)));
 
-    public static T Decode<T>(ByteString json) => JsonSerializer.Deserialize<T>(json.Span)!;
+    public static T Decode<T>(ByteString json)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<T>(json.Span) ?? throw new JsonException("It is null.");
+        }
+        catch (JsonException e)
+        {
+            throw new MalformedMessageException($"The message is not a valid {typeof(T).Name}: {e.Message}", e);
+        }
+    }
 
     /// <summary>Runs a received call. Null if this server does not know its kind.</summary>
     public static Task<ByteString>? Run(string kind, ByteString call, IGroupCoordinator groups, CancellationToken ct) =>

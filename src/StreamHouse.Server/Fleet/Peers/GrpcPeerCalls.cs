@@ -28,6 +28,9 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
     private readonly ConcurrentDictionary<Guid, Peer> _peers = new();
     private readonly ByteString _sender = ByteString.CopyFrom(Guid.NewGuid().ToByteArray(bigEndian: true));
 
+    /// <summary>How long an unused connection stays open. Its stream of appends ends after the first half of this time.</summary>
+    public TimeSpan IdleMax { get; init; } = TimeSpan.FromMinutes(1);
+
     public Task<PeerAnswer> AppendAsync(ClusterNode leader, in PeerAppend append) =>
         Find(leader) is { } peer ? peer.StreamOf(append.Request.Partition).AppendAsync(append)
             : Task.FromResult(new PeerAnswer(PeerArrival.NotSent, AppendResult.Refused(BrokerErrorCode.NotLeader, ExplainNoAddress(leader))));
@@ -41,7 +44,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
             AwaitNewsResponse response = await Require(leader).Client.AwaitNewsAsync(request, deadline: DateTime.UtcNow + wait + TimeSpan.FromSeconds(2));
             return [.. response.News.Select(PeerMessages.Of)];
         }
-        catch (Exception e) when (e is RpcException or BrokerException)
+        catch (Exception e) when (e is RpcException or BrokerException or ObjectDisposedException)
         {
             return null;
         }
@@ -100,6 +103,10 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
         {
             throw new BrokerException(BrokerErrorCode.TimedOut, $"{leader.Describe()} has not answered: {e.Status.Detail}", e);
         }
+        catch (ObjectDisposedException e)
+        {
+            throw new BrokerException(BrokerErrorCode.TimedOut, $"The connection to {leader.Describe()} is closed.", e);
+        }
     }
 
     private static CallOptions OptionsOf(CancellationToken ct) => new(deadline: DateTime.UtcNow + AnswerTimeout, cancellationToken: ct);
@@ -113,20 +120,24 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
     private Peer? Find(ClusterNode node) =>
         _peers.TryGetValue(node.Incarnation, out Peer? known) ? known
         : node.Session.Endpoints.TryGetValue(tls is null ? BoundListener.Grpc : BoundListener.Peers, out string? address)
-            ? _peers.GetOrAdd(node.Incarnation, _ => new Peer(address, tls, log, _sender))
+            ? _peers.GetOrAdd(node.Incarnation, _ => new Peer(address, tls, log, _sender, IdleMax / 2))
         : null;
 
     /// <summary>The connections to one server.</summary>
     private sealed class Peer : IDisposable
     {
         private readonly GrpcChannel[] _channels;
+        private readonly CallInvoker[] _invokers;
         private readonly AppendStream?[] _streams = new AppendStream?[ConnectionsPerServer];
         private readonly ByteString _sender;
+        private readonly TimeSpan _idleMax;
 
-        public Peer(string address, PeerTls? tls, ILogger log, ByteString sender)
+        public Peer(string address, PeerTls? tls, ILogger log, ByteString sender, TimeSpan idleMax)
         {
-            _sender = sender;
-            _channels = [.. Enumerable.Range(0, ConnectionsPerServer).Select(_ => Connect(address, tls, log))];
+            (_sender, _idleMax) = (sender, idleMax);
+            _channels = [.. Enumerable.Range(0, ConnectionsPerServer).Select(_ => Connect(address, tls, log, idleMax))];
+            // Create them now, because a closed channel would throw in the middle of an append.
+            _invokers = Array.ConvertAll(_channels, static c => c.CreateCallInvoker());
             Client = new Rpc.Peer.V1.PeerService.PeerServiceClient(_channels[0]);
         }
 
@@ -139,14 +150,14 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
             lock (_streams)
             {
                 return _streams[index] is { HasEnded: false } open
-                    ? open : _streams[index] = new AppendStream(_channels[index].CreateCallInvoker(), _sender, AnswerTimeout);
+                    ? open : _streams[index] = new AppendStream(_invokers[index], _sender, AnswerTimeout, _idleMax);
             }
         }
 
         public void Dispose() => Array.ForEach(_channels, static c => c.Dispose());
 
         // The callback encrypts the connection, so HTTP must not do it again.
-        private static GrpcChannel Connect(string address, PeerTls? tls, ILogger log) => GrpcChannel.ForAddress(
+        private static GrpcChannel Connect(string address, PeerTls? tls, ILogger log, TimeSpan idleMax) => GrpcChannel.ForAddress(
             address.Replace("https:", "http:", StringComparison.Ordinal), new GrpcChannelOptions
         {
             HttpClient = new HttpClient(new PeerRefusals(log, new SocketsHttpHandler
@@ -157,7 +168,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
                 EnableMultipleHttp2Connections = true,
                 ConnectCallback = tls is null ? null : tls.ConnectAsync,
                 InitialHttp2StreamWindowSize = 8 * 1024 * 1024,
-                PooledConnectionIdleTimeout = TimeSpan.FromMinutes(1),
+                PooledConnectionIdleTimeout = idleMax,
                 ConnectTimeout = TimeSpan.FromSeconds(2),
                 KeepAlivePingDelay = TimeSpan.FromSeconds(5),
                 KeepAlivePingTimeout = TimeSpan.FromSeconds(5),

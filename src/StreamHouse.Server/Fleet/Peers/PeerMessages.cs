@@ -6,6 +6,7 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Rpc.Peer.V1;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Rpc.Wire;
 using AppendRequest = StreamHouse.Rpc.Peer.V1.AppendRequest;
 
 namespace StreamHouse.Server.Fleet.Peers;
@@ -18,7 +19,11 @@ internal static class PeerMessages
         TopicId = Bytes(partition.Topic.Value), Partition = partition.Partition,
     };
 
-    public static TopicPartition Of(PartitionId partition) => new(new TopicId(IdOf(partition.TopicId)), partition.Partition);
+    public static TopicPartition Of(PartitionId? partition) => partition is null
+        ? throw new MalformedMessageException("The message names no partition.") : new(new TopicId(IdOf(partition.TopicId)), partition.Partition);
+
+    public static Guid IdOf(ByteString bytes) =>
+        bytes.Length == 16 ? new(bytes.Span, bigEndian: true) : throw new MalformedMessageException($"An id has {bytes.Length} bytes instead of 16.");
 
     public static AppendRequest Of(in PeerAppend append, ByteString sender, ulong correlation)
     {
@@ -124,6 +129,4 @@ internal static class PeerMessages
         [.. producer.Batches.Select(b => new ProducedBatch(b.FirstSequence, b.LastSequence, b.BaseOffset, b.TimestampMs))]);
 
     private static ByteString Bytes(Guid id) => ByteString.CopyFrom(id.ToByteArray(bigEndian: true));
-
-    private static Guid IdOf(ByteString bytes) => new(bytes.Span, bigEndian: true);
 }

@@ -14,7 +14,21 @@ namespace StreamHouse.Server.Fleet.Peers;
 [BindServiceMethod(typeof(Rpc.Peer.V1.PeerService), "")]
 internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplicationLifetime lifetime) : IServiceMethodProvider<PeerService>
 {
+    /// <summary>Twice the largest batch. The limit for clients does not apply, because the sender may have another one.</summary>
+    private const int RequestBytesMax = 64 * 1024 * 1024;
+
+    /// <summary>The server stops reading a stream while it has this many appends without a sent response.</summary>
+    private const int UnansweredMax = 16 * 1024;
+
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(10);
+
+    /// <summary>Registers the service.</summary>
+    public static void Register(IServiceCollection services, PeerRequests requests)
+    {
+        services.AddSingleton(requests).AddSingleton<PeerService>();
+        services.AddGrpc().AddServiceOptions<PeerService>(static peers => peers.MaxReceiveMessageSize = RequestBytesMax);
+        services.AddSingleton<IServiceMethodProvider<PeerService>>(static s => s.GetRequiredService<PeerService>());
+    }
 
     /// <inheritdoc/>
     public void OnServiceMethodDiscovery(ServiceMethodProviderContext<PeerService> context)
@@ -32,7 +46,8 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
     {
         await context.WriteResponseHeadersAsync(Metadata.Empty);
         Channel<AppendResponse> done = Channel.CreateUnbounded<AppendResponse>(new() { SingleReader = true });
-        Task answering = AnswerAsync(done.Reader, new ResponseBuffer<AppendResponse>(responses, context));
+        using SemaphoreSlim room = new(UnansweredMax);
+        Task answering = AnswerAsync(done.Reader, new ResponseBuffer<AppendResponse>(responses, context), room);
         List<Task> open = [];
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
         try
@@ -41,8 +56,13 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
             while (await requests.MoveNext(end.Token))
             {
                 using IncomingAppend request = requests.Current;
-                Task<AppendResult> append = peer.Append(new Guid(request.Message.Sender.Span, bigEndian: true), PeerMessages.Of(request));
-                open.RemoveAll(static t => t.IsCompleted);
+                await room.WaitAsync(end.Token);
+                Task<AppendResult> append = peer.Append(PeerMessages.IdOf(request.Message.Sender), PeerMessages.Of(request));
+                if (open.Count > 2 * (UnansweredMax - room.CurrentCount))
+                {
+                    // Not for each append, because thousands may wait for one object.
+                    open.RemoveAll(static t => t.IsCompleted);
+                }
                 open.Add(ReportAsync(request.Message.Correlation, append, done.Writer));
             }
         }
@@ -58,15 +78,18 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
         done.TryWrite(PeerMessages.Of(await append, correlation));
 
     // Sends all available responses together.
-    private static async Task AnswerAsync(ChannelReader<AppendResponse> done, ResponseBuffer<AppendResponse> responses)
+    private static async Task AnswerAsync(ChannelReader<AppendResponse> done, ResponseBuffer<AppendResponse> responses, SemaphoreSlim room)
     {
         while (await done.WaitToReadAsync())
         {
+            int count = 0;
             while (done.TryRead(out AppendResponse? next))
             {
                 await responses.AddAsync(next);
+                count++;
             }
             await responses.FlushAsync();
+            room.Release(count);
         }
     }
 
