@@ -33,7 +33,7 @@ public sealed class PeerConnectionTests : IAsyncLifetime
     private ClusterProcess _agent = null!;
     private GrpcTestServer _server = null!;
     private ClusterNode _node = null!;
-    private bool _breaksCalls;
+    private RequestDelegate? _instead;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -98,12 +98,35 @@ public sealed class PeerConnectionTests : IAsyncLifetime
     [Fact]
     public async Task Requests_whose_responses_are_lost_have_an_unknown_outcome_and_are_sent_once()
     {
-        _breaksCalls = true;
+        _instead = static async context =>
+        {
+            context.Response.ContentType = "application/grpc";
+            await context.Response.Body.FlushAsync(CancellationToken.None);
+            await context.Request.Body.ReadExactlyAsync(new byte[1], CancellationToken.None);
+            context.Abort();
+        };
 
         (await AppendAsync(_calls, _node)).Arrival.ShouldBe(PeerArrival.Unknown);
         (await Should.ThrowAsync<BrokerException>(() => _calls.AskGroupAsync(_node, new DeleteGroupCall("g"), Ct))).Code.ShouldBe(BrokerErrorCode.TimedOut);
 
         _requests.ShouldBe(["Append", "AskGroup"]);
+    }
+
+    [Fact]
+    public async Task Server_that_requires_a_certificate_refuses_a_batch_with_its_reason()
+    {
+        _instead = static context =>
+        {
+            context.Response.ContentType = "application/grpc";
+            (context.Response.Headers["grpc-status"], context.Response.Headers["grpc-message"]) = ("16", "No certificate.");
+            return Task.CompletedTask;
+        };
+        for (int i = 0; i < 10; i++)
+        {
+            AppendResult result = (await AppendAsync(_calls, _node)).Result;
+
+            (result.Error, result.Message).ShouldBe((BrokerErrorCode.NotLeader, "No certificate."));
+        }
     }
 
     /// <summary>The connections to a server that has left close at any time. An exception would stop the partition's lane for ever.</summary>
@@ -181,18 +204,10 @@ public sealed class PeerConnectionTests : IAsyncLifetime
     private static ClusterNode NodeAt(string address) => new(
         new Session(Guid.NewGuid(), "agent", new Dictionary<string, string> { ["grpc"] = $"http://{address}" }), 1, false, false, SessionReport.None);
 
-    private async Task ServeAsync(HttpContext context, RequestDelegate serve)
+    private Task ServeAsync(HttpContext context, RequestDelegate serve)
     {
         _requests.Enqueue(context.Request.Path.Value!.Split('/')[^1]);
-        if (!_breaksCalls)
-        {
-            await serve(context);
-            return;
-        }
-        context.Response.ContentType = "application/grpc";
-        await context.Response.Body.FlushAsync(CancellationToken.None);
-        await context.Request.Body.ReadExactlyAsync(new byte[1], CancellationToken.None);
-        context.Abort();
+        return (_instead ?? serve)(context);
     }
 
     private async Task<PeerAnswer> AppendAsync(GrpcPeerCalls calls, ClusterNode leader, int partition = 0)

@@ -23,6 +23,7 @@ internal sealed class AppendStream
     private long _correlation;
     private long _usedAt = Environment.TickCount64;
     private volatile bool _hasEnded;
+    private PeerAnswer _unsent;
 
     public AppendStream(CallInvoker server, ByteString sender, TimeSpan answerTimeout, TimeSpan idleMax)
     {
@@ -42,7 +43,7 @@ internal sealed class AppendStream
         Volatile.Write(ref _usedAt, open.SentAt);
         if (!_outgoing.Writer.TryWrite((correlation, append)) && _open.TryRemove(correlation, out _))
         {
-            open.Answer.TrySetResult(Failed(PeerArrival.NotSent, "The connection to the partition's leader has just ended."));
+            open.Answer.TrySetResult(_unsent);
         }
         return open.Answer.Task;
     }
@@ -50,12 +51,13 @@ internal sealed class AppendStream
     private async Task RunAsync(CallInvoker server)
     {
         string reason = "The partition's leader has ended the connection.";
+        bool isRefused = false;
         using CancellationTokenSource cut = new();
         try
         {
             using AsyncDuplexStreamingCall<AppendRequest, AppendResponse> call =
                 server.AsyncDuplexStreamingCall(Rpc.Peer.V1.PeerService.Append, null, new CallOptions(cancellationToken: cut.Token));
-            Task writing = WriteAsync(call, cut);
+            Task writing = WriteAsync(call, cut.Token);
             Task watching = WatchAsync(cut);
             try
             {
@@ -78,29 +80,31 @@ internal sealed class AppendStream
         catch (Exception e) when (IsBroken(e))
         {
             reason = e is RpcException failure ? failure.Status.Detail : e.Message;
+            isRefused = e is RpcException { StatusCode: StatusCode.Unauthenticated };
         }
         finally
         {
             _hasEnded = true;
+            _unsent = Failed(isRefused ? PeerArrival.Answered : PeerArrival.NotSent, reason);
             _outgoing.Writer.TryComplete();
             // Complete the appends only now, when nothing reads their buffers any more.
             foreach (ulong correlation in _open.Keys)
             {
                 if (_open.TryRemove(correlation, out Open? open))
                 {
-                    open.Answer.TrySetResult(Failed(open.IsSent ? PeerArrival.Unknown : PeerArrival.NotSent, reason));
+                    open.Answer.TrySetResult(open.IsSent && !isRefused ? Failed(PeerArrival.Unknown, reason) : _unsent);
                 }
             }
         }
     }
 
-    private async Task WriteAsync(AsyncDuplexStreamingCall<AppendRequest, AppendResponse> call, CancellationTokenSource cut)
+    private async Task WriteAsync(AsyncDuplexStreamingCall<AppendRequest, AppendResponse> call, CancellationToken ct)
     {
         try
         {
             // Wait until the server accepts the stream. If it is gone, the batches are certainly not stored and may go to the next leader.
-            await call.ResponseHeadersAsync.WaitAsync(cut.Token);
-            await foreach ((ulong correlation, PeerAppend append) in _outgoing.Reader.ReadAllAsync(cut.Token))
+            await call.ResponseHeadersAsync.WaitAsync(ct);
+            await foreach ((ulong correlation, PeerAppend append) in _outgoing.Reader.ReadAllAsync(ct))
             {
                 if (_open.TryGetValue(correlation, out Open? open))
                 {
@@ -111,8 +115,7 @@ internal sealed class AppendStream
         }
         catch (Exception e) when (IsBroken(e))
         {
-            // The reading side reports the failure.
-            cut.Cancel();
+            // The reading side reports the failure, after the responses that have arrived.
         }
     }
 
@@ -141,7 +144,7 @@ internal sealed class AppendStream
         e is RpcException or OperationCanceledException or IOException or HttpRequestException or InvalidOperationException;
 
     private static PeerAnswer Failed(PeerArrival arrival, string reason) =>
-        new(arrival, AppendResult.Refused(arrival == PeerArrival.NotSent ? BrokerErrorCode.NotLeader : BrokerErrorCode.TimedOut, reason));
+        new(arrival, AppendResult.Refused(arrival == PeerArrival.Unknown ? BrokerErrorCode.TimedOut : BrokerErrorCode.NotLeader, reason));
 
     private sealed class Open(long sentAt)
     {
