@@ -1,7 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using System.Text;
 using System.Text.RegularExpressions;
 using StreamHouse.IntegrationTests.Cli;
@@ -21,7 +19,7 @@ internal sealed partial class GuideShell : IDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(8);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-guide-").FullName;
-    private readonly int[] _ports = FindFreePorts(DefaultPorts.Length);
+    private readonly int[] _ports = [.. DefaultPorts.Select(_ => FreePorts.Next())];
 
     private string Checkout => Path.Combine(_folder, "streamhouse");
 
@@ -113,15 +111,6 @@ internal sealed partial class GuideShell : IDisposable
 
     private string ReadIfExists(string name) =>
         Path.Combine(_folder, name) is var path && File.Exists(path) ? File.ReadAllText(path) : "";
-
-    private static int[] FindFreePorts(int count)
-    {
-        TcpListener[] listeners = [.. Enumerable.Range(0, count).Select(_ => new TcpListener(IPAddress.Loopback, 0))];
-        Array.ForEach(listeners, l => l.Start());
-        int[] ports = [.. listeners.Select(l => ((IPEndPoint)l.LocalEndpoint).Port)];
-        Array.ForEach(listeners, l => l.Dispose());
-        return ports;
-    }
 
     [GeneratedRegex(@"^(\./run\.sh[^#\n]*?) &(?=\s|$)", RegexOptions.Multiline)]
     private static partial Regex RunInBackground();

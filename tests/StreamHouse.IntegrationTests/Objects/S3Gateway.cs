@@ -1,7 +1,6 @@
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
 
 [assembly: AssemblyFixture(typeof(S3Gateway))]
 
@@ -32,7 +31,7 @@ public sealed class S3Gateway : IAsyncDisposable
 
     private async Task<string> StartAsync()
     {
-        int port = FreePort();
+        int port = FreePorts.Next();
         await ScriptAsync("start", _folder, $"{port}");
         return $"http://127.0.0.1:{port}";
     }
@@ -53,12 +52,5 @@ public sealed class S3Gateway : IAsyncDisposable
             folder = Path.GetDirectoryName(folder);
         }
         return Path.Combine(folder ?? throw new FileNotFoundException($"{path} is not above the tests."), path);
-    }
-
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 }
