@@ -17,11 +17,20 @@ internal sealed class ApiServers : Scenario
 
     public override async Task RunAsync(SimRun run)
     {
+        await StartAsync(run, Partitions);
+        TimeSpan length = TimeSpan.FromSeconds(run.Random.Between(60, 300));
+        await run.WorkAsync(FaultPlan.Draw(run.Random.Fork(), run.World.Nodes.Count, length), length);
+        await SharedCluster.FinishAsync(run);
+    }
+
+    /// <summary>Starts two agents and two API servers, and adds the clients of one topic.</summary>
+    public static async Task StartAsync(SimRun run, int partitions)
+    {
         await SharedCluster.StartAsync(run, nodes: 2, others: 2);
         TopicDescription topic = await run.World.Nodes[0].Broker!.TopicAdmin.CreateAsync(
-            "topic", Partitions, Durability.Object, EngineOptions.Topic, CancellationToken.None);
+            "topic", partitions, Durability.Object, EngineOptions.Topic, CancellationToken.None);
         run.Model.Topics.Add(new TopicModel(topic));
-        for (int p = 0; p < Partitions; p++)
+        for (int p = 0; p < partitions; p++)
         {
             TopicPartition partition = new(topic.Id, p);
             run.Add(new ProducerActor(run.World, run.Model, $"{p}.p", partition, new ProducerPlan()));
@@ -33,8 +42,5 @@ internal sealed class ApiServers : Scenario
         }
         run.AddGroup("group");
         run.Add(new FencerActor(run.World, "fencer"));
-        TimeSpan length = TimeSpan.FromSeconds(run.Random.Between(60, 300));
-        await run.WorkAsync(FaultPlan.Draw(run.Random.Fork(), 4, length), length);
-        await SharedCluster.FinishAsync(run);
     }
 }

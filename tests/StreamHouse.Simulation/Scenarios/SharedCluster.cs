@@ -67,6 +67,14 @@ internal sealed class SharedCluster : Scenario
         {
             await LostCoordinator.CheckAsync(run, group);
         }
+        await FinishClientsAsync(run);
+        await BucketAudit.WaitAsync(run);
+        await CheckLogsAsync(run);
+    }
+
+    /// <summary>Lets all clients finish, then checks the topics and the groups.</summary>
+    public static async Task FinishClientsAsync(SimRun run)
+    {
         await run.FinishAsync(TimeSpan.FromMinutes(5));
         // Wait until every process has seen the last topic changes.
         await run.Kernel.DelayAsync(TimeSpan.FromSeconds(10));
@@ -75,7 +83,11 @@ internal sealed class SharedCluster : Scenario
         {
             await FinalAudit.CheckGroupAsync(run.Model, group, (await CoordinatorAsync(run, group)).Broker!);
         }
-        await BucketAudit.WaitAsync(run);
+    }
+
+    /// <summary>Checks the records and the manifest of every partition.</summary>
+    public static async Task CheckLogsAsync(SimRun run)
+    {
         foreach (PartitionModel model in run.Model.Partitions.Values.Where(p => !p.Deleted))
         {
             (long start, List<ulong> records) = await ReadFromLeaderAsync(run, model.Partition);
