@@ -97,11 +97,13 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         _topics = new TopicAdmin(
             ports.Metadata, _catalog, _led, options.Topics, _settings, _leadership, cluster, ports.Random, ports.Clock, ports.Metrics,
             _loops, ports.Loggers.CreateLogger<TopicAdmin>());
+        AgentCheck? agents = null;
         if (shared is { Capacity: 0 } && cluster is not null)
         {
             _forwarder = new Forwarder(
                 ports.PeerCalls ?? throw new ArgumentException("A process that leads no partitions needs PeerCalls.", nameof(ports)),
                 cluster, _catalog, _memory, ports.Random, ports.Clock, options.Break);
+            agents = new AgentCheck(ports.PeerCalls, cluster, shared.AgentGroup);
         }
         AgentGroupStore groups = new(ports.Metadata, shared?.AgentGroup ?? "");
         PartitionMarks marks = new(ports.Metadata, cluster, ports.Clock);
@@ -126,6 +128,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
                 ports.Metadata, cluster, shared, _leadership, _catalog, hidden, _led, shards, handOver, options.Break, ports.Metrics, ports.Clock, leases);
             _member = new ClusterMember(ports, shared, _leadership, cluster, keeper, _storage.Objects, _topics, _loops, OnFault);
             _topics.AwaitLeaders = _member.AwaitLeadersAsync;
+            _topics.Announce = ports.PeerCalls is { } peers ? new TopicAnnouncer(peers, cluster, shared).AnnounceAsync : null;
             Groups = _forwarder is null ? shards : new RemoteGroups(shards, _forwarder);
             admin = new ClusterAdmin(ports.Metadata, cluster, shared, ports.Clock);
         }
@@ -164,7 +167,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             start.ClusterId, ports, _catalog, _forwarder, followed, followerReads, linearizable, offsets, _epochs, marks);
         Peer = new PeerRequests(_requests.Append, _led, slices, ports.Clock, options.Break);
         Cluster = new LocalCluster(cluster, _member, admin, _settings);
-        HealthMonitor health = new(ports, CheckMetadataAsync, _storage, _memory, _catalog, _forwarder is null || _member is null ? null : _member.FindAgentFault);
+        HealthMonitor health = new(ports, CheckMetadataAsync, _storage, _memory, _catalog, agents);
         Server = new LocalServer(options, _leadership, ports.Metadata, health, _catalog, _led, marks, Describe, forwardsAll: _forwarder is not null);
         _nodeLog.SpaceChanged += _memory.WakeWaiters;
     }

@@ -90,6 +90,10 @@ internal sealed class ClusterAdmin(IMetadataStore store, ClusterFollower cluster
     private static void ThrowIfCannotLead(ClusterView view, TopicDescription topic, string agentId)
     {
         ClusterNode node = view.Nodes.FirstOrDefault(n => n.AgentId == agentId) ?? throw ClusterReport.NotRunning(agentId, view.Nodes);
+        if (node.Session.Capacity == 0)
+        {
+            throw new BrokerException(BrokerErrorCode.InvalidRequest, $"'{agentId}' is an API server, which leads no partitions. Name an agent.");
+        }
         if (node.Session.AgentGroup != topic.AgentGroup)
         {
             throw new BrokerException(

@@ -54,15 +54,6 @@ internal sealed class PeerKeeper(
         }
     }
 
-    /// <summary>Whether there is a connection to a process.</summary>
-    public bool Reaches(Guid process)
-    {
-        lock (_lock)
-        {
-            return _watched.TryGetValue(process, out Peer? peer) && peer.LostAt is null;
-        }
-    }
-
     /// <summary>Ends all watches.</summary>
     public void Stop()
     {

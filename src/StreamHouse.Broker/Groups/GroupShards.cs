@@ -53,9 +53,9 @@ internal sealed class GroupShards : IGroupCoordinator, IAsyncDisposable
         metrics.Observe(BrokerGauge.GroupMembers, () => Led.Sum(led => led.Coordinator.Table.MemberCount));
     }
 
-    /// <summary>The processes that coordinate groups now.</summary>
-    public IReadOnlyList<ClusterNode> Coordinators => _hidden.Find(_topic) is { } topic
-        ? [.. Enumerable.Range(0, Count).Select(i => _cluster.View.LeaderOf(new TopicPartition(topic.Id, i)).Node).OfType<ClusterNode>().Distinct()]
+    /// <summary>The processes that coordinate groups now. Contains null if a shard has no coordinator.</summary>
+    public IReadOnlyList<ClusterNode?> Coordinators => _hidden.Find(_topic) is { } topic
+        ? [.. Enumerable.Range(0, Count).Select(i => _cluster.View.LeaderOf(new TopicPartition(topic.Id, i)).Node).Distinct()]
         : [];
 
     private IEnumerable<LedShard> Led => _led.OfType<LedShard>();

@@ -65,15 +65,6 @@ internal sealed class ClusterMember : IAsyncDisposable
     /// <summary>See <see cref="ProcessSession.IsSure"/>.</summary>
     public bool IsSure => _session.IsSure;
 
-    /// <summary>Explains why this process cannot reach any agent of its agent group. Null if it can reach at least one.</summary>
-    public string? FindAgentFault()
-    {
-        List<ClusterNode> agents = [.. _cluster.View.Nodes.Where(n => n.Session.Capacity > 0 && n.Session.AgentGroup == _options.AgentGroup)];
-        return agents.Count == 0 ? "No agent is running in this server's agent group. Start one."
-            : _peers is null || agents.Exists(a => _peers.Reaches(a.Incarnation)) ? null
-            : $"There is no connection to any of the {agents.Count} agents: {string.Join(", ", agents.Take(3).Select(a => a.Describe()))}.";
-    }
-
     /// <summary>The agent's permanent number, once started.</summary>
     public int NodeId { get; private set; }
 

@@ -139,7 +139,7 @@ internal sealed class ForwardLane(Forwarder forwarder)
         {
             refused = [.. _open];
             _open.Clear();
-            (_isStopped, _retries) = (false, 0);
+            (_isStopped, _retries, _attempt, _position) = (false, 0, _attempt + 1, 0);
             AppendResult last = default;
             foreach (Forwarded append in refused)
             {

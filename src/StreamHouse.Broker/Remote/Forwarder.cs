@@ -38,6 +38,12 @@ internal sealed class Forwarder(
             // The leader would refuse it too. But a batch that is too large breaks the connection, which others share.
             return Task.FromResult(refusal);
         }
+        if (request.Batch.Length > memory.Options.WaitingBytesMax)
+        {
+            return Task.FromResult(AppendResult.Refused(
+                BrokerErrorCode.BatchTooLarge,
+                $"An API server forwards batches of at most {memory.Options.WaitingBytesMax} bytes. Send smaller ones, or raise Tail:WaitingBytesMax."));
+        }
         return _lanes.GetOrAdd(request.Partition, static (_, f) => new ForwardLane(f), this).Append(request);
     }
 

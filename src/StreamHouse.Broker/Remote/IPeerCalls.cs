@@ -33,6 +33,9 @@ public interface IPeerCalls
     /// <exception cref="BrokerException">The process refused the request, or did not answer.</exception>
     Task<long> DeleteRecordsAsync(ClusterNode leader, TopicPartition partition, long offset, CancellationToken ct);
 
+    /// <summary>Makes a process read the topics from the metadata. Waits a second at most and ignores failures, because the process also polls.</summary>
+    Task RefreshTopicsAsync(ClusterNode server);
+
     /// <summary>Closes the connections to processes that have left the cluster.</summary>
     void Forget(Func<Guid, bool> hasLeft);
 }

@@ -47,8 +47,13 @@ internal sealed class RemoteGroups(GroupShards shards, Forwarder forwarder) : IG
     public async Task<IReadOnlyList<GroupListing>> ListAsync(GroupFilter filter, CancellationToken ct)
     {
         List<GroupListing> all = [];
-        foreach (ClusterNode coordinator in shards.Coordinators)
+        await forwarder.FindLeadersAsync();
+        foreach (ClusterNode? coordinator in shards.Coordinators)
         {
+            if (coordinator is null)
+            {
+                throw new BrokerException(BrokerErrorCode.NotLeader, "Some groups have no coordinator now, so the list would be incomplete. Retry.");
+            }
             all.AddRange(await forwarder.AskGroupAsync(coordinator, new ListGroupsCall(), ct));
         }
         return [.. all.Where(filter.Allows).OrderBy(g => g.Group, StringComparer.Ordinal)];

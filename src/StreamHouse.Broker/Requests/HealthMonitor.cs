@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Health;
 using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Remote;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
@@ -13,24 +14,25 @@ namespace StreamHouse.Broker.Requests;
 /// <param name="health">The results of earlier writes and checks.</param>
 /// <param name="memory">The records that are not in objects yet.</param>
 /// <param name="topics">The topics.</param>
-/// <param name="findAgentFault">Explains why no agent can be reached. Null if this process leads partitions itself.</param>
+/// <param name="agentCheck">Checks the agents. Null if this process leads partitions itself.</param>
 internal sealed class HealthMonitor(
     BrokerPorts ports, Func<CancellationToken, Task> checkMetadata, StorageHealth health, TailMemory memory, TopicCatalog topics,
-    Func<string?>? findAgentFault)
+    AgentCheck? agentCheck)
 {
     /// <summary>Checks both stores at the same time. A store without a response when <paramref name="ct"/> is cancelled counts as failing.</summary>
     public async Task<HealthReport> CheckAsync(CancellationToken ct)
     {
         Task metadata = checkMetadata(ct);
         Task objects = ports.Objects.CheckAsync(ct);
+        Task<string?>? agentFault = agentCheck?.FindFaultAsync(ct);
         await RecordAsync(metadata, health.Metadata, ct);
         await RecordAsync(objects, health.Objects, ct);
         HealthCheck[] checks = [health.Metadata.Describe("metadata"), health.Objects.Describe("objectStore")];
-        if (findAgentFault is null)
+        if (agentFault is null)
         {
             return new HealthReport(StateOf(checks[0], checks[1]), checks);
         }
-        HealthCheck agents = new("agents", findAgentFault(), null);
+        HealthCheck agents = new("agents", await agentFault, null);
         return new HealthReport(agents.Error is null ? StateOf(checks[0], checks[1]) : HealthState.Unavailable, [.. checks, agents]);
     }
 
@@ -58,7 +60,7 @@ internal sealed class HealthMonitor(
         {
             return HealthState.Ready;
         }
-        bool acceptsRecords = findAgentFault is null && memory.UntieredBytes < memory.Options.UntieredBytesMax
+        bool acceptsRecords = agentCheck is null && memory.UntieredBytes < memory.Options.UntieredBytesMax
             && (topics.Count == 0 || topics.All.Any(t => t.Durability == Durability.Local));
         return metadata.Error is null && acceptsRecords ? HealthState.Degraded : HealthState.Unavailable;
     }

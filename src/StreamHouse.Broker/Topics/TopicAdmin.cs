@@ -29,6 +29,9 @@ internal sealed class TopicAdmin(
     /// <summary>Waits until a new topic's partitions have leaders. Null for a unified server, which leads them at once.</summary>
     public Func<TopicDescription, Task>? AwaitLeaders { get; set; }
 
+    /// <summary>Makes the API servers read a change. Null for a unified server.</summary>
+    public Func<Task>? Announce { get; set; }
+
     public Durability DurabilityDefault => options.DurabilityDefault;
 
     public TopicDescription CheckNew(string name, int? partitionCount, Durability? durability, TopicConfig config)
@@ -162,7 +165,14 @@ internal sealed class TopicAdmin(
         ct);
 
     // The change completes even if the caller stops waiting.
-    private static Task<T> AnswerAsync<T>(Task<T> change, CancellationToken ct) => StorageFaults.TranslateAsync(() => change.WaitAsync(ct));
+    private Task<T> AnswerAsync<T>(Task<T> change, CancellationToken ct) => StorageFaults.TranslateAsync(() => AnnouncedAsync(change).WaitAsync(ct));
+
+    private async Task<T> AnnouncedAsync<T>(Task<T> change)
+    {
+        T result = await change;
+        await (Announce?.Invoke() ?? Task.CompletedTask);
+        return result;
+    }
 
     private async Task<TopicDescription> LedAsync(Task<TopicDescription> change)
     {

@@ -80,6 +80,7 @@ internal static class ClusterOutput
         Fields fields = new Fields()
             .Add("agent", agent.Id)
             .Add("node", Text(agent.NodeId))
+            .Add("role", agent.Capacity == 0 ? "api" : "agent")
             .Add("state", NameOf(agent.State))
             .Add("version", agent.Version)
             .Add("zone", agent.Zone.Length > 0 ? agent.Zone : "none")

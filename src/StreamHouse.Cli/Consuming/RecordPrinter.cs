@@ -136,7 +136,16 @@ internal sealed class RecordPrinter(StreamHouseClient client, ConsumeRequest req
         {
             consumer.Seek(batch.Topic, batch.Partition, ConsumerStart.At(next));
         }
-        await consumer.CommitAsync(ct);
+        try
+        {
+            await consumer.CommitAsync(ct);
+        }
+        catch (StreamHouseException e) when (request.Follows && _left != 0
+            && (e.IsRetriable || e.Code is StreamHouseErrorCode.UnknownMember or StreamHouseErrorCode.IllegalGeneration))
+        {
+            // With --follow, the command outlasts a fail-over. The next commit includes these records.
+            terminal.Error.WriteLine($"The group's offsets were not committed, so it may receive some records again. {e.Message}");
+        }
     }
 
     /// <summary>Writes the records of a batch below an end offset, up to the limit.</summary>

@@ -1,3 +1,4 @@
+using System.Security.Authentication;
 using Grpc.Core;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.V1;
@@ -63,9 +64,13 @@ internal static class ErrorMapping
     public static StreamHouseErrorCode CodeOf(ErrorCode code) =>
         Enum.IsDefined(code) ? (StreamHouseErrorCode)(int)code : StreamHouseErrorCode.Internal;
 
+    // If the connect timeout passes during the handshake, a cancellation wraps the error.
+    private static bool IsHandshakeFailure(Exception e) =>
+        e is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError } || e.GetBaseException() is AuthenticationException;
+
     private static string MessageOf(RpcException failure) => failure.Status.DebugException switch
     {
-        HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError } e =>
+        { } e when IsHandshakeFailure(e) =>
             $"The TLS handshake failed: {e.GetBaseException().Message} For a server without TLS, use an address with http://.",
         HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse }
             or HttpRequestException { InnerException: HttpProtocolException { ErrorCode: Http11Required } } =>

@@ -42,7 +42,7 @@ public sealed record ServerOptions : IValidatableObject
     /// <summary>Whether the server runs alone or in a fleet.</summary>
     public ServerMode Mode { get; init; }
 
-    /// <summary>What the server does in a fleet. A unified server ignores it.</summary>
+    /// <summary>What the server does in a fleet.</summary>
     public ServerRole Role { get; init; }
 
     /// <summary>Folder for all of the server's data. The server creates it if it is missing. A distributed server needs no folder and ignores this.</summary>
@@ -114,6 +114,10 @@ public sealed record ServerOptions : IValidatableObject
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
+        if (Role != ServerRole.All && Mode != ServerMode.Distributed)
+        {
+            yield return new ValidationResult($"{Role} is a role in a fleet. Set Mode=Distributed too.", [nameof(Role)]);
+        }
         IPAddress? address = ParseAddress(Bind);
         if (address is null)
         {

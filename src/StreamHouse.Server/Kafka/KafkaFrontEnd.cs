@@ -78,7 +78,7 @@ internal static class KafkaFrontEnd
         handlers.Add(new OffsetFetchHandler(broker));
         handlers.Add(new OffsetDeleteHandler(broker));
         handlers.Add(new DescribeGroupsHandler(broker.Groups));
-        handlers.Add(new ListGroupsHandler(broker.Groups));
+        handlers.Add(new ListGroupsHandler(broker, directory));
         handlers.Add(new DeleteGroupsHandler(broker.Groups, clock));
     }
 

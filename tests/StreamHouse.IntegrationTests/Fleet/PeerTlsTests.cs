@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Grpc.Net.Client;
+using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Server;
 using StreamHouse.IntegrationTests.Support;
@@ -35,6 +36,8 @@ public sealed class PeerTlsTests(S3Server s3) : IClassFixture<S3Server>, IDispos
         error.Status.Detail.ShouldContain("accepts other servers only with a certificate");
         stranger.Log.ShouldContain("This server accepts other servers only with a certificate. Set Peers:TlsCertificatePath on both");
         agent.Log.ShouldContain("as a server of this fleet: it uses the gRPC port, without a certificate");
+        using HttpCalls http = new(stranger.Http);
+        await http.UntilFailingAsync(["agents"]);
         (await api.StopAsync()).ShouldBe(ExitCode.Success, api.Log);
     }
 

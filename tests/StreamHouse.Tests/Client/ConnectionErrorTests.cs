@@ -33,7 +33,7 @@ public sealed class ConnectionErrorTests
         using TcpClient first = new();
         await first.ConnectAsync((IPEndPoint)full.LocalEndPoint!);
 
-        (await MessageAsync($"http://{full.LocalEndPoint}")).ShouldContain("ConnectTimeout");
+        (await MessageAsync($"http://{full.LocalEndPoint}", connectTimeoutMs: 300)).ShouldContain("ConnectTimeout");
     }
 
     [Fact]
@@ -61,11 +61,11 @@ public sealed class ConnectionErrorTests
         (await MessageAsync(address)).ShouldStartWith("The TLS handshake failed: The remote certificate");
     }
 
-    private static async Task<string> MessageAsync(string address)
+    private static async Task<string> MessageAsync(string address, int connectTimeoutMs = 5000)
     {
         await using StreamHouseClient client = new(new StreamHouseClientOptions
         {
-            Addresses = [address], CallTimeout = TimeSpan.FromSeconds(2), ConnectTimeout = TimeSpan.FromMilliseconds(300),
+            Addresses = [address], CallTimeout = TimeSpan.FromSeconds(2), ConnectTimeout = TimeSpan.FromMilliseconds(connectTimeoutMs),
         });
         return (await Should.ThrowAsync<StreamHouseException>(client.Admin.GetTopicAsync("t"))).Message;
     }

@@ -128,6 +128,44 @@ public sealed class ApiServerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task It_knows_a_change_of_topics_when_another_server_has_acknowledged_it()
+    {
+        ITopicAdmin admin = _agent.Broker.TopicAdmin;
+
+        await admin.DeleteAsync(_topic.Id, Ct);
+        _api.Broker.Topics.Find("t").ShouldBeNull();
+        TopicDescription again = await admin.CreateAsync("t", 1, null, TopicConfig.Default, Ct);
+        _api.Broker.Topics.Find("t").ShouldNotBeNull().Id.ShouldBe(again.Id);
+        await admin.AddPartitionsAsync(again.Id, 2, Ct);
+        _api.Broker.Topics.Find("t").ShouldNotBeNull().Partitions.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task Groups_without_a_coordinator_are_an_error_and_not_an_empty_list()
+    {
+        await _api.JoinAsync("g");
+        await _rig.KillAsync(_agent);
+        await _rig.KillAsync(_rig.Find("b"));
+
+        (await Should.ThrowAsync<BrokerException>(_api.Groups.ListAsync(GroupFilter.All, Ct))).Code.ShouldBe(BrokerErrorCode.NotLeader);
+    }
+
+    [Fact]
+    public async Task A_batch_that_can_never_be_forwarded_is_too_large()
+    {
+        await _api.Broker.TopicAdmin.SetConfigAsync(_topic.Id, TopicConfig.Default.With("max.message.bytes", "100000000"), Ct);
+
+        AppendResult result = await AppendAsync(0, new byte[EngineRig.Options.Tail.WaitingBytesMax + 1]);
+
+        result.Error.ShouldBe(BrokerErrorCode.BatchTooLarge);
+        result.Message.ShouldNotBeNull().ShouldContain("Tail:WaitingBytesMax");
+    }
+
+    [Fact]
+    public async Task A_partition_cannot_be_moved_to_it() =>
+        (await Should.ThrowAsync<BrokerException>(_agent.Broker.Cluster.Admin.MoveAsync(Of(0), "api", Ct))).Message.ShouldContain("is an API server");
+
+    [Fact]
     public async Task Readiness_names_missing_agents()
     {
         (await _api.Broker.Server.CheckHealthAsync(Ct)).State.ShouldBe(HealthState.Ready);
@@ -138,6 +176,18 @@ public sealed class ApiServerTests : IAsyncLifetime
 
         report.State.ShouldBe(HealthState.Unavailable);
         report.Checks.Single(c => c.Name == "agents").Error.ShouldBe("No agent is running in this server's agent group. Start one.");
+    }
+
+    [Fact]
+    public async Task Readiness_needs_the_answer_of_one_agent()
+    {
+        string? reachable = null;
+        DirectPeerCalls peers = new(node => node.AgentId == reachable ? _rig.Find(node.AgentId).Broker : null);
+        ClusterProcess api = await _rig.AddAsync("api-2", capacity: 0, peers: peers);
+
+        (await api.Broker.Server.CheckHealthAsync(Ct)).Checks.Single(c => c.Name == "agents").Error.ShouldStartWith("No agent answers");
+        reachable = _api.Broker.Cluster.View!.LeaderOf(Of(0)).Node!.AgentId;
+        (await api.Broker.Server.CheckHealthAsync(Ct)).State.ShouldBe(HealthState.Ready);
     }
 
     /// <summary>Such a batch must not reach the lane of its partition, where it would stop the ones behind it.</summary>

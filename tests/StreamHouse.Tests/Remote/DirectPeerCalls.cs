@@ -41,6 +41,8 @@ internal sealed class DirectPeerCalls(Func<ClusterNode, LocalBroker?> find) : IP
     public Task<long> DeleteRecordsAsync(ClusterNode leader, TopicPartition partition, long offset, CancellationToken ct) =>
         Require(leader).Partitions.DeleteRecordsAsync(partition, offset, ct);
 
+    public Task RefreshTopicsAsync(ClusterNode server) => find(server)?.Cluster.ReadAsync(isFresh: true) ?? Task.CompletedTask;
+
     public void Forget(Func<Guid, bool> hasLeft)
     {
         // There are no connections.

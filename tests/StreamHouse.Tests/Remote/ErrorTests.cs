@@ -273,6 +273,8 @@ public sealed class ErrorTests : IAsyncLifetime
         public Task<long> DeleteRecordsAsync(ClusterNode leader, TopicPartition partition, long offset, CancellationToken ct) =>
             _calls.DeleteRecordsAsync(leader, partition, offset, ct);
 
+        public Task RefreshTopicsAsync(ClusterNode server) => _calls.RefreshTopicsAsync(server);
+
         public void Forget(Func<Guid, bool> hasLeft) => _calls.Forget(hasLeft);
 
         public ValueTask DisposeAsync() => _calls.DisposeAsync();

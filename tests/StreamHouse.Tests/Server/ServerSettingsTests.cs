@@ -116,6 +116,7 @@ public sealed class ServerSettingsTests : IDisposable
     [InlineData("LogLevel=1", "LogLevel: '1' is not one of")]
     [InlineData("GrpcPort=8080", "HttpPort: 8080 is also the port of the gRPC listener")]
     [InlineData("Consume:BytesDefault=33554432", "Consume:BytesDefault: BytesDefault is 33554432. It must not exceed")]
+    [InlineData("Role=api", "Role: Api is a role in a fleet")]
     [InlineData("Mode=together", "Mode: 'together' is not one of Unified, Distributed")]
     [InlineData("Mode=distributed", "Cluster:AgentId: a distributed server needs a permanent name")]
     public void Invalid_value_is_rejected(string assignment, string expected)

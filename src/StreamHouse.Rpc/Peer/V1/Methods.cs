@@ -10,4 +10,5 @@ public static partial class PeerService
     internal static Method<AskGroupRequest, AskGroupResponse> AskGroup => __Method_AskGroup;
     internal static Method<ListProducersRequest, ListProducersResponse> ListProducers => __Method_ListProducers;
     internal static Method<DeleteRecordsRequest, DeleteRecordsResponse> DeleteRecords => __Method_DeleteRecords;
+    internal static Method<RefreshTopicsRequest, RefreshTopicsResponse> RefreshTopics => __Method_RefreshTopics;
 }

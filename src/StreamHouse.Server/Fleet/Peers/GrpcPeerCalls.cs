@@ -50,6 +50,18 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
         }
     }
 
+    public async Task RefreshTopicsAsync(ClusterNode server)
+    {
+        try
+        {
+            await AskAsync(server, static c => c.RefreshTopicsAsync(new RefreshTopicsRequest(), deadline: DateTime.UtcNow.AddSeconds(1)));
+        }
+        catch (BrokerException)
+        {
+            // The server finds the change with its next poll.
+        }
+    }
+
     public async Task<T> AskGroupAsync<T>(ClusterNode coordinator, GroupCall<T> call, CancellationToken ct)
     {
         // No deadline: a join waits for the other members. The connection's pings find a dead server.

@@ -3,6 +3,7 @@ using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Rpc.Peer.V1;
 using StreamHouse.Rpc.Wire;
@@ -14,8 +15,8 @@ namespace StreamHouse.Server.Fleet.Peers;
 [BindServiceMethod(typeof(Rpc.Peer.V1.PeerService), "")]
 internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplicationLifetime lifetime) : IServiceMethodProvider<PeerService>
 {
-    /// <summary>Twice the largest batch. The limit for clients does not apply, because the sender may have another one.</summary>
-    private const int RequestBytesMax = 64 * 1024 * 1024;
+    /// <summary>The largest batch and its fields. The limit for clients does not apply, because the sender may have another one.</summary>
+    private static readonly int RequestBytesMax = BufferPool.RentBytesMax + (64 * 1024);
 
     /// <summary>The server stops reading a stream while it has this many appends without a sent response.</summary>
     private const int UnansweredMax = 16 * 1024;
@@ -40,6 +41,7 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.AskGroup, [], static (service, request, call) => service.AskGroupAsync(request, call));
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.ListProducers, [], static (service, request, call) => service.ListProducersAsync(request, call));
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.DeleteRecords, [], static (service, request, call) => service.DeleteRecordsAsync(request, call));
+        context.AddUnaryMethod(Rpc.Peer.V1.PeerService.RefreshTopics, [], static (service, _, _) => service.RefreshTopicsAsync());
     }
 
     private async Task AppendAsync(IAsyncStreamReader<IncomingAppend> requests, IServerStreamWriter<AppendResponse> responses, ServerCallContext context)
@@ -112,6 +114,12 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
             Answer = await (GroupCallCodec.Run(request.Kind, request.Call, broker.Groups, end.Token)
                 ?? throw new BrokerException(BrokerErrorCode.InvalidRequest, $"The coordinator does not know {request.Kind}. Upgrade that server.")),
         };
+    }
+
+    private async Task<RefreshTopicsResponse> RefreshTopicsAsync()
+    {
+        await broker.ReadTopicsAsync();
+        return new RefreshTopicsResponse();
     }
 
     private async Task<ListProducersResponse> ListProducersAsync(ListProducersRequest request, ServerCallContext context)

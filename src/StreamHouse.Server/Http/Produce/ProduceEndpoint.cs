@@ -111,7 +111,7 @@ internal sealed class ProduceEndpoint(
         }
         int failed = outcomes.Count(o => o.Code is not null);
         Problem problem = Problem.Of(
-            context, refused.Error, $"{failed} of {outcomes.Length} records were rejected: {refused.Message}") with { Records = outcomes };
+            context, refused.Error, $"{failed} of {outcomes.Length} records were not acknowledged: {refused.Message}") with { Records = outcomes };
         return new ProblemResult(problem);
     }
 

@@ -3,13 +3,14 @@ using StreamHouse.Contracts.Groups;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Kafka.Metadata;
 
 namespace StreamHouse.Server.Kafka.Groups;
 
 /// <summary>
 /// Lists the groups that this server coordinates, because clients ask every server of a cluster. All use the classic group protocol.
 /// </summary>
-internal sealed class ListGroupsHandler(IGroupCoordinator groups) : IKafkaHandler<ListGroupsRequest, ListGroupsResponse>
+internal sealed class ListGroupsHandler(IBroker broker, BrokerDirectory directory) : IKafkaHandler<ListGroupsRequest, ListGroupsResponse>
 {
     private const string Classic = "classic";
 
@@ -22,11 +23,17 @@ internal sealed class ListGroupsHandler(IGroupCoordinator groups) : IKafkaHandle
         IReadOnlyList<GroupListing> listed;
         try
         {
-            listed = await groups.ListAsync(new GroupFilter { States = StatesOf(request) }, call.Client.Closed);
+            listed = await broker.Groups.ListAsync(new GroupFilter { States = StatesOf(request) }, call.Client.Closed);
         }
         catch (BrokerException e)
         {
             return Refuse(request, KafkaErrors.OfGroup(e.Code), e.Message);
+        }
+        if (broker.Server.ForwardsAll)
+        {
+            // An API server knows all groups. It lists those for which FindCoordinator names it.
+            BrokerList brokers = await directory.ListAsync(call.Client);
+            listed = [.. listed.Where(g => brokers.FindCoordinator(broker.Groups.ShardOf(g.Group))?.Id == brokers.Self.Id)];
         }
         return new ListGroupsResponse
         {

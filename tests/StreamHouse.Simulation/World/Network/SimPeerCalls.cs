@@ -55,6 +55,18 @@ internal sealed class SimPeerCalls(SimWorld world, SimProcess process) : IPeerCa
     public Task<long> DeleteRecordsAsync(ClusterNode leader, TopicPartition partition, long offset, CancellationToken ct) =>
         AskAsync(leader, broker => broker.Partitions.DeleteRecordsAsync(partition, offset, ct));
 
+    public async Task RefreshTopicsAsync(ClusterNode server)
+    {
+        try
+        {
+            await AskAsync(server, static broker => broker.Cluster.ReadAsync(isFresh: true), TimeSpan.FromSeconds(1));
+        }
+        catch (BrokerException)
+        {
+            // The process finds the change with its next poll.
+        }
+    }
+
     public void Forget(Func<Guid, bool> hasLeft)
     {
         // Simulated connections end with their processes.

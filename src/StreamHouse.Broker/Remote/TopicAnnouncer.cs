@@ -1,0 +1,22 @@
+using StreamHouse.Broker.Cluster;
+
+namespace StreamHouse.Broker.Remote;
+
+/// <summary>
+/// Makes the API servers of an agent group read a change of topics before its client gets the response. A load balancer may send the client's next
+/// request to any of them, and they poll for changes only once a second.
+/// </summary>
+internal sealed class TopicAnnouncer(IPeerCalls peers, ClusterFollower cluster, ClusterMembership membership)
+{
+    /// <summary>Completes when each other API server has answered or timed out.</summary>
+    public async Task AnnounceAsync()
+    {
+        List<Task> calls = [.. cluster.View.Nodes
+            .Where(n => n.Session.Capacity == 0 && n.Session.AgentGroup == membership.AgentGroup && n.AgentId != membership.AgentId)
+            .Select(peers.RefreshTopicsAsync)];
+        foreach (Task call in calls)
+        {
+            await call;
+        }
+    }
+}
