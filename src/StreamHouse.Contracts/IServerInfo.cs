@@ -50,7 +50,7 @@ public sealed record ServerLimits
     /// <summary>The most members of one group.</summary>
     public required int GroupMembersMax { get; init; }
 
-    /// <summary>The longest text with a committed offset, in characters.</summary>
+    /// <summary>The maximum length of a committed offset's metadata, in characters.</summary>
     public required int OffsetMetadataLengthMax { get; init; }
 
     /// <summary>How often expired offsets are removed.</summary>

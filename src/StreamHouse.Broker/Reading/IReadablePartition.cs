@@ -38,7 +38,7 @@ internal interface IReadablePartition
     /// <param name="belowTail">True if the offset is valid but must be read from objects.</param>
     PartitionFetch Read(in FetchPartition request, int bytesMax, bool wholeFirst, FetchHold? hold, out bool belowTail);
 
-    /// <summary>Continues a read in memory, behind the batches that came from objects.</summary>
+    /// <summary>Continues a read in memory, after the batches that came from objects.</summary>
     /// <returns>False if the next batch is in objects, too.</returns>
     bool TryReadOn(PartitionFetch fetch, long offset, int bytesMax);
 

@@ -10,7 +10,7 @@ namespace StreamHouse.Broker.Reading;
 /// <param name="Epoch">The leader's epoch.</param>
 /// <param name="Start">First readable offset.</param>
 /// <param name="HighWatermark">End of the records that readers see.</param>
-/// <param name="End">The next offset to assign.</param>
+/// <param name="End">The next offset to assign. For a followed partition: the end of the acknowledged records.</param>
 internal readonly record struct LogMarks(TopicPartition Partition, long Epoch, long Start, long HighWatermark, long End)
 {
     /// <summary>Checks whether a fetch can be served. Returns the reason if not.</summary>

@@ -45,7 +45,10 @@ internal sealed class FollowedPartition(string topic, Lease lease, Action<Follow
         }
     }
 
-    /// <summary>Whether a read at an offset needs newer marks: a read at the end needs a recent end, others also a recent start.</summary>
+    /// <summary>
+    /// Whether a read at an offset needs newer marks. Beyond the end, it always does. Below the high watermark, all marks must be recent. Otherwise a
+    /// recent confirmation of the end is enough.
+    /// </summary>
     public bool MustRefresh(long offset, TimeSpan ageMax)
     {
         lock (_lock)
@@ -120,7 +123,8 @@ internal sealed class FollowedPartition(string topic, Lease lease, Action<Follow
     public PartitionStatus Describe()
     {
         LogMarks marks = Marks;
-        return new PartitionStatus(Partition, marks.Epoch, marks.Start, marks.HighWatermark, marks.HighWatermark, marks.End, TailBytes: 0, Online: true);
+        return new PartitionStatus(
+            Partition, marks.Epoch, marks.Start, marks.HighWatermark, marks.HighWatermark, marks.End, TailBytes: 0, Online: true);
     }
 
     public (PartitionStatus Status, SortedDictionary<long, long> Starts) DescribeEpochs() => (Describe(), []);

@@ -32,7 +32,7 @@ internal sealed class FollowedPartitions(
     /// <summary>How long a leader waits for new records, and how often the metadata is read if no leader responds.</summary>
     private static readonly TimeSpan AskInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Older marks are read from the metadata. Leaders confirm those of followed partitions more often, so they cost no statement.</summary>
+    /// <summary>A fetch reads marks that are older than this from the metadata. See <see cref="FollowedPartition.MustRefresh"/>.</summary>
     private static readonly TimeSpan AgeMax = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a partition is followed after the last wait of a reader. Consumers usually read again at once.</summary>
@@ -168,7 +168,8 @@ internal sealed class FollowedPartitions(
         }
     }
 
-    // False if another process may lead the partition by now, or if the metadata has shown readers a commit whose answer was lost.
+    // False if another process may lead the partition now. Also false if readers have seen a commit in the metadata that the writer does not know
+    // yet, because the response was lost.
     private bool IsCurrent(IReadablePartition led) => led.ReadRefusal is null
         && !(_partitions.TryGetValue(led.Partition, out FollowedPartition? known) && known.Marks.HighWatermark > led.Describe().HighWatermark);
 
@@ -191,7 +192,8 @@ internal sealed class FollowedPartitions(
     }
 
     private FollowedPartition Create(TopicPartition partition) => new(
-        catalog.Find(partition.Topic)?.Name ?? "", cluster.View.FindLease(partition) ?? new Lease(partition, 0, 0, null, null, 0, 0, TopicDeleted: false),
+        catalog.Find(partition.Topic)?.Name ?? "",
+        cluster.View.FindLease(partition) ?? new Lease(partition, 0, 0, null, null, 0, 0, TopicDeleted: false),
         Follow, clock);
 
     private void Follow(FollowedPartition partition)
@@ -214,7 +216,7 @@ internal sealed class FollowedPartitions(
             {
                 if (FindReadable(partition) != followed || followed.IsIdleFor(FollowedFor))
                 {
-                    // The partition is deleted, led by this process, or idle. Even then a reader may just have begun to wait.
+                    // The partition is deleted, led by this process, or idle. Wake readers in each case, because one may have just begun to wait.
                     _followed.TryRemove(partition, out _);
                     followed.WakeReaders();
                 }
@@ -278,7 +280,7 @@ internal sealed class FollowedPartitions(
             }
             else if (Find(now.Partition) is { } partition)
             {
-                // A leader that has not got the answer to a commit yet would tell its older marks again at once.
+                // A leader's marks lag until it gets the response to its commit. Pause, because it would return the same marks at once.
                 isBehind |= partition.Marks.HighWatermark > now.HighWatermark;
                 manifest.Add(now.Partition, slices);
                 partition.Advance(now);

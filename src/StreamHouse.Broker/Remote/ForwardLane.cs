@@ -14,7 +14,7 @@ namespace StreamHouse.Broker.Remote;
 /// </summary>
 internal sealed class ForwardLane(Forwarder forwarder)
 {
-    /// <summary>Refused batches are resent once at once, then three times after a pause. After that their clients get the refusal.</summary>
+    /// <summary>The first retry is immediate, and three more follow after pauses. Then the clients get the refusal.</summary>
     private const int RetriesMax = 4;
 
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(100);
@@ -174,12 +174,12 @@ internal sealed class ForwardLane(Forwarder forwarder)
 
         public AppendResult? Refusal { get; set; }
 
-        /// <summary>The answer for a batch that may be stored, because the answer of its leader was lost.</summary>
+        /// <summary>The result of an attempt whose response was lost. If it is set, the batch may be stored.</summary>
         public AppendResult? Unknown { get; set; }
 
         public TaskCompletionSource<AppendResult> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        /// <summary>A later refusal does not prove that the batch is not stored, so it must not hide that this is unknown.</summary>
+        /// <summary>Prefers an earlier unknown outcome to a retriable refusal, because the earlier attempt may have stored the batch.</summary>
         public AppendResult Outcome(in AppendResult result) => Unknown is { } unknown && result.Error.IsRetriable() ? unknown : result;
     }
 }

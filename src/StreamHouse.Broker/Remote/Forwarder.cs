@@ -55,9 +55,12 @@ internal sealed class Forwarder(
         {
             return NotSent("No server leads this partition now. Retry.");
         }
-        PeerBreaker breaker = _breakers.GetOrAdd(leader.Incarnation, static (_, f) => new PeerBreaker(f.Clock, f.Random, f.Memory.Options.WaitingBytesMax / 2), this);
+        PeerBreaker breaker = _breakers.GetOrAdd(
+            leader.Incarnation, static (_, f) => new PeerBreaker(f.Clock, f.Random, f.Memory.Options.WaitingBytesMax / 2), this);
         int bytes = append.Request.Batch.Length;
-        return breaker.TryPass(bytes) ? WatchAsync(peers.AppendAsync(leader, append with { Epoch = lead.Epoch }), breaker, bytes) : NotSent($"{leader.Describe()} does not answer. Retry.");
+        return breaker.TryPass(bytes)
+            ? WatchAsync(peers.AppendAsync(leader, append with { Epoch = lead.Epoch }), breaker, bytes)
+            : NotSent($"{leader.Describe()} does not answer. Retry.");
     }
 
     /// <summary>Sends a request to the process that leads a partition. If the partition has moved, finds its new leader and asks once more.</summary>

@@ -30,7 +30,8 @@ public sealed record SyncCall(SyncRequest Request) : GroupCall<SyncResult>
 public sealed record HeartbeatCall(string Group, MemberIdentity Member) : GroupCall<BrokerErrorCode>
 {
     /// <inheritdoc/>
-    public override async Task<BrokerErrorCode> RunAsync(IGroupCoordinator groups, CancellationToken ct) => await groups.HeartbeatAsync(Group, Member, ct);
+    public override async Task<BrokerErrorCode> RunAsync(IGroupCoordinator groups, CancellationToken ct) =>
+        await groups.HeartbeatAsync(Group, Member, ct);
 }
 
 /// <summary>See <see cref="IGroupCoordinator.LeaveAsync"/>.</summary>
@@ -52,7 +53,8 @@ public sealed record CommitCall(string Group, MemberIdentity? Member, IReadOnlyL
 public sealed record FetchOffsetsCall(string Group, IReadOnlyCollection<TopicPartition>? Partitions) : GroupCall<IReadOnlyList<GroupOffset>>
 {
     /// <inheritdoc/>
-    public override Task<IReadOnlyList<GroupOffset>> RunAsync(IGroupCoordinator groups, CancellationToken ct) => groups.FetchOffsetsAsync(Group, Partitions, ct);
+    public override Task<IReadOnlyList<GroupOffset>> RunAsync(IGroupCoordinator groups, CancellationToken ct) =>
+        groups.FetchOffsetsAsync(Group, Partitions, ct);
 }
 
 /// <summary>See <see cref="IGroupCoordinator.DeleteOffsetsAsync"/>.</summary>
@@ -74,12 +76,14 @@ public sealed record DescribeGroupCall(string Group) : GroupCall<GroupDescriptio
 public sealed record ListGroupsCall : GroupCall<IReadOnlyList<GroupListing>>
 {
     /// <inheritdoc/>
-    public override Task<IReadOnlyList<GroupListing>> RunAsync(IGroupCoordinator groups, CancellationToken ct) => groups.ListAsync(GroupFilter.All, ct);
+    public override Task<IReadOnlyList<GroupListing>> RunAsync(IGroupCoordinator groups, CancellationToken ct) =>
+        groups.ListAsync(GroupFilter.All, ct);
 }
 
 /// <summary>See <see cref="IGroupCoordinator.DeleteGroupsAsync"/>.</summary>
 public sealed record DeleteGroupCall(string Group) : GroupCall<IReadOnlyList<BrokerErrorCode>>
 {
     /// <inheritdoc/>
-    public override Task<IReadOnlyList<BrokerErrorCode>> RunAsync(IGroupCoordinator groups, CancellationToken ct) => groups.DeleteGroupsAsync([Group], ct);
+    public override Task<IReadOnlyList<BrokerErrorCode>> RunAsync(IGroupCoordinator groups, CancellationToken ct) =>
+        groups.DeleteGroupsAsync([Group], ct);
 }

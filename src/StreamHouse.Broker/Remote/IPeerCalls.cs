@@ -14,7 +14,7 @@ public interface IPeerCalls
     /// </summary>
     Task<PeerAnswer> AppendAsync(ClusterNode leader, in PeerAppend append);
 
-    /// <summary>Waits until the log of one of these partitions ends at another offset than the caller knows.</summary>
+    /// <summary>Waits until the end of one of these partitions differs from the end that the caller knows.</summary>
     /// <param name="leader">The process that leads them.</param>
     /// <param name="known">The partitions, with the ends that the caller knows.</param>
     /// <param name="wait">The longest wait.</param>
@@ -33,7 +33,9 @@ public interface IPeerCalls
     /// <exception cref="BrokerException">The process refused the request, or did not answer.</exception>
     Task<long> DeleteRecordsAsync(ClusterNode leader, TopicPartition partition, long offset, CancellationToken ct);
 
-    /// <summary>Makes a process read the topics from the metadata. Waits a second at most and ignores failures, because the process also polls.</summary>
+    /// <summary>
+    /// Makes a process read the topics from the metadata. Waits a second at most and ignores failures, because the process also polls.
+    /// </summary>
     Task RefreshTopicsAsync(ClusterNode server);
 
     /// <summary>Closes the connections to processes that have left the cluster.</summary>
@@ -43,13 +45,13 @@ public interface IPeerCalls
 /// <summary>A batch for the leader of its partition.</summary>
 /// <param name="Request">The batch.</param>
 /// <param name="Attempt">
-/// Grows each time the sender begins again after a refusal. The leader refuses everything of an attempt after its first refusal, so that no batch
+/// Increases each time the sender restarts after a refusal. After one refusal, the leader refuses the rest of the attempt, so that no batch
 /// overtakes a refused one.
 /// </param>
 /// <param name="Position">
 /// Number of batches before this one in the attempt. The leader refuses a batch if one before it is missing, because the connection may have lost it.
 /// </param>
-/// <param name="Missing">An earlier batch of the same producer that was refused and has not come back to the sender. Null if there is none.</param>
+/// <param name="Missing">An earlier batch of the same producer that was refused and that the producer has not resent yet, or null.</param>
 public readonly record struct PeerAppend(AppendRequest Request, int Attempt, int Position, RefusedBatch? Missing)
 {
     /// <summary>

@@ -5,7 +5,7 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Remote;
 
 /// <summary>
-/// Keeps the slices that this process has just committed, for other processes that follow the partitions. So these need not read the metadata. Safe
+/// Keeps the slices that this process has just committed, so that processes that follow the partitions need not read the metadata. Safe
 /// for concurrent use.
 /// </summary>
 internal sealed class NewSlices(TimeProvider clock)

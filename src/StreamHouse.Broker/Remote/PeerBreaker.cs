@@ -5,7 +5,7 @@ namespace StreamHouse.Broker.Remote;
 
 /// <summary>
 /// A circuit breaker for one process. It stops requests to a process that does not respond, so that clients get an error at once. After a pause, it
-/// lets one request through to test the process. A silent process never holds more than its share of the memory. Safe for concurrent use.
+/// lets one request through to test the process. A silent process gets no more requests once it holds its share of the memory. Thread-safe.
 /// </summary>
 /// <param name="clock">The clock.</param>
 /// <param name="random">Varies the pauses.</param>
@@ -73,7 +73,7 @@ internal sealed class PeerBreaker(TimeProvider clock, IRandomSource random, long
             Debug.Assert(_openBytes >= 0, "Each request has one outcome.");
             if (_failures >= FailuresMax && !_tries)
             {
-                // The request was sent before the pause, as all that a broken connection loses at once.
+                // This request was sent before the pause. Do not count it, because one broken connection fails many requests at once.
                 return;
             }
             _failures++;

@@ -37,7 +37,8 @@ public sealed class PeerRequests
             lane.UsedAt = _clock.GetTimestamp();
             if (!lane.TryEnter(append) && _broken != EngineBreak.TakeAfterRefusal)
             {
-                return Task.FromResult(lane.Refusal ?? AppendResult.Refused(BrokerErrorCode.NotLeader, "An earlier batch has not arrived. Send both again."));
+                return Task.FromResult(
+                    lane.Refusal ?? AppendResult.Refused(BrokerErrorCode.NotLeader, "An earlier batch has not arrived. Send both again."));
             }
             PartitionWriter? writer = _led.Find(append.Request.Partition);
             if (writer is not null && writer.Epoch != append.Epoch)
@@ -78,7 +79,8 @@ public sealed class PeerRequests
             foreach (KnownEnd end in known)
             {
                 _slices.Follow(end.Partition);
-                if (_led.Find(end.Partition) is not { } partition || !partition.TryWait(waiter, new FetchPartition(end.Partition, end.EndOffset, 0), end.EndOffset))
+                if (_led.Find(end.Partition) is not { } partition
+                    || !partition.TryWait(waiter, new FetchPartition(end.Partition, end.EndOffset, 0), end.EndOffset))
                 {
                     return FindNews(known);
                 }
@@ -151,7 +153,7 @@ public sealed class PeerRequests
         /// <summary>The first refusal of the attempt.</summary>
         public AppendResult? Refusal { get; private set; }
 
-        /// <summary>Counts a batch. False if it may not be appended, because an earlier one was refused or is missing.</summary>
+        /// <summary>Counts a batch. False if its attempt is outdated, or if an earlier batch was refused, is missing or had another epoch.</summary>
         public bool TryEnter(in PeerAppend append)
         {
             if (append.Attempt > _attempt)

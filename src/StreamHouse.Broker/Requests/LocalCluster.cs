@@ -19,7 +19,8 @@ internal sealed class LocalCluster(ClusterFollower? follower, ClusterMember? mem
 
     public async Task<IClusterView?> ReadAsync(bool isFresh = false) => member is null ? null : await member.ReadAsync(isFresh);
 
-    public Task ChangeSettingsAsync(IEnumerable<KeyValuePair<string, string?>> changes, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
+    public Task ChangeSettingsAsync(
+        IEnumerable<KeyValuePair<string, string?>> changes, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
     {
         await settings.ChangeAsync(changes, ct);
         return true;

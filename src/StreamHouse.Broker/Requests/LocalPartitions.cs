@@ -14,7 +14,8 @@ namespace StreamHouse.Broker.Requests;
 /// </summary>
 internal sealed class LocalPartitions(
     Guid clusterId, BrokerPorts ports, TopicCatalog catalog, LedPartitions led, FetchCoordinator fetches, FollowerReads? followerReads,
-    LinearizableReads linearizable, OffsetFinder offsets, EpochHistory epochs, PartitionMarks marks, Func<PartitionWriter, SegmentUploader> uploaderOf)
+    LinearizableReads linearizable, OffsetFinder offsets, EpochHistory epochs, PartitionMarks marks,
+    Func<PartitionWriter, SegmentUploader> uploaderOf)
     : StoredPartitions(clusterId, ports, catalog), IPartitions
 {
     private readonly LogStarts _logStarts = new(ports.Metadata);

@@ -13,7 +13,8 @@ namespace StreamHouse.Broker.Requests;
 
 /// <summary>Reports the state of this process.</summary>
 internal sealed class LocalServer(
-    BrokerOptions options, Leadership leadership, IMetadataStore metadata, HealthMonitor health, TopicCatalog catalog, LedPartitions led, PartitionMarks marks,
+    BrokerOptions options, Leadership leadership, IMetadataStore metadata, HealthMonitor health, TopicCatalog catalog, LedPartitions led,
+    PartitionMarks marks,
     Func<BrokerStatus> status, bool forwardsAll) : IServerInfo
 {
     public Guid Incarnation => leadership.Incarnation;

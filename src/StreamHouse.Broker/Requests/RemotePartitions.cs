@@ -49,17 +49,20 @@ internal sealed class RemotePartitions(
 
     public PartitionStatus Describe(TopicPartition partition) => Follow(partition).Describe();
 
-    public Task<IReadOnlyList<PartitionStatus>> ReadAsync(TopicId topic, CancellationToken ct, bool needsOffsets = true) => StorageFaults.TranslateAsync(() =>
+    public Task<IReadOnlyList<PartitionStatus>> ReadAsync(
+        TopicId topic, CancellationToken ct, bool needsOffsets = true) => StorageFaults.TranslateAsync(() =>
     {
         PartitionStatus[] unknown = [.. PartitionsOf(topic).Select(PartitionStatus.Offline)];
         return needsOffsets ? marks.ReadAsync(unknown, ct) : marks.TryReadAsync(unknown, ct);
     });
 
     public Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(TopicPartition partition, CancellationToken ct) =>
-        StorageFaults.TranslateAsync(() => forwarder.AskLeaderAsync(Require(partition), (peers, leader) => peers.ListProducersAsync(leader, partition, ct)));
+        StorageFaults.TranslateAsync(
+            () => forwarder.AskLeaderAsync(Require(partition), (peers, leader) => peers.ListProducersAsync(leader, partition, ct)));
 
     public Task<long> DeleteRecordsAsync(TopicPartition partition, long offset, CancellationToken ct) =>
-        StorageFaults.TranslateAsync(() => forwarder.AskLeaderAsync(Require(partition), (peers, leader) => peers.DeleteRecordsAsync(leader, partition, offset, ct)));
+        StorageFaults.TranslateAsync(
+            () => forwarder.AskLeaderAsync(Require(partition), (peers, leader) => peers.DeleteRecordsAsync(leader, partition, offset, ct)));
 
     private FollowedPartition Follow(TopicPartition partition) => followed.Find(partition) ?? throw Refuse(partition);
 }

@@ -36,15 +36,17 @@ internal sealed class ServerChoice
 /// <param name="share">Spreads the partitions over the servers: consecutive numbers get different ones.</param>
 internal sealed class Turn(int share)
 {
-    // Small enough that adding a place cannot overflow.
+    // Small enough that adding an index cannot overflow.
     public int Share { get; } = share & 0xFFFFFF;
 
-    /// <summary>How many servers have lost this turn, because they responded with an error that another server may not have.</summary>
+    /// <summary>How many servers to skip, because they returned an error that another server may not have.</summary>
     public int Passed { get; set; }
 
-    /// <summary>When a server last lost this turn, as a timestamp of the clock.</summary>
+    /// <summary>When <see cref="Passed"/> last increased, as a timestamp of the clock.</summary>
     public long PassedAt { get; set; }
 
-    /// <summary>Whether the turn returns to its first server after a while. Otherwise one error would move a partition out of its zone for ever.</summary>
+    /// <summary>
+    /// Whether the turn returns to its first server after a while. Otherwise one error would move a partition out of its zone for ever.
+    /// </summary>
     public bool Returns { get; init; }
 }

@@ -2,7 +2,7 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Contracts.Partitions;
 
-/// <summary>Writes and reads partitions, whichever server leads them.</summary>
+/// <summary>Writes and reads partitions. Only an API server forwards requests to the leaders.</summary>
 public interface IPartitions
 {
     /// <summary>
@@ -14,7 +14,7 @@ public interface IPartitions
     /// <summary>Refuses an append that still waits for space, because its client stops waiting now.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="append">The pending answer that <see cref="Append"/> returned.</param>
-    /// <returns>False if the batch already has its offset. Then it may still be stored.</returns>
+    /// <returns>False if the batch already has its offset, or if this server forwards it. Then it may still be stored.</returns>
     bool Withdraw(TopicPartition partition, Task<AppendResult> append);
 
     /// <summary>

@@ -43,7 +43,7 @@ internal static class LargeField
         }
     }
 
-    /// <summary>Returns how many bytes of a field follow. A number has been read completely.</summary>
+    /// <summary>Returns how many bytes of the field remain to be skipped. That is 0 for a varint, which this method consumes.</summary>
     private static int LengthOf(ulong wireType, ReadOnlySpan<byte> encoded, ref int at)
     {
         switch (wireType)

@@ -26,7 +26,8 @@ internal static class PemCertificate
         {
             throw new StartupException(
                 ExitCode.InvalidConfiguration,
-                $"The TLS certificate '{path}' and its key '{key}' cannot be used: {Explain(key, e)} ({section}:TlsCertificatePath, {section}:TlsKeyPath)", e);
+                $"The TLS certificate '{path}' and its key '{key}' cannot be used: {Explain(key, e)} ({section}:TlsCertificatePath, {section}:TlsKeyPath)",
+                e);
         }
     }
 

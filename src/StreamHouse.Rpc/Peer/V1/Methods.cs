@@ -2,7 +2,7 @@ using Grpc.Core;
 
 namespace StreamHouse.Rpc.Peer.V1;
 
-// As in Methods.cs, for the service between servers.
+// Exposes the method descriptors of the service between servers. See ../../V1/Methods.cs for the reason.
 public static partial class PeerService
 {
     internal static Method<AppendRequest, AppendResponse> Append => __Method_Append;

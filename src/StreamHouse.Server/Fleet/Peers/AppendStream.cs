@@ -119,7 +119,8 @@ internal sealed class AppendStream
         }
     }
 
-    // Ends the stream if a response is overdue, because a frozen server keeps its connections open. Ends an idle one, so that its connection can close.
+    // Ends the stream if a response is overdue, because a frozen server keeps its connections open. Ends an idle one, so that its connection can
+    // close.
     private async Task WatchAsync(CancellationTokenSource cut)
     {
         TimeSpan interval = (_idleMax < _answerTimeout ? _idleMax : _answerTimeout) / 4;

@@ -9,7 +9,8 @@ namespace StreamHouse.Server.Fleet.Peers;
 /// <summary>Encodes the requests of consumer groups between servers as JSON, which servers of neighbouring versions can read.</summary>
 internal static class GroupCallCodec
 {
-    private static readonly Dictionary<string, Func<ByteString, IGroupCoordinator, CancellationToken, Task<ByteString>>> Kinds = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, Func<ByteString, IGroupCoordinator, CancellationToken, Task<ByteString>>> Kinds =
+        new(StringComparer.Ordinal)
     {
         [nameof(JoinCall)] = RunAsync<JoinCall, JoinResult>,
         [nameof(SyncCall)] = RunAsync<SyncCall, SyncResult>,
@@ -23,7 +24,8 @@ internal static class GroupCallCodec
         [nameof(DeleteGroupCall)] = RunAsync<DeleteGroupCall, IReadOnlyList<Contracts.BrokerErrorCode>>,
     };
 
-    public static ByteString Encode<T>(T value) => UnsafeByteOperations.UnsafeWrap(JsonSerializer.SerializeToUtf8Bytes(value, value?.GetType() ?? typeof(T)));
+    public static ByteString Encode<T>(T value) =>
+        UnsafeByteOperations.UnsafeWrap(JsonSerializer.SerializeToUtf8Bytes(value, value?.GetType() ?? typeof(T)));
 
     public static T Decode<T>(ByteString json)
     {

@@ -38,10 +38,12 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
     public async Task<IReadOnlyList<PartitionNews>?> AwaitNewsAsync(ClusterNode leader, IReadOnlyList<KnownEnd> known, TimeSpan wait)
     {
         AwaitNewsRequest request = new() { WaitMs = (int)wait.TotalMilliseconds };
-        request.Known.AddRange(known.Select(k => new AwaitNewsRequest.Types.KnownEnd { Partition = PeerMessages.Of(k.Partition), EndOffset = k.EndOffset }));
+        request.Known.AddRange(
+            known.Select(k => new AwaitNewsRequest.Types.KnownEnd { Partition = PeerMessages.Of(k.Partition), EndOffset = k.EndOffset }));
         try
         {
-            AwaitNewsResponse response = await Require(leader).Client.AwaitNewsAsync(request, deadline: DateTime.UtcNow + wait + TimeSpan.FromSeconds(2));
+            AwaitNewsResponse response = await Require(leader).Client.AwaitNewsAsync(
+                request, deadline: DateTime.UtcNow + wait + TimeSpan.FromSeconds(2));
             return [.. response.News.Select(PeerMessages.Of)];
         }
         catch (Exception e) when (e is RpcException or BrokerException or ObjectDisposedException)
@@ -66,7 +68,8 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
     {
         // No deadline: a join waits for the other members. The connection's pings find a dead server.
         AskGroupResponse response = await AskAsync(
-            coordinator, c => c.AskGroupAsync(new AskGroupRequest { Kind = call.GetType().Name, Call = GroupCallCodec.Encode(call) }, cancellationToken: ct));
+            coordinator,
+            c => c.AskGroupAsync(new AskGroupRequest { Kind = call.GetType().Name, Call = GroupCallCodec.Encode(call) }, cancellationToken: ct));
         return GroupCallCodec.Decode<T>(response.Answer);
     }
 

@@ -59,7 +59,8 @@ internal sealed class PeerCertificates
             ApplicationProtocols = [SslApplicationProtocol.Http2],
             ClientCertificateContext = files.Own,
             CertificateChainPolicy = PolicyOf(files.Authority),
-            RemoteCertificateValidationCallback = (_, _, chain, errors) => Check(chain, errors & ~SslPolicyErrors.RemoteCertificateNameMismatch, onRefused),
+            RemoteCertificateValidationCallback = (_, _, chain, errors) =>
+                Check(chain, errors & ~SslPolicyErrors.RemoteCertificateNameMismatch, onRefused),
         };
     }
 
@@ -86,7 +87,7 @@ internal sealed class PeerCertificates
         return policy;
     }
 
-    // Compares contents, because the times of links do not change when Kubernetes renews a secret.
+    // Compares contents, because the timestamps of symbolic links do not change when Kubernetes renews a secret.
     private Files Current()
     {
         lock (_lock)
@@ -123,7 +124,9 @@ internal sealed class PeerCertificates
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw Refuse($"A file for TLS between servers cannot be read: {e.Message}", "Peers:TlsCertificatePath, Peers:TlsKeyPath, Peers:TlsAuthorityPath");
+            throw Refuse(
+                $"A file for TLS between servers cannot be read: {e.Message}",
+                "Peers:TlsCertificatePath, Peers:TlsKeyPath, Peers:TlsAuthorityPath");
         }
     }
 
@@ -163,7 +166,8 @@ internal sealed class PeerCertificates
         {
             throw Refuse($"The authority '{_options.TlsAuthorityPath}' cannot be used: {e.Message}.", "Peers:TlsAuthorityPath");
         }
-        return authority.Count > 0 ? authority : throw Refuse($"The file '{_options.TlsAuthorityPath}' contains no certificate.", "Peers:TlsAuthorityPath");
+        return authority.Count > 0 ? authority
+            : throw Refuse($"The file '{_options.TlsAuthorityPath}' contains no certificate.", "Peers:TlsAuthorityPath");
     }
 
     private static StartupException Refuse(string message, string settings) => new(ExitCode.InvalidConfiguration, $"{message} ({settings})");

@@ -51,7 +51,9 @@ internal static class PeerMessages
         new Contracts.Partitions.AppendRequest(Of(append.Message.Partition), append.Batch, (Contracts.Partitions.Acks)append.Message.Acks),
         append.Message.Attempt, append.Message.Position,
         append.Message.HasMissingSequence
-            ? new RefusedBatch(append.Message.MissingSequence, AppendResult.Refused((BrokerErrorCode)(int)append.Message.MissingError, append.Message.MissingMessage))
+            ? new RefusedBatch(
+                append.Message.MissingSequence,
+                AppendResult.Refused((BrokerErrorCode)(int)append.Message.MissingError, append.Message.MissingMessage))
             : null)
     {
         Epoch = append.Message.LeaderEpoch,
@@ -82,7 +84,8 @@ internal static class PeerMessages
         (BrokerErrorCode)(int)response.Error, response.Message.Length > 0 ? response.Message : null, response.BaseOffset, response.RecordCount,
         response.LogAppendTimeMs, response.LogStartOffset, response.LeaderEpoch, (AckDurability)response.Durability)
     {
-        InvalidRecords = response.InvalidRecords.Count == 0 ? null : [.. response.InvalidRecords.Select(r => new Contracts.Partitions.InvalidRecord(r.Index, r.Message))],
+        InvalidRecords = response.InvalidRecords.Count == 0 ? null
+            : [.. response.InvalidRecords.Select(r => new Contracts.Partitions.InvalidRecord(r.Index, r.Message))],
     };
 
     public static AwaitNewsResponse.Types.Marks Of(PartitionNews news)
@@ -95,8 +98,10 @@ internal static class PeerMessages
         };
         marks.Slices.AddRange(news.Slices.Select(s => new AwaitNewsResponse.Types.Slice
         {
-            BaseOffset = s.BaseOffset, EndOffset = s.EndOffset, LeaderEpoch = s.Epoch, ObjectId = Bytes(s.ObjectId), ObjectKey = s.Key, ObjectBytes = s.ObjectBytes,
-            Position = s.Position, Length = s.Length, MaxTimestampMs = s.MaxTimestamp, Records = s.Records, CommittedAtMs = s.CommittedAt.ToUnixTimeMilliseconds(),
+            BaseOffset = s.BaseOffset, EndOffset = s.EndOffset, LeaderEpoch = s.Epoch,
+            ObjectId = Bytes(s.ObjectId), ObjectKey = s.Key, ObjectBytes = s.ObjectBytes,
+            Position = s.Position, Length = s.Length, MaxTimestampMs = s.MaxTimestamp, Records = s.Records,
+            CommittedAtMs = s.CommittedAt.ToUnixTimeMilliseconds(),
         }));
         return marks;
     }
@@ -110,7 +115,8 @@ internal static class PeerMessages
                 marks.IsLed),
             [
                 .. marks.Slices.Select(s => new SegmentRow(
-                    partition, s.BaseOffset, s.EndOffset, s.LeaderEpoch, IdOf(s.ObjectId), s.ObjectKey, s.ObjectBytes, s.Position, s.Length, s.MaxTimestampMs,
+                    partition, s.BaseOffset, s.EndOffset, s.LeaderEpoch, IdOf(s.ObjectId), s.ObjectKey, s.ObjectBytes,
+                    s.Position, s.Length, s.MaxTimestampMs,
                     s.Records, DateTimeOffset.FromUnixTimeMilliseconds(s.CommittedAtMs))),
             ]);
     }

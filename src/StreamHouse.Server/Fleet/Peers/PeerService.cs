@@ -39,12 +39,15 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
             static (service, requests, responses, call) => service.AppendAsync(requests, responses, call));
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.AwaitNews, [], static (service, request, call) => service.AwaitNewsAsync(request, call));
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.AskGroup, [], static (service, request, call) => service.AskGroupAsync(request, call));
-        context.AddUnaryMethod(Rpc.Peer.V1.PeerService.ListProducers, [], static (service, request, call) => service.ListProducersAsync(request, call));
-        context.AddUnaryMethod(Rpc.Peer.V1.PeerService.DeleteRecords, [], static (service, request, call) => service.DeleteRecordsAsync(request, call));
+        context.AddUnaryMethod(
+            Rpc.Peer.V1.PeerService.ListProducers, [], static (service, request, call) => service.ListProducersAsync(request, call));
+        context.AddUnaryMethod(
+            Rpc.Peer.V1.PeerService.DeleteRecords, [], static (service, request, call) => service.DeleteRecordsAsync(request, call));
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.RefreshTopics, [], static (service, _, _) => service.RefreshTopicsAsync());
     }
 
-    private async Task AppendAsync(IAsyncStreamReader<IncomingAppend> requests, IServerStreamWriter<AppendResponse> responses, ServerCallContext context)
+    private async Task AppendAsync(
+        IAsyncStreamReader<IncomingAppend> requests, IServerStreamWriter<AppendResponse> responses, ServerCallContext context)
     {
         await context.WriteResponseHeadersAsync(Metadata.Empty);
         Channel<AppendResponse> done = Channel.CreateUnbounded<AppendResponse>(new() { SingleReader = true });
@@ -54,7 +57,7 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
         try
         {
-            // The senders keep the stream open, so a stop ends it.
+            // Senders keep the stream open, so this server must end it when it shuts down.
             while (await requests.MoveNext(end.Token))
             {
                 using IncomingAppend request = requests.Current;
@@ -62,7 +65,7 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
                 Task<AppendResult> append = peer.Append(PeerMessages.IdOf(request.Message.Sender), PeerMessages.Of(request));
                 if (open.Count > 2 * (UnansweredMax - room.CurrentCount))
                 {
-                    // Not for each append, because thousands may wait for one object.
+                    // Prune only occasionally, because thousands of appends may wait for one object.
                     open.RemoveAll(static t => t.IsCompleted);
                 }
                 open.Add(ReportAsync(request.Message.Correlation, append, done.Writer));
@@ -132,6 +135,7 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
 
     private async Task<DeleteRecordsResponse> DeleteRecordsAsync(DeleteRecordsRequest request, ServerCallContext context) => new()
     {
-        LogStartOffset = await broker.Partitions.DeleteRecordsAsync(PeerMessages.Of(request.Partition), request.BeforeOffset, context.CancellationToken),
+        LogStartOffset = await broker.Partitions.DeleteRecordsAsync(
+            PeerMessages.Of(request.Partition), request.BeforeOffset, context.CancellationToken),
     };
 }

@@ -46,7 +46,9 @@ internal sealed class PeerTls(PeerCertificates certificates, ILogger log)
     /// <summary>Refuses requests of other servers at a port without TLS.</summary>
     public void RefuseInClearText(IEndpointRouteBuilder endpoints) => endpoints.MapPost(Requests, context =>
     {
-        Refuse(new IPEndPoint(context.Connection.RemoteIpAddress ?? IPAddress.None, context.Connection.RemotePort), "it uses the gRPC port, without a certificate");
+        Refuse(
+            new IPEndPoint(context.Connection.RemoteIpAddress ?? IPAddress.None, context.Connection.RemotePort),
+            "it uses the gRPC port, without a certificate");
         context.Response.ContentType = "application/grpc";
         context.Response.Headers["grpc-status"] = "16";
         context.Response.Headers["grpc-message"] = "This server accepts other servers only with a certificate. Set Peers:TlsCertificatePath on both.";
@@ -54,7 +56,7 @@ internal sealed class PeerTls(PeerCertificates certificates, ILogger log)
     });
 
     /// <summary>Connects to another server. For <see cref="SocketsHttpHandler.ConnectCallback"/>.</summary>
-    /// <exception cref="IOException">It is no server of the fleet, or does not answer.</exception>
+    /// <exception cref="IOException">The server does not belong to the fleet, or does not respond.</exception>
     public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken ct)
     {
         DnsEndPoint address = context.DnsEndPoint;

@@ -73,7 +73,9 @@ internal sealed record BrokerList(IClusterView? Cluster, KafkaBroker Self, IRead
         return best;
     }
 
-    /// <summary>The brokers that serve reads of a partition: its leader, and one in each other zone. Consumers only read from brokers in this list.</summary>
+    /// <summary>
+    /// The brokers that serve reads of a partition: its leader, and one in each other zone. Consumers only read from brokers in this list.
+    /// </summary>
     public int[] ReplicasOf(TopicPartition partition, KafkaBroker leader) =>
         _zones.Length < 2 ? [leader.Id]
         : [leader.Id, .. _zones.Where(z => z != leader.Zone).Select(z => FindReader(partition, z)).OfType<KafkaBroker>().Select(r => r.Id)];
@@ -90,7 +92,7 @@ internal sealed record BrokerList(IClusterView? Cluster, KafkaBroker Self, IRead
         return null;
     }
 
-    // All servers give the same answer, and the partitions of a topic go to different ones.
+    // Servers with the same list make the same choice. The partitions of a topic are spread over the API servers.
     private static KafkaBroker Share(IReadOnlyList<KafkaBroker> brokers, TopicPartition partition) =>
         brokers[(int)(((uint)partition.Topic.Value.GetHashCode() + (uint)partition.Partition) % (uint)brokers.Count)];
 }
