@@ -22,7 +22,7 @@ internal sealed class AgentCheck(IPeerCalls peers, ClusterFollower cluster, stri
         await using CancellationTokenRegistration cancelled = ct.UnsafeRegister(_ => answered.TrySetResult(false), null);
         agents.ForEach(agent => _ = AskAsync(agent));
         return await answered.Task ? null
-            : $"No agent answers: {string.Join(", ", agents.Take(3).Select(a => a.Describe()))}. Check the network and the certificates.";
+            : $"No agent answers: check the network and the certificates. One of the agents is {agents[0].Describe()}.";
 
         async Task AskAsync(ClusterNode agent)
         {

@@ -42,7 +42,7 @@ internal sealed class Forwarder(
         {
             return Task.FromResult(AppendResult.Refused(
                 BrokerErrorCode.BatchTooLarge,
-                $"An API server forwards batches of at most {memory.Options.WaitingBytesMax} bytes. Send smaller ones, or raise Tail:WaitingBytesMax."));
+                $"An API server forwards batches up to {memory.Options.WaitingBytesMax} bytes. Send less, or raise Tail:WaitingBytesMax."));
         }
         return _lanes.GetOrAdd(request.Partition, static (_, f) => new ForwardLane(f), this).Append(request);
     }

@@ -38,12 +38,12 @@ public sealed class PeerRequests
             if (!lane.TryEnter(append) && _broken != EngineBreak.TakeAfterRefusal)
             {
                 return Task.FromResult(
-                    lane.Refusal ?? AppendResult.Refused(BrokerErrorCode.NotLeader, "An earlier batch has not arrived. Send both again."));
+                    lane.Refusal ?? AppendResult.Refused(BrokerErrorCode.NotLeader, "The leader did not get the batches in order. Retry."));
             }
             PartitionWriter? writer = _led.Find(append.Request.Partition);
             if (writer is not null && writer.Epoch != append.Epoch)
             {
-                AppendResult refusal = AppendResult.Refused(BrokerErrorCode.NotLeader, "The batch names another leader epoch. Send it again.");
+                AppendResult refusal = AppendResult.Refused(BrokerErrorCode.NotLeader, "The leader of the partition has changed. Retry.");
                 lane.Note(append.Attempt, refusal);
                 return Task.FromResult(refusal);
             }

@@ -144,7 +144,7 @@ internal sealed class RecordPrinter(StreamHouseClient client, ConsumeRequest req
             && (e.IsRetriable || e.Code is StreamHouseErrorCode.UnknownMember or StreamHouseErrorCode.IllegalGeneration))
         {
             // With --follow, the command outlasts a fail-over. The next commit includes these records.
-            terminal.Error.WriteLine($"The group's offsets were not committed, so it may receive some records again. {e.Message}");
+            terminal.Error.WriteLine($"The commit failed, so the group may receive some records again. {e.Message}");
         }
     }
 

@@ -44,6 +44,36 @@ public sealed class StreamctlProcessTests
         (await CliRun.RunAsync(server.Grpc, "group", "delete", "g")).ExitCode.ShouldBe(ExitCode.Success);
     }
 
+    [Fact]
+    public async Task Following_member_outlasts_a_commit_that_fails()
+    {
+        await using ServerProcess server = await ServerProcess.StartAsync();
+        await CliRun.RunAsync(server.Grpc, "topic", "create", "t");
+        await CliRun.RunAsync(server.Grpc, "produce", "t", new string('x', 500_000));
+        using Process process = Start($"exec '{CliRun.Executable}' --addr {server.Grpc.Authority} consume t --group g --follow --output raw");
+        try
+        {
+            // The record does not fit into the pipe, so the commit starts only when the rest is read.
+            await process.StandardOutput.ReadAsync(new char[1], 0, 1).WaitAsync(TimeSpan.FromSeconds(30));
+            await server.KillAsync();
+            await process.StandardOutput.ReadLineAsync();
+
+            string? line;
+            do
+            {
+                line = await process.StandardError.ReadLineAsync().WaitAsync(TimeSpan.FromMinutes(1));
+            }
+            while (line?.StartsWith("The commit failed", StringComparison.Ordinal) == false);
+
+            line.ShouldNotBeNull();
+            process.HasExited.ShouldBeFalse();
+        }
+        finally
+        {
+            process.Kill();
+        }
+    }
+
     [Theory]
     [InlineData(2, ExitCode.Interrupted)]
     [InlineData(15, ExitCode.Terminated)]

@@ -6,12 +6,15 @@ namespace StreamHouse.IntegrationTests.Support;
 /// <summary>Finds ports for servers that keep theirs when they start again.</summary>
 internal static class FreePorts
 {
+    private static int _last = Random.Shared.Next(8000);
+
     /// <summary>Returns a free port below the system's ephemeral range, so that no client takes it between two starts.</summary>
     public static int Next()
     {
         while (true)
         {
-            int port = Random.Shared.Next(11_000, 19_000);
+            // In sequence, because the server that got an earlier port may not have opened it yet.
+            int port = 11_000 + (Interlocked.Increment(ref _last) % 8000);
             using Socket probe = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
             try
             {

@@ -79,7 +79,7 @@ internal sealed class AppendStream
         }
         catch (Exception e) when (IsBroken(e))
         {
-            reason = e is RpcException failure ? failure.Status.Detail : e.Message;
+            reason = $"The connection to the partition's leader failed: {(e is RpcException failure ? failure.Status.Detail : e.Message)}";
             isRefused = e is RpcException { StatusCode: StatusCode.Unauthenticated };
         }
         finally
@@ -109,7 +109,7 @@ internal sealed class AppendStream
                 if (_open.TryGetValue(correlation, out Open? open))
                 {
                     open.IsSent = true;
-                    await call.RequestStream.WriteAsync(PeerMessages.Of(append, _sender, correlation));
+                    await call.RequestStream.WriteAsync(PeerMessages.Of(append, _sender, correlation), CancellationToken.None);
                 }
             }
         }

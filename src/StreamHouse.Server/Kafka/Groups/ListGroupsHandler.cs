@@ -20,6 +20,12 @@ internal sealed class ListGroupsHandler(IBroker broker, BrokerDirectory director
         {
             return new ListGroupsResponse();
         }
+        BrokerList brokers = await directory.ListAsync(call.Client);
+        if (broker.Server.ForwardsAll && brokers.Forwarders is null)
+        {
+            // The client asks the agents too, and they list all groups.
+            return new ListGroupsResponse();
+        }
         IReadOnlyList<GroupListing> listed;
         try
         {
@@ -32,7 +38,6 @@ internal sealed class ListGroupsHandler(IBroker broker, BrokerDirectory director
         if (broker.Server.ForwardsAll)
         {
             // An API server knows all groups. It lists those for which FindCoordinator names it.
-            BrokerList brokers = await directory.ListAsync(call.Client);
             listed = [.. listed.Where(g => brokers.FindCoordinator(broker.Groups.ShardOf(g.Group))?.Id == brokers.Self.Id)];
         }
         return new ListGroupsResponse
