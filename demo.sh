@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Shows StreamHouse at work, and checks the result. The exit status is 0 only if all acknowledged records are there.
 #   ./demo.sh complete               one server: three topics, 90 records, and the objects that hold them
-#   ./demo.sh distributed [--keep]   three servers over PostgreSQL and S3. One is killed under load. --keep leaves them running
+#   ./demo.sh distributed [--keep]   three agents and two API servers over PostgreSQL and S3. One of each is killed. --keep leaves them running
 set -euo pipefail
 cd "$(dirname "$0")"
 

@@ -11,11 +11,8 @@ round_against() {
   local sides=(before now)
   [ $(($1 % 2)) = 1 ] || sides=(now before)
   for side in "${sides[@]}"; do measure_side; done
-  local name before now
-  for name in "${compared[@]}"; do
-    before=$(awk '{ print $NF }' <<<"${results[before_$name]}") now=$(awk '{ print $NF }' <<<"${results[now_$name]}")
-    note "ratio_$name" "$(awk -v a="$now" -v b="$before" 'BEGIN { print (b > 0 ? a / b : 1) }')"
-  done
+  local name
+  for name in "${compared[@]}"; do note "ratio_$name" "$(ratio "now_$name" "before_$name")"; done
 }
 
 # Everything that is measured, in the order of the table.
@@ -58,9 +55,12 @@ measure_side() {
 side_note() { note "${side}_$1" "$(field "$2" <<<"$3")"; }
 
 against_row() { echo "| $2 | $(summary "before_$1" "$3") | $(summary "now_$1" "$3") | $(summary "ratio_$1" %.2f) |"; }
-table_against() {
+against_head() {
   echo "| what | $(git -C "$other" rev-parse --short HEAD) | $(git rev-parse --short HEAD) | ratio of each pair |"
   echo "| --- | --- | --- | --- |"
+}
+table_against() {
+  against_head
   against_row produce "produce with the .NET client, 500 MB, records/s" %.0f
   against_row steady_p50 "50,000 records/s with the .NET client, p50, ms" %.2f
   against_row steady_p99 "the same, p99, ms" %.2f

@@ -30,14 +30,17 @@ keep() {
   note "$1_$2" "$(field recordsPerSecond <<<"$out")"
 }
 
+# The measurements whose table also shows the difference of each pair.
+paired=(durable sequenced steady arrival)
+
 round_api() {
-  local server i producers
+  local server i producers name value
   # The order changes, because the machine is seldom equally busy.
   for server in $([ $(($1 % 2)) = 0 ] && echo agent api || echo api agent); do
     run "$server" produce bench --count 200000 >/dev/null
-    keep durable "$server" < <(run "$server" produce bench --count 500 --one-at-a-time)
-    keep sequenced "$server" < <(run "$server" produce bench --count 5000 --one-at-a-time --acks leader)
-    keep steady "$server" < <(run "$server" produce bench --count 500000 --rate 50000 --acks leader)
+    keep durable "$server" < <(run "$server" produce bench --count 300 --one-at-a-time)
+    keep sequenced "$server" < <(run "$server" produce bench --count 3000 --one-at-a-time --acks leader)
+    keep steady "$server" < <(run "$server" produce bench --count 250000 --rate 50000 --acks leader)
     keep million "$server" < <(run "$server" produce bench --count 1000000 --batch-records 10000)
 
     producers=()
@@ -49,9 +52,12 @@ round_api() {
     for i in $(seq 10); do keep ten "$server" <"$work/producer-$i.json"; done
 
     # The records are written to the agent, and read from either.
-    run agent produce bench --count 3000 --rate 500 >/dev/null &
-    keep arrival "$server" < <(run "$server" consume bench --from-end --count 1500)
+    run agent produce bench --count 2000 --rate 500 >/dev/null &
+    keep arrival "$server" < <(run "$server" consume bench --from-end --count 1000)
     wait $!
+  done
+  for name in "${paired[@]}"; do
+    for value in p50 p95 p99; do note "${name}_hop_$value" "$(difference "${name}_api_$value" "${name}_agent_$value")"; done
   done
 }
 
@@ -69,6 +75,7 @@ table_api() {
   echo "| --- | --- | --- | --- | --- |"
   for name in durable sequenced steady million ten arrival; do
     for server in agent api; do echo "| ${what[$name]} | $server | $(latencies "$name" "$server") |"; done
+    [[ " ${paired[*]} " != *" $name "* ]] || echo "| | difference | $(latencies "$name" hop) |"
   done
   cat <<T
 

@@ -33,6 +33,9 @@ field() { tr -d '\n' | sed -E "s/.*\"$1\": *([0-9.eE+-]+).*/\1/"; }
 
 declare -A results
 note() { results[$1]+="$2 "; }
+last() { awk '{ print $NF }' <<<"${results[$1]}"; }
+ratio() { awk -v a="$(last "$1")" -v b="$(last "$2")" 'BEGIN { print (b > 0 ? a / b : 1) }'; }
+difference() { awk -v a="$(last "$1")" -v b="$(last "$2")" 'BEGIN { print a - b }'; }
 summary() { tr ' ' '\n' <<<"${results[$1]:-}" | grep -v '^$' | sort -g | awk -v f="${2:-%.0f}" '
   { v[NR] = $1 } END { if (NR == 0) print "not measured"; else { m = NR % 2 ? v[(NR + 1) / 2] : (v[NR / 2] + v[NR / 2 + 1]) / 2
   printf f " (" f " to " f ")\n", m, v[1], v[NR] } }'; }

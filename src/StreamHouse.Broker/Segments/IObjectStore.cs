@@ -7,9 +7,9 @@ public interface IObjectStore
     string Location { get; }
 
     /// <summary>
-    /// Whether the operating system keeps objects in memory after a read. Reading them again is then cheap and completes on the caller's thread.
+    /// Whether the objects are on this machine. Reading ahead then starts after a response is sent, because it would compete for the processor.
     /// </summary>
-    bool IsCachedBySystem => false;
+    bool IsLocal => false;
 
     /// <summary>Stores a new object durably. It never overwrites an object, and retries transient faults until the token is cancelled.</summary>
     /// <param name="key">The key, with slashes between its parts.</param>

@@ -12,7 +12,7 @@ public sealed class MeteredObjectStore(IObjectStore inner, BrokerMetrics metrics
     public string Location => inner.Location;
 
     /// <inheritdoc/>
-    public bool IsCachedBySystem => inner.IsCachedBySystem;
+    public bool IsLocal => inner.IsLocal;
 
     /// <inheritdoc/>
     public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct) =>

@@ -68,8 +68,8 @@ public sealed class SegmentCache : IDisposable
 
     internal int BlockBytes => _options.BlockBytes;
 
-    /// <summary>See <see cref="IObjectStore.IsCachedBySystem"/>.</summary>
-    internal bool IsCachedBySystem => _store.IsCachedBySystem;
+    /// <summary>See <see cref="IObjectStore.IsLocal"/>.</summary>
+    internal bool IsLocal => _store.IsLocal;
 
     /// <summary>Most blocks that a reader reads ahead.</summary>
     internal int ReadAheadMax => _readAheadMax;
@@ -87,6 +87,17 @@ public sealed class SegmentCache : IDisposable
             block.Buffer.Retain();
             _metrics.SegmentCacheHit();
             return block;
+        }
+    }
+
+    /// <summary>Like <see cref="TryGet"/>, but does not count as a use of the block.</summary>
+    internal SegmentBlock? Peek(in SegmentSource source, long position)
+    {
+        lock (_lock)
+        {
+            SegmentBlock? block = _blocks.GetValueOrDefault((source.Id, StartOf(position)));
+            block?.Buffer?.Retain();
+            return block?.Buffer is null ? null : block;
         }
     }
 
@@ -175,20 +186,6 @@ public sealed class SegmentCache : IDisposable
         }
         Start(toStart);
         return true;
-    }
-
-    /// <summary>
-    /// Drops the blocks that a sequential reader has finished. The next blocks reuse their memory, which is still in the processor's cache. Keeps
-    /// the last block, which shows that the reader is sequential, and blocks that also contain other slices.
-    /// </summary>
-    /// <param name="source">The object.</param>
-    /// <param name="begin">Position of the slice.</param>
-    /// <param name="from">The first position read.</param>
-    /// <param name="to">The end of the range that was read.</param>
-    internal void LeaveBehind(in SegmentSource source, long begin, long from, long to)
-    {
-        long whole = StartOf(begin + _options.BlockBytes - 1);
-        Drop(source, Math.Max(whole, StartOf(from) - _options.BlockBytes), StartOf(to) - _options.BlockBytes);
     }
 
     /// <summary>Drops the blocks between two positions because their bytes are damaged. The next read loads them from the store again.</summary>

@@ -148,6 +148,32 @@ internal sealed class SegmentCursor : IDisposable
         }
     }
 
+    /// <summary>Verifies the batches that begin within the next bytes, as far as they are cached. Their blocks remember the verification.</summary>
+    /// <exception cref="BrokerException">A batch is damaged.</exception>
+    public void VerifyCached(long bytes)
+    {
+        long from = Position;
+        while (!IsAtEnd && Position - from < bytes)
+        {
+            if (TryReadHead() && TryVerify())
+            {
+                MoveNext();
+            }
+            else if (_cache.Peek(_source, _held.Count == 0 ? from : _held[^1].End) is { } next)
+            {
+                _held.Add(next);
+            }
+            else
+            {
+                break;
+            }
+        }
+        foreach (SegmentBlock block in _held)
+        {
+            block.MarkVerified(from, Position);
+        }
+    }
+
     /// <summary>Returns the verified current batch in one piece: in place, or copied to <paramref name="scratch"/> if it spans blocks.</summary>
     public ReadOnlySpan<byte> Read(BufferPool pool, ref SharedBuffer? scratch)
     {

@@ -88,15 +88,11 @@ public sealed class SegmentReader
             // Return the good batches. The next read begins at the damaged one and reports it.
         }
         cursor.Emit(first, target);
-        NextBlocks next = new(_cache, row, first, cursor.Position);
-        if (_cache.IsCachedBySystem)
+        NextBlocks next = new(_cache, row, first, cursor.Position, cursor.Offset);
+        target.Next = next;
+        if (!_cache.IsLocal)
         {
-            // Loading may complete on this thread and would delay the answer.
-            target.Next = next;
-        }
-        else
-        {
-            next.Begin();
+            next.Load();
         }
         return new SegmentReadResult((int)(cursor.Position - first), cursor.Offset);
     }

@@ -12,6 +12,7 @@ public sealed class BufferPool
 {
     private const int SmallestShift = 12;
     private const int LargestShift = 27;
+    private const int AlignedBytesMin = 256 * 1024;
 
     private readonly Stack<SharedBuffer>[] _idle = new Stack<SharedBuffer>[LargestShift - SmallestShift + 1];
     private readonly int[] _unused = new int[LargestShift - SmallestShift + 1];
@@ -50,7 +51,7 @@ public sealed class BufferPool
         if (!TryTakeIdle(shift, out SharedBuffer? buffer))
         {
             MakeRoom(1 << shift);
-            buffer = new SharedBuffer(this, GC.AllocateUninitializedArray<byte>(1 << shift, pinned: true));
+            buffer = new SharedBuffer(this, Allocate(1 << shift));
         }
         buffer.Activate();
         return buffer;
@@ -117,6 +118,10 @@ public sealed class BufferPool
             return found;
         }
     }
+
+    // A disk can fill an aligned buffer without a copy. For small buffers, the alignment would waste too much memory.
+    private static ArraySegment<byte> Allocate(int bytes) =>
+        bytes >= AlignedBytesMin ? AlignedMemory.Allocate(bytes) : GC.AllocateUninitializedArray<byte>(bytes, pinned: true);
 
     private static int ShiftOf(int bytes) => Math.Max(SmallestShift, BitOperations.Log2((uint)Math.Max(bytes, 1) - 1) + 1);
 }

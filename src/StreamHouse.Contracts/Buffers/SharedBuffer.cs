@@ -7,7 +7,7 @@ namespace StreamHouse.Contracts.Buffers;
 public sealed class SharedBuffer
 {
     private readonly BufferPool _pool;
-    private readonly byte[] _array;
+    private readonly ArraySegment<byte> _array;
     private int _references;
     private int _answers;
 
@@ -19,14 +19,14 @@ public sealed class SharedBuffer
     /// <summary>How many of <see cref="TailBatches"/> are not in objects yet. The engine maintains this.</summary>
     internal int UntieredBatches;
 
-    internal SharedBuffer(BufferPool pool, byte[] array)
+    internal SharedBuffer(BufferPool pool, ArraySegment<byte> array)
     {
         _pool = pool;
         _array = array;
     }
 
     /// <summary>The rented size in bytes. The buffer costs this much memory however little of it is used.</summary>
-    public int Capacity => _array.Length;
+    public int Capacity => _array.Count;
 
     /// <summary>The whole array.</summary>
     public Memory<byte> Memory => _array;

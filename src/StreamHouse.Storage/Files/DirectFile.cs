@@ -1,7 +1,9 @@
+using StreamHouse.Contracts.Buffers;
+
 namespace StreamHouse.Storage.Files;
 
 /// <summary>
-/// Writes to a file past the page cache while the file system supports it. Some file systems never do; those with blocks larger than
+/// Reads and writes a file past the page cache while the file system supports it. Some file systems never do; those with blocks larger than
 /// <see cref="AlignedMemory.AlignmentBytes"/> reject smaller writes. For one caller at a time.
 /// </summary>
 internal sealed class DirectFile : IDisposable
@@ -11,6 +13,25 @@ internal sealed class DirectFile : IDisposable
     /// <param name="path">An existing file.</param>
     public DirectFile(string path) =>
         _descriptor = NativeFile.Direct == 0 ? -1 : NativeFile.TryOpen(path, NativeFile.ReadWrite | NativeFile.Direct, out _);
+
+    /// <summary>Reads past the page cache. Never fails: the caller reads the rest in the usual way, which reports errors.</summary>
+    /// <returns>The number of bytes read. 0 if memory or position are not aligned, or if the file system does not support direct reads.</returns>
+    public static unsafe int TryRead(string path, long position, Span<byte> destination)
+    {
+        int bytes = AlignedMemory.RoundDown(destination.Length);
+        fixed (byte* start = destination)
+        {
+            bool isAligned = bytes > 0 && ((long)start | position) % AlignedMemory.AlignmentBytes == 0;
+            int descriptor = isAligned ? NativeFile.TryOpen(path, NativeFile.ReadOnly | NativeFile.Direct, out _) : -1;
+            if (descriptor < 0)
+            {
+                return 0;
+            }
+            int read = NativeFile.TryRead(descriptor, start, bytes, position);
+            NativeFile.Close(descriptor);
+            return read;
+        }
+    }
 
     /// <summary>Writes all bytes. Memory, position and length must be aligned.</summary>
     /// <param name="data">The bytes.</param>

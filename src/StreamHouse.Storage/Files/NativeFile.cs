@@ -51,6 +51,9 @@ internal static partial class NativeFile
         return descriptor >= 0 ? descriptor : throw Failure($"Cannot open {path}", error);
     }
 
+    /// <summary>Reads once. Returns the number of bytes, which is 0 after an error.</summary>
+    public static unsafe int TryRead(int descriptor, byte* data, int bytes, long position) => Math.Max(0, (int)pread(descriptor, data, bytes, position));
+
     /// <summary>Writes all bytes. Returns 0 or the error number. After an error any part of the data may have been written.</summary>
     public static unsafe int Write(int descriptor, byte* data, nint bytes, long position)
     {
@@ -141,6 +144,9 @@ internal static partial class NativeFile
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int close(int descriptor);
+
+    [LibraryImport("libc")]
+    private static unsafe partial nint pread(int descriptor, byte* data, nint bytes, long position);
 
     [LibraryImport("libc", SetLastError = true)]
     private static unsafe partial nint pwrite(int descriptor, byte* data, nint bytes, long position);

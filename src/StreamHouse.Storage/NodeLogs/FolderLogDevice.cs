@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using StreamHouse.Broker.NodeLogs;
+using StreamHouse.Contracts.Buffers;
 using StreamHouse.Storage.Files;
 
 namespace StreamHouse.Storage.NodeLogs;

@@ -1,17 +1,17 @@
-using Microsoft.Win32.SafeHandles;
 using StreamHouse.Broker.Segments;
-using StreamHouse.Storage.Files;
+using StreamHouse.Contracts.Buffers;
 
 namespace StreamHouse.Storage.Objects;
 
 /// <summary>
 /// Stores objects as files in a folder. Writes a new object to a temporary file, syncs it, renames it without overwriting, and syncs the folder and
-/// the parents of new folders. Blocking calls run on dedicated threads. Bytes in the page cache are read on the caller's thread.
+/// the parents of new folders. Blocking calls run on dedicated threads.
 /// </summary>
 public sealed class FolderObjectStore : IObjectStore, IDisposable
 {
     private readonly string _root;
     private readonly FolderWriter _writer;
+    private readonly FolderReader _reader;
     private readonly FolderThreads _reads;
     private readonly FolderThreads _writes;
     private readonly FolderThreads _others;
@@ -27,6 +27,7 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
         }
         _root = Path.GetFullPath(options.Path);
         _writer = new FolderWriter(_root, AlignedMemory.RoundDown(options.WriteChunkBytes));
+        _reader = new FolderReader(_root, TimeProvider.System);
         FolderErrors.Wrap("prepare", _root, _writer.Prepare);
         _reads = new FolderThreads("objects-read", options.ReadThreads, options.QueuedCallsMax);
         _writes = new FolderThreads("objects-write", options.WriteThreads, options.QueuedCallsMax);
@@ -37,7 +38,7 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
     public string Location => _root;
 
     /// <inheritdoc/>
-    public bool IsCachedBySystem => true;
+    public bool IsLocal => true;
 
     /// <inheritdoc/>
     public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct) =>
@@ -62,10 +63,7 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
     {
         ObjectKey.ThrowIfInvalid(key);
         ArgumentOutOfRangeException.ThrowIfNegative(position);
-        int cached = PageCache.Read(Path.Join(_root, key), position, destination.Span);
-        return cached > 0 && cached == destination.Length
-            ? Task.FromResult(cached)
-            : _reads.RunAsync(() => FolderErrors.Wrap("read", key, () => Read(key, position, destination.Span, cached)), ct);
+        return _reads.RunAsync(() => FolderErrors.Wrap("read", key, () => _reader.Read(key, position, destination.Span)), ct);
     }
 
     /// <inheritdoc/>
@@ -105,28 +103,5 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
         _writes.Dispose();
         _reads.Dispose();
         _others.Dispose();
-    }
-
-    private int Read(string key, long position, Span<byte> destination, int done)
-    {
-        try
-        {
-            using SafeFileHandle file = File.OpenHandle(
-                Path.Join(_root, key), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-            while (done < destination.Length)
-            {
-                int read = RandomAccess.Read(file, destination[done..], position + done);
-                if (read == 0)
-                {
-                    break;
-                }
-                done += read;
-            }
-            return done;
-        }
-        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
-        {
-            throw new ObjectNotFoundException(key, e);
-        }
     }
 }

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Win32.SafeHandles;
 using StreamHouse.Broker.Segments;
-using StreamHouse.Storage.Files;
+using StreamHouse.Contracts.Buffers;
 
 namespace StreamHouse.Storage.Objects;
 

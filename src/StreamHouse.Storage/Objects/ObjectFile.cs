@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using StreamHouse.Contracts.Buffers;
 using StreamHouse.Storage.Files;
 
 namespace StreamHouse.Storage.Objects;

@@ -1,6 +1,9 @@
 using Microsoft.Win32.SafeHandles;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Buffers;
+using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Objects;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Objects;
 
@@ -73,22 +76,51 @@ public sealed class FolderObjectStoreTests : ObjectStoreContract, IDisposable
         await Store.CheckAsync(default);
     }
 
-    [Fact]
-    public async Task Bytes_that_were_read_before_are_read_again_without_another_thread()
+    [Theory]
+    [InlineData(0, 1 << 20)]
+    [InlineData(4096, 300_001)]
+    [InlineData(1, 1 << 20)]
+    [InlineData(2 << 20, 1 << 20)]
+    [InlineData(4 << 20, 1 << 20)]
+    public async Task Aligned_memory_is_filled_from_any_position_up_to_the_end(int position, int bytes)
     {
         byte[] content = Generate(3_000_000);
-        byte[] read = new byte[2_000_000];
-        string plain = Path.Combine(_folder, "plain");
-        File.WriteAllBytes(plain, content);
-        Assert.SkipUnless(PageCache.Read(plain, 0, read) == read.Length, "This file system has no reads that do not wait.");
-
+        Memory<byte> memory = AlignedMemory.Allocate(bytes);
         await PutAsync("a/b", [content]);
-        await Store.ReadAsync("a/b", 1_000_000, read, default);
-        read.AsSpan().Clear();
-        Task<int> again = Store.ReadAsync("a/b", 1_000_000, read, default);
-        again.IsCompletedSuccessfully.ShouldBeTrue();
-        (await again).ShouldBe(read.Length);
-        read.AsSpan().SequenceEqual(content.AsSpan(1_000_000)).ShouldBeTrue();
+
+        int read = await Store.ReadAsync("a/b", position, memory, default);
+
+        read.ShouldBe(Math.Clamp(content.Length - position, 0, bytes));
+        memory.Span[..read].SequenceEqual(content.AsSpan(Math.Min(position, content.Length), read)).ShouldBeTrue();
+        await Should.ThrowAsync<ObjectNotFoundException>(Store.ReadAsync("a/c", position, memory, default));
+    }
+
+    [Fact]
+    public async Task Blocks_of_the_pool_can_be_read_past_the_page_cache()
+    {
+        const int Bytes = 1 << 20;
+        await PutAsync("a", [Generate(Bytes)]);
+        string path = Path.Combine(_folder, "a");
+        Assert.SkipWhen(DirectFile.TryRead(path, 0, AlignedMemory.Allocate(Bytes)) == 0, "This file system has no direct reads.");
+
+        DirectFile.TryRead(path, 0, new BufferPool(0).Rent(Bytes).Span).ShouldBe(Bytes);
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(8, true)]
+    public void A_slow_disk_is_noticed_and_measured_again_after_a_minute(int millisecondsPerMegabyte, bool isSlow)
+    {
+        ManualTimeProvider clock = new();
+        DiskSpeed disk = new(clock);
+        for (int i = 0; i < 1000; i++)
+        {
+            disk.Add(1_000_000, TimeSpan.FromMilliseconds(millisecondsPerMegabyte));
+        }
+
+        disk.IsSlow.ShouldBe(isSlow);
+        clock.Advance(TimeSpan.FromMinutes(1));
+        disk.IsSlow.ShouldBeFalse();
     }
 
     [Theory]

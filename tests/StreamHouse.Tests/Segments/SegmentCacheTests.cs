@@ -69,11 +69,11 @@ public sealed class SegmentCacheTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Memory_stays_within_the_limit_and_what_readers_hold_is_never_overwritten(bool isCachedBySystem)
+    public async Task Memory_stays_within_the_limit_and_what_readers_hold_is_never_overwritten(bool isLocal)
     {
         using var world = new SegmentWorld(
             new SegmentCacheOptions { BlockBytes = Block, BytesMax = 4 * Block, ReadAheadBlocks = 1 },
-            new MemoryObjectStore { IsCachedBySystem = isCachedBySystem });
+            new MemoryObjectStore { IsLocal = isLocal });
         byte[][] batches = [.. Enumerable.Range(0, 400).Select(i => SegmentWorld.Batch(i * 3, 3, 1000, valueBytes: 1000))];
         SegmentRow row = (await world.PutAsync(SegmentWorld.Build(1, world.Slice(0, 1, null, batches))))[0];
         row.Length.ShouldBeGreaterThan(15 * Block);
@@ -129,9 +129,9 @@ public sealed class SegmentCacheTests
     }
 
     [Fact]
-    public async Task A_read_that_completes_at_once_prepares_the_next_answer_only_after_its_own()
+    public async Task A_read_of_a_local_store_prepares_the_next_answer_only_after_its_own()
     {
-        var store = new MemoryObjectStore { IsCachedBySystem = true };
+        var store = new MemoryObjectStore { IsLocal = true };
         using var world = new SegmentWorld(new SegmentCacheOptions { BlockBytes = Block, BytesMax = 64 * Block, ReadAheadBlocks = 2 }, store);
         byte[][] batches = [.. Enumerable.Range(0, 200).Select(i => SegmentWorld.Batch(i, 1, 1000, valueBytes: 8000))];
         SegmentRow row = (await world.PutAsync(SegmentWorld.Build(1, world.Slice(0, 1, null, batches))))[0];
@@ -144,6 +144,26 @@ public sealed class SegmentCacheTests
         store.Reads.ShouldBe(1, "other responses of the connection may be ready");
         result.Dispose();
         store.Reads.ShouldBe(3);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_next_batch_is_verified_before_its_reader_asks(bool isDamaged)
+    {
+        using var world = new SegmentWorld(new SegmentCacheOptions { BlockBytes = Block, BytesMax = 64 * Block });
+        byte[][] batches = [.. Enumerable.Range(0, 3).Select(i => SegmentWorld.Batch(i, 1, 1000, valueBytes: 1000))];
+        SegmentRow row = (await world.PutAsync(SegmentWorld.Build(1, world.Slice(0, 1, null, batches))))[0];
+        long second = row.Position + batches[0].Length;
+        var fetch = new PartitionFetch { Partition = row.Partition };
+        await world.Reader.ReadAsync(row, 0, 1, true, fetch, default);
+        SegmentBlock block = world.Cache.Peek(SegmentSource.Of(row), second)!;
+        block.Buffer!.Span[(int)second + 500] ^= (byte)(isDamaged ? 1 : 0);
+
+        new FetchResult([fetch]).Dispose();
+
+        block.VerifiedEnd(second).ShouldBe(isDamaged ? second : second + batches[1].Length);
+        block.Release();
     }
 
     [Fact]
