@@ -3,8 +3,9 @@
 
 prepare_api() {
   eng/test-tools.sh
+  unset pids
   . demo/servers.sh
-  trap 'stop_servers; eng/s3-server.sh stop "$folder/s3" || true; eng/postgres.sh remove "$folder/postgres" || true; rm -rf "$folder"; cleanup' EXIT
+  trap 'stop_servers; eng/s3-server.sh stop "$folder/s3" || true; eng/postgres.sh remove "$folder/postgres" || true; rm -rf "$folder" "$work"' EXIT
   DATABASE_URL=$(eng/postgres.sh start "$folder/postgres")
   export DATABASE_URL STREAMHOUSE_BUCKET=bench
   eval "export $(eng/s3-server.sh start "$folder/s3" "$(free_port)" | tr '\n' ' ')"
@@ -19,7 +20,7 @@ prepare_api() {
 run() {
   local server=$1
   shift
-  artifacts/streamctl bench "$@" -a "$(address "$server" grpc)" --output json 2>/dev/null
+  timeout -s INT 30 artifacts/streamctl bench "$@" -a "$(address "$server" grpc)" --output json 2>/dev/null
 }
 
 # keep NAME SERVER: notes a result with its latencies.
@@ -31,29 +32,31 @@ keep() {
 }
 
 # The measurements whose table also shows the difference of each pair.
-paired=(durable sequenced steady arrival)
+paired=(durable sequenced steady arrival busy)
 
 round_api() {
   local server i producers name value
   # The order changes, because the machine is seldom equally busy.
   for server in $([ $(($1 % 2)) = 0 ] && echo agent api || echo api agent); do
-    run "$server" produce bench --count 200000 >/dev/null
-    keep durable "$server" < <(run "$server" produce bench --count 300 --one-at-a-time)
-    keep sequenced "$server" < <(run "$server" produce bench --count 3000 --one-at-a-time --acks leader)
-    keep steady "$server" < <(run "$server" produce bench --count 250000 --rate 50000 --acks leader)
-    keep million "$server" < <(run "$server" produce bench --count 1000000 --batch-records 10000)
+    keep durable "$server" < <(run "$server" produce bench --count 350 --warm-up 50 --one-at-a-time)
+    keep sequenced "$server" < <(run "$server" produce bench --count 3000 --warm-up 500 --one-at-a-time --acks leader)
+    keep steady "$server" < <(run "$server" produce bench --count 250000 --warm-up 50000 --rate 50000 --acks leader)
+    keep million "$server" < <(run "$server" produce bench --count 1000000 --batch-records 10000 --latency)
 
     producers=()
     for i in $(seq 10); do
-      run "$server" produce bench --count 100000 --batch-records 10000 >"$work/producer-$i.json" &
+      run "$server" produce bench --count 100000 --batch-records 10000 --latency >"$work/producer-$i.json" &
       producers+=($!)
     done
     wait "${producers[@]}"
     for i in $(seq 10); do keep ten "$server" <"$work/producer-$i.json"; done
 
     # The records are written to the agent, and read from either.
+    run agent produce bench --count 200 --rate 50 >/dev/null &
+    keep arrival "$server" < <(run "$server" consume bench --from-end --count 120)
+    wait $!
     run agent produce bench --count 2000 --rate 500 >/dev/null &
-    keep arrival "$server" < <(run "$server" consume bench --from-end --count 1000)
+    keep busy "$server" < <(run "$server" consume bench --from-end --count 1200)
     wait $!
   done
   for name in "${paired[@]}"; do
@@ -69,11 +72,11 @@ table_api() {
   declare -A what=(
     [durable]="one record at a time, acks=all" [sequenced]="one record at a time, acks=leader" [steady]="50,000 records/s, acks=leader"
     [million]="1,000,000 records at once, acks=all" [ten]="100,000 records at once from each of 10 producers, acks=all"
-    [arrival]="500 records/s, from the producer to a consumer"
+    [arrival]="50 records/s, from the producer to a consumer" [busy]="500 records/s, from the producer to a consumer"
   )
   echo "| latency in ms | through | p50 | p95 | p99 |"
   echo "| --- | --- | --- | --- | --- |"
-  for name in durable sequenced steady million ten arrival; do
+  for name in durable sequenced steady million ten arrival busy; do
     for server in agent api; do echo "| ${what[$name]} | $server | $(latencies "$name" "$server") |"; done
     [[ " ${paired[*]} " != *" $name "* ]] || echo "| | difference | $(latencies "$name" hop) |"
   done

@@ -2,7 +2,7 @@
 . eng/free-port.sh
 folder=$(mktemp -d "${TMPDIR:-/tmp}/streamhouse-demo.XXXXXX")
 chmod 755 "$folder"
-declare -A pids=()
+declare -gA pids=()
 
 say() { printf '\n\033[1m%s\033[0m\n' "$*"; }
 

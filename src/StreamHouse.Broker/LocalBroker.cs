@@ -149,7 +149,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             (Groups as GroupCoordinator)?.Expiry.Expect(lastSeen);
         }
         FollowedPartitions? followed = _followed = cluster is null || ports.PeerCalls is null ? null : new FollowedPartitions(
-            _catalog, _led.Find, cluster, barrier, manifest, ports.PeerCalls, _loops, ports.Clock);
+            _catalog, _led.Find, cluster, barrier, manifest, segments, ports.PeerCalls, _loops, ports.Clock);
         FollowerReads? followerReads = null;
         if (followed is not null)
         {

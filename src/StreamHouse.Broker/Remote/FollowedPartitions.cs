@@ -22,12 +22,13 @@ namespace StreamHouse.Broker.Remote;
 /// <param name="cluster">The leaders.</param>
 /// <param name="barrier">Reads the marks from the metadata.</param>
 /// <param name="manifest">Gets the new slices.</param>
+/// <param name="segments">Loads the new slices.</param>
 /// <param name="peers">Asks the leaders.</param>
 /// <param name="loops">Runs the loop.</param>
 /// <param name="clock">The clock.</param>
 internal sealed class FollowedPartitions(
     TopicCatalog catalog, Func<TopicPartition, IReadablePartition?> findLed, ClusterFollower cluster, ReadBarrier barrier, ManifestCache manifest,
-    IPeerCalls peers, BackgroundLoops loops, TimeProvider clock)
+    SegmentReader segments, IPeerCalls peers, BackgroundLoops loops, TimeProvider clock)
 {
     /// <summary>How long a leader waits for new records, and how often the metadata is read if no leader responds.</summary>
     private static readonly TimeSpan AskInterval = TimeSpan.FromMilliseconds(250);
@@ -261,6 +262,15 @@ internal sealed class FollowedPartitions(
         }
     }
 
+    // A fetch loads its partitions one after another. With a slow bucket, its reader would fall behind the producers.
+    private void LoadAhead(IReadOnlyList<SegmentRow> slices)
+    {
+        foreach (SegmentRow slice in slices)
+        {
+            segments.TryReadAhead(slice);
+        }
+    }
+
     // Returns whether the leader can be asked again at once.
     private async Task<bool> ApplyAsync(List<FollowedPartition> asked, IReadOnlyList<PartitionNews>? news)
     {
@@ -283,6 +293,10 @@ internal sealed class FollowedPartitions(
                 // A leader's marks lag until it gets the response to its commit. Pause, because it would return the same marks at once.
                 isBehind |= partition.Marks.HighWatermark > now.HighWatermark;
                 manifest.Add(now.Partition, slices);
+                if (_followed.ContainsKey(now.Partition))
+                {
+                    LoadAhead(slices);
+                }
                 partition.Advance(now);
             }
         }

@@ -24,6 +24,8 @@ internal static class BenchCommands
         Option<long> size = Number("--size", "-s", 100, 0, 16 * 1024 * 1024, "Size of each value in bytes");
         Option<long> rate = Number("--rate", "-r", 0, 0, 100_000_000, "Records per second; 0 means as fast as possible");
         Option<bool> oneAtATime = new("--one-at-a-time") { Description = "Wait for each record's acknowledgement before sending the next" };
+        Option<bool> latency = new("--latency") { Description = "Measure the latency without --rate too. It includes the wait in the producer" };
+        Option<long> warmUp = Number("--warm-up", "-w", 0, 0, 100_000_000, "Leave the first records out of the latency");
         Option<int[]> partitions = Partitions("Write only to this partition (repeatable)");
         Option<long> batchRecords = Number("--batch-records", null, 1000, 1, 1_000_000, "Largest number of records in a batch");
         Option<long> batchBytes = Number("--batch-bytes", null, 1_000_000, 100, 32 * 1024 * 1024, "Largest size of a batch in bytes");
@@ -45,7 +47,8 @@ internal static class BenchCommands
             "streamctl bench produce orders --rate 50000 --count 1000000 --output json",
             "streamctl bench produce orders --one-at-a-time --count 10000")
         {
-            topic, count, size, rate, oneAtATime, partitions, batchRecords, batchBytes, linger, connections, acks, compression, output,
+            topic, count, size, rate, oneAtATime, latency, warmUp, partitions, batchRecords, batchBytes, linger, connections,
+            acks, compression, output,
         };
         command.SetAction(async (parse, ct) =>
         {
@@ -57,6 +60,8 @@ internal static class BenchCommands
                 ValueBytes = (int)parse.GetValue(size),
                 Rate = parse.GetValue(rate),
                 OneAtATime = parse.GetValue(oneAtATime),
+                MeasuresLatency = parse.GetValue(latency),
+                WarmUpRecords = parse.GetValue(warmUp),
                 Partitions = await ChosenAsync(client, parse.GetValue(topic)!, parse.GetValue(partitions)!, ct),
                 Producer = new ProducerOptions
                 {

@@ -20,14 +20,20 @@ internal sealed record ProduceBenchRequest
     /// <summary>True sends each record only after the previous one is acknowledged.</summary>
     public required bool OneAtATime { get; init; }
 
+    /// <summary>True measures the latency at full speed too.</summary>
+    public required bool MeasuresLatency { get; init; }
+
+    /// <summary>Number of records at the start whose latency does not count.</summary>
+    public required long WarmUpRecords { get; init; }
+
     public required ProducerOptions Producer { get; init; }
 }
 
 /// <summary>Sends records and measures how long their acknowledgements take.</summary>
 internal sealed class ProduceBench(ProduceBenchRequest request, BenchMeter meter)
 {
-    // At full speed, records mostly wait in the producer's buffer. Their latency would only tell how long that queue is.
-    private readonly bool _measuresLatency = request.Rate > 0;
+    // At full speed, records mostly wait in the producer's buffer. Their latency mostly tells how long that queue is.
+    private readonly bool _measuresLatency = request.Rate > 0 || request.MeasuresLatency;
     private readonly SendTimes[] _times = [.. request.Partitions.Select(_ => new SendTimes())];
     private readonly Dictionary<int, int> _indexes = request.Partitions.Select((p, i) => (p, i)).ToDictionary(p => p.p, p => p.i);
 
@@ -35,6 +41,7 @@ internal sealed class ProduceBench(ProduceBenchRequest request, BenchMeter meter
     private readonly byte[] _values = [.. Enumerable.Range(0, request.ValueBytes + 4096).Select(i => (byte)('a' + (((i * 2654435761L) >> 13) % 26)))];
 
     private StreamHouseException? _error;
+    private long _delivered;
 
     /// <summary>Sends records until all are sent, one fails, or a signal arrives. Then waits for the records in flight.</summary>
     public async Task RunAsync(StreamHouseClient client, CancellationToken ct)
@@ -106,7 +113,14 @@ internal sealed class ProduceBench(ProduceBenchRequest request, BenchMeter meter
             SendPace.WaitUntil(sendAt, ct);
             await producer.SendAsync(
                 request.Topic, default, ValueOf(i), partition: request.Partitions[(int)(i % request.Partitions.Length)], ct: CancellationToken.None);
-            meter.Complete(sendAt, request.ValueBytes);
+            if (i < request.WarmUpRecords)
+            {
+                meter.Add(1, request.ValueBytes);
+            }
+            else
+            {
+                meter.Complete(sendAt, request.ValueBytes);
+            }
         }
     }
 
@@ -121,8 +135,9 @@ internal sealed class ProduceBench(ProduceBenchRequest request, BenchMeter meter
             meter.Fail(batch.RecordCount);
             Interlocked.CompareExchange(ref _error, error, null);
         }
-        else if (times is null)
+        else if (times is null || Interlocked.Add(ref _delivered, batch.RecordCount) <= request.WarmUpRecords)
         {
+            times?.Drop(batch.RecordCount);
             meter.Add(batch.RecordCount, (long)batch.RecordCount * request.ValueBytes);
         }
         else

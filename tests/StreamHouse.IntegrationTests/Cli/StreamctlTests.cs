@@ -268,6 +268,19 @@ public sealed class StreamctlTests : IAsyncLifetime
         followed.ExitCode.ShouldBe(ExitCode.Success, followed.Error);
     }
 
+    [Theory]
+    [InlineData("--latency", "10", JsonValueKind.Object)]
+    [InlineData("--latency", "20", JsonValueKind.Null)]
+    [InlineData("--one-at-a-time", "20", JsonValueKind.Null)]
+    public async Task Bench_measures_the_latency_only_after_the_warm_up(string mode, string warmUp, JsonValueKind latency)
+    {
+        await RunAsync("topic", "create", "t");
+
+        JsonElement result = (await RunAsync("bench", "produce", "t", "--count", "20", mode, "--warm-up", warmUp, "-o", "json")).Json;
+
+        (result.GetProperty("records").GetInt64(), result.GetProperty("latencyMs").ValueKind).ShouldBe((20, latency));
+    }
+
     [Fact]
     public async Task Bench_tells_throughput_and_latency_as_json()
     {

@@ -20,9 +20,10 @@ namespace StreamHouse.Tests.Groups;
 /// <summary>Processes of one cluster: real engines over one SQL database.</summary>
 internal sealed class ClusterRig : IAsyncDisposable
 {
-    private readonly MemoryObjectStore _objects = new();
     private readonly BrokerMetrics _metrics = new();
     private readonly List<ClusterProcess> _processes = [];
+
+    public MemoryObjectStore Objects { get; } = new();
 
     /// <summary>The metadata without injected faults.</summary>
     public required SqlMetadataStore Store { get; init; }
@@ -42,7 +43,7 @@ internal sealed class ClusterRig : IAsyncDisposable
     {
         FaultyMetadata metadata = FaultyMetadata.Over(Store);
         BrokerPorts ports = new(
-            (IMetadataStore)(object)metadata, _objects, new NoLogDevice(), TimeProvider.System, new SystemRandomSource(), _metrics,
+            (IMetadataStore)(object)metadata, Objects, new NoLogDevice(), TimeProvider.System, new SystemRandomSource(), _metrics,
             NullLoggerFactory.Instance)
         {
             PeerCalls = peers ?? new DirectPeerCalls(leader => _processes.Find(p => p.Agent == leader.AgentId && !p.Metadata.Unavailable)?.Broker),

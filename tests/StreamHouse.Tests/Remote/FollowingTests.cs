@@ -51,6 +51,28 @@ public sealed class FollowingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task New_objects_load_while_the_reader_still_waits_for_an_earlier_one()
+    {
+        await FetchAsync(0, TimeSpan.FromMilliseconds(300));
+        Task<PartitionFetch> waiting = FetchAsync(0, LongWait);
+        int loads = 0;
+        _rig.Objects.BeforeRead = (_, _) =>
+        {
+            Interlocked.Increment(ref loads);
+            return _resumed.Task;
+        };
+
+        for (int objects = 1; objects <= 3; objects++)
+        {
+            await AppendAsync(_agent);
+            await EngineRig.UntilAsync(() => Volatile.Read(ref loads) == objects);
+        }
+
+        _resumed.SetResult();
+        (await waiting).Error.ShouldBe(BrokerErrorCode.None);
+    }
+
+    [Fact]
     public async Task A_read_that_does_not_wait_sees_acknowledged_records()
     {
         await FetchAsync(0, TimeSpan.Zero);

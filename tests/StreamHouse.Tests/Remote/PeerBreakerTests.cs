@@ -72,6 +72,7 @@ public sealed class PeerBreakerTests
 
     private void Fail(int times)
     {
+        _breaker.TryPass(times).ShouldBeTrue();
         for (int i = 0; i < times; i++)
         {
             _breaker.Failed(1);
