@@ -38,12 +38,21 @@ artifacts/streamctl topic create users --partitions 3 --config compression.type=
 /usr/bin/python3 demo/load.py leaders "$(address api-2 kafka)"
 artifacts/streamctl cluster status
 
-say "A record through each API server, by gRPC and HTTP"
+say "Writing and reading through both API servers, by gRPC and HTTP"
 artifacts/streamctl topic create notes --partitions 1
-echo "by gRPC" | artifacts/streamctl produce notes
-curl -fsS "$(address api-2 http)/v1/topics/notes/records" --json '{"records":[{"value":"by HTTP"}]}'
-echo
-STREAMHOUSE_ADDR=$(address api-2 grpc) artifacts/streamctl consume notes --limit 2
+notes=()
+for server in api-1 api-2; do
+  artifacts/streamctl produce notes "by gRPC through $server" -a "$(address $server grpc)"
+  curl -fsS "$(address $server http)/v1/topics/notes/records" --json "{\"records\":[{\"value\":\"by HTTP through $server\"}]}"
+  echo
+  notes+=("by gRPC through $server" "by HTTP through $server")
+done
+expect_notes() { diff - <(printf '%s\n' "${notes[@]}"); }
+for server in api-1 api-2; do
+  artifacts/streamctl consume notes --output raw -a "$(address $server grpc)" | expect_notes
+  curl -fsS "$(address $server http)/v1/topics/notes/partitions/0/records?offset=0" | jq -r '.records[].value' | expect_notes
+  echo "$server returns all ${#notes[@]} records by gRPC and by HTTP"
+done
 
 say "Writing with Kafka clients through both API servers, while an agent and an API server are killed (SIGKILL), and another agent stops"
 /usr/bin/python3 demo/load.py audit "$(address api-1 kafka),$(address api-2 kafka)" "$folder/stop" orders=6 users=3 &
