@@ -4,6 +4,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Rpc.Wire;
 
 namespace StreamHouse.Client.Transport;
 
@@ -110,7 +111,7 @@ internal sealed class GrpcTransport : IClientTransport
         return GrpcChannel.ForAddress(address, new GrpcChannelOptions
         {
             // With a bare handler, the channel would add its own connection attempts and delays. The client retries by itself.
-            HttpClient = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan },
+            HttpClient = new HttpClient(new GatheringHandler(ProducerService.ProduceStream, handler)) { Timeout = Timeout.InfiniteTimeSpan },
             DisposeHttpClient = true,
             MaxReceiveMessageSize = options.MessageBytesMax,
         });

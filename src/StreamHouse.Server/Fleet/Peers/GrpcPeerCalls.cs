@@ -9,6 +9,7 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.Peer.V1;
+using StreamHouse.Rpc.Wire;
 using StreamHouse.Server.Hosting;
 
 namespace StreamHouse.Server.Fleet.Peers;
@@ -175,7 +176,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
         private static GrpcChannel Connect(string address, PeerTls? tls, ILogger log, TimeSpan idleMax) => GrpcChannel.ForAddress(
             address.Replace("https:", "http:", StringComparison.Ordinal), new GrpcChannelOptions
         {
-            HttpClient = new HttpClient(new PeerRefusals(log, new SocketsHttpHandler
+            HttpClient = new HttpClient(new PeerRefusals(log, new GatheringHandler(Rpc.Peer.V1.PeerService.Append, new SocketsHttpHandler
             {
                 UseProxy = false,
 
@@ -188,7 +189,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
                 KeepAlivePingDelay = TimeSpan.FromSeconds(5),
                 KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
                 KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
-            }))
+            })))
             { Timeout = Timeout.InfiniteTimeSpan },
             DisposeHttpClient = true,
             MaxReceiveMessageSize = null,
