@@ -125,7 +125,7 @@ public sealed class PeerConnectionTests : IAsyncLifetime
         {
             AppendResult result = (await AppendAsync(_calls, _node)).Result;
 
-            (result.Error, result.Message).ShouldBe((BrokerErrorCode.NotLeader, "No certificate."));
+            (result.Error, result.Message).ShouldBe((BrokerErrorCode.NotLeader, "The connection to the partition's leader failed: No certificate."));
         }
     }
 
