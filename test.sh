@@ -62,6 +62,8 @@ wait "$simulation" || broken=1
 simulation=
 cat "$results/simulation.txt"
 count StreamHouse.Simulation
+# Repeat the failures, because a CI system may keep only the end of the output.
+eng/failed-tests.py "$results"/*.xml || true
 [ "$broken" = 0 ] || [ "$failed" -gt 0 ] || failed=1
 if [ "$skipped" -gt 0 ]; then echo "$passed passed, $failed failed, $skipped skipped"; else echo "$passed passed, $failed failed"; fi
 [ "$failed" = 0 ] && [ "$passed" -gt 0 ]
