@@ -1,6 +1,7 @@
 using System.ComponentModel.DataAnnotations;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
+using StreamHouse.Broker.Merging;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
@@ -50,6 +51,9 @@ public sealed record BrokerOptions
 
     /// <summary>Upload settings of object topics.</summary>
     public UploadOptions ObjectUploads { get; init; } = UploadOptions.ForObject;
+
+    /// <summary>Merging of small objects.</summary>
+    public MergeOptions Merging { get; init; } = new();
 
     /// <summary>Cache of manifest rows.</summary>
     public ManifestCacheOptions Manifest { get; init; } = new();

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Lifecycle;
+using StreamHouse.Broker.Merging;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Segments;
@@ -60,7 +61,7 @@ internal sealed record BrokerStart(
     {
         Milestones milestones = new(
             clusterId, ports.Metadata, ports.Objects, ports.Loggers.CreateLogger<Milestones>());
-        await milestones.StartAsync(options.AcceptOldMetadata, ct);
+        await milestones.StartAsync(options.AcceptOldMetadata ? () => MergeRecovery.RunAsync(clusterId, ports, ct) : null, ct);
         await ForgetDeletedAsync(ports.Metadata, deleted, recovery, alone, ct);
 
         Guid incarnation = ports.Random.NextGuid();

@@ -5,6 +5,7 @@ using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Health;
 using StreamHouse.Broker.Leases;
 using StreamHouse.Broker.Lifecycle;
+using StreamHouse.Broker.Merging;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
@@ -77,6 +78,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             ports.Metrics, _loops, options.Break, ports.Loggers.CreateLogger<SegmentUploader>())
         {
             Committed = shared is null ? null : slices.Add,
+            Stored = stored => Merger?.NoteUpload(stored),
         };
         Uploads = new Uploaders(options.LocalUploadsInForce, options.ObjectUploads, uploads, OnFault);
         AppendTimeouts timeouts = new(ports.Clock, options.Tail.WaitTimeout, _loops);
@@ -91,6 +93,12 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         _led = new LedPartitions(services, (partition, bytes) => Uploads.Of(partition).NoteReady(partition, bytes));
         _catalog = new TopicCatalog(ports.Clock);
         _leadership = new Leadership(start.Incarnation);
+        if (options.Merging.Enabled && shared is not { Capacity: 0 })
+        {
+            RecentUploads recent = new(buffers, options.Merging.ObjectBytesMax, ports.Clock);
+            Merger = new Merger(_led, options.Merging, new MergeServices(
+                start.ClusterId, ports, buffers, recent, _damagedObjects, _leadership, options.ObjectUploads.UploadTimeout, options.Break));
+        }
         ClusterFollower? cluster = shared is null ? null : new ClusterFollower(ports.Metadata, ports.Clock);
         _gauges = new EngineGauges(_memory, _nodeLog, _cache, _damagedObjects, Uploads, _catalog, _led, cluster);
         _settings = new SettingsKeeper(ports.Metadata, cluster, options.Topics.PartitionsPerTopicMax);
@@ -264,10 +272,12 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         _ = broker.WatchAsync(broker._nodeLog.Failed);
         _ = broker.WatchAsync(ports.Metadata.Failed);
         broker.Uploads.Start();
+        broker.Merger?.Start(broker._loops);
         if (broker._forwarder is null)
         {
             broker._gauges.Lifecycle = new LifecycleWorkers(
-                ports, options.Lifecycle, start.ClusterId, broker._led, start.Milestones, broker._storage.Objects, broker._loops);
+                ports, options.Lifecycle, start.ClusterId, broker._led, start.Milestones, broker._storage.Objects,
+                shared is null ? null : broker._leadership, broker._loops);
         }
         (broker.Groups as GroupCoordinator)?.Start();
         return broker;
@@ -302,6 +312,10 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         StopSteps steps = new(_ports.Loggers.CreateLogger<LocalBroker>());
         await steps.RunAsync("consumer groups", async () => await ((IAsyncDisposable)Groups).DisposeAsync());
         await steps.RunAsync("changes of topics", () => DoAsync(_topics.Dispose));
+        if (Merger is { } merger)
+        {
+            await steps.RunAsync("merging", async () => await merger.DisposeAsync());
+        }
         if (_gauges.Lifecycle is { } lifecycle)
         {
             await steps.RunAsync("retention and collection", async () => await lifecycle.DisposeAsync());
@@ -354,6 +368,9 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
 
     /// <summary>The uploads of this process.</summary>
     internal Uploaders Uploads { get; }
+
+    /// <summary>Merges small objects. Null if this process does not.</summary>
+    internal Merger? Merger { get; }
 
     /// <summary>Uploads what a partition has now. See <see cref="SegmentUploader.FlushAsync"/>.</summary>
     internal Task FlushAsync(TopicPartition partition, CancellationToken ct) => _requests.FlushAsync(partition, ct);

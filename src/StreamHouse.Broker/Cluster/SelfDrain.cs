@@ -16,7 +16,7 @@ internal sealed class SelfDrain(ISessionStore store, StoreHealth health, Cluster
     /// <summary>How long after the first failure here another process must have written. An outage does not reach all processes at the same moment.</summary>
     private static readonly TimeSpan Spread = TimeSpan.FromSeconds(5);
 
-    /// <summary>How recently another process must have written. Idle processes write a milestone about once a minute.</summary>
+    /// <summary>How recently another process must have written. Idle processes write a small object about once a minute.</summary>
     private static readonly TimeSpan Recent = TimeSpan.FromMinutes(2);
 
     private volatile bool _gaveUp;

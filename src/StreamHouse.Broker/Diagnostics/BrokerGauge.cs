@@ -48,6 +48,9 @@ public enum BrokerGauge
     /// <summary>Unreferenced objects that the collector's last scan found.</summary>
     ObjectsUnreferenced,
 
+    /// <summary>1 if this process prunes, collects and stores milestones, else 0.</summary>
+    Maintainer,
+
     /// <summary>1 while the collector is paused and needs an operator, else 0.</summary>
     CollectorHalted,
 

@@ -36,6 +36,10 @@ public sealed class BrokerMetrics : IDisposable
     private readonly Counter<long> _cacheMisses;
     private readonly Counter<long> _cacheReadBytes;
     private readonly Histogram<double> _objectStoreDuration;
+    private readonly Counter<long> _mergeGets;
+    private readonly Counter<long> _mergePuts;
+    private readonly Counter<long> _mergedBytes;
+    private readonly Counter<long> _mergedSlices;
     private readonly Counter<long> _expiredRecords;
     private readonly Counter<long> _prunedSegments;
     private readonly Counter<long> _deletedObjects;
@@ -72,6 +76,10 @@ public sealed class BrokerMetrics : IDisposable
         _cacheMisses = Meter.CreateCounter<long>("streamhouse.segment_cache.misses", null, "Blocks that had to be read from the object store.");
         _cacheReadBytes = Meter.CreateCounter<long>("streamhouse.segment_cache.filled", "By", "Bytes read into the segment cache.");
         _objectStoreDuration = Duration("streamhouse.object_store.duration", "Time of requests to the object store, including retries.");
+        _mergeGets = Meter.CreateCounter<long>("streamhouse.merge.gets", null, "GETs for merging.");
+        _mergePuts = Meter.CreateCounter<long>("streamhouse.merge.puts", null, "Merged objects stored.");
+        _mergedBytes = Meter.CreateCounter<long>("streamhouse.merge", "By", "Bytes of merged objects stored.");
+        _mergedSlices = Meter.CreateCounter<long>("streamhouse.merge.slices", null, "Manifest rows that merging has replaced.");
         _expiredRecords = Meter.CreateCounter<long>("streamhouse.retention.records", null, "Records that retention moved below the log start.");
         _prunedSegments = Meter.CreateCounter<long>("streamhouse.retention.segments", null, "Manifest rows removed.");
         _deletedObjects = Meter.CreateCounter<long>("streamhouse.collector.objects", null, "Objects deleted from the object store.");
@@ -126,6 +134,19 @@ public sealed class BrokerMetrics : IDisposable
 
     /// <summary>Counts a node-log file that was prepared for writing, or could not be for lack of space.</summary>
     public void NodeLogFileReserved(bool succeeded) => _reservedFiles.Add(1, succeeded ? MetricTags.Succeeded : MetricTags.Failed);
+
+    /// <summary>Counts a GET for a merge.</summary>
+    public void MergeRead() => _mergeGets.Add(1);
+
+    /// <summary>Records a merged object that was stored.</summary>
+    public void MergeStored(long bytes)
+    {
+        _mergePuts.Add(1);
+        _mergedBytes.Add(bytes);
+    }
+
+    /// <summary>Counts the manifest rows that a merge has replaced.</summary>
+    public void SlicesMerged(int rows) => _mergedSlices.Add(rows);
 
     /// <summary>Records a stored object.</summary>
     public void UploadSucceeded(TimeSpan duration, long bytes)

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Clocks;
+using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Health;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Segments;
@@ -7,49 +8,59 @@ using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Lifecycle;
 
-/// <summary>Runs retention, collection and milestones from the broker's start to its stop.</summary>
+/// <summary>
+/// Runs retention, pruning, collection and milestones from the broker's start to its stop. In a fleet, each process applies retention to its own
+/// partitions, and the holder of the <see cref="MaintenanceLease"/> does the rest.
+/// </summary>
 internal sealed class LifecycleWorkers : IAsyncDisposable
 {
     /// <summary>A milestone that could not be stored is repeated soon, because its success shows that the store works again.</summary>
     private static readonly TimeSpan MilestoneRetryInterval = TimeSpan.FromSeconds(3);
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly Task _retention;
-    private readonly Task _collection;
-    private readonly Task _milestones;
+    private readonly MaintenanceLease? _lease;
+    private readonly ObjectCollector _collector;
+    private readonly Task[] _loops;
 
+    /// <param name="fleet">This process in its fleet. Null for a unified server.</param>
     public LifecycleWorkers(
-        BrokerPorts ports, LifecycleOptions options, Guid clusterId, LedPartitions partitions, Milestones milestones, StoreHealth objects, BackgroundLoops loops)
+        BrokerPorts ports, LifecycleOptions options, Guid clusterId, LedPartitions partitions, Milestones milestones, StoreHealth objects,
+        Leadership? fleet, BackgroundLoops loops)
     {
+        _lease = fleet is null ? null : new MaintenanceLease(ports.Metadata, fleet, objects, options, ports.Loggers.CreateLogger<MaintenanceLease>());
         RetentionWorker retention = new(
-            new LocalLogDirectory(partitions), ports.Metadata, options, ports.Clock, ports.Metrics,
-            ports.Loggers.CreateLogger<RetentionWorker>());
+            new LocalLogDirectory(partitions), ports.Metadata, options, ports.Clock, ports.Metrics, ports.Loggers.CreateLogger<RetentionWorker>())
+        {
+            MayPrune = TryHoldAsync,
+        };
         if (milestones.LastSeen is { } lastSeen)
         {
             retention.Expect(lastSeen);
         }
-        Collector = new ObjectCollector(
+        _collector = new ObjectCollector(
             clusterId, ports.Metadata, ports.Objects, options, ports.Clock, ports.Random, ports.Metrics,
             ports.Loggers.CreateLogger<ObjectCollector>());
-        _retention = Repeat(BackgroundLoop.Retention, options.RetentionInterval, retention.RunOnceAsync);
-        _collection = Repeat(BackgroundLoop.Collection, options.CollectInterval, Collector.RunOnceAsync);
-        _milestones = RepeatAt(
-            BackgroundLoop.Milestones,
-            () => objects.AnyFault is null || options.MilestoneInterval < MilestoneRetryInterval ? options.MilestoneInterval : MilestoneRetryInterval,
-            RaiseMilestoneAsync);
+        _loops =
+        [
+            Repeat(BackgroundLoop.Retention, () => options.RetentionInterval, retention.RunOnceAsync),
+            Repeat(BackgroundLoop.Collection, () => options.CollectInterval, CollectAsync),
+            Repeat(
+                BackgroundLoop.Milestones,
+                () => objects.AnyFault is null || options.MilestoneInterval < MilestoneRetryInterval ? options.MilestoneInterval : MilestoneRetryInterval,
+                WriteSmallObjectAsync),
+        ];
 
-        Task Repeat(BackgroundLoop loop, TimeSpan interval, Func<CancellationToken, Task> pass) => RepeatAt(loop, () => interval, pass);
-
-        Task RepeatAt(BackgroundLoop loop, Func<TimeSpan> interval, Func<CancellationToken, Task> pass) =>
+        Task Repeat(BackgroundLoop loop, Func<TimeSpan> interval, Func<CancellationToken, Task> pass) =>
             loops.RepeatAsync(loop, () => Jitter.Around(interval(), ports.Random), pass, _stop.Token);
 
         // So an idle process knows whether it can write, and tells the others.
-        async Task RaiseMilestoneAsync(CancellationToken ct)
+        async Task WriteSmallObjectAsync(CancellationToken ct)
         {
+            bool maintains = await TryHoldAsync(ct);
             long began = ports.Clock.GetTimestamp();
             try
             {
-                await milestones.RaiseAsync(ct);
+                await (maintains ? milestones.RaiseAsync(ct) : milestones.ProbeAsync(fleet!.Incarnation, ct));
                 objects.SmallWriteSucceeded();
             }
             catch (ObjectStoreException e)
@@ -59,16 +70,27 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
         }
     }
 
-    /// <summary>The collector, for the metrics.</summary>
-    public ObjectCollector Collector { get; }
+    /// <summary>The collector, for the metrics. Null while another process collects.</summary>
+    public ObjectCollector? Collector => _lease is { IsHeld: false } ? null : _collector;
 
     /// <summary>Stops all workers and waits for them.</summary>
     public async ValueTask DisposeAsync()
     {
         _stop.Cancel();
-        await _retention;
-        await _collection;
-        await _milestones;
+        foreach (Task loop in _loops)
+        {
+            await loop;
+        }
         _stop.Dispose();
+    }
+
+    private Task<bool> TryHoldAsync(CancellationToken ct) => _lease?.TryHoldAsync(ct) ?? Task.FromResult(true);
+
+    private async Task CollectAsync(CancellationToken ct)
+    {
+        if (await TryHoldAsync(ct))
+        {
+            await _collector.RunOnceAsync(ct);
+        }
     }
 }

@@ -5,6 +5,9 @@ namespace StreamHouse.Broker.Lifecycle;
 
 internal static partial class Log
 {
+    [LoggerMessage(Level = LogLevel.Information, Message = "This server now prunes, collects and stores milestones for the fleet.")]
+    public static partial void MaintenanceTaken(ILogger logger);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "Retention moved the log start of {Partition} from {From} to {To}.")]
     public static partial void LogStartAdvanced(ILogger logger, TopicPartition partition, long from, long to);
 

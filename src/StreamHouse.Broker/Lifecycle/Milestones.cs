@@ -19,15 +19,15 @@ internal sealed class Milestones(Guid clusterId, IClusterStore metadata, IObject
     public DateTimeOffset? LastSeen { get; private set; }
 
     /// <summary>Compares the metadata with the objects, then sets the next milestone.</summary>
-    /// <param name="acceptOld">
-    /// Accepts old metadata: raises every epoch and id above those that the lost metadata may have given out, then continues.
+    /// <param name="repairOld">
+    /// Repairs old metadata. Then every epoch and id is raised above those that the lost metadata may have given out. Null refuses old metadata.
     /// </param>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.DataDamaged"/>: the metadata is old.</exception>
-    public async Task StartAsync(bool acceptOld, CancellationToken ct)
+    public async Task StartAsync(Func<Task>? repairOld, CancellationToken ct)
     {
         if (await FindLaterAsync(ct) is { } later)
         {
-            if (!acceptOld)
+            if (repairOld is null)
             {
                 throw new BrokerException(
                     BrokerErrorCode.DataDamaged,
@@ -36,6 +36,7 @@ internal sealed class Milestones(Guid clusterId, IClusterStore metadata, IObject
                     + "lost, set Broker:AcceptOldMetadata for one start to continue without those records.");
             }
             Log.OldMetadataAccepted(logger, later.Key, objects.Location);
+            await repairOld();
             await metadata.AdvancePastAsync(later.Number, ct);
         }
         try
@@ -53,17 +54,30 @@ internal sealed class Milestones(Guid clusterId, IClusterStore metadata, IObject
     public async Task RaiseAsync(CancellationToken ct)
     {
         long number = await metadata.RaiseMilestoneAsync(ct);
+        await PutAsync(SegmentKeys.Milestone(clusterId, number), $$"""{"version":1,"milestone":{{number}}}""", ct);
+        if (number > Kept)
+        {
+            await DeleteAsync(SegmentKeys.Milestone(clusterId, number - Kept), ct);
+        }
+    }
+
+    /// <summary>Stores and deletes a small object. So a process that stores no milestones also learns whether it can write.</summary>
+    public async Task ProbeAsync(Guid incarnation, CancellationToken ct)
+    {
+        string key = SegmentKeys.Probe(clusterId, incarnation);
+        await PutAsync(key, "{}", ct);
+        await DeleteAsync(key, ct);
+    }
+
+    private async Task PutAsync(string key, string json, CancellationToken ct)
+    {
         try
         {
-            await objects.PutAsync(SegmentKeys.Milestone(clusterId, number), [Encoding.UTF8.GetBytes($$"""{"version":1,"milestone":{{number}}}""")], ct);
+            await objects.PutAsync(key, [Encoding.UTF8.GetBytes(json)], ct);
         }
         catch (ObjectExistsException)
         {
             // An earlier attempt stored it, but its response was lost.
-        }
-        if (number > Kept)
-        {
-            await DeleteAsync(SegmentKeys.Milestone(clusterId, number - Kept), ct);
         }
     }
 

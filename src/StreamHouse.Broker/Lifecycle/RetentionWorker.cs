@@ -34,6 +34,9 @@ public sealed class RetentionWorker
         _logger = logger;
     }
 
+    /// <summary>Whether this process prunes. In a fleet, one process does that for all.</summary>
+    public Func<CancellationToken, Task<bool>> MayPrune { get; init; } = static _ => Task.FromResult(true);
+
     /// <summary>Tells the time at which an earlier run was last seen. Call it before the first pass.</summary>
     public void Expect(DateTimeOffset lastSeen) => _wallClock.Expect(lastSeen);
 
@@ -44,6 +47,10 @@ public sealed class RetentionWorker
         foreach (LedPartition partition in _logs.LedPartitions)
         {
             await RetireAsync(partition, now, ct);
+        }
+        if (!await MayPrune(ct))
+        {
+            return;
         }
         for (int batch = 0; batch < _options.PruneBatchesMax; batch++)
         {
@@ -109,6 +116,12 @@ public sealed class RetentionWorker
         while (true)
         {
             IReadOnlyList<SegmentRow> page = await _manifest.ListSegmentsAsync(partition.Partition, from, SegmentPageRows, ct);
+
+            // A merge may have replaced the last rows of the previous page. Their bytes must not count twice.
+            while (page.Count > 0 && segments.Count > 0 && segments[^1].EndOffset > page[0].BaseOffset)
+            {
+                segments.RemoveAt(segments.Count - 1);
+            }
             segments.AddRange(page);
             if (page.Count < SegmentPageRows)
             {

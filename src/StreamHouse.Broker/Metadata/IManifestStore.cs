@@ -42,7 +42,7 @@ public interface IManifestStore
     /// <returns>The number of removed rows.</returns>
     Task<int> PruneAsync(int limit, CancellationToken ct);
 
-    /// <summary>Returns those of the given ids whose objects are live or pending_delete.</summary>
+    /// <summary>Returns those of the given ids whose objects have slices or are pending_delete.</summary>
     Task<IReadOnlySet<Guid>> FilterKnownAsync(IReadOnlyCollection<Guid> objectIds, CancellationToken ct);
 
     /// <summary>The state of each given partition, in the same order.</summary>
@@ -58,7 +58,7 @@ public interface IManifestStore
     Task<ObjectTotals> MeasureObjectsAsync(CancellationToken ct);
 
     /// <summary>Claims an unreferenced object for deletion with a pending_delete row.</summary>
-    /// <returns>False if the object is live, because a commit came first.</returns>
+    /// <returns>False if the object has slices, because a commit came first.</returns>
     Task<bool> TombstoneAsync(Guid objectId, string key, long bytes, CancellationToken ct);
 
     /// <summary>

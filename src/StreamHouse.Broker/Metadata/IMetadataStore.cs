@@ -4,7 +4,8 @@ namespace StreamHouse.Broker.Metadata;
 /// All metadata of a cluster, as small ports. Each method is one transaction: it happens entirely or not at all. After a
 /// <see cref="MetadataUnavailableException"/> the outcome is unknown. Methods can be called concurrently.
 /// </summary>
-public interface IMetadataStore : IClusterStore, ITopicStore, ISessionStore, ILeaseStore, IManifestStore, IGroupStore, IProducerIdStore, ISettingStore;
+public interface IMetadataStore
+    : IClusterStore, ITopicStore, ISessionStore, ILeaseStore, IManifestStore, IMergeStore, IGroupStore, IProducerIdStore, ISettingStore;
 
 /// <summary>The store did not respond in time. The outcome of a change is unknown.</summary>
 public sealed class MetadataUnavailableException(string message, Exception? inner = null) : IOException(message, inner);
@@ -18,6 +19,10 @@ public interface IClusterStore
 
     /// <summary>Writes a small change, to check that the store accepts writes.</summary>
     Task CheckAsync(CancellationToken ct);
+
+    /// <summary>Takes or renews the fleet's maintenance lease. It is free when its time has passed or its holder's session has ended.</summary>
+    /// <returns>False if another process holds it, or the caller has no session.</returns>
+    Task<bool> HoldMaintenanceAsync(Guid incarnation, TimeSpan timeToLive, CancellationToken ct);
 
     /// <summary>The newest milestone: a number that only grows, starting at 0.</summary>
     Task<long> ReadMilestoneAsync(CancellationToken ct);

@@ -71,7 +71,7 @@ internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, 
             }
             catch (Exception e) when (e is BrokerException { Code: BrokerErrorCode.DataDamaged } && !refreshed)
             {
-                // The cached row may refer to an object that retention has deleted. Read the manifest again.
+                // The cached row may refer to an object that was deleted after retention or a merge. Read the manifest again.
                 refreshed = true;
                 rows.Forget(wanted.Partition);
             }

@@ -49,6 +49,16 @@ public static class SegmentKeys
         CultureInfo.InvariantCulture,
         $"{clusterId:D}/data/mixed/{created.UtcDateTime:yyyy'/'MM'/'dd}/{objectId:D}{Extension}");
 
+    /// <summary>The prefix of the objects that merging has made.</summary>
+    public static string MergedPrefix(Guid clusterId) => $"{DataPrefix(clusterId)}merged/";
+
+    /// <summary>Key of an object that replaces slices of other objects.</summary>
+    public static string Merged(Guid clusterId, DateTimeOffset created, Guid objectId) => string.Create(
+        CultureInfo.InvariantCulture, $"{MergedPrefix(clusterId)}{created.UtcDateTime:yyyy'/'MM'/'dd}/{objectId:D}{Extension}");
+
+    /// <summary>Key of the object that a process stores and deletes to see whether it can write.</summary>
+    public static string Probe(Guid clusterId, Guid incarnation) => $"{clusterId:D}/probes/{incarnation:D}.json";
+
     /// <summary>Returns true if a key can be that of a segment of the cluster.</summary>
     public static bool IsSegment(Guid clusterId, string key)
     {

@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Uploads;
 
@@ -160,6 +161,9 @@ internal sealed class SegmentUploader : IAsyncDisposable
             _queue.PutBack(due, left, bytes);
         }
         _loads.Start(unloaded, _stopped.Token);
+
+        // In this order, a merge finds neighbouring partitions in one range of the object.
+        slices.Sort(static (a, b) => TopicPartition.KeyOrder.Compare(a.Partition.Partition, b.Partition.Partition));
         return slices;
     }
 

@@ -63,6 +63,10 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
                 SegmentObject segment = await new SegmentPut(slices, options, times, services, running, stopped).RunAsync();
                 services.Metrics.UploadSucceeded(services.Clock.GetElapsedTime(started), segment.Bytes);
                 services.Health.Objects.WriteSucceeded();
+                if (slices[0].Partition.Durability == Durability.Object)
+                {
+                    services.Stored?.Invoke(segment);
+                }
                 return CommitOf(segment, slices);
             }
             catch (Exception e) when (e is IOException || (e is OperationCanceledException && !stopped.IsCancellationRequested))

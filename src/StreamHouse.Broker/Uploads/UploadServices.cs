@@ -28,4 +28,7 @@ internal sealed record UploadServices(
 {
     /// <summary>Called for each committed slice. Null if no other process can ask for it.</summary>
     public Action<SegmentRow>? Committed { get; init; }
+
+    /// <summary>Called for each stored object of object topics, while its content is valid.</summary>
+    public Action<SegmentObject>? Stored { get; init; }
 }

@@ -21,6 +21,9 @@ public enum BackgroundLoop
     /// <summary>Uploads tails and commits them.</summary>
     Uploads,
 
+    /// <summary>Merges small objects.</summary>
+    Merging,
+
     /// <summary>Moves log starts.</summary>
     Retention,
 

@@ -4,7 +4,7 @@ namespace StreamHouse.Contracts.Partitions;
 
 /// <summary>A manifest row with the data of its object.</summary>
 /// <param name="ObjectBytes">Size of the whole object. Readers find its footer and table from the end.</param>
-/// <param name="CommittedAt">When the object was committed, by the metadata store's clock.</param>
+/// <param name="CommittedAt">When the slice's newest records were committed, by the metadata store's clock.</param>
 public sealed record SegmentRow(
     TopicPartition Partition, long BaseOffset, long EndOffset, long Epoch, Guid ObjectId, string Key, long ObjectBytes, long Position, long Length,
     long MaxTimestamp, long Records, DateTimeOffset CommittedAt)

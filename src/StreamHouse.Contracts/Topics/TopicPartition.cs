@@ -5,6 +5,10 @@ namespace StreamHouse.Contracts.Topics;
 /// <param name="Partition">The partition's number, from 0.</param>
 public readonly record struct TopicPartition(TopicId Topic, int Partition)
 {
+    /// <summary>Sorts by topic, then by number.</summary>
+    public static Comparer<TopicPartition> KeyOrder { get; } = Comparer<TopicPartition>.Create(
+        static (a, b) => a.Topic == b.Topic ? a.Partition.CompareTo(b.Partition) : a.Topic.Value.CompareTo(b.Topic.Value));
+
     /// <inheritdoc/>
     public override string ToString() => $"{Topic}/{Partition}";
 }

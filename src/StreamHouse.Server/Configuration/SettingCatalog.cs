@@ -2,6 +2,7 @@ using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
+using StreamHouse.Broker.Merging;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
@@ -45,6 +46,7 @@ internal static class SettingCatalog
         new("LocalUploads", static () => UploadOptions.ForLocal),
         new("ObjectUploads", static () => UploadOptions.ForObject),
         OptionSection.Of<ManifestCacheOptions>("Manifest"),
+        OptionSection.Of<MergeOptions>("Merging"),
         OptionSection.Of<LifecycleOptions>("Lifecycle"),
         new("SegmentCache", static () => new SegmentCacheOptions()) { Problems = static o => ((SegmentCacheOptions)o).Validate() },
         new("Metadata", static () => new SqliteOptions { Path = "metadata.db" }) { Hidden = [nameof(SqliteOptions.Path)] },

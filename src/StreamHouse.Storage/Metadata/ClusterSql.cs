@@ -1,6 +1,6 @@
 namespace StreamHouse.Storage.Metadata;
 
-/// <summary>Transactions on <c>cluster</c> and <c>producer_ids</c>.</summary>
+/// <summary>Transactions on <c>cluster</c>, <c>maintenance</c> and <c>producer_ids</c>.</summary>
 internal static class ClusterSql
 {
     public static (Guid ClusterId, bool Created) GetOrCreate(SqlSession session, Guid candidate)
@@ -13,6 +13,14 @@ internal static class ClusterSql
 
     // Increment a counter, because an unchanged row might not be written.
     public static int Check(SqlSession session) => session.Execute("UPDATE cluster SET checks = checks + 1");
+
+    public static bool HoldMaintenance(SqlSession session, Guid me, TimeSpan timeToLive) => session.Execute(
+        $"""
+        UPDATE maintenance SET holder = @me, expires_at = {session.Dialect.Now} + @ttl
+         WHERE EXISTS (SELECT 1 FROM sessions WHERE incarnation = @me)
+           AND (holder = @me OR expires_at <= {session.Dialect.Now} OR NOT EXISTS (SELECT 1 FROM sessions WHERE incarnation = maintenance.holder))
+        """,
+        ("@me", me), ("@ttl", (long)timeToLive.TotalMilliseconds)) == 1;
 
     public static long ReadMilestone(SqlSession session) => session.Scalar("SELECT milestone FROM cluster") ?? 0;
 

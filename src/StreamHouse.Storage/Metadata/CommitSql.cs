@@ -13,14 +13,6 @@ internal static class CommitSql
          WHERE topic_id = @topic AND partition = @partition AND epoch = @epoch AND holder = @me AND end_offset = @base
         """;
 
-    private const string InsertSegment =
-        """
-        INSERT INTO segments (
-            topic_id, partition, base_offset, end_offset, epoch, object_id, position, length, max_timestamp, records, codecs, uncompressed_length)
-        VALUES (
-            @topic, @partition, @base, @end, @epoch, @object, @position, @length, @maxTimestamp, @records, @codecs, @uncompressed)
-        """;
-
     private const string InsertEpoch =
         """
         INSERT INTO leader_epochs (topic_id, partition, epoch, start_offset)
@@ -43,7 +35,7 @@ internal static class CommitSql
     {
         SliceCommit[] ordered = InLockOrder(commit);
         session.Dialect.LockLeases(session, ordered);
-        bool isClaimed = TryClaimObject(session, commit);
+        bool isClaimed = ObjectSql.TryClaim(session, commit.ObjectId, commit.Key, commit.Bytes);
         HashSet<TopicPartition> committed = isClaimed ? CommitSlices(session, commit, ordered) : [];
         committed.UnionWith(
             ordered.Where(slice => !committed.Contains(slice.Partition) && IsCommittedBefore(session, commit.Holder, slice)).Select(s => s.Partition)
@@ -63,7 +55,7 @@ internal static class CommitSql
             row => new TopicPartition(new TopicId(row.Guid(0)), row.Int(1)), ("@object", commit.ObjectId))];
         SliceCommit[] absent = Array.FindAll(ordered, slice => !committed.Contains(slice.Partition));
         List<SliceCommit> advanced = AdvanceEnds(session, commit.Holder, absent);
-        InsertSegments(session, commit.ObjectId, advanced);
+        ManifestSql.Insert(session, commit.ObjectId, MergeLevel.Uploaded, advanced.ConvertAll(slice => (slice, (long?)null)));
         InsertEpochs(session, advanced);
         committed.UnionWith(advanced.Select(slice => slice.Partition));
         if (committed.Count == 0)
@@ -80,7 +72,7 @@ internal static class CommitSql
 
     private static SliceCommit[] InLockOrder(ObjectCommit commit)
     {
-        SliceCommit[] ordered = [.. commit.Slices.OrderBy(s => s.Partition.Topic.Value).ThenBy(s => s.Partition.Partition)];
+        SliceCommit[] ordered = [.. commit.Slices.OrderBy(s => s.Partition, TopicPartition.KeyOrder)];
         for (int i = 1; i < ordered.Length; i++)
         {
             if (ordered[i].Partition == ordered[i - 1].Partition)
@@ -89,18 +81,6 @@ internal static class CommitSql
             }
         }
         return ordered;
-    }
-
-    // Returns false if the collector has claimed the object.
-    private static bool TryClaimObject(SqlSession session, ObjectCommit commit)
-    {
-        session.Execute(
-            $"""
-            INSERT INTO objects (id, key, bytes, state, changed_at) VALUES (@object, @key, @bytes, 'live', {session.Dialect.Now})
-            ON CONFLICT (id) DO NOTHING
-            """,
-            ("@object", commit.ObjectId), ("@key", commit.Key), ("@bytes", commit.Bytes));
-        return session.Scalar("SELECT 1 FROM objects WHERE id = @object AND state = 'live'", ("@object", commit.ObjectId)) is not null;
     }
 
     private static List<SliceCommit> AdvanceEnds(SqlSession session, Guid holder, SliceCommit[] slices)
@@ -128,30 +108,7 @@ internal static class CommitSql
         return advanced;
     }
 
-    private static void InsertSegments(SqlSession session, Guid objectId, List<SliceCommit> slices) =>
-        session.ExecuteMany(
-            InsertSegment, slices,
-            [
-                "@topic", "@partition", "@base", "@end", "@epoch", "@object", "@position", "@length", "@maxTimestamp", "@records", "@codecs",
-                "@uncompressed",
-            ],
-            (slice, values) =>
-            {
-                values[0] = slice.Partition.Topic.Value;
-                values[1] = slice.Partition.Partition;
-                values[2] = slice.BaseOffset;
-                values[3] = slice.EndOffset;
-                values[4] = slice.Epoch;
-                values[5] = objectId;
-                values[6] = slice.Position;
-                values[7] = slice.Length;
-                values[8] = slice.MaxTimestamp;
-                values[9] = slice.Records;
-                values[10] = slice.Compression?.CodecBits;
-                values[11] = slice.Compression?.UncompressedLength;
-            });
-
-    private static void InsertEpochs(SqlSession session, List<SliceCommit> slices)
+    public static void InsertEpochs(SqlSession session, List<SliceCommit> slices)
     {
         List<(TopicPartition Partition, LeaderEpochRow Epoch)> epochs = [];
         foreach (SliceCommit slice in slices)

@@ -7,13 +7,15 @@ namespace StreamHouse.Storage.Metadata;
 /// <summary>Transactions on <c>segments</c>, <c>leader_epochs</c> and the offsets of <c>partition_leases</c>.</summary>
 internal static class ManifestSql
 {
-    private const string SegmentQuery =
+    /// <summary>The columns that <see cref="Map"/> reads, of <c>segments s</c> and <c>objects o</c>.</summary>
+    public const string Columns =
         """
-        SELECT s.topic_id, s.partition, s.base_offset, s.end_offset, s.epoch, s.object_id, o.key, o.bytes, s.position, s.length, s.max_timestamp,
-               s.records, o.changed_at, s.codecs, s.uncompressed_length
-          FROM segments s JOIN objects o ON o.id = s.object_id
-         WHERE s.topic_id = @topic AND s.partition = @partition
+        s.topic_id, s.partition, s.base_offset, s.end_offset, s.epoch, s.object_id, o.key, o.bytes, s.position, s.length, s.max_timestamp,
+        s.records, coalesce(s.committed_at, o.changed_at), s.codecs, s.uncompressed_length
         """;
+
+    private const string SegmentQuery =
+        $"SELECT {Columns} FROM segments s JOIN objects o ON o.id = s.object_id WHERE s.topic_id = @topic AND s.partition = @partition";
 
     public static List<SegmentRow> List(SqlSession session, TopicPartition partition, long fromOffset, int limit) =>
         session.Query(
@@ -67,7 +69,41 @@ internal static class ManifestSql
             """,
             ("@start", logStart), ("@topic", partition.Topic.Value), ("@partition", partition.Partition), ("@epoch", epoch), ("@me", holder));
 
-    private static SegmentRow Map(SqlRow row) => new(
+    /// <summary>Adds the rows of an object. A slice without a commit time has that of the object.</summary>
+    public static void Insert(SqlSession session, Guid objectId, MergeLevel level, IReadOnlyList<(SliceCommit Slice, long? CommittedAt)> rows) =>
+        session.ExecuteMany(
+            """
+            INSERT INTO segments (
+                topic_id, partition, base_offset, end_offset, epoch, object_id, position, length, max_timestamp, records, codecs, uncompressed_length,
+                level, committed_at)
+            VALUES (
+                @topic, @partition, @base, @end, @epoch, @object, @position, @length, @maxTimestamp, @records, @codecs, @uncompressed, @level, @at)
+            """,
+            rows,
+            [
+                "@topic", "@partition", "@base", "@end", "@epoch", "@object", "@position", "@length", "@maxTimestamp", "@records", "@codecs",
+                "@uncompressed", "@level", "@at",
+            ],
+            (row, values) =>
+            {
+                SliceCommit slice = row.Slice;
+                values[0] = slice.Partition.Topic.Value;
+                values[1] = slice.Partition.Partition;
+                values[2] = slice.BaseOffset;
+                values[3] = slice.EndOffset;
+                values[4] = slice.Epoch;
+                values[5] = objectId;
+                values[6] = slice.Position;
+                values[7] = slice.Length;
+                values[8] = slice.MaxTimestamp;
+                values[9] = slice.Records;
+                values[10] = slice.Compression?.CodecBits;
+                values[11] = slice.Compression?.UncompressedLength;
+                values[12] = (int)level;
+                values[13] = row.CommittedAt;
+            });
+
+    public static SegmentRow Map(SqlRow row) => new(
         new TopicPartition(new TopicId(row.Guid(0)), row.Int(1)), row.Long(2), row.Long(3), row.Long(4), row.Guid(5), row.Text(6), row.Long(7),
         row.Long(8), row.Long(9), row.Long(10), row.Long(11), DateTimeOffset.FromUnixTimeMilliseconds(row.Long(12)))
     {

@@ -9,7 +9,7 @@ internal static class Migrations
     private static readonly Func<SqlDialect, string[]>[] Steps =
     [
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
-        DeletedObjects,
+        DeletedObjects, Merging,
     ];
 
     /// <summary>The schema version of this program.</summary>
@@ -220,5 +220,14 @@ internal static class Migrations
         "DROP INDEX objects_pending",
         "CREATE INDEX objects_pending ON objects (changed_at) WHERE state = 'pending_delete' AND deleted_at IS NULL",
         "CREATE INDEX objects_deleted ON objects (deleted_at) WHERE deleted_at IS NOT NULL",
+    ];
+
+    // Running servers of the previous version ignore all of this. "committed_at" is null unless the slice is older than its object.
+    private static string[] Merging(SqlDialect d) =>
+    [
+        "ALTER TABLE segments ADD COLUMN level integer NOT NULL DEFAULT 0",
+        "ALTER TABLE segments ADD COLUMN committed_at bigint",
+        $"CREATE TABLE maintenance (only_row integer PRIMARY KEY CHECK (only_row = 1), holder {d.UuidType}, expires_at bigint NOT NULL)",
+        "INSERT INTO maintenance (only_row, expires_at) VALUES (1, 0)",
     ];
 }

@@ -33,16 +33,7 @@ internal static class ObjectSql
     public static int Prune(SqlSession session, int limit)
     {
         Guid[] removed = [.. session.Query(PruneSegments, row => row.Guid(0), ("@limit", limit))];
-        Guid[] objects = [.. removed.Distinct().Order()];
-
-        // Two transactions may remove the last two slices of an object. The second to lock the object sees that none is left.
-        session.LockEach("SELECT 1 FROM objects WHERE id = @id", objects, ["@id"], BindId);
-        session.ExecuteMany(
-            $"""
-            UPDATE objects SET state = 'pending_delete', changed_at = {session.Dialect.Now}
-             WHERE id = @id AND state = 'live' AND NOT EXISTS (SELECT 1 FROM segments s WHERE s.object_id = objects.id)
-            """,
-            objects, ["@id"], BindId);
+        ReleaseUnused(session, removed);
 
         // Record the groups, so that a later start can drop their node-log entries. Leases without a node log have no such entries.
         foreach (Guid topic in session.Query(FinishedTopics, row => row.Guid(0)))
@@ -68,6 +59,32 @@ internal static class ObjectSql
         return removed.Length;
     }
 
+    /// <summary>Adds a live object. Returns false if the collector has claimed it.</summary>
+    public static bool TryClaim(SqlSession session, Guid id, string key, long bytes)
+    {
+        session.Execute(
+            $"""
+            INSERT INTO objects (id, key, bytes, state, changed_at) VALUES (@object, @key, @bytes, 'live', {session.Dialect.Now})
+            ON CONFLICT (id) DO NOTHING
+            """,
+            ("@object", id), ("@key", key), ("@bytes", bytes));
+        return session.Scalar("SELECT 1 FROM objects WHERE id = @object AND state = 'live'", ("@object", id)) is not null;
+    }
+
+    /// <summary>Marks those of some objects as pending_delete that have no slices.</summary>
+    public static void ReleaseUnused(SqlSession session, IEnumerable<Guid> ids)
+    {
+        // Two transactions may remove the last two slices of an object. The second to lock the object sees that none is left.
+        Guid[] objects = [.. ids.Distinct().Order()];
+        session.LockEach("SELECT 1 FROM objects WHERE id = @id", objects, ["@id"], BindId);
+        session.ExecuteMany(
+            $"""
+            UPDATE objects SET state = 'pending_delete', changed_at = {session.Dialect.Now}
+             WHERE id = @id AND state = 'live' AND NOT EXISTS (SELECT 1 FROM segments s WHERE s.object_id = objects.id)
+            """,
+            objects, ["@id"], BindId);
+    }
+
     public static HashSet<Guid> FilterKnown(SqlSession session, IReadOnlyCollection<Guid> ids) =>
         ids.Count == 0 ? [] :
         [
@@ -75,6 +92,7 @@ internal static class ObjectSql
                 $"""
                 SELECT id FROM objects
                  WHERE deleted_at IS NULL AND id IN (SELECT i FROM {session.Dialect.RowsOf("@ids", ("i", session.Dialect.UuidType))} AS wanted)
+                   AND (state = 'pending_delete' OR (SELECT 1 FROM segments s WHERE s.object_id = objects.id LIMIT 1) = 1)
                 """,
                 static row => row.Guid(0), ("@ids", SqlJson.Write(ids.Select(id => id.ToString("D"))))),
         ];
@@ -114,6 +132,9 @@ internal static class ObjectSql
              WHERE objects.state = 'pending_delete' AND objects.deleted_at IS NOT NULL
             """,
             ("@id", id), ("@key", key), ("@bytes", bytes));
+
+        // This needs a statement of its own. The first one may have waited for a commit, and cannot see its slices.
+        ReleaseUnused(session, [id]);
         return session.Scalar("SELECT 1 FROM objects WHERE id = @id AND state = 'pending_delete'", ("@id", id)) is not null;
     }
 

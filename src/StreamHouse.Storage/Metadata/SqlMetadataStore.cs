@@ -254,6 +254,32 @@ public sealed class SqlMetadataStore : IMetadataStore, IAsyncDisposable
         _sql.FreeAsync(s => ManifestSql.AdvanceLogStart(s, partition, holder, epoch, logStart), ct);
 
     /// <inheritdoc/>
+    public async Task<IReadOnlyList<SmallSlice>> ListSmallSlicesAsync(
+        TopicPartition partition, long fromOffset, long largeBytes, int limit, CancellationToken ct) =>
+        await _sql.QueryAsync(s => MergeSql.ListSmall(s, partition, fromOffset, largeBytes, limit), ct);
+
+    /// <inheritdoc/>
+    public async Task<bool> CommitMergeAsync(MergeCommit merge, CancellationToken ct)
+    {
+        try
+        {
+            return await _sql.WriteAsync(s => MergeSql.Commit(s, merge), ct);
+        }
+        catch (MergeOutdatedException)
+        {
+            return false;
+        }
+    }
+
+    /// <inheritdoc/>
+    public Task<int> AdoptMergedAsync(PendingObject merged, IReadOnlyList<SliceCommit> slices, CancellationToken ct) =>
+        _sql.WriteAsync(s => MergeSql.Adopt(s, merged, slices), ct);
+
+    /// <inheritdoc/>
+    public Task<bool> HoldMaintenanceAsync(Guid incarnation, TimeSpan timeToLive, CancellationToken ct) =>
+        _sql.WriteAsync(s => ClusterSql.HoldMaintenance(s, incarnation, timeToLive), ct);
+
+    /// <inheritdoc/>
     public Task<int> PruneAsync(int limit, CancellationToken ct) => _sql.FreeAsync(s => ObjectSql.Prune(s, limit), ct);
 
     /// <inheritdoc/>

@@ -60,6 +60,12 @@ internal sealed class ManifestWatch(SimWorld world, LogModel model)
             case IReadOnlyList<SliceOutcome> outcomes:
                 Committed((ObjectCommit)transaction.Argument!, outcomes);
                 break;
+            case true when transaction.Argument is MergeCommit merge:
+                foreach (MergedSlice merged in merge.Slices)
+                {
+                    CheckRecords(merge.Key, merge.Bytes, merged.Slice);
+                }
+                break;
         }
     }
 
@@ -128,10 +134,15 @@ internal sealed class ManifestWatch(SimWorld world, LogModel model)
             throw new InvariantException($"{slice.Partition}: a slice [{slice.BaseOffset}, {slice.EndOffset}) was committed after {state.End}.");
         }
         _states[slice.Partition] = state with { End = slice.EndOffset };
-        _committedKeys.Add(commit.Key);
-        if (world.Bucket.Find(commit.Key) is not { } stored || stored.Bytes.Length != commit.Bytes)
+        CheckRecords(commit.Key, commit.Bytes, slice);
+    }
+
+    private void CheckRecords(string key, long bytes, SliceCommit slice)
+    {
+        _committedKeys.Add(key);
+        if (world.Bucket.Find(key) is not { } stored || stored.Bytes.Length != bytes)
         {
-            throw new InvariantException($"{slice.Partition}: a slice was committed in {commit.Key}, which is not in the bucket.");
+            throw new InvariantException($"{slice.Partition}: a slice was committed in {key}, which is not in the bucket.");
         }
         long offset = slice.BaseOffset;
         PartitionModel log = model[slice.Partition];
@@ -139,13 +150,13 @@ internal sealed class ManifestWatch(SimWorld world, LogModel model)
         {
             if (at != offset++)
             {
-                throw new InvariantException($"{slice.Partition}: {commit.Key} goes from {offset - 2} to {at}.");
+                throw new InvariantException($"{slice.Partition}: {key} goes from {offset - 2} to {at}.");
             }
             log.Learn(at, hash, acknowledged: false, "a committed slice");
         }
         if (offset != slice.EndOffset)
         {
-            throw new InvariantException($"{slice.Partition}: {commit.Key} ends at {offset}, its slice at {slice.EndOffset}.");
+            throw new InvariantException($"{slice.Partition}: {key} ends at {offset}, its slice at {slice.EndOffset}.");
         }
     }
 

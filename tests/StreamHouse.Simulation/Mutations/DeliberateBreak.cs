@@ -65,6 +65,7 @@ internal sealed record DeliberateBreak(string Name, string Rule, string Scenario
         Store(Mutation.KeepLeasesOfDeletedTopic, "commit to a deleted topic", "cluster", 100),
         Store(Mutation.KeepObjectsOfDeletedTopic, "keep the objects of deleted topics", "cluster", 40),
         Store(Mutation.PruneProducerStates, "remove slices that the producer state needs", "many producers", 10),
+        Engine(EngineBreak.MergeProducerState, "merge slices that the producer state needs", "many producers", 20),
     ];
 
     public static DeliberateBreak? Find(string name) => All.FirstOrDefault(b => b.Name == name);

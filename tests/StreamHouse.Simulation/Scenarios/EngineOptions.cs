@@ -1,5 +1,6 @@
 using StreamHouse.Broker;
 using StreamHouse.Broker.Lifecycle;
+using StreamHouse.Broker.Merging;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Segments;
@@ -22,6 +23,10 @@ internal static class EngineOptions
         Manifest = new ManifestCacheOptions { RowsPerPage = 16 },
         SegmentCache = new SegmentCacheOptions { BytesMax = 2 << 20, BlockBytes = 64 << 10 },
         LocalUploads = UploadOptions.ForLocal with { FlushInterval = TimeSpan.FromSeconds(4), FlushBytes = 64 << 10 },
+        Merging = new MergeOptions
+        {
+            Interval = TimeSpan.FromSeconds(15), ObjectsMin = 8, ObjectsMax = 40, MergedSlicesMax = 4, MemoryBytesMax = 256 << 10,
+        },
         Lifecycle = new LifecycleOptions
         {
             RetentionInterval = TimeSpan.FromSeconds(10),

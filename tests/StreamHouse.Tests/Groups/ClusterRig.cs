@@ -3,6 +3,7 @@ using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Groups;
+using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
@@ -28,6 +29,8 @@ internal sealed class ClusterRig : IAsyncDisposable
     /// <summary>The metadata without injected faults.</summary>
     public required SqlMetadataStore Store { get; init; }
 
+    public LifecycleOptions Lifecycle { get; init; } = new();
+
     public static async Task<ClusterRig> StartAsync() =>
         new() { Store = await SqlMetadataStore.OpenInMemoryAsync(TimeProvider.System, CancellationToken.None) };
 
@@ -50,7 +53,7 @@ internal sealed class ClusterRig : IAsyncDisposable
         };
         LocalBroker broker = await LocalBroker.StartSharedAsync(
             ports,
-            EngineRig.Options with { Groups = new GroupOptions { InitialRebalanceDelay = TimeSpan.Zero } },
+            EngineRig.Options with { Groups = new GroupOptions { InitialRebalanceDelay = TimeSpan.Zero }, Lifecycle = Lifecycle },
             new ClusterMembership
             {
                 AgentId = agent,

@@ -1,7 +1,9 @@
 using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Metadata;
 
 namespace StreamHouse.Tests.Lifecycle;
@@ -167,6 +169,23 @@ public class RetentionWorkerTests
         (await rig.Metadata.ListSegmentsAsync(lease.Partition, 0, 99, LifecycleRig.Ct)).Count.ShouldBe(4);
         await worker.RunOnceAsync(LifecycleRig.Ct);
         (await rig.Metadata.ListSegmentsAsync(lease.Partition, 0, 99, LifecycleRig.Ct)).Count.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_merge_between_two_pages_of_the_manifest_does_not_count_bytes_twice()
+    {
+        await using LifecycleRig rig = await LifecycleRig.StartAsync();
+        Lease lease = await RunAsync(rig, [.. Enumerable.Range(0, 1003).Select(i => (long)i)]);
+        IReadOnlyList<SegmentRow> rows = await rig.Metadata.ListSegmentsAsync(lease.Partition, 901, 100, LifecycleRig.Ct);
+        SliceCommit merged = new(lease.Partition, lease.Epoch, 901, 1001, 64, 100 * rows[0].Length, 0, 100, []);
+        FaultyMetadata metadata = FaultyMetadata.Over(rig.Metadata);
+        metadata.AfterList = () => rig.Metadata.CommitMergeAsync(new(Guid.NewGuid(), "m", 1, MergeLevel.First, [new(merged, rows)]), LifecycleRig.Ct);
+        Directory logs = new(Led(lease, TopicConfig.Default.With("retention.ms", "-1").With("retention.bytes", $"{1000 * rows[0].Length}"), 1002));
+
+        await new RetentionWorker(logs, (IMetadataStore)(object)metadata, rig.Options, rig.Clock, rig.Metrics, new Logger<RetentionWorker>(rig.Log))
+            .RunOnceAsync(LifecycleRig.Ct);
+
+        logs.Told.ShouldBe([(lease.Partition, 2)]);
     }
 
     private static async Task<Lease> RunAsync(LifecycleRig rig, params long[] offsets)

@@ -63,6 +63,10 @@ public sealed class InterleavingTests
         new("commit object in one statement", s => CommitAtOnce(s, Commit(New, Slice(0, 20, 30), Slice(2, 20, 30)))),
         new("commit another object", s => CommitAtOnce(s, Commit(Id(26), Slice(0, 20, 40)))),
         new("commit claimed object", s => CommitSql.Commit(s, Commit(Claimed, Slice(0, 20, 25)))),
+        new("merge a slice", s => MergeSql.Commit(s, Merge(Id(27)))),
+        new("merge the same slice into another object", s => MergeSql.Commit(s, Merge(Id(28)))),
+        new("hold the maintenance lease", s => ClusterSql.HoldMaintenance(s, Successor, Ttl)),
+        new("claim the merged object", s => ObjectSql.Tombstone(s, Id(27), "merged", 1)),
         new("advance log start", s => ManifestSql.AdvanceLogStart(s, new(Orders, 0), Alive, 1, 20)),
 
         // Two that find the same slice remove it once. The next pass removes the other.
@@ -212,6 +216,10 @@ public sealed class InterleavingTests
         new(new TopicId(Id(id)), name, partitions, Durability.Object, TopicConfig.Default.With("retention.ms", "60000"), Time);
 
     private static ObjectCommit Commit(Guid id, params SliceCommit[] slices) => new(id, $"{id:D}", 100, Alive, slices);
+
+    // Pruning removes the other slices of the replaced object.
+    private static MergeCommit Merge(Guid id) => new(
+        id, $"{id:D}", 100, MergeLevel.First, [new(Slice(2, 0, 20), [new(new(Orders, 2), 0, 20, 1, Id(20), "", 100, 0, 10, 1000, 20, Time)])]);
 
     private static SliceCommit Slice(int partition, long from, long to) =>
         new(new(Orders, partition), 1, from, to, 0, 10, 1000, to - from, [new LeaderEpochRow(1, from)]);

@@ -26,6 +26,11 @@ public sealed class PostgresLeaseTests : LeaseStoreContract
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
 
+public sealed class PostgresMergeTests : MergeStoreContract
+{
+    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
+}
+
 public sealed class PostgresManifestTests : ManifestStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);

@@ -128,3 +128,8 @@ public sealed class SqliteMemorySettingTests : SettingStoreContract
 {
     protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
 }
+
+public sealed class SqliteMemoryMergeTests : MergeStoreContract
+{
+    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
+}

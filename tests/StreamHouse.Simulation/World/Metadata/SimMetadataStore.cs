@@ -117,6 +117,19 @@ internal sealed class SimMetadataStore(SimDatabase database, SimProcess process,
     public Task<IReadOnlyList<SliceOutcome>> CommitAsync(ObjectCommit commit, CancellationToken ct) =>
         CallAsync(nameof(CommitAsync), _ => database.Mutated.CommitAsync(commit), ct, commit);
 
+    public Task<IReadOnlyList<SmallSlice>> ListSmallSlicesAsync(
+        TopicPartition partition, long fromOffset, long largeBytes, int limit, CancellationToken ct) =>
+        CallAsync(nameof(ListSmallSlicesAsync), s => s.ListSmallSlicesAsync(partition, fromOffset, largeBytes, limit, ct), ct);
+
+    public Task<bool> CommitMergeAsync(MergeCommit merge, CancellationToken ct) =>
+        CallAsync(nameof(CommitMergeAsync), s => s.CommitMergeAsync(merge, ct), ct, merge);
+
+    public Task<int> AdoptMergedAsync(PendingObject merged, IReadOnlyList<SliceCommit> slices, CancellationToken ct) =>
+        CallAsync(nameof(AdoptMergedAsync), s => s.AdoptMergedAsync(merged, slices, ct), ct);
+
+    public Task<bool> HoldMaintenanceAsync(Guid incarnation, TimeSpan timeToLive, CancellationToken ct) =>
+        CallAsync(nameof(HoldMaintenanceAsync), s => s.HoldMaintenanceAsync(incarnation, timeToLive, ct), ct);
+
     public Task<IReadOnlyList<SegmentRow>> ListSegmentsAsync(TopicPartition partition, long fromOffset, int limit, CancellationToken ct) =>
         CallAsync(nameof(ListSegmentsAsync), s => s.ListSegmentsAsync(partition, fromOffset, limit, ct), ct);
 

@@ -1,0 +1,100 @@
+using Microsoft.Extensions.Logging;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Buffers;
+
+namespace StreamHouse.Broker.Merging;
+
+/// <summary>Makes one merged object: reads its runs, stores it, and commits it. After any failure, the object is an ordinary orphan.</summary>
+internal sealed class MergeWriter(MergeServices services)
+{
+    private readonly BrokerPorts _ports = services.Ports;
+    private readonly RunReader _reader = new(services);
+    private readonly ILogger _logger = services.Ports.Loggers.CreateLogger<Merger>();
+
+    /// <summary>Merges those runs of a plan that have no damage.</summary>
+    /// <returns>False if nothing was committed.</returns>
+    public async Task<bool> MergeAsync(MergePlan plan, CancellationToken ct)
+    {
+        if (await StoreAsync(plan, ct) is not { } merge)
+        {
+            return false;
+        }
+        if (!await _ports.Metadata.CommitMergeAsync(merge, ct))
+        {
+            Log.Outdated(_logger, merge.Key);
+            return false;
+        }
+        int replaced = merge.Slices.Sum(s => s.Replaced.Count);
+        _ports.Metrics.SlicesMerged(replaced);
+        Log.Merged(_logger, replaced, merge.Key, merge.Bytes);
+        return true;
+    }
+
+    private async Task<MergeCommit?> StoreAsync(MergePlan plan, CancellationToken ct)
+    {
+        SharedBuffer buffer = services.Buffers.Rent(plan.Bytes);
+        try
+        {
+            int at = 0;
+            foreach (SliceRun run in plan.Runs)
+            {
+                run.Batches = new BufferSlice(buffer, at, run.Bytes);
+                at += run.Bytes;
+            }
+            await _reader.ReadAsync(plan.Runs, ct);
+            SliceRun[] runs = [.. plan.Runs.Where(r => r.DamagedUntil is null)];
+            if (runs.Length == 0)
+            {
+                return null;
+            }
+            SegmentObject merged = Build(runs);
+            await PutAsync(merged, ct);
+            return new MergeCommit(
+                merged.Id, merged.Key, merged.Bytes, plan.Level,
+                [.. runs.Select((run, i) => new MergedSlice(merged.Slices[i].ToCommit() with { Compression = run.Compression }, run.Rows))]);
+        }
+        finally
+        {
+            buffer.Release();
+        }
+    }
+
+    private SegmentObject Build(SliceRun[] runs)
+    {
+        Guid id = _ports.Random.NextGuid();
+        DateTimeOffset now = _ports.Clock.GetUtcNow();
+        SegmentBuilder builder = new(id, services.ClusterId, services.Leadership.Incarnation, now);
+        foreach (SliceRun run in runs)
+        {
+            PartitionWriter partition = run.Partition.Writer;
+            builder.AddSlice(new SliceInput
+            {
+                Partition = partition.Partition,
+                TopicName = partition.Topic,
+                Epoch = run.Rows[^1].Epoch,
+                BaseOffset = run.Rows[0].BaseOffset,
+                EndOffset = run.Rows[^1].EndOffset,
+                LogStartOffset = partition.Describe().LogStartOffset,
+                Batches = [run.Batches],
+                Producers = run.Producers,
+            });
+        }
+        return builder.Build() with { Key = SegmentKeys.Merged(services.ClusterId, now, id) };
+    }
+
+    private async Task PutAsync(SegmentObject merged, CancellationToken ct)
+    {
+        using ProgressLimit limit = new(services.PutTimeout, _ports.Clock, next: null, ct);
+        try
+        {
+            await _ports.Objects.PutAsync(merged.Key, merged.Content, limit, limit.Token);
+            _ports.Metrics.MergeStored(merged.Bytes);
+        }
+        catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
+        {
+            throw new ObjectStoreException($"{_ports.Objects.Location} made no progress for {services.PutTimeout.TotalSeconds} s.", e);
+        }
+    }
+}

@@ -1,0 +1,102 @@
+using StreamHouse.Broker.Async;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Merging;
+
+/// <summary>
+/// Decides when to merge the small slices of the object topics that this process leads. Uploaded slices become slices of the first level, and these
+/// become slices of the last level. So a record is written at most three times. An idle process sends no query. See docs/adr/0014.
+/// </summary>
+internal sealed class Merger(LedPartitions led, MergeOptions options, MergeServices services) : IAsyncDisposable
+{
+    /// <summary>Copies of uploads are kept for this many intervals.</summary>
+    private const int IntervalsKept = 5;
+
+    private readonly CancellationTokenSource _stop = new();
+    private readonly AsyncSignal _due = new(services.Ports.Clock);
+    private Dictionary<PartitionWriter, MergedPartition> _partitions = [];
+    private Task _loop = Task.CompletedTask;
+    private int _newObjects;
+    private long _newCopyBytes;
+
+    /// <summary>Starts to merge in the background.</summary>
+    public void Start(BackgroundLoops loops) => _loop = loops.RunAsync(BackgroundLoop.Merging, RunAsync, _stop.Token);
+
+    /// <summary>Notes an uploaded object of object topics. Thread-safe.</summary>
+    public void NoteUpload(SegmentObject stored)
+    {
+        long copied = Interlocked.Add(ref _newCopyBytes, services.Recent.Add(stored));
+        int objects = Interlocked.Increment(ref _newObjects);
+
+        // Merge before new copies displace those that the merge needs.
+        if (objects >= options.ObjectsMax || (objects >= options.ObjectsMin && copied >= options.ObjectBytesMax / 4 * 3))
+        {
+            _due.Set();
+        }
+    }
+
+    /// <summary>Merges what is due. One caller at a time.</summary>
+    /// <returns>True if more is due at once.</returns>
+    public async Task<bool> RunOnceAsync(CancellationToken ct)
+    {
+        List<MergedPartition> partitions = ListPartitions();
+        bool hasNew = Volatile.Read(ref _newObjects) >= Math.Min(options.ObjectsMin, options.ObjectsMax);
+        if (hasNew)
+        {
+            Interlocked.Exchange(ref _newObjects, 0);
+            Interlocked.Exchange(ref _newCopyBytes, 0);
+        }
+        List<MergedPartition> due = partitions.FindAll(p => p.MayBeBehind || (hasNew && p.Writer.Describe().TieredEndOffset > p.ListedEnd));
+        MergePass first = new(MergeLevel.First, options, services);
+        try
+        {
+            // After new uploads, even a single slice moves. Otherwise it would keep its whole object from being deleted.
+            await first.RunAsync(due, slicesMin: hasNew ? 1 : options.ObjectsMin, ct);
+        }
+        catch
+        {
+            due.ForEach(p => p.MayBeBehind = true);
+            throw;
+        }
+        if (partitions.Exists(p => p.MergedOnce >= options.MergedSlicesMax))
+        {
+            await new MergePass(MergeLevel.Last, options, services).RunAsync(
+                partitions.Where(p => p.MergedOnce > 0).OrderBy(p => p.AgeMax), slicesMin: 1, ct);
+        }
+        return first.HasMore;
+    }
+
+    /// <summary>Cancels the current merge and waits for its end.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        _stop.Cancel();
+        _due.Set();
+        await _loop;
+        _stop.Dispose();
+        services.Recent.Drop(TimeSpan.Zero);
+    }
+
+    private async Task RunAsync(CancellationToken ct)
+    {
+        bool hasMore = false;
+        while (true)
+        {
+            await _due.WaitAsync(hasMore ? options.Interval / 600 : options.Interval);
+            ct.ThrowIfCancellationRequested();
+            services.Recent.Drop(options.Interval * IntervalsKept);
+            hasMore = await RunOnceAsync(ct);
+        }
+    }
+
+    // Uploads store their slices in the same order, so the partitions of one merged object are neighbours in each source.
+    private List<MergedPartition> ListPartitions()
+    {
+        _partitions = led.Visible.Where(w => w.Durability == Durability.Object && w.IsOpen && w.Describe().TieredEndOffset > 0)
+            .ToDictionary(w => w, w => _partitions.GetValueOrDefault(w) ?? new MergedPartition(w));
+        return [.. _partitions.Values.OrderBy(p => p.Writer.Partition, TopicPartition.KeyOrder)];
+    }
+}

@@ -1,0 +1,82 @@
+using System.Runtime.ExceptionServices;
+using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Partitions;
+
+namespace StreamHouse.Broker.Merging;
+
+/// <summary>Fills runs with their batches and producers. It goes object by object, because each object has slices of many runs.</summary>
+internal sealed class RunReader(MergeServices services)
+{
+    private const int ObjectsAtOnce = 8;
+
+    /// <summary>Reads all runs. A damaged slice is reported, and noted in its run.</summary>
+    /// <exception cref="ObjectStoreException">The store failed.</exception>
+    public async Task ReadAsync(IReadOnlyList<SliceRun> runs, CancellationToken ct)
+    {
+        await ReadObjectsAsync(runs.SelectMany(PartsOf), ct);
+
+        // Usually the last snapshot of a run has all producers. If it has only changes, the other snapshots are needed too.
+        await ReadObjectsAsync(
+            runs.Where(run => !run.HasAllProducers && run.DamagedUntil is null)
+                .SelectMany(run => run.Rows.SkipLast(1).Select(row => new Part(run, row, Batches: default, NeedsProducers: true))),
+            ct);
+    }
+
+    private static IEnumerable<Part> PartsOf(SliceRun run)
+    {
+        int at = 0;
+        foreach (SegmentRow row in run.Rows)
+        {
+            yield return new Part(run, row, run.Batches.Memory.Slice(at, (int)row.Length), NeedsProducers: row.EndOffset == run.Rows[^1].EndOffset);
+            at += (int)row.Length;
+        }
+    }
+
+    private async Task ReadObjectsAsync(IEnumerable<Part> parts, CancellationToken ct)
+    {
+        foreach (IGrouping<Guid, Part>[] objects in parts.GroupBy(p => p.Row.ObjectId).Chunk(ObjectsAtOnce))
+        {
+            // Wait for every read, also after a failure: they all write into the caller's buffer.
+            ExceptionDispatchInfo? failure = null;
+            foreach (Task read in Array.ConvertAll(objects, o => ReadObjectAsync([.. o.OrderBy(p => p.Row.Position)], ct)))
+            {
+                try
+                {
+                    await read;
+                }
+                catch (Exception e)
+                {
+                    failure ??= ExceptionDispatchInfo.Capture(e);
+                }
+            }
+            failure?.Throw();
+        }
+    }
+
+    private async Task ReadObjectAsync(Part[] parts, CancellationToken ct)
+    {
+        using SourceObject source = new(parts[0].Row, services);
+        long end = parts[^1].Row.Position + parts[^1].Row.Length;
+        SegmentRow current = parts[0].Row;
+        try
+        {
+            foreach (Part part in parts.Where(p => !p.Batches.IsEmpty))
+            {
+                current = part.Row;
+                await source.ReadBatchesAsync(current, end, part.Batches, ct);
+            }
+            foreach (Part part in parts.Where(p => p.NeedsProducers))
+            {
+                current = part.Row;
+                part.Run.AddProducers(await source.ReadProducersAsync(current, ct));
+            }
+        }
+        catch (Exception e) when (e is SegmentFormatException or ObjectNotFoundException)
+        {
+            services.Damaged.Report(current, e.Message);
+            Array.ForEach(parts, part => part.Run.NoteDamage(part.Row));
+        }
+    }
+
+    private readonly record struct Part(SliceRun Run, SegmentRow Row, Memory<byte> Batches, bool NeedsProducers);
+}

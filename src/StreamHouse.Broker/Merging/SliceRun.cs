@@ -1,0 +1,97 @@
+using StreamHouse.Broker.Lifecycle;
+using StreamHouse.Broker.Producers;
+using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Partitions;
+
+namespace StreamHouse.Broker.Merging;
+
+/// <summary>Consecutive slices of one partition that become one slice.</summary>
+internal sealed class SliceRun(MergedPartition partition)
+{
+    // Retention removes whole slices. So a run covers at most a tenth of what the topic retains.
+    private const int RetentionShares = 10;
+
+    private readonly Lock _lock = new();
+    private readonly List<SegmentRow> _rows = [];
+    private readonly Dictionary<long, ProducerEntry> _producers = [];
+
+    public MergedPartition Partition => partition;
+
+    public IReadOnlyList<SegmentRow> Rows => _rows;
+
+    /// <summary>Length of all slices together.</summary>
+    public int Bytes { get; private set; }
+
+    /// <summary>The memory for the batches of all slices.</summary>
+    public BufferSlice Batches { get; set; }
+
+    /// <summary>Whether one of the added snapshots was complete.</summary>
+    public bool HasAllProducers { get; private set; }
+
+    /// <summary>End offset of the last slice that is missing or damaged. Null if there is none.</summary>
+    public long? DamagedUntil { get; private set; }
+
+    /// <summary>The compression of all slices together. Null if it is unknown for one of them.</summary>
+    public SliceCompression? Compression => _rows.Select(r => r.Compression).Aggregate((sum, next) => (sum, next) is ({ } a, { } b)
+        ? new SliceCompression(a.CodecBits | b.CodecBits, a.UncompressedLength + b.UncompressedLength)
+        : null);
+
+    /// <summary>The producer state of the merged slice. It says the same as the added snapshots together.</summary>
+    public ProducerSnapshot Producers => new([.. _producers.Values.OrderBy(LastOffset)], isPartial: !HasAllProducers);
+
+    /// <summary>Cuts slices, in offset order, into runs. A run ends once it has <paramref name="fullBytes"/>.</summary>
+    public static List<SliceRun> Cut(MergedPartition partition, IEnumerable<SegmentRow> rows, int fullBytes)
+    {
+        List<SliceRun> runs = [];
+        foreach (SegmentRow row in rows)
+        {
+            if (runs.Count == 0 || runs[^1].Bytes >= fullBytes || !runs[^1].CanTake(row))
+            {
+                runs.Add(new SliceRun(partition));
+            }
+            runs[^1]._rows.Add(row);
+            runs[^1].Bytes += (int)row.Length;
+        }
+        return runs;
+    }
+
+    /// <summary>Adds the snapshot of one slice. The newest entry of each producer counts, so the order does not matter. Thread-safe.</summary>
+    public void AddProducers(ProducerSnapshot snapshot)
+    {
+        lock (_lock)
+        {
+            HasAllProducers |= !snapshot.IsPartial;
+            foreach (ProducerEntry entry in snapshot.Producers)
+            {
+                if (!_producers.TryAdd(entry.ProducerId, entry) && LastOffset(entry) > LastOffset(_producers[entry.ProducerId]))
+                {
+                    _producers[entry.ProducerId] = entry;
+                }
+            }
+        }
+    }
+
+    /// <summary>Notes that a slice cannot be read. Thread-safe.</summary>
+    public void NoteDamage(SegmentRow row)
+    {
+        lock (_lock)
+        {
+            DamagedUntil = Math.Max(DamagedUntil ?? 0, row.EndOffset);
+        }
+    }
+
+    private static long LastOffset(ProducerEntry entry) => entry.Batches.Count == 0 ? -1 : entry.Batches[^1].BaseOffset;
+
+    // Slices without timestamps expire by their commit time. Merged with old timestamps, they would expire too early.
+    private bool CanTake(SegmentRow row)
+    {
+        long ageMax = partition.AgeMax;
+        long bytesMax = RetentionPolicy.BytesMax(partition.Writer.Config);
+        SegmentRow first = _rows[0];
+        return row.BaseOffset == _rows[^1].EndOffset
+            && row.EndOffset - first.BaseOffset <= uint.MaxValue
+            && (row.MaxTimestamp < 0) == (first.MaxTimestamp < 0)
+            && (ageMax < 0 || (row.CommittedAt - first.CommittedAt).TotalMilliseconds * RetentionShares <= ageMax)
+            && (bytesMax < 0 || (Bytes + row.Length) * RetentionShares <= bytesMax);
+    }
+}

@@ -1,0 +1,131 @@
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Storage.Metadata;
+
+namespace StreamHouse.Tests.Metadata;
+
+/// <summary>Merged slices, objects without slices, and the maintenance lease.</summary>
+public abstract class MergeStoreContract : MetadataStoreContract
+{
+    private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
+
+    [Fact]
+    public async Task A_merge_replaces_its_rows_and_keeps_their_commit_time()
+    {
+        Lease lease = await LedPartitionAsync();
+        Guid[] objects = await CommitRunAsync(lease, 0, 10, 20, 30);
+        MergeCommit merge = await PlanAsync(lease);
+        Clock.Advance(Minute);
+
+        (await Store.CommitMergeAsync(merge, Ct)).ShouldBeTrue();
+
+        IReadOnlyList<SmallSlice> rows = await ListAsync(lease);
+        rows.Select(s => (s.Row.EndOffset, s.Level, s.HasProducerState)).ShouldBe([(20, MergeLevel.First, false), (30, MergeLevel.Uploaded, true)]);
+        rows[0].Row.CommittedAt.ShouldBe(rows[1].Row.CommittedAt);
+        (await Store.ListPendingDeletesAsync(-Minute, 9, Ct)).Select(o => o.ObjectId).ShouldBe(objects[..2], ignoreOrder: true);
+    }
+
+    [Theory]
+    [InlineData("pruned")]
+    [InlineData("merged")]
+    [InlineData("claimed")]
+    public async Task An_outdated_merge_changes_nothing(string since)
+    {
+        Lease[] leases = await LedPartitionsAsync(2);
+        await CommitRunAsync(leases[0], 0, 10, 20, 30);
+        await CommitRunAsync(leases[1], 0, 10, 20);
+        MergeCommit merge = await PlanAsync(leases);
+        switch (since)
+        {
+            case "pruned":
+                await Store.AdvanceLogStartAsync(leases[1].Partition, Id(1), leases[1].Epoch, 10, Ct);
+                await Store.PruneAsync(9, Ct);
+                break;
+            case "merged":
+                await Store.CommitMergeAsync(await PlanAsync(leases[1]), Ct);
+                break;
+            default:
+                await Store.TombstoneAsync(merge.ObjectId, merge.Key, merge.Bytes, Ct);
+                break;
+        }
+
+        (await Store.CommitMergeAsync(merge, Ct)).ShouldBeFalse();
+
+        (await ListAsync(leases[0])).Select(s => s.Row.EndOffset).ShouldBe([10, 20, 30]);
+    }
+
+    [Fact]
+    public async Task A_commit_that_is_repeated_after_its_slice_was_merged_is_still_committed()
+    {
+        Lease lease = await LedPartitionAsync();
+        Guid[] objects = await CommitRunAsync(lease, 0, 10, 20, 30);
+        await Store.CommitMergeAsync(await PlanAsync(lease), Ct);
+
+        (await Store.CommitAsync(Commit(objects[1], Id(1), [Slice(lease.Partition, lease.Epoch, 10, 20)]), Ct)).ShouldBe([SliceOutcome.Committed]);
+
+        (await ListAsync(lease)).Count.ShouldBe(2);
+    }
+
+    [Theory]
+    [InlineData(0, 20, 0, 1, 30)]
+    [InlineData(10, 50, 0, 1, 50)]
+    [InlineData(5, 20, 0, 0, 30)]
+    [InlineData(0, 15, 0, 0, 30)]
+    [InlineData(30, 50, 0, 0, 30)]
+    [InlineData(0, 20, -1, 0, 30)]
+    public async Task Old_metadata_adopts_only_slices_that_cover_whole_rows(long from, long until, int epochsLater, int adopted, long logEnd)
+    {
+        Lease lease = await LedPartitionAsync();
+        await CommitRunAsync(lease, 0, 10, 20, 30);
+        PendingObject merged = new(Id(50), "merged", 4096);
+        SliceCommit[] slices = [Slice(lease.Partition, lease.Epoch + epochsLater, from, until)];
+
+        (await Store.AdoptMergedAsync(merged, slices, Ct)).ShouldBe(adopted);
+
+        (await Store.AdoptMergedAsync(merged, slices, Ct)).ShouldBe(0);
+        (await ReadLeaseAsync(lease.Partition)).EndOffset.ShouldBe(logEnd);
+        (await Store.ListSegmentsAsync(lease.Partition, 0, 9, Ct)).Sum(r => r.Records).ShouldBe(logEnd);
+    }
+
+    [Fact]
+    public async Task A_live_object_without_slices_counts_as_an_orphan()
+    {
+        Guid[] objects = await CommitRunAsync(await LedPartitionAsync(), 0, 10, 20);
+        await ((SqlMetadataStore)Store).Executor.WriteAsync(s => s.Execute("DELETE FROM segments WHERE base_offset = 0"), Ct);
+
+        (await Store.FilterKnownAsync(objects, Ct)).ShouldBe([objects[1]]);
+        (await Store.TombstoneAsync(objects[0], "key", 1, Ct)).ShouldBeTrue();
+        (await Store.TombstoneAsync(objects[1], "key", 1, Ct)).ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task One_process_holds_the_maintenance_lease_until_it_expires_or_the_session_ends()
+    {
+        await RegisterAsync(Id(1));
+        await RegisterAsync(Id(2));
+        (await Store.HoldMaintenanceAsync(Id(3), Minute, Ct)).ShouldBeFalse();
+        (await Store.HoldMaintenanceAsync(Id(1), Minute, Ct)).ShouldBeTrue();
+        (await Store.HoldMaintenanceAsync(Id(2), Minute, Ct)).ShouldBeFalse();
+        (await Store.HoldMaintenanceAsync(Id(1), Minute, Ct)).ShouldBeTrue();
+
+        Clock.Advance(Minute);
+        (await Store.HoldMaintenanceAsync(Id(2), Minute, Ct)).ShouldBeTrue();
+        (await Store.HoldMaintenanceAsync(Id(1), Minute, Ct)).ShouldBeFalse();
+
+        await Store.CloseSessionAsync(Id(2), Ct);
+        (await Store.HoldMaintenanceAsync(Id(1), Minute, Ct)).ShouldBeTrue();
+    }
+
+    private Task<IReadOnlyList<SmallSlice>> ListAsync(Lease lease) => Store.ListSmallSlicesAsync(lease.Partition, 0, 1 << 20, 100, Ct);
+
+    private async Task<MergeCommit> PlanAsync(params Lease[] leases)
+    {
+        List<MergedSlice> slices = [];
+        foreach (Lease lease in leases)
+        {
+            SegmentRow[] rows = [.. (await ListAsync(lease)).Where(s => !s.HasProducerState).Select(s => s.Row)];
+            slices.Add(new MergedSlice(Slice(lease.Partition, lease.Epoch, rows[0].BaseOffset, rows[^1].EndOffset), rows));
+        }
+        return new MergeCommit(Guid.NewGuid(), "merged", 4096, MergeLevel.First, slices);
+    }
+}
