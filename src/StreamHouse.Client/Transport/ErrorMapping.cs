@@ -68,13 +68,17 @@ internal static class ErrorMapping
     private static bool IsHandshakeFailure(Exception e) =>
         e is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError } || e.GetBaseException() is AuthenticationException;
 
+    // The error depends on when the refusal arrives. If it arrives before the request has a stream, .NET reports no cause at all.
+    private static bool IsRefusalOfHttp2(Exception e) =>
+        e is HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse }
+            or HttpRequestException { HttpRequestError: HttpRequestError.Unknown, InnerException: null }
+        || e.GetBaseException() is HttpProtocolException { ErrorCode: Http11Required };
+
     private static string MessageOf(RpcException failure) => failure.Status.DebugException switch
     {
         { } e when IsHandshakeFailure(e) =>
             $"The TLS handshake failed: {e.GetBaseException().Message} For a server without TLS, use an address with http://.",
-        HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse }
-            or HttpRequestException { InnerException: HttpProtocolException { ErrorCode: Http11Required } } =>
-            $"The server does not speak gRPC at this port. {PortHint}",
+        { } e when IsRefusalOfHttp2(e) => $"The server does not speak gRPC at this port. {PortHint}",
         HttpRequestException e => $"The connection failed: {e.Message}",
         { } e when failure.Status.Detail.Length == 0 => $"The call failed: {e.GetBaseException().Message}",
         _ when failure.StatusCode == StatusCode.Unavailable && failure.Status.Detail.StartsWith(NoGrpc, StringComparison.Ordinal) =>

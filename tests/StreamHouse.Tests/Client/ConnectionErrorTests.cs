@@ -3,10 +3,12 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Grpc.Core;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using StreamHouse.Client;
+using StreamHouse.Client.Transport;
 using StreamHouse.Tests.Http;
 using StreamHouse.Tests.Rpc;
 
@@ -15,12 +17,29 @@ namespace StreamHouse.Tests.Client;
 /// <summary>What users read if an address is wrong, and calls over TLS.</summary>
 public sealed class ConnectionErrorTests
 {
+    private const string WrongPort = "The server does not speak gRPC at this port. Use the gRPC port";
+
     [Fact]
     public async Task Http_port_is_told_apart_from_the_grpc_port()
     {
         await using HttpTestServer server = await HttpTestServer.StartAsync(new MemoryBroker());
+        using TcpListener relay = new(IPAddress.Loopback, 0);
+        relay.Start();
+        _ = RelayAsync(relay, server.Client.BaseAddress!.Port);
 
-        (await MessageAsync(server.Client.BaseAddress!.ToString())).ShouldStartWith("The server does not speak gRPC at this port. Use the gRPC port");
+        (await MessageAsync($"http://{relay.LocalEndpoint}")).ShouldStartWith(WrongPort);
+    }
+
+    [Fact]
+    public void Refusal_of_the_http_port_is_recognized_whenever_it_arrives()
+    {
+        HttpProtocolException refusal = new(0xd, "HTTP_1_1_REQUIRED", null);
+        foreach (Exception? cause in new[] { null, new IOException("The request was aborted.", refusal), refusal })
+        {
+            RpcException failure = new(new Status(StatusCode.Internal, "", new HttpRequestException("The request failed.", cause)));
+
+            ErrorMapping.ToException(failure).Message.ShouldStartWith(WrongPort);
+        }
     }
 
     [Fact]
@@ -61,11 +80,29 @@ public sealed class ConnectionErrorTests
         (await MessageAsync(address)).ShouldStartWith("The TLS handshake failed: The remote certificate");
     }
 
-    private static async Task<string> MessageAsync(string address, int connectTimeoutMs = 5000)
+    // Passes on the server's bytes, but not its reset. Otherwise a write of the client could fail before the client has read the response.
+    private static async Task RelayAsync(TcpListener relay, int port)
+    {
+        using TcpClient client = await relay.AcceptTcpClientAsync();
+        _ = RelayAsync(relay, port);
+        using TcpClient server = new();
+        await server.ConnectAsync(IPAddress.Loopback, port);
+        (NetworkStream near, NetworkStream far) = (client.GetStream(), server.GetStream());
+        byte[] preface = new byte[24];
+        await near.ReadExactlyAsync(preface);
+        await far.WriteAsync(preface);
+        await Task.WhenAll(far.CopyToAsync(near), near.CopyToAsync(Stream.Null));
+    }
+
+    // Makes one attempt and gives it much time. The back-off is too long for a second one.
+    private static async Task<string> MessageAsync(string address, int connectTimeoutMs = 30_000)
     {
         await using StreamHouseClient client = new(new StreamHouseClientOptions
         {
-            Addresses = [address], CallTimeout = TimeSpan.FromSeconds(2), ConnectTimeout = TimeSpan.FromMilliseconds(connectTimeoutMs),
+            Addresses = [address],
+            CallTimeout = TimeSpan.FromMinutes(1),
+            ConnectTimeout = TimeSpan.FromMilliseconds(connectTimeoutMs),
+            Retry = new RetryOptions { BackoffInitial = TimeSpan.FromHours(1), BackoffMax = TimeSpan.FromHours(1) },
         });
         return (await Should.ThrowAsync<StreamHouseException>(client.Admin.GetTopicAsync("t"))).Message;
     }
