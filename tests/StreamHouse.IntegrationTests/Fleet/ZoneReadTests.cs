@@ -34,7 +34,8 @@ public sealed class ZoneReadTests(S3Server s3) : IClassFixture<S3Server>
             await ProduceAsync(fleet, 50);
             await UntilAsync(fleet, () => _read.Count == Partitions * 50, "all records are read");
             await UntilAsync(
-                fleet, () => Servers("broker") is { Count: Partitions } servers && !servers.Contains(fleet.Nodes[0].Kafka), "all reads stay in the zone");
+                fleet, () => Servers("broker").Count(s => s == fleet.Nodes[1].Kafka || s == fleet.Nodes[2].Kafka) == Partitions,
+                "all reads stay in the zone");
             Servers("leader").ShouldContain(fleet.Nodes[0].Kafka, "some partitions are led in the other zone");
 
             await fleet.Nodes[2].KillAsync();

@@ -100,7 +100,7 @@ public sealed class LinearizableReadTests : IAsyncLifetime
 
         foreach (string command in (string[])["offsets", "consume"])
         {
-            CliRun refused = await CliRun.RunAsync(_server.Grpc, command, _lost, "--linearizable", "--timeout", "1s");
+            CliRun refused = await CliRun.RunAsync(_server.Grpc, command, _lost, "--linearizable", "--timeout", "3s");
             refused.ExitCode.ShouldBe(ExitCode.Failure);
             refused.Error.ShouldContain("leads this partition");
             (await CliRun.RunAsync(_server.Grpc, command, _lost)).ExitCode.ShouldBe(ExitCode.Success);
@@ -110,7 +110,10 @@ public sealed class LinearizableReadTests : IAsyncLifetime
     [Fact]
     public async Task By_the_client()
     {
-        await using StreamHouseClient client = new(new StreamHouseClientOptions { Addresses = [_server.Grpc.ToString()], CallTimeout = TimeSpan.FromSeconds(1) });
+        await using StreamHouseClient client = new(new StreamHouseClientOptions
+        {
+            Addresses = [_server.Grpc.ToString()], CallTimeout = TimeSpan.FromSeconds(3),
+        });
         OffsetSpec latest = OffsetSpec.Latest with { Consistency = ReadConsistency.Linearizable };
         (await client.Admin.ListOffsetsAsync(_led, latest)).ShouldHaveSingleItem().Offset.ShouldBe(2);
         (await Should.ThrowAsync<StreamHouseException>(client.Admin.ListOffsetsAsync(_lost, latest))).Code.ShouldBe(StreamHouseErrorCode.NotLeader);

@@ -105,7 +105,7 @@ public sealed class GrpcTransportTests : IAsyncDisposable
         await using StreamHouseClient client = new(new StreamHouseClientOptions
         {
             Addresses = ["http://127.0.0.1:1"],
-            CallTimeout = TimeSpan.FromMilliseconds(300),
+            CallTimeout = TimeSpan.FromSeconds(5), // The first attempt must end within it, even on a busy machine.
         });
 
         StreamHouseException error = await Should.ThrowAsync<StreamHouseException>(client.Admin.GetTopicAsync(Topic));

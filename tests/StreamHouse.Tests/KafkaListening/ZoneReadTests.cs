@@ -143,8 +143,13 @@ public sealed class ZoneReadTests : IAsyncLifetime
 
         (await FetchAsync(_reader, 0, "z2")).HighWatermark.ShouldBe(2);
 
-        Task MoveAsync(string agent) =>
-            Leader.Broker.Cluster.Admin.MoveAsync(new TopicPartition(_topic.Id, _partition), agent, CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(1));
+        async Task MoveAsync(string agent)
+        {
+            TopicPartition partition = new(_topic.Id, _partition);
+            await Leader.Broker.Cluster.Admin.MoveAsync(partition, agent, CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(1));
+            // The metadata names the new leader a moment before that one opens the partition.
+            await EngineRig.UntilAsync(() => _rig.Find(agent).Broker.Partitions.Describe(partition).Online);
+        }
     }
 
     [Fact]

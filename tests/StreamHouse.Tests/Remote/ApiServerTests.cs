@@ -38,7 +38,8 @@ public sealed class ApiServerTests : IAsyncLifetime
         await EngineRig.UntilAsync(async () =>
         {
             await _api.Broker.Cluster.ReadAsync(isFresh: true);
-            return Enumerable.Range(0, Partitions).All(p => _api.Broker.Cluster.View!.LeaderOf(Of(p)).Node is not null);
+            return Enumerable.Range(0, Partitions).Select(Of).All(p =>
+                _api.Broker.Cluster.View!.LeaderOf(p).Node is { } leader && _rig.Find(leader.AgentId).Broker.Partitions.Describe(p).Online);
         });
     }
 

@@ -54,6 +54,8 @@ public sealed class ErrorTests : IAsyncLifetime
         })
         {
             await api.Broker.TopicAdmin.CreateAsync(name, 1, null, TopicConfig.Parse(new Dictionary<string, string> { [key] = value }), Ct);
+            await EngineRig.UntilAsync(() =>
+                _agent.Broker.Topics.Find(name) is { } topic && _agent.Broker.Partitions.Describe(new TopicPartition(topic.Id, 0)).Online);
         }
         await EngineRig.UntilAsync(async () => await AskAsync(_servers[1], c => ProduceAsync(c, "t", EngineRig.Batch(["old"]))) is { IsError: false });
         await ProduceAsync(_servers[1].Channel.CreateCallInvoker(), "t", EngineRig.Batch(["a"], Producer, 0, epoch: 1)).Soon();

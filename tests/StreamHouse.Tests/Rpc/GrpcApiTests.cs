@@ -54,11 +54,11 @@ public sealed class GrpcApiTests
         watch.ResponseStream.Current.Status.ShouldBe(Status.NotServing);
         Task<bool> next = watch.ResponseStream.MoveNext(Ct);
 
-        long began = Stopwatch.GetTimestamp();
-        await server.StopAsync();
+        await server.StopAsync(seconds: 30);
 
-        (await Should.ThrowAsync<RpcException>(next)).StatusCode.ShouldBe(StatusCode.Unavailable);
-        Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromSeconds(1));
+        // A watch that delays the stop is cut off, and does not get this message.
+        RpcException end = await Should.ThrowAsync<RpcException>(next);
+        (end.StatusCode, end.Status.Detail).ShouldBe((StatusCode.Unavailable, "The server is shutting down."));
     }
 
     [Fact]

@@ -67,10 +67,10 @@ internal sealed class GrpcTestServer : IAsyncDisposable
         return new GrpcTestServer(listener, new Uri($"http://{await listener.StartAsync(CancellationToken.None)}"));
     }
 
-    /// <summary>Stops the server as SIGTERM does. Calls have two seconds to end.</summary>
-    public async Task StopAsync()
+    /// <summary>Stops the server as SIGTERM does. Calls have the given time to end.</summary>
+    public async Task StopAsync(int seconds = 2)
     {
-        using CancellationTokenSource soon = new(TimeSpan.FromSeconds(2));
+        using CancellationTokenSource soon = new(TimeSpan.FromSeconds(seconds));
         await _listener.StopAsync(soon.Token);
     }
 
