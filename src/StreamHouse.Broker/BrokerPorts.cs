@@ -25,6 +25,9 @@ public sealed record BrokerPorts(
     /// </summary>
     public Action<Memory<byte>>? FreeMemory { get; init; }
 
+    /// <summary>Makes spans. Null if traces are off.</summary>
+    public ITracer? Tracer { get; init; }
+
     /// <summary>Detects dead processes of the cluster. If null, a process counts as dead when its session expires.</summary>
     public IPeerWatch? Peers { get; init; }
 

@@ -81,7 +81,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         Uploads = new Uploaders(options.LocalUploadsInForce, options.ObjectUploads, uploads, OnFault);
         AppendTimeouts timeouts = new(ports.Clock, options.Tail.WaitTimeout, _loops);
         BatchIntake intake = new(
-            new BatchValidator(ports.Clock, options.DecompressedBatchBytesMax), buffers, options.DecompressedBatchBytesMax);
+            new BatchValidator(ports.Clock, options.DecompressedBatchBytesMax), buffers, options.DecompressedBatchBytesMax, ports.Tracer);
         ProducerExpiry producers = new(ports.Clock);
         PartitionServices services = new(
             ports.Clock, _nodeLog, new SlabArena(buffers), _memory, new AppendAdmission(_nodeLog, _memory, _storage, timeouts, Uploads.Flush),
@@ -154,11 +154,11 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         if (followed is not null)
         {
             _led.BeforeLeaving = followed.TakeOver;
-            followerReads = new FollowerReads(
-                followed, new FetchCoordinator(followed.FindReadable, _catalog.ExplainNotLed, tiered, barrier, ports.Clock, ports.Metrics, options.Fetch));
+            followerReads = new FollowerReads(followed, new FetchCoordinator(
+                followed.FindReadable, _catalog.ExplainNotLed, tiered, barrier, ports.Clock, ports.Metrics, options.Fetch, ports.Tracer));
         }
         Func<TopicPartition, IReadablePartition?> find = _forwarder is null || followed is null ? _led.Find : followed.Find;
-        FetchCoordinator fetches = new(find, _catalog.ExplainNotLed, tiered, barrier, ports.Clock, ports.Metrics, options.Fetch);
+        FetchCoordinator fetches = new(find, _catalog.ExplainNotLed, tiered, barrier, ports.Clock, ports.Metrics, options.Fetch, ports.Tracer);
         LinearizableReads linearizable = new(find, barrier, fetches, ports.Clock, options.Break);
         OffsetFinder offsets = new(tiered, _epochs, ports.Clock);
         _requests = new LocalPartitions(

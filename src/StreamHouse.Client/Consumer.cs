@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using StreamHouse.Client.Async;
 using StreamHouse.Client.Consumers;
+using StreamHouse.Client.Diagnostics;
 using StreamHouse.Client.Groups;
 using StreamHouse.Client.Transport;
 using StreamHouse.Records;
@@ -169,6 +170,7 @@ public sealed class Consumer : IConsumer, IDisposable
                     if (cursors.TryAdvance(item.Cursor!, item.Version, item.Delivery!.NextOffset))
                     {
                         _hand.OnHanded();
+                        ClientMetrics.Consumed(cursors.Topic, item.Cursor!.Partition, _options.Group, item.Delivery.NextOffset - item.From);
                         yield return new ConsumedBatch(cursors.Topic, item, _batchReader);
 
                         // The user requested the next batch, so this one is processed.
@@ -223,6 +225,7 @@ public sealed class Consumer : IConsumer, IDisposable
                             _unreadOf = null;
                         }
                         _hand.OnHanded();
+                        ClientMetrics.Consumed(record.Topic, record.Partition, _options.Group, 1);
                         yield return record;
                         of.Cursors.Finish(of.Cursor!, next);
                     }
@@ -305,6 +308,7 @@ public sealed class Consumer : IConsumer, IDisposable
     /// <summary>Returns the next message, or throws the failure that comes first.</summary>
     private async ValueTask<Prefetched> NextAsync(CancellationToken ct)
     {
+        long started = _clock.GetTimestamp();
         while (true)
         {
             // Before taking a message: a cancelled enumeration must leave it for the next one.
@@ -316,6 +320,9 @@ public sealed class Consumer : IConsumer, IDisposable
             }
             if (item.Error is not { } error)
             {
+                TimeSpan wait = _clock.GetElapsedTime(started);
+                ClientMetrics.Took("receive", item.Cursors!.Topic, _options.Group, wait, error: null);
+                ClientSpans.Received(item.Cursors.Topic, item.Cursor!.Partition, _options.Group, item.Delivery!.NextOffset - item.From, wait);
                 return item;
             }
             if (item.Cursors is null)

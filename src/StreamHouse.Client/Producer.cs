@@ -1,5 +1,7 @@
+using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using StreamHouse.Client.Async;
+using StreamHouse.Client.Diagnostics;
 using StreamHouse.Client.Producers;
 using StreamHouse.Client.Transport;
 using StreamHouse.Records;
@@ -46,7 +48,7 @@ public sealed class Producer : IProducer, IDisposable
             return ValueTask.FromCanceled<RecordMetadata>(ct);
         }
         RecordCompletion completion = _core.Completions.Rent();
-        NewRecord record = NewRecord(key, value, headers, timestamp, completion);
+        NewRecord record = NewRecord(topic, key, value, headers, timestamp, completion);
         ValueTask<RecordMetadata> acknowledged = completion.AsTask(ct);
         return target.TryAppend(record, partition)
             ? acknowledged
@@ -68,7 +70,7 @@ public sealed class Producer : IProducer, IDisposable
         {
             return ValueTask.FromCanceled(ct);
         }
-        NewRecord record = NewRecord(key, value, headers, timestamp, completion: null);
+        NewRecord record = NewRecord(topic, key, value, headers, timestamp, completion: null);
         return target.TryAppend(record, partition) ? default : new ValueTask(target.Enqueue(record, partition, ct).WaitAsync());
     }
 
@@ -165,13 +167,24 @@ public sealed class Producer : IProducer, IDisposable
     }
 
     private NewRecord NewRecord(
-        OptionalBytes key, OptionalBytes value, ReadOnlySpan<RecordHeader> headers, DateTimeOffset? timestamp, RecordCompletion? completion) => new()
+        string topic, OptionalBytes key, OptionalBytes value, ReadOnlySpan<RecordHeader> headers, DateTimeOffset? timestamp,
+        RecordCompletion? completion)
+    {
+        // EnqueueAsync starts no traces of its own, because bulk loads cannot afford one for each record.
+        Activity? span = null;
+        if (ClientSpans.AreOn && (completion is not null || Activity.Current is not null))
+        {
+            headers = ClientSpans.StartSend(topic, headers, out span);
+        }
+        return new()
         {
             TimestampMs = (timestamp ?? _core.Clock.GetUtcNow()).ToUnixTimeMilliseconds(),
             Key = key,
             Value = value,
             Headers = headers,
             Completion = completion,
+            Span = span,
             ChargedBytes = Producers.NewRecord.Charge(key, value, headers),
         };
+    }
 }

@@ -4,6 +4,7 @@ using StreamHouse.Client.Async;
 using StreamHouse.Client.Retries;
 using StreamHouse.Client.Routing;
 using StreamHouse.Client.Transport;
+using StreamHouse.Rpc.Tls;
 
 namespace StreamHouse.Client;
 
@@ -31,7 +32,7 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
     /// <summary>Creates a client.</summary>
     /// <param name="options">The options. The constructor validates and copies them.</param>
     /// <param name="logs">Creates the loggers; null disables logging.</param>
-    /// <exception cref="ArgumentException">An option is out of range.</exception>
+    /// <exception cref="ArgumentException">An option is out of range, or a TLS file cannot be used.</exception>
     public StreamHouseClient(StreamHouseClientOptions options, ILoggerFactory? logs = null)
         : this(
             Checked(options), Connect(options, (logs ?? NullLoggerFactory.Instance).CreateLogger<StreamHouseClient>()), TimeProvider.System, Random.Shared,
@@ -81,7 +82,21 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
     private static RoutedTransport Connect(StreamHouseClientOptions options, ILogger log)
     {
         StreamHouseClientOptions copy = options with { };
-        return new RoutedTransport(copy, server => new GrpcTransport(server, copy, TimeProvider.System, log), TimeProvider.System, Random.Shared);
+        TlsConnector? tls = OpenTlsFiles(copy, log);
+        return new RoutedTransport(
+            copy, server => new GrpcTransport(server, copy, TimeProvider.System, log, tls), TimeProvider.System, Random.Shared);
+    }
+
+    private static TlsConnector? OpenTlsFiles(StreamHouseClientOptions options, ILogger log)
+    {
+        try
+        {
+            return options.TlsFiles.IsEmpty ? null : new TlsConnector(options.TlsFiles, reason => Log.TlsFilesUnusable(log, reason));
+        }
+        catch (InvalidDataException e)
+        {
+            throw new ArgumentException(e.Message, nameof(options), e);
+        }
     }
 
     private static StreamHouseClientOptions Checked(StreamHouseClientOptions options)

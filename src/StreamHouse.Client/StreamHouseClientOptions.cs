@@ -1,4 +1,5 @@
 using System.Net.Security;
+using StreamHouse.Rpc.Tls;
 
 namespace StreamHouse.Client;
 
@@ -28,7 +29,16 @@ public sealed record StreamHouseClientOptions
     /// <summary>The largest message to accept from a server, in bytes. Default 64 MiB.</summary>
     public int MessageBytesMax { get; set; } = 64 * 1024 * 1024;
 
-    /// <summary>TLS settings for <c>https</c> addresses; null uses the platform's defaults.</summary>
+    /// <summary>PEM file with the authorities (CAs) that issue the servers' certificates. Empty trusts those of the operating system.</summary>
+    public string TlsAuthorityPath { get; set; } = "";
+
+    /// <summary>PEM file with the client's certificate and its chain, for mutual TLS. New connections use renewed files.</summary>
+    public string TlsCertificatePath { get; set; } = "";
+
+    /// <summary>PEM file with the certificate's private key. Empty if the certificate's file contains it.</summary>
+    public string TlsKeyPath { get; set; } = "";
+
+    /// <summary>TLS settings for certificates that are not in PEM files; null uses the paths above.</summary>
     public SslClientAuthenticationOptions? Tls { get; set; }
 
     /// <summary>The waits between attempts of administrative calls.</summary>
@@ -45,13 +55,23 @@ public sealed record StreamHouseClientOptions
     /// </summary>
     internal IReadOnlyList<string> AddressesInUse => Addresses.Count > 0 ? Addresses : ["http://127.0.0.1:50051"];
 
+    internal TlsFiles TlsFiles => new(TlsCertificatePath ?? "", TlsKeyPath ?? "", TlsAuthorityPath ?? "");
+
     internal void Validate()
     {
+        if (Tls is not null && !TlsFiles.IsEmpty)
+        {
+            throw new ArgumentException("Set either Tls or the paths of the TLS files, not both.", nameof(Tls));
+        }
         foreach (string address in AddressesInUse)
         {
             if (!Uri.TryCreate(address, UriKind.Absolute, out Uri? uri) || uri.Scheme is not ("http" or "https"))
             {
                 throw new ArgumentException($"'{address}' is not a valid address. Use a form such as http://127.0.0.1:50051.", nameof(Addresses));
+            }
+            if (uri.Scheme == "http" && !TlsFiles.IsEmpty)
+            {
+                throw new ArgumentException($"TLS files are set, but '{address}' means clear text. Use https://.", nameof(Addresses));
             }
         }
         ArgumentNullException.ThrowIfNull(Zone);

@@ -6,4 +6,9 @@ namespace StreamHouse.Records;
 /// <param name="OffsetOfMaxTimestamp">Offset of the first record with that timestamp.</param>
 /// <param name="KeylessRecords">Number of records with a null key, which compacted topics refuse.</param>
 /// <param name="PayloadBytes">Size of the decompressed records.</param>
-public readonly record struct RecordBatchContent(long MinTimestamp, long MaxTimestamp, long OffsetOfMaxTimestamp, int KeylessRecords, int PayloadBytes);
+public readonly record struct RecordBatchContent(
+    long MinTimestamp, long MaxTimestamp, long OffsetOfMaxTimestamp, int KeylessRecords, int PayloadBytes)
+{
+    /// <summary>Whether any record has a header.</summary>
+    public bool HasHeaders { get; init; }
+}

@@ -74,6 +74,7 @@ public static class RecordBatchValidator
         long maxTimestamp = long.MinValue;
         long offsetOfMax = 0;
         int keyless = 0;
+        int headers = 0;
         while (records.Read())
         {
             ref readonly Record record = ref records.Current;
@@ -84,6 +85,7 @@ public static class RecordBatchValidator
 
             next = record.Offset + 1;
             keyless += record.IsKeyNull ? 1 : 0;
+            headers |= record.HeaderCount;
             if (record.Timestamp < minTimestamp && record.Timestamp != NoTimestamp)
             {
                 minTimestamp = record.Timestamp;
@@ -97,7 +99,7 @@ public static class RecordBatchValidator
         }
 
         minTimestamp = minTimestamp == long.MaxValue ? maxTimestamp : minTimestamp;
-        content = new RecordBatchContent(minTimestamp, maxTimestamp, offsetOfMax, keyless, records.PayloadBytes);
+        content = new RecordBatchContent(minTimestamp, maxTimestamp, offsetOfMax, keyless, records.PayloadBytes) { HasHeaders = headers != 0 };
 
         // Kafka accepts wrong offsets only in uncompressed batches, and keeps them.
         bool isRefused = records.HasWrongOffsets && origin == RecordBatchOrigin.Producer && view.Codec != CompressionCodec.None;

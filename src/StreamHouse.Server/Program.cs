@@ -1,10 +1,15 @@
+using System.Runtime.InteropServices;
 using StreamHouse.Server.Configuration;
 using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Telemetry;
 
+// SIGHUP asks for a check of the certificates. It must not end a server that is still starting, or already stopping.
+using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, static signal => signal.Cancel = true);
 ServerSettings? settings = new ServerCommand().Read(args, Environment.GetEnvironmentVariables(), Console.Out, Console.Error, out int exitCode);
 if (settings is null)
 {
     return exitCode;
 }
 using ILoggerFactory logs = Logging.Create(settings.Get<ServerOptions>());
+using IDisposable? telemetry = ExportedSignals.Read(Environment.GetEnvironmentVariable).Start(settings, logs);
 return await ServerHost.RunToEndAsync(settings, logs);

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Broker.NodeLogs;
 
@@ -323,7 +324,12 @@ internal sealed class LogWriter : IAsyncDisposable
         await file.File.WriteDurablyAsync(offset, frame, CancellationToken.None);
         _durable = file.Header.Start + offset + frame.Length;
         _store.NoteSynced(_durable);
-        _metrics.NodeLogSynced(_clock.GetElapsedTime(started), frame.Length, batches);
+        TimeSpan duration = _clock.GetElapsedTime(started);
+        _metrics.NodeLogSynced(duration, frame.Length, batches);
+        for (int i = _built - batches; i < _built; i++)
+        {
+            _taken[i].Trace?.AddStep(AppendStep.LogSync, duration, frame.Length);
+        }
     }
 
     /// <summary>Writes an empty frame. Its durable position proves that everything before it was synced.</summary>

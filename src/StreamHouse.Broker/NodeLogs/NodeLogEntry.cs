@@ -1,4 +1,5 @@
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Broker.NodeLogs;
 
@@ -22,6 +23,9 @@ public abstract class NodeLogEntry
 
     /// <summary>The encoded batch. It contains its base offset and leader epoch.</summary>
     public required BufferSlice Batch { get; init; }
+
+    /// <summary>The trace of a sampled batch, or null.</summary>
+    public IAppendTrace? Trace { get; init; }
 
     /// <summary>Called when the batch is on disk and synced.</summary>
     public abstract void OnDurable();

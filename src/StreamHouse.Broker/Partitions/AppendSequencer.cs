@@ -15,7 +15,11 @@ namespace StreamHouse.Broker.Partitions;
 /// </summary>
 internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog log, PartitionProducers producers, PartitionServices services)
 {
+    // Limits the memory of traces while uploads fail. Further traces lack the spans of upload and commit.
+    private const int UnsealedTracesMax = 256;
+
     private readonly Queue<PendingAppend> _inFlight = new();
+    private Queue<(long Offset, IAppendTrace Trace)>? _unsealedTraces;
 
     private long NowMs => services.Clock.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -84,6 +88,17 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
             durable.Add(append);
         }
         return durable;
+    }
+
+    /// <summary>Takes the traces of the batches below an offset, for their upload. Null if there are none.</summary>
+    public List<IAppendTrace>? TakeTraces(long endOffset)
+    {
+        List<IAppendTrace>? traces = null;
+        while (_unsealedTraces is { Count: > 0 } && _unsealedTraces.Peek().Offset < endOffset)
+        {
+            (traces ??= []).Add(_unsealedTraces.Dequeue().Trace);
+        }
+        return traces;
     }
 
     /// <summary>When the oldest batch was sequenced whose producer still waits. Null if none does.</summary>
@@ -218,11 +233,16 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
             Count = count,
             Batch = stored,
             Stamp = stamp,
+            Trace = request.Trace,
             Acknowledgement = Acknowledge(baseOffset, count, appendTime),
             SequencedAt = services.Clock.GetTimestamp(),
             SequencedMs = now,
         };
         _inFlight.Enqueue(append);
+        if (request.Trace is { } trace && (_unsealedTraces ??= new()).Count < UnsealedTracesMax)
+        {
+            _unsealedTraces.Enqueue((baseOffset, trace));
+        }
         if (request.Acks != Acks.All)
         {
             log.AnsweredEarlyEnd = log.End;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
@@ -11,7 +12,7 @@ namespace StreamHouse.Broker.Partitions;
 /// Prepares producers' batches for a log: checks them, and compresses them again if the topic sets another codec. This is the expensive part of an
 /// append, so it happens before the partition's lock. Thread-safe.
 /// </summary>
-internal sealed class BatchIntake(BatchValidator validator, BufferPool buffers, int decompressedBytesMax)
+internal sealed class BatchIntake(BatchValidator validator, BufferPool buffers, int decompressedBytesMax, ITracer? tracer = null)
 {
     private readonly ConcurrentBag<Workbench> _idle = [];
 
@@ -36,8 +37,12 @@ internal sealed class BatchIntake(BatchValidator validator, BufferPool buffers, 
         }
         try
         {
-            AppendResult? refusal = validator.Check(batch.Span, config, bench.Reader, out RecordReader records);
-            prepared = request with { UncompressedBytes = RecordBatchLayout.Records + records.PayloadBytes };
+            AppendResult? refusal = validator.Check(batch.Span, config, bench.Reader, out RecordReader records, out RecordBatchContent content);
+            prepared = request with
+            {
+                UncompressedBytes = RecordBatchLayout.Records + records.PayloadBytes,
+                Trace = tracer?.StartAppend(request, content.HasHeaders ? records : default),
+            };
             if (refusal is not null || config.Compression is not { } codec || codec == new RecordBatchView(batch.Span).Codec)
             {
                 return refusal;

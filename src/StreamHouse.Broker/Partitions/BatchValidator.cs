@@ -13,8 +13,10 @@ internal sealed class BatchValidator(TimeProvider clock, int decompressedBytesMa
     /// <param name="config">The topic's settings.</param>
     /// <param name="reader">Decompresses the records.</param>
     /// <param name="records">The batch's records, none of them read. Valid as long as the reader's.</param>
+    /// <param name="content">Facts about the records.</param>
     /// <returns>The refusal, or null if the batch is acceptable.</returns>
-    public AppendResult? Check(Span<byte> batch, TopicConfig config, RecordBatchReader reader, out RecordReader records)
+    public AppendResult? Check(
+        Span<byte> batch, TopicConfig config, RecordBatchReader reader, out RecordReader records, out RecordBatchContent content)
     {
         records = default;
         RecordBatchError error = RecordBatchValidator.Validate(batch);
@@ -22,7 +24,7 @@ internal sealed class BatchValidator(TimeProvider clock, int decompressedBytesMa
         {
             error = reader.TryOpen(batch, out records);
         }
-        RecordBatchContent content = default;
+        content = default;
         if (error == RecordBatchError.None)
         {
             error = RecordBatchValidator.CheckRecords(batch, RecordBatchOrigin.Producer, records, out content);

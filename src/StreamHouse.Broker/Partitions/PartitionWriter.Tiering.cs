@@ -46,6 +46,7 @@ internal sealed partial class PartitionWriter
             {
                 UncompressedBytes = uncompressedBytes,
                 Earlier = earlier,
+                Traces = _sequencer.TakeTraces(_log.SealedEnd),
             };
         }
     }

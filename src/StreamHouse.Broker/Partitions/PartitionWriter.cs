@@ -136,11 +136,14 @@ internal sealed partial class PartitionWriter : IReadablePartition
     {
         if (_services.Intake.Prepare(request, Config, out AppendRequest prepared) is { } refusal)
         {
+            prepared.Trace?.EndWith(Task.FromResult(refusal));
             return Refuse(refusal.Error is BrokerErrorCode.InvalidRecord or BrokerErrorCode.InvalidTimestamp ? WithLogStart(refusal) : refusal);
         }
         try
         {
-            return AppendPrepared(prepared);
+            Task<AppendResult> answer = AppendPrepared(prepared);
+            prepared.Trace?.EndWith(answer);
+            return answer;
         }
         finally
         {

@@ -1,4 +1,5 @@
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Broker.Partitions;
 
@@ -36,6 +37,18 @@ internal sealed class SealedSlice(
 
     /// <summary>Completes when the upload of the partition's previous slice has ended. This slice must not be committed earlier.</summary>
     public required Task Earlier { get; init; }
+
+    /// <summary>The traces of the sampled batches. Null if there are none.</summary>
+    public IReadOnlyList<IAppendTrace>? Traces { get; init; }
+
+    /// <summary>Adds a step to all traces. See <see cref="IAppendTrace.AddStep"/>.</summary>
+    public void Trace(AppendStep step, TimeSpan duration, long objectBytes, string? failure)
+    {
+        for (int i = 0; i < Traces?.Count; i++)
+        {
+            Traces[i].AddStep(step, duration, objectBytes, failure);
+        }
+    }
 
     /// <summary>Adds a user of the buffers.</summary>
     public void Retain() => Interlocked.Increment(ref _users);

@@ -9,7 +9,7 @@ namespace StreamHouse.Broker.Reading;
 /// <summary>Serves fetches: reads the tails in memory and older records from objects, and waits for new records if there are too few.</summary>
 internal sealed class FetchCoordinator(
     Func<TopicPartition, IReadablePartition?> find, Func<TopicPartition, (BrokerErrorCode Code, string Message)> explainNotLed,
-    TieredReader tiered, ReadBarrier barrier, TimeProvider clock, BrokerMetrics metrics, FetchOptions options)
+    TieredReader tiered, ReadBarrier barrier, TimeProvider clock, BrokerMetrics metrics, FetchOptions options, ITracer? tracer = null)
 {
     private readonly WaitTimeouts _timeouts = new(clock);
     private int _waiting;
@@ -39,6 +39,7 @@ internal sealed class FetchCoordinator(
             if (answer || bytes >= enough)
             {
                 Finish(result);
+                tracer?.Fetched(result, request.WaitMax - left);
                 return result;
             }
             // A waiting fetch holds no buffers. It keeps only the high watermarks and reads again later.

@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Broker.Topics;
@@ -12,7 +13,15 @@ internal sealed class RemotePartitions(
     LinearizableReads linearizable, OffsetFinder offsets, EpochHistory epochs, PartitionMarks marks)
     : StoredPartitions(clusterId, ports, catalog), IPartitions
 {
-    public Task<AppendResult> Append(in AppendRequest request) => forwarder.Append(request);
+    private readonly ITracer? _tracer = ports.Tracer;
+
+    public Task<AppendResult> Append(in AppendRequest request)
+    {
+        IAppendTrace? trace = _tracer?.StartForward(request);
+        Task<AppendResult> answer = forwarder.Append(request with { Trace = trace });
+        trace?.EndWith(answer);
+        return answer;
+    }
 
     // The leader may already have stored the batch.
     public bool Withdraw(TopicPartition partition, Task<AppendResult> append) => false;

@@ -63,6 +63,7 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
                 SegmentObject segment = await new SegmentPut(slices, options, times, services, running, stopped).RunAsync();
                 services.Metrics.UploadSucceeded(services.Clock.GetElapsedTime(started), segment.Bytes);
                 services.Health.Objects.WriteSucceeded();
+                Trace(slices, AppendStep.Upload, started, segment.Bytes, null);
                 return CommitOf(segment, slices);
             }
             catch (Exception e) when (e is IOException || (e is OperationCanceledException && !stopped.IsCancellationRequested))
@@ -72,6 +73,7 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
                     : e;
                 services.Metrics.UploadFailed(services.Clock.GetElapsedTime(started));
                 services.Health.Objects.WriteFailed(error);
+                Trace(slices, AppendStep.Upload, started, 0, error.Message);
                 UploadLog.UploadFailed(services.Logger, attempt, slices.Count, error.Message);
                 if (services.Break == EngineBreak.DropFailedUpload)
                 {
@@ -128,6 +130,7 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
             {
                 services.Metrics.CommitFailed(services.Clock.GetElapsedTime(started));
                 services.Health.Metadata.WriteFailed(e);
+                Trace(openSlices, AppendStep.Commit, started, open.Bytes, e.Message);
                 UploadLog.CommitUnresolved(services.Logger, open.ObjectId, e.Message);
                 if (services.Break == EngineBreak.RetryCommitUnderNewId)
                 {
@@ -162,6 +165,7 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
         for (int i = 0; i < slices.Count; i++)
         {
             SealedSlice slice = slices[i];
+            slice.Trace(AppendStep.Commit, duration, commit.Bytes, outcomes[i] == SliceOutcome.Committed ? null : "The lease is lost.");
             if (outcomes[i] == SliceOutcome.Committed)
             {
                 services.Committed?.Invoke(RowOf(commit, commit.Slices[i]));
@@ -183,6 +187,15 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
     private SegmentRow RowOf(ObjectCommit commit, SliceCommit slice) => new(
         slice.Partition, slice.BaseOffset, slice.EndOffset, slice.Epoch, commit.ObjectId, commit.Key, commit.Bytes, slice.Position, slice.Length,
         slice.MaxTimestamp, slice.Records, services.Clock.GetUtcNow());
+
+    private void Trace(IReadOnlyList<SealedSlice> slices, AppendStep step, long started, long objectBytes, string? failure)
+    {
+        TimeSpan duration = services.Clock.GetElapsedTime(started);
+        for (int i = 0; i < slices.Count; i++)
+        {
+            slices[i].Trace(step, duration, objectBytes, failure);
+        }
+    }
 
     private void MarkTiered(SealedSlice slice)
     {

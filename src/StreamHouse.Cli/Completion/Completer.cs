@@ -1,5 +1,6 @@
 using System.CommandLine;
 using StreamHouse.Cli.Shell;
+using StreamHouse.Rpc.Tls;
 
 namespace StreamHouse.Cli.Completion;
 
@@ -19,10 +20,14 @@ internal sealed class Completer(RootCommand root, string defaultAddress)
 {
     private readonly List<string> _arguments = [];
     private readonly HashSet<Option> _given = [];
+    private readonly RootCommand _root = root;
+    private readonly Dictionary<string, string> _tlsPaths = [];
     private Command _command = root;
     private Option? _pending;
     private string _address = defaultAddress;
     private bool _onlyArguments;
+
+    private TlsFiles Tls => TlsArguments.FilesOf(_root.Parse([.. _tlsPaths.Select(path => $"{path.Key}={path.Value}")]));
 
     /// <summary>Completes the last word. Call it once.</summary>
     public async Task<IReadOnlyList<Candidate>> FindAsync(IReadOnlyList<string> words, CancellationToken ct)
@@ -98,6 +103,10 @@ internal sealed class Completer(RootCommand root, string defaultAddress)
         {
             _address = value;
         }
+        else if (TlsArguments.Contains(option) && value.Length > 0)
+        {
+            _tlsPaths[option.Name] = value;
+        }
     }
 
     private Option? FindOption(string name) =>
@@ -130,8 +139,8 @@ internal sealed class Completer(RootCommand root, string defaultAddress)
     private async Task<IReadOnlyList<Candidate>> ValuesAsync(string? kind, string prefix, CancellationToken ct) => kind switch
     {
         null => [],
-        "TOPIC" or "TOPIC[:N,N]" => ToCandidates(await ServerNames.TopicsAsync(_address, prefix, ct)),
-        "GROUP" => ToCandidates(await ServerNames.GroupsAsync(_address, prefix, ct)),
+        "TOPIC" or "TOPIC[:N,N]" => ToCandidates(await ServerNames.TopicsAsync(_address, Tls, prefix, ct)),
+        "GROUP" => ToCandidates(await ServerNames.GroupsAsync(_address, Tls, prefix, ct)),
         "PATH" or "DIR" or "OBJECT" => [Candidate.File],
         _ when kind.Contains('|', StringComparison.Ordinal) => ToCandidates(kind.Split('|').Where(value => Matches(value, prefix))),
         _ => [],

@@ -1,4 +1,5 @@
 using StreamHouse.Client;
+using StreamHouse.Rpc.Tls;
 
 namespace StreamHouse.Cli.Shell;
 
@@ -9,7 +10,8 @@ internal static class ServerNames
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(3);
 
     /// <summary>Returns topics whose names start with a text, at most 1,000.</summary>
-    public static Task<List<string>> TopicsAsync(string address, string prefix, CancellationToken ct) => AskAsync(address, async (admin, limit) =>
+    public static Task<List<string>> TopicsAsync(
+        string address, TlsFiles tls, string prefix, CancellationToken ct) => AskAsync(address, tls, async (admin, limit) =>
     {
         List<string> names = [];
         await foreach (TopicInfo topic in admin.ListTopicsAsync(prefix, limit))
@@ -24,11 +26,13 @@ internal static class ServerNames
     }, ct);
 
     /// <summary>Returns groups whose names start with a text, at most 1,000.</summary>
-    public static Task<List<string>> GroupsAsync(string address, string prefix, CancellationToken ct) => AskAsync(address, async (admin, limit) =>
+    public static Task<List<string>> GroupsAsync(
+        string address, TlsFiles tls, string prefix, CancellationToken ct) => AskAsync(address, tls, async (admin, limit) =>
         (await admin.ListConsumerGroupsAsync(limit)).Select(group => group.Group)
             .Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Take(NamesMax).ToList(), ct);
 
-    private static async Task<List<string>> AskAsync(string address, Func<Admin, CancellationToken, Task<List<string>>> ask, CancellationToken ct)
+    private static async Task<List<string>> AskAsync(
+        string address, TlsFiles tls, Func<Admin, CancellationToken, Task<List<string>>> ask, CancellationToken ct)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
         limit.CancelAfter(TimeLimit);
@@ -38,15 +42,16 @@ internal static class ServerNames
             {
                 return [];
             }
+            StreamHouseClientOptions options = TlsArguments.ClientOptionsOf(address, tls);
             // A probe fails at once if no server runs. The client alone would retry.
-            if (await ServerProbe.RunAsync(new Uri(address), limit.Token) != ProbeResult.Grpc)
+            if (await ServerProbe.RunAsync(new Uri(address), tls, limit.Token) != ProbeResult.Grpc)
             {
                 return [];
             }
-            await using StreamHouseClient client = new(new StreamHouseClientOptions { Addresses = [address], CallTimeout = TimeLimit });
+            await using StreamHouseClient client = new(options with { CallTimeout = TimeLimit });
             return await ask(client.Admin, limit.Token);
         }
-        catch (Exception e) when (e is StreamHouseException or OperationCanceledException)
+        catch (Exception e) when (e is StreamHouseException or CommandException or OperationCanceledException)
         {
             return [];
         }

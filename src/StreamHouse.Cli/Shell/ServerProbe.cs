@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Text.Json;
+using StreamHouse.Rpc.Tls;
 
 namespace StreamHouse.Cli.Shell;
 
@@ -13,6 +15,9 @@ internal enum ProbeResult
 
     /// <summary>Something else, for example the HTTP or the Kafka port.</summary>
     SomethingElse,
+
+    /// <summary>A server whose certificate is not accepted.</summary>
+    Untrusted,
 
     /// <summary>No process listens there.</summary>
     Refused,
@@ -32,11 +37,23 @@ internal static class ServerProbe
 
     /// <summary>Probes an address. Takes at most five seconds.</summary>
     /// <exception cref="OperationCanceledException"><paramref name="ct"/> was cancelled.</exception>
-    public static async Task<ProbeResult> RunAsync(Uri address, CancellationToken ct)
+    public static async Task<ProbeResult> RunAsync(Uri address, TlsFiles tls, CancellationToken ct)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
         limit.CancelAfter(TimeLimit);
         using SocketsHttpHandler handler = new() { UseProxy = false, AllowAutoRedirect = false };
+        bool isUntrusted = false;
+        if (address.Scheme == Uri.UriSchemeHttps)
+        {
+            TlsCredentials credentials = tls.Read();
+            handler.SslOptions.ClientCertificateContext = credentials.Own;
+            handler.SslOptions.CertificateChainPolicy = credentials.CreatePolicy();
+            handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, errors) =>
+            {
+                isUntrusted = errors != SslPolicyErrors.None;
+                return !isUntrusted;
+            };
+        }
         using HttpMessageInvoker http = new(handler);
         using HttpRequestMessage request = new(HttpMethod.Post, new Uri(address, "/grpc.health.v1.Health/Check"))
         {
@@ -60,7 +77,7 @@ internal static class ServerProbe
                 HttpRequestError.ConnectionError => e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused }
                     ? ProbeResult.Refused
                     : ProbeResult.Silent,
-                _ => ProbeResult.SomethingElse,
+                _ => isUntrusted ? ProbeResult.Untrusted : ProbeResult.SomethingElse,
             };
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using StreamHouse.Client;
+using StreamHouse.Rpc.Tls;
 
 namespace StreamHouse.Cli.Shell;
 
@@ -18,20 +19,21 @@ internal static class Session
             throw new CommandException(ExitCode.Usage, $"STREAMHOUSE_ADDR: '{address}' is not an address such as {GlobalOptions.DefaultAddress}.");
         }
         Uri server = new(address);
-        ProbeResult found = await ServerProbe.RunAsync(server, ct);
+        TlsFiles tls = TlsArguments.FilesOf(parse);
+        StreamHouseClientOptions options = TlsArguments.ClientOptionsOf(address, tls);
+        ProbeResult found = await ServerProbe.RunAsync(server, tls, ct);
         if (found != ProbeResult.Grpc)
         {
             Uri clear = new UriBuilder(server) { Scheme = Uri.UriSchemeHttp }.Uri;
-            if (server.Scheme == Uri.UriSchemeHttps && await ServerProbe.RunAsync(clear, ct) == ProbeResult.Grpc)
+            if (server.Scheme == Uri.UriSchemeHttps && await ServerProbe.RunAsync(clear, tls, ct) == ProbeResult.Grpc)
             {
                 throw new CommandException(
                     ExitCode.Unreachable, $"The server at {GlobalOptions.Format(clear)} does not use TLS.", $"Pass --addr {GlobalOptions.Format(clear)}.");
             }
-            throw new CommandException(ExitCode.Unreachable, Describe(server, found), await AdviseAsync(server, found, ct));
+            throw new CommandException(ExitCode.Unreachable, Describe(server, found), await AdviseAsync(server, tls, found, ct));
         }
-        return new StreamHouseClient(new StreamHouseClientOptions
+        return new StreamHouseClient(options with
         {
-            Addresses = [address],
             ConnectionsPerAddress = connections,
             CallTimeout = parse.GetValue(globals.Timeout) ?? GlobalOptions.DefaultTimeout,
         }, new OutageLog(parse.InvocationConfiguration.Error));
@@ -39,6 +41,9 @@ internal static class Session
 
     private static string Describe(Uri server, ProbeResult found) => found switch
     {
+        ProbeResult.Untrusted => $"The certificate of {GlobalOptions.Format(server)} is not trusted.",
+        ProbeResult.SomethingElse when server.Scheme == Uri.UriSchemeHttps =>
+            $"{GlobalOptions.Format(server)} refuses this client, or is not a gRPC port{KnownPort(server.Port)}.",
         ProbeResult.SomethingElse => $"Port {server.Port} of {server.Host} is not a gRPC port{KnownPort(server.Port)}.",
         ProbeResult.UnknownHost => $"The host name '{server.Host}' cannot be resolved.",
         ProbeResult.Refused => $"No server runs at {GlobalOptions.Format(server)}: the connection was refused.",
@@ -52,18 +57,31 @@ internal static class Session
         _ => "",
     };
 
-    private static async Task<string> AdviseAsync(Uri server, ProbeResult found, CancellationToken ct)
+    private static async Task<string> AdviseAsync(Uri server, TlsFiles tls, ProbeResult found, CancellationToken ct)
     {
         if (found == ProbeResult.UnknownHost)
         {
             return "Check the spelling of --addr or STREAMHOUSE_ADDR.";
         }
+        if (found == ProbeResult.Untrusted)
+        {
+            return $"Pass its authority with --tls-ca. The certificate must name '{server.Host}' and must not have expired.";
+        }
         if (found == ProbeResult.SomethingElse && await ServerProbe.FindGrpcAddressAsync(server, ct) is { } address)
         {
             return $"This is the HTTP port. Pass the address of the gRPC port: --addr {address}.";
         }
+        if (found == ProbeResult.SomethingElse && server.Scheme == Uri.UriSchemeHttps)
+        {
+            return "With mutual TLS, pass your certificate with --tls-cert and --tls-key. The server's log says why it refuses a client.";
+        }
+        Uri secure = new UriBuilder(server) { Scheme = Uri.UriSchemeHttps }.Uri;
+        if (found == ProbeResult.SomethingElse && await ServerProbe.RunAsync(secure, tls, ct) is ProbeResult.Grpc or ProbeResult.Untrusted)
+        {
+            return $"This port uses TLS: pass --addr {GlobalOptions.Format(secure)}.";
+        }
         Uri usual = new UriBuilder(server) { Port = GlobalOptions.DefaultPort }.Uri;
-        if (server != usual && found != ProbeResult.Silent && await ServerProbe.RunAsync(usual, ct) == ProbeResult.Grpc)
+        if (server != usual && found != ProbeResult.Silent && await ServerProbe.RunAsync(usual, tls, ct) == ProbeResult.Grpc)
         {
             return $"The gRPC port is {usual.Port}: pass --addr {GlobalOptions.Format(usual)}.";
         }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using StreamHouse.Client;
+using StreamHouse.Rpc.Tls;
 
 namespace StreamHouse.Cli.Shell;
 
@@ -20,7 +21,9 @@ internal static class SimilarNames
         {
             return null;
         }
-        List<string> names = kind == "TOPIC" ? await ServerNames.TopicsAsync(address, "", ct) : await ServerNames.GroupsAsync(address, "", ct);
+        TlsFiles tls = TlsArguments.FilesOf(parse);
+        List<string> names = kind == "TOPIC"
+            ? await ServerNames.TopicsAsync(address, tls, "", ct) : await ServerNames.GroupsAsync(address, tls, "", ct);
         string? wrong = Given(parse, kind).FirstOrDefault(name => !names.Contains(name));
         return wrong is null ? null : Typos.Question(wrong, names);
     }

@@ -125,6 +125,7 @@ internal static class Streamctl
         root.Add(HelpCommand.Build(root, terminal));
         root.Add(globals.Address);
         root.Add(globals.Timeout);
+        TlsArguments.AddTo(root, terminal);
         HelpCommand.AddOption(root);
         return root;
     }

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using StreamHouse.Client.Diagnostics;
 using StreamHouse.Records;
 
 namespace StreamHouse.Client.Producers;
@@ -10,15 +12,19 @@ internal sealed class PendingRecord
     private readonly byte[]? _value;
     private readonly RecordHeader[] _headers;
     private readonly CancellationToken _ct;
+    private readonly string _topic;
+    private readonly Activity? _span;
     private int _claimed;
 
-    public PendingRecord(in NewRecord record, int? partition, long createdAt, CancellationToken ct)
+    public PendingRecord(string topic, in NewRecord record, int? partition, long createdAt, CancellationToken ct)
     {
         CreatedAt = createdAt;
         _key = record.Key.ToArray();
         _value = record.Value.ToArray();
         _headers = record.Headers.ToArray();
         _ct = ct;
+        _topic = topic;
+        _span = record.Span;
         TimestampMs = record.TimestampMs;
         Partition = partition;
         Completion = record.Completion;
@@ -49,6 +55,7 @@ internal sealed class PendingRecord
         Value = _value,
         Headers = _headers,
         Completion = Completion,
+        Span = _span,
         ChargedBytes = ChargedBytes,
     };
 
@@ -70,6 +77,11 @@ internal sealed class PendingRecord
     /// <summary>Reports a failure. Call only after a claim.</summary>
     public void SetFailed(Exception error)
     {
+        ClientMetrics.Sent(_topic, partition: null, 1, error);
+        if (_span is not null)
+        {
+            ClientSpans.EndSend(_span, Partition, -1, error);
+        }
         _appended.TrySetException(error);
 
         // Mark the exception as observed: a flush only waits for the task, and the sender may not await it.

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using StreamHouse.Client.Diagnostics;
 using StreamHouse.Client.Transport;
 using StreamHouse.Records;
 using StreamHouse.Rpc.V1;
@@ -13,6 +15,7 @@ internal sealed class ProducerBatch : IDisposable
 
     private readonly RecordBatchBuilder _builder = new(InitialBytes);
     private readonly List<Waiting> _waiting = [];
+    private readonly List<(int Index, Activity Span)> _spans = [];
     private TaskCompletionSource? _ended;
 
     /// <summary>The number of records.</summary>
@@ -66,6 +69,10 @@ internal sealed class ProducerBatch : IDisposable
             return false;
         }
         ChargedBytes += record.ChargedBytes;
+        if (record.Span is { } span)
+        {
+            _spans.Add((_builder.Count - 1, span));
+        }
         if (record.Completion is { } completion)
         {
             completion.TimestampMs = record.TimestampMs;
@@ -88,9 +95,13 @@ internal sealed class ProducerBatch : IDisposable
         Sequence = sequence;
     }
 
-    /// <summary>Completes the tasks of all awaited records.</summary>
+    /// <summary>Ends the spans of the records, and completes the tasks of the awaited ones.</summary>
     public void Complete(int partition, in ProduceOutcome outcome)
     {
+        foreach ((int index, Activity span) in _spans)
+        {
+            ClientSpans.EndSend(span, partition, outcome.BaseOffset < 0 ? -1 : outcome.BaseOffset + index, outcome.Error);
+        }
         foreach (Waiting record in _waiting)
         {
             if (outcome.Error is { } error)
@@ -109,6 +120,7 @@ internal sealed class ProducerBatch : IDisposable
     {
         _builder.Reset();
         _waiting.Clear();
+        _spans.Clear();
         ChargedBytes = 0;
         IsDue = false;
         Sequence = null;
@@ -147,6 +159,9 @@ internal readonly ref struct NewRecord
 
     /// <summary>The sender's completion, or null if the sender does not wait.</summary>
     public required RecordCompletion? Completion { get; init; }
+
+    /// <summary>The span that ends with the record's outcome, or null.</summary>
+    public Activity? Span { get; init; }
 
     /// <summary>The bytes it took from the budget.</summary>
     public required int ChargedBytes { get; init; }

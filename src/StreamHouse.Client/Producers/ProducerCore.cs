@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using StreamHouse.Client.Diagnostics;
 using StreamHouse.Client.Retries;
 using StreamHouse.Client.Transport;
 using StreamHouse.Rpc.V1;
@@ -74,6 +75,8 @@ internal sealed class ProducerCore : IDisposable
     /// <summary>Reports the outcome of a batch and reuses the batch. Call without locks, because it runs the user's callback.</summary>
     public void Finish(string topic, int partition, ProducerBatch batch, in ProduceOutcome outcome)
     {
+        ClientMetrics.Sent(topic, partition, batch.RecordCount, outcome.Error);
+        ClientMetrics.Took("send", topic, group: null, Clock.GetElapsedTime(batch.CreatedAt), outcome.Error);
         batch.Complete(partition, outcome);
         if (outcome.Error is { } error)
         {

@@ -10,7 +10,8 @@ internal static class ErrorMapping
 {
     private const long Http11Required = 0xd;
     private const string NoGrpc = "Bad gRPC response";
-    private const string PortHint = "Use the gRPC port, which is 50051 by default, and https:// if the server has TLS.";
+    private const string PortHint =
+        "Use the gRPC port, which is 50051 by default, and https:// if the server has TLS. Mutual TLS also needs TlsCertificatePath.";
 
     /// <summary>Whether a gRPC call failed with this exception. <see cref="ObjectDisposedException"/> means that the client was closed.</summary>
     public static bool IsOfCall(Exception e) => e is RpcException or ObjectDisposedException;

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
+using StreamHouse.Rpc.Tls;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Rpc.Wire;
 
@@ -24,11 +25,11 @@ internal sealed class GrpcTransport : IClientTransport
     private readonly ILogger _log;
     private int _next;
 
-    public GrpcTransport(string address, StreamHouseClientOptions options, TimeProvider clock, ILogger log)
+    public GrpcTransport(string address, StreamHouseClientOptions options, TimeProvider clock, ILogger log, TlsConnector? tls = null)
     {
         _clock = clock;
         _log = log;
-        _channels = [.. Enumerable.Range(0, options.ConnectionsPerAddress).Select(_ => Connect(address, options))];
+        _channels = [.. Enumerable.Range(0, options.ConnectionsPerAddress).Select(_ => Connect(address, options, tls))];
         _servers = Array.ConvertAll(_channels, channel => channel.CreateCallInvoker());
     }
 
@@ -90,12 +91,13 @@ internal sealed class GrpcTransport : IClientTransport
 
     public void Forget(string topic, ProduceStream stream) => _produceStreams.TryRemove(new(topic, stream));
 
-    private static GrpcChannel Connect(string address, StreamHouseClientOptions options)
+    private static GrpcChannel Connect(string address, StreamHouseClientOptions options, TlsConnector? tls)
     {
         SocketsHttpHandler handler = new()
         {
             UseProxy = false,
             UseCookies = false,
+            ConnectCallback = tls is null ? null : tls.ConnectAsync,
             EnableMultipleHttp2Connections = true,
             InitialHttp2StreamWindowSize = StreamWindowBytes,
             PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,

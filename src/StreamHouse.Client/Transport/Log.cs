@@ -21,4 +21,7 @@ internal static partial class Log
 
     [LoggerMessage(4, LogLevel.Warning, "The client closes while the server at {Addresses} does not respond. Records that failed: {Records}")]
     public static partial void ClosedAfterLosses(ILogger logger, string addresses, long records);
+
+    [LoggerMessage(5, LogLevel.Warning, "The renewed TLS files cannot be used, so the old ones stay in use. {Reason}")]
+    public static partial void TlsFilesUnusable(ILogger logger, string reason);
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Threading.Channels;
 using Google.Protobuf;
 using Grpc.Core;
@@ -58,6 +59,8 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
 
     private async Task RunAsync()
     {
+        // The stream serves many traces, so it does not belong to that of its first record.
+        Activity.Current = null;
         AsyncDuplexStreamingCall<ProduceStreamRequest, ProduceStreamResponse>? call = null;
         Task writing = Task.CompletedTask;
         Task watching = WatchAsync();

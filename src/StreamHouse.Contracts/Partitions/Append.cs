@@ -38,6 +38,12 @@ public enum AckDurability
 /// <param name="Acks">When to answer.</param>
 public readonly record struct AppendRequest(TopicPartition Partition, BufferSlice Batch, Acks Acks)
 {
+    /// <summary>The span of the server that has forwarded the batch, or null.</summary>
+    public RemoteSpan? Hop { get; init; }
+
+    /// <summary>The batch's trace in this process. The engine sets it for sampled batches.</summary>
+    public IAppendTrace? Trace { get; init; }
+
     /// <summary>The size that the batch has without compression, header included. The engine measures it.</summary>
     internal int UncompressedBytes { get; init; }
 }

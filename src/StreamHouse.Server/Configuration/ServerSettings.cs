@@ -1,6 +1,7 @@
 using System.ComponentModel.DataAnnotations;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Tls;
 
 namespace StreamHouse.Server.Configuration;
 
@@ -60,6 +61,7 @@ internal sealed class ServerSettings
         ServerSettings settings = new(options, values.Warnings);
         failures.AddRange(EngineOptions.From(settings).FindContradictions());
         failures.AddRange(FleetSettings.FindProblems(settings));
+        failures.AddRange(ServerTls.FindProblems(settings));
         return failures.Count == 0 ? settings : throw new InvalidSettingsException(failures);
     }
 

@@ -15,6 +15,7 @@ using StreamHouse.Server.Grpc.Producing;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Http;
 using StreamHouse.Server.Kafka;
+using StreamHouse.Server.Telemetry;
 using StreamHouse.Storage.Metadata.Postgres;
 using StreamHouse.Storage.Metadata.Sqlite;
 using StreamHouse.Storage.Objects;
@@ -30,6 +31,7 @@ internal static class SettingCatalog
         OptionSection.Of<ServerOptions>(""),
         new("Cluster", static () => new ClusterMembership { AgentId = "" }) { Hidden = [nameof(ClusterMembership.Version)] },
         OptionSection.Of<PeerOptions>("Peers"),
+        OptionSection.Of<TelemetryOptions>("Telemetry"),
         new("Postgres", static () => new PostgresOptions()) { Problems = static o => ((PostgresOptions)o).Validate() },
         OptionSection.Of<KafkaOptions>("Kafka"),
         OptionSection.Of<GrpcOptions>("Grpc"),

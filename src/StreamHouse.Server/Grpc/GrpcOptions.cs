@@ -1,9 +1,10 @@
 using System.ComponentModel.DataAnnotations;
+using StreamHouse.Server.Tls;
 
 namespace StreamHouse.Server.Grpc;
 
 /// <summary>Limits of the gRPC listener.</summary>
-internal sealed record GrpcOptions : IValidatableObject
+internal sealed record GrpcOptions : TlsSettings, IValidatableObject
 {
     /// <summary>Largest request message in bytes: the largest batch a topic may allow, plus the other fields of the request.</summary>
     [Range(64 * 1024, 64 * 1024 * 1024)]

@@ -1,4 +1,5 @@
 using System.Net;
+using StreamHouse.Server.Tls;
 
 namespace StreamHouse.Server.Hosting;
 
@@ -7,8 +8,8 @@ namespace StreamHouse.Server.Hosting;
 /// <param name="Name">Name for people, such as <c>Kafka</c>.</param>
 /// <param name="Endpoint">The address. It can be that of all interfaces.</param>
 /// <param name="CountConnections">Returns the number of open connections.</param>
-/// <param name="UsesTls">Whether clients must use TLS.</param>
-internal sealed record BoundListener(string Protocol, string Name, IPEndPoint Endpoint, Func<int> CountConnections, bool UsesTls = false)
+/// <param name="Tls">The certificates. Null for clear text.</param>
+internal sealed record BoundListener(string Protocol, string Name, IPEndPoint Endpoint, Func<int> CountConnections, ListenerTls? Tls = null)
 {
     /// <summary>The <see cref="Protocol"/> of the gRPC listener.</summary>
     public const string Grpc = "grpc";
@@ -21,6 +22,9 @@ internal sealed record BoundListener(string Protocol, string Name, IPEndPoint En
 
     /// <summary>Address for clients on this machine: a URL, or <c>address:port</c> for Kafka clients.</summary>
     public string Address => Scheme + new IPEndPoint(Reachable(Endpoint.Address), Endpoint.Port);
+
+    /// <summary>Whether clients must use TLS.</summary>
+    public bool UsesTls => Tls is not null;
 
     private bool IsOnAllInterfaces => Endpoint.Address.Equals(IPAddress.Any) || Endpoint.Address.Equals(IPAddress.IPv6Any);
 

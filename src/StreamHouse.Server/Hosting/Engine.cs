@@ -10,6 +10,7 @@ using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Fleet.Peers;
 using StreamHouse.Server.Kafka.Polling;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Telemetry;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Postgres;
@@ -132,7 +133,9 @@ internal sealed class Engine : IAsyncDisposable
         BrokerPorts ports = new(metadata, objects, device, LoopClock.Instance, new SystemRandomSource(), metrics, logs) { FreeMemory = MemoryPages.Release };
         GrpcPeerCalls peers = new(tls, logs.CreateLogger("StreamHouse.Server"));
         undo.Push(peers.DisposeAsync);
-        LocalBroker broker = await StartBrokerAsync(folder, ports, peers, settings, ct);
+        EngineTracer? tracer = Spans.Source.HasListeners() ? new(Spans.Source, settings.Get<TelemetryOptions>(), TimeProvider.System) : null;
+        LocalBroker broker = await StartBrokerAsync(folder, ports with { Tracer = tracer }, peers, settings, ct);
+        tracer?.Topics = broker.Topics;
         undo.Push(broker.DisposeAsync);
         undo.Push(TimeProvider.System.CreateTimer(static b => ((LocalBroker)b!).FreeIdleMemory(), broker, IdleInterval, IdleInterval).DisposeAsync);
         metadata.FillReserve();

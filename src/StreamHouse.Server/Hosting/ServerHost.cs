@@ -16,6 +16,7 @@ using StreamHouse.Server.Http;
 using StreamHouse.Server.Kafka;
 using StreamHouse.Server.Kafka.Listeners;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Tls;
 using StreamHouse.Storage.Metadata.Postgres;
 
 namespace StreamHouse.Server.Hosting;
@@ -73,8 +74,9 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
         }
         using StopSignals signals = new();
         // Before the data folder: a wrong certificate must not leave a half-initialized one behind.
-        IReadOnlyList<KafkaEndpoint> kafkaEndpoints = KafkaFrontEnd.ReadEndpoints(settings);
-        _tls = _options.IsDistributed ? PeerTls.Of(settings.Get<PeerOptions>(), _log) : null;
+        using ServerTls tls = new(settings, TimeProvider.System, _log);
+        IReadOnlyList<KafkaEndpoint> kafkaEndpoints = KafkaEndpoints.Of(_options, settings.Get<KafkaOptions>(), tls.Kafka);
+        _tls = tls.Peers is null ? null : new PeerTls(tls.Peers, _log);
         StartPatience patience = new(_options, TimeProvider.System, _log);
         using DataFolder? folder = _options.IsDistributed
             ? null : await patience.RunAsync(() => Task.FromResult(DataFolder.Open(_options.DataDir)), signals.Received);
@@ -91,31 +93,32 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
         // Reserve connections for the other servers, which open a few each.
         int peerConnections = _tls is null ? 0 : Math.Max(1, connections.Grpc / 10);
         await using WebListener grpc = new(
-            new("gRPC", "--grpc-port", new(_options.BindAddress, _options.GrpcPort), connections.Grpc - peerConnections), logs,
+            new("gRPC", "--grpc-port", new(_options.BindAddress, _options.GrpcPort), connections.Grpc - peerConnections) { Tls = tls.Grpc }, logs,
             api => RegisterGrpc(api, engine, metrics, identity), MapGrpc);
         await using KafkaListener kafka = KafkaFrontEnd.Create(
             engine.Broker, metrics, new BackgroundLoops(engine.Metrics.BackgroundLoopFailed, TimeProvider.System, logs.CreateLogger<BackgroundLoops>()),
             TimeProvider.System, KafkaOptionsFor(engine, connections), kafkaEndpoints, logs);
         await using WebListener http = new(
-            new("HTTP", "--http-port", new(_options.BindAddress, _options.HttpPort), connections.Http), logs,
+            new("HTTP", "--http-port", new(_options.BindAddress, _options.HttpPort), connections.Http) { Tls = tls.Http }, logs,
             api => RegisterHttp(api, engine, metrics, identity), static app => app.MapHttpApi());
         await using WebListener? peers = _tls is null ? null : new WebListener(
-            new("peer", "--set Peers:Port", PeerAddress, peerConnections) { Secure = _tls.Secure }, logs,
+            new("peer", "--set Peers:Port", PeerAddress, peerConnections) { Tls = tls.Peers }, logs,
             api => RegisterGrpc(api, engine, metrics, identity), static app => app.MapGrpcService<PeerService>());
-        BoundListener grpcListener = new(BoundListener.Grpc, "gRPC", await grpc.StartAsync(CancellationToken.None), () => grpc.Connections);
-        BoundListener httpListener = new(BoundListener.Http, "HTTP", await http.StartAsync(CancellationToken.None), () => http.Connections);
+        BoundListener grpcListener = new(BoundListener.Grpc, "gRPC", await grpc.StartAsync(CancellationToken.None), () => grpc.Connections, tls.Grpc);
+        BoundListener httpListener = new(BoundListener.Http, "HTTP", await http.StartAsync(CancellationToken.None), () => http.Connections, tls.Http);
         identity.Listeners =
         [
             .. kafka.Start().Zip(kafkaEndpoints, (bound, k) => new BoundListener(
-                $"kafka-{k.Name}", kafkaEndpoints.Count == 1 ? "Kafka" : $"Kafka ({k.Name})", bound.Endpoint, () => kafka.ConnectionsOf(k.Name), k.UsesTls)),
+                $"kafka-{k.Name}", kafkaEndpoints.Count == 1 ? "Kafka" : $"Kafka ({k.Name})", bound.Endpoint, () => kafka.ConnectionsOf(k.Name), k.Tls)),
             grpcListener, httpListener,
         ];
         if (peers is not null)
         {
             BoundListener bound = new(
-                BoundListener.Peers, "The port for other servers", await peers.StartAsync(CancellationToken.None), () => peers.Connections, UsesTls: true);
+                BoundListener.Peers, "The port for other servers", await peers.StartAsync(CancellationToken.None), () => peers.Connections, tls.Peers);
             identity.Listeners = [.. identity.Listeners, bound];
         }
+        ServerTls.ObserveExpiry(engine.Metrics.Meter, identity.Listeners);
         if (_options.IsDistributed)
         {
             IReadOnlyDictionary<string, string> addresses = AdvertisedAddresses.Of(_options, identity.Listeners, kafkaEndpoints);
@@ -224,6 +227,7 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
         {
             _log.Listening(listener);
         }
+        ServerTls.WarnOfClearText(identity.Listeners, _log);
         // run.sh turns into the server, so its build counts.
         using var self = Process.GetCurrentProcess();
         _log.Ready(Math.Round((DateTime.UtcNow - self.StartTime.ToUniversalTime()).TotalSeconds, 1));

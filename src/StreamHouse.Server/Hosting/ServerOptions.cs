@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using System.Net;
+using StreamHouse.Server.Tls;
 
 namespace StreamHouse.Server.Hosting;
 
@@ -37,7 +38,7 @@ public enum LogFormat
 }
 
 /// <summary>Settings of the process. They have no section: their keys are the property names.</summary>
-public sealed record ServerOptions : IValidatableObject
+public sealed record ServerOptions : TlsSettings, IValidatableObject
 {
     /// <summary>Whether the server runs alone or in a fleet.</summary>
     public ServerMode Mode { get; init; }

@@ -4,9 +4,9 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http.Features;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using StreamHouse.Server.Tls;
 
 namespace StreamHouse.Server.Hosting;
 
@@ -17,8 +17,8 @@ namespace StreamHouse.Server.Hosting;
 /// <param name="ConnectionsMax">Maximum open connections.</param>
 internal sealed record WebEndpoint(string Name, string Setting, IPEndPoint Address, int ConnectionsMax)
 {
-    /// <summary>Adds TLS. Null for clear text.</summary>
-    public Action<ListenOptions>? Secure { get; init; }
+    /// <summary>The certificates. Null for clear text.</summary>
+    public ListenerTls? Tls { get; init; }
 }
 
 /// <summary>A port that ASP.NET Core serves.</summary>
@@ -42,9 +42,15 @@ internal sealed class WebListener : IAsyncDisposable
         {
             kestrel.AddServerHeader = false;
             // Other servers encrypt connections below HTTP, so their requests have the scheme of clear text.
-            kestrel.AllowAlternateSchemes = endpoint.Secure is not null;
+            kestrel.AllowAlternateSchemes = endpoint.Tls is not null;
             kestrel.Limits.MaxConcurrentUpgradedConnections = 0;
-            kestrel.Listen(endpoint.Address, listener => endpoint.Secure?.Invoke(listener));
+            kestrel.Listen(endpoint.Address, listener =>
+            {
+                if (endpoint.Tls is { } tls)
+                {
+                    listener.UseTls(tls);
+                }
+            });
         });
         builder.Services.AddSingleton<SocketTransportFactory>();
         builder.Services.Replace(ServiceDescriptor.Singleton<IConnectionListenerFactory>(

@@ -1,9 +1,10 @@
 using System.ComponentModel.DataAnnotations;
+using StreamHouse.Server.Tls;
 
 namespace StreamHouse.Server.Http;
 
 /// <summary>Limits of the HTTP API.</summary>
-public sealed record HttpApiOptions
+public sealed record HttpApiOptions : TlsSettings
 {
     /// <summary>Maximum size of a request body, in bytes. Larger bodies get status 413.</summary>
     [Range(1024, 64 * 1024 * 1024)]

@@ -1,8 +1,6 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Kafka;
-using StreamHouse.Server.Configuration;
-using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Kafka.ApiVersions;
 using StreamHouse.Server.Kafka.Cluster;
 using StreamHouse.Server.Kafka.Configs;
@@ -26,17 +24,7 @@ namespace StreamHouse.Server.Kafka;
 /// <summary>Assembles the Kafka front end. Every served API is registered here.</summary>
 internal static class KafkaFrontEnd
 {
-    /// <summary>Returns the configured endpoints, and checks that the certificate can be used.</summary>
-    /// <exception cref="StartupException">An address or the certificate cannot be used.</exception>
-    public static IReadOnlyList<KafkaEndpoint> ReadEndpoints(ServerSettings settings)
-    {
-        KafkaOptions options = settings.Get<KafkaOptions>();
-        KafkaEndpoints.TlsOf(options);
-        return KafkaEndpoints.Of(settings.Get<ServerOptions>(), options);
-    }
-
     /// <summary>Creates the listener. <see cref="KafkaListener.Start"/> binds it.</summary>
-    /// <exception cref="StartupException">The certificate cannot be used.</exception>
     public static KafkaListener Create(
         IBroker broker, FrontEndMetrics metrics, BackgroundLoops loops, TimeProvider clock, KafkaOptions options, IReadOnlyList<KafkaEndpoint> endpoints,
         ILoggerFactory logs)

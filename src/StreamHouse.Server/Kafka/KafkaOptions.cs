@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using StreamHouse.Server.Kafka.Listeners;
+using StreamHouse.Server.Tls;
 
 namespace StreamHouse.Server.Kafka;
 
@@ -14,7 +15,7 @@ public enum KafkaLeaders
 }
 
 /// <summary>Limits and advertised addresses of the Kafka listeners.</summary>
-internal sealed record KafkaOptions : IValidatableObject
+internal sealed record KafkaOptions : TlsSettings, IValidatableObject
 {
     /// <summary>
     /// Listeners in addition to <c>internal</c> (at <c>Bind</c> and <c>KafkaPort</c>), as a comma-separated list of <c>name://address:port</c>.
@@ -29,12 +30,6 @@ internal sealed record KafkaOptions : IValidatableObject
 
     /// <summary>The servers of a fleet that Kafka clients see as leaders and coordinators. All servers need the same value.</summary>
     public KafkaLeaders Leaders { get; init; }
-
-    /// <summary>PEM file with the certificate of TLS listeners, followed by its chain. Empty disables TLS.</summary>
-    public string TlsCertificatePath { get; init; } = "";
-
-    /// <summary>PEM file with the certificate's private key. Empty if the certificate's file contains it.</summary>
-    public string TlsKeyPath { get; init; } = "";
 
     /// <summary>Comma-separated names of the listeners that use TLS, or <c>*</c> for all. Without a certificate none does.</summary>
     public string TlsListeners { get; init; } = "*";

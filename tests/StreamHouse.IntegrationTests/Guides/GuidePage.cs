@@ -15,6 +15,8 @@ internal static class GuidePage
         ["docs/kafka.md"] =
             ["customer-7: first order", "customer-8: another", "b'customer-", "fourth order", "b'fifth order'", "topic \"orders\""],
         ["docs/streamctl.md"] = ["hello", "billing", "intact"],
+        ["docs/tls.md"] = ["sent with TLS", "streamhouse_certificate_expiry_timestamp_seconds{listener=\"grpc\"}"],
+        ["docs/tracing.md"] = ["by HTTP: traceparent=00-"],
     };
 
     /// <summary>Runs the page. Every command must succeed, and each JSON block after commands must be their output.</summary>

@@ -14,7 +14,7 @@ namespace StreamHouse.IntegrationTests.Guides;
 /// </summary>
 internal sealed partial class GuideShell : IDisposable
 {
-    private static readonly int[] DefaultPorts = [9092, 8080, 50051, 19092];
+    private static readonly int[] DefaultPorts = [9092, 8080, 50051, 19092, 4317];
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(8);
 
@@ -51,7 +51,7 @@ internal sealed partial class GuideShell : IDisposable
     private string Script(IReadOnlyList<GuideBlock> blocks)
     {
         StringBuilder script = new(". ./prelude.sh\n");
-        if (!blocks[0].Text.StartsWith("./run.sh", StringComparison.Ordinal))
+        if (!blocks[0].Text.Split('\n').Any(line => line.StartsWith("./run.sh", StringComparison.Ordinal)))
         {
             script.Append("./run.sh\n");
         }

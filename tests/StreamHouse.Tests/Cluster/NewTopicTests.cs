@@ -71,7 +71,7 @@ public sealed class NewTopicTests : IAsyncLifetime
         await using KafkaListener listener = KafkaFrontEnd.Create(
             _second.Broker, new FrontEndMetrics(metrics.Meter), new BackgroundLoops(metrics.BackgroundLoopFailed, TimeProvider.System, NullLogger.Instance),
             TimeProvider.System, new KafkaOptions { AutoCreateTopics = true },
-            [new KafkaEndpoint("internal", new IPEndPoint(IPAddress.Loopback, 0), null, null, UsesTls: false)], NullLoggerFactory.Instance);
+            [new KafkaEndpoint("internal", new IPEndPoint(IPAddress.Loopback, 0), null, null)], NullLoggerFactory.Instance);
         using KafkaTestClient client = new(listener.Start()[0].Endpoint);
         TopicDescription topic = new(new TopicId(Guid.NewGuid()), "t", 1, Contracts.Topics.Durability.Object, TopicConfig.Default, DateTimeOffset.UnixEpoch);
         _second.Metadata.AfterChanges = () =>

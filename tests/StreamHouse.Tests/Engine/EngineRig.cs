@@ -45,6 +45,9 @@ internal sealed class EngineRig : IAsyncDisposable
     /// <summary>The options for the next start.</summary>
     public BrokerOptions NextOptions { get; set; }
 
+    /// <summary>The tracer for the next start.</summary>
+    public ITracer? NextTracer { get; set; }
+
     public LocalBroker Broker { get; private set; } = null!;
 
     public GatedLogDevice Log { get; private set; } = null!;
@@ -202,7 +205,7 @@ internal sealed class EngineRig : IAsyncDisposable
         Log = new GatedLogDevice(_folderDevice);
         Objects = new FaultyObjectStore(_stored);
         Broker = await LocalBroker.StartAsync(
-            new BrokerPorts((IMetadataStore)(object)Metadata, Objects, Log, _clock, new SystemRandom(), _metrics, _loggers),
+            new BrokerPorts((IMetadataStore)(object)Metadata, Objects, Log, _clock, new SystemRandom(), _metrics, _loggers) { Tracer = NextTracer },
             NextOptions, CancellationToken.None);
     }
 

@@ -11,6 +11,7 @@ using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka;
 using StreamHouse.Server.Kafka.Listeners;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Tls;
 using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.KafkaListening;
@@ -69,7 +70,7 @@ internal sealed class ListenerRig : IAsyncDisposable
         return new ListenerRig(engine, metrics, listener, listener.Start());
     }
 
-    public static KafkaEndpoint Loopback(string name, string? host = null, int? port = null, bool tls = false) =>
+    public static KafkaEndpoint Loopback(string name, string? host = null, int? port = null, ListenerTls? tls = null) =>
         new(name, new IPEndPoint(IPAddress.Loopback, 0), host, port, tls);
 
     public async Task<RawClient> ConnectAsync()

@@ -5,8 +5,9 @@ using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Kafka;
-using StreamHouse.Server.Kafka.Listeners;
+using StreamHouse.Server.Tls;
 using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.KafkaListening;
 
@@ -17,7 +18,8 @@ public sealed class TlsTests : IDisposable
     [Fact]
     public async Task Produce_and_fetch_work_inside_TLS()
     {
-        await using ListenerRig rig = await ListenerRig.StartAsync(WithCertificate(), null, ListenerRig.Loopback("internal"), ListenerRig.Loopback("secure", tls: true));
+        await using ListenerRig rig = await ListenerRig.StartAsync(
+            null, null, ListenerRig.Loopback("internal"), ListenerRig.Loopback("secure", tls: CreateTls()));
         await rig.CreateTopicAsync();
         using RawClient client = await RawClient.ConnectAsync(rig.Endpoints[1].Endpoint, SecureAsync);
 
@@ -35,7 +37,8 @@ public sealed class TlsTests : IDisposable
     [Fact]
     public async Task Clear_text_at_a_TLS_listener_closes_that_connection()
     {
-        await using ListenerRig rig = await ListenerRig.StartAsync(WithCertificate(), null, ListenerRig.Loopback("internal", tls: true));
+        await using ListenerRig rig = await ListenerRig.StartAsync(
+            null, null, ListenerRig.Loopback("internal", tls: CreateTls()));
         RawClient client = await rig.ConnectAsync();
 
         await client.SendAsync(new ApiVersionsRequest(), 0, 1);
@@ -48,8 +51,8 @@ public sealed class TlsTests : IDisposable
     [Fact]
     public async Task Handshake_that_does_not_come_is_not_waited_for_for_ever()
     {
-        KafkaOptions options = WithCertificate() with { TlsHandshakeTimeout = TimeSpan.FromMilliseconds(200) };
-        await using ListenerRig rig = await ListenerRig.StartAsync(options, null, ListenerRig.Loopback("internal", tls: true));
+        KafkaOptions options = new() { TlsHandshakeTimeout = TimeSpan.FromMilliseconds(200) };
+        await using ListenerRig rig = await ListenerRig.StartAsync(options, null, ListenerRig.Loopback("internal", tls: CreateTls()));
         RawClient client = await rig.ConnectAsync();
 
         await client.ShouldBeClosedAsync();
@@ -61,7 +64,7 @@ public sealed class TlsTests : IDisposable
     {
         string missing = Path.Combine(_folder, "missing.pem");
 
-        Should.Throw<StartupException>(() => KafkaEndpoints.TlsOf(new KafkaOptions { TlsCertificatePath = missing })).Message.ShouldContain(missing);
+        Should.Throw<StartupException>(() => Open(missing, "")).Message.ShouldContain(missing);
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -73,7 +76,9 @@ public sealed class TlsTests : IDisposable
         return stream;
     }
 
-    private KafkaOptions WithCertificate()
+    private static ListenerTls Open(string certificate, string key) => new("Kafka", new(certificate, key, ""), TimeProvider.System, new LogLines());
+
+    private ListenerTls CreateTls()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         CertificateRequest request = new("CN=localhost", key, HashAlgorithmName.SHA256);
@@ -82,6 +87,6 @@ public sealed class TlsTests : IDisposable
         string keyPath = Path.Combine(_folder, "key.pem");
         File.WriteAllText(certificatePath, certificate.ExportCertificatePem());
         File.WriteAllText(keyPath, key.ExportPkcs8PrivateKeyPem());
-        return new KafkaOptions { TlsCertificatePath = certificatePath, TlsKeyPath = keyPath };
+        return Open(certificatePath, keyPath);
     }
 }

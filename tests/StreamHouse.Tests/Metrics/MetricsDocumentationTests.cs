@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Server.Kafka;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Tls;
 using StreamHouse.Tests.Server;
 
 namespace StreamHouse.Tests.Metrics;
@@ -18,6 +19,7 @@ public sealed class MetricsDocumentationTests
         }
         metrics.ObserveGroups(_ => 1);
         _ = new KafkaMetrics(new FrontEndMetrics(metrics.Meter), TimeProvider.System);
+        ServerTls.ObserveExpiry(metrics.Meter, []);
         using MetricsCollector collector = new(metrics);
         IEnumerable<string> rows = collector.Collect().Where(f => f.Name.StartsWith("streamhouse_", StringComparison.Ordinal))
             .Select(f => (f.Name, Type: TypeOf(f.Kind), f.Help))

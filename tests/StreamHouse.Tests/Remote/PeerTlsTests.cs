@@ -5,8 +5,10 @@ using System.Security.Authentication;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
+using StreamHouse.Rpc.Tls;
 using StreamHouse.Server.Fleet.Peers;
 using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Tls;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
 
@@ -38,7 +40,7 @@ public sealed class PeerTlsTests : IDisposable
     {
         await using WebListener server = Listen(_fleet, "a", out Func<Task<IPEndPoint>> start);
 
-        (await AskAsync(PeerTls.Of(OptionsOf(_fleet, "b"), _log)!, await start())).ShouldBe("answer");
+        (await AskAsync(new PeerTls(Open(OptionsOf(_fleet, "b")), _log), await start())).ShouldBe("answer");
         _log.All.ShouldBeEmpty();
     }
 
@@ -48,7 +50,8 @@ public sealed class PeerTlsTests : IDisposable
         await using WebListener server = Listen(_fleet, "a", out Func<Task<IPEndPoint>> start);
         IPEndPoint address = await start();
 
-        HttpRequestException refused = await Should.ThrowAsync<HttpRequestException>(() => AskAsync(PeerTls.Of(OptionsOf(_stranger, "b"), _log)!, address));
+        HttpRequestException refused = await Should.ThrowAsync<HttpRequestException>(
+            () => AskAsync(new PeerTls(Open(OptionsOf(_stranger, "b")), _log), address));
 
         refused.ToString().ShouldContain($"{address} is not accepted as a server of this fleet: its certificate is not valid here");
         await ShouldLogAsync($"No connection to the server at {address}: its certificate is not valid here");
@@ -78,7 +81,7 @@ public sealed class PeerTlsTests : IDisposable
             {
                 TargetHost = "a",
                 ApplicationProtocols = [SslApplicationProtocol.Http2],
-                ClientCertificateContext = files is { } f ? PemCertificate.Read("Peers", f.Certificate, f.Key) : null,
+                ClientCertificateContext = files is { } f ? new TlsFiles(f.Certificate, f.Key, "").Read().Own : null,
             });
             await stream.WriteAsync("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8.ToArray());
             if (await stream.ReadAsync(new byte[100]) == 0)
@@ -93,7 +96,7 @@ public sealed class PeerTlsTests : IDisposable
     [Fact]
     public async Task Port_without_TLS_refuses_the_requests_of_servers()
     {
-        PeerTls tls = PeerTls.Of(OptionsOf(_fleet, "a"), _log)!;
+        PeerTls tls = new PeerTls(Open(OptionsOf(_fleet, "a")), _log);
         await using WebListener server = Listen(null, tls.RefuseInClearText);
         IPEndPoint address = await server.StartAsync(CancellationToken.None);
         using HttpClient client = new(new PeerRefusals(_log, new SocketsHttpHandler()));
@@ -111,7 +114,7 @@ public sealed class PeerTlsTests : IDisposable
     [Fact]
     public async Task Renewed_certificate_is_used_without_a_restart_and_a_damaged_one_is_not()
     {
-        PeerCertificates certificates = new(OptionsOf(_fleet, "a"), TimeProvider.System, _log);
+        ListenerTls certificates = Open(OptionsOf(_fleet, "a"));
         string first = SerialOf(certificates);
 
         _fleet.Issue("a");
@@ -131,7 +134,7 @@ public sealed class PeerTlsTests : IDisposable
     {
         ShiftedClock clock = new();
         clock.Shift(TimeSpan.FromHours(-2));
-        PeerCertificates certificates = new(OptionsOf(_fleet, "a"), clock, _log);
+        ListenerTls certificates = Open(OptionsOf(_fleet, "a"), clock);
         string first = SerialOf(certificates);
         _fleet.Issue("a", validFrom: TimeSpan.FromHours(-1));
         (SerialOf(certificates), SerialOf(certificates)).ShouldBe((first, first));
@@ -168,14 +171,21 @@ public sealed class PeerTlsTests : IDisposable
 
         string Refuse(PeerOptions options)
         {
-            StartupException refusal = Should.Throw<StartupException>(() => PeerTls.Of(options, _log));
+            StartupException refusal = Should.Throw<StartupException>(() => Open(options));
             refusal.ExitCode.ShouldBe(ExitCode.InvalidConfiguration);
             refusal.Message.ShouldContain("Peers:Tls");
             return refusal.Message;
         }
     }
 
-    private static string SerialOf(PeerCertificates certificates) => certificates.ForServer(_ => { }).ServerCertificateContext!.TargetCertificate.SerialNumber;
+    private static string SerialOf(ListenerTls certificates)
+    {
+        certificates.Renew();
+        return certificates.ForServer(_ => { }).ServerCertificateContext!.TargetCertificate.SerialNumber;
+    }
+
+    private ListenerTls Open(PeerOptions options, TimeProvider? clock = null) =>
+        new(ListenerTls.PeersSection, options.GetFiles(), clock ?? TimeProvider.System, _log);
 
     private static PeerOptions OptionsOf(TestAuthority authority, string name)
     {
@@ -195,13 +205,13 @@ public sealed class PeerTlsTests : IDisposable
 
     private WebListener Listen(TestAuthority authority, string name, out Func<Task<IPEndPoint>> start)
     {
-        WebListener listener = Listen(PeerTls.Of(OptionsOf(authority, name), _log), static app => app.MapGet("/", static () => "answer"));
+        WebListener listener = Listen(Open(OptionsOf(authority, name)), static app => app.MapGet("/", static () => "answer"));
         start = () => listener.StartAsync(CancellationToken.None);
         return listener;
     }
 
-    private static WebListener Listen(PeerTls? tls, Action<WebApplication> map) => new(
-        new("peer", "Peers:Port", new(IPAddress.Loopback, 0), 100) { Secure = tls is null ? null : tls.Secure }, new LogLines(),
+    private static WebListener Listen(ListenerTls? tls, Action<WebApplication> map) => new(
+        new("peer", "Peers:Port", new(IPAddress.Loopback, 0), 100) { Tls = tls }, new LogLines(),
         services => services.Configure<KestrelServerOptions>(kestrel => kestrel.ConfigureEndpointDefaults(listen => listen.Protocols = HttpProtocols.Http2)), map);
 
     private async Task ShouldLogAsync(string text)

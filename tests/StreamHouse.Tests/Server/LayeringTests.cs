@@ -33,7 +33,7 @@ public sealed partial class LayeringTests
         ["Client"] =
         [
             "Grpc.Net.Client", "Microsoft.Extensions.DependencyInjection.Abstractions", "Microsoft.Extensions.Logging.Abstractions",
-            "Microsoft.Extensions.Options",
+            "Microsoft.Extensions.Options", "Microsoft.Extensions.Diagnostics.HealthChecks",
         ],
     };
 

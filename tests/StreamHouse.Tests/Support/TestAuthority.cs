@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -27,6 +28,9 @@ internal sealed class TestAuthority : IDisposable
     /// <summary>The URL of the authority's certificate that new certificates name. Null for none.</summary>
     public string? Url { get; set; }
 
+    /// <summary>The address that new certificates name. No test listens at the default.</summary>
+    public IPAddress Address { get; set; } = IPAddress.Broadcast;
+
     /// <summary>Issues a certificate.</summary>
     /// <param name="name">The name of its files, without their endings.</param>
     /// <param name="validFrom">When it becomes valid, relative to now.</param>
@@ -36,6 +40,9 @@ internal sealed class TestAuthority : IDisposable
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         CertificateRequest request = new($"CN={name}", key, HashAlgorithmName.SHA256);
+        SubjectAlternativeNameBuilder names = new();
+        names.AddIpAddress(Address);
+        request.CertificateExtensions.Add(names.Build());
         if (Url is not null)
         {
             request.CertificateExtensions.Add(new X509AuthorityInformationAccessExtension(null, [Url]));

@@ -11,6 +11,7 @@ using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.Peer.V1;
 using StreamHouse.Rpc.Wire;
 using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Telemetry;
 
 namespace StreamHouse.Server.Fleet.Peers;
 
@@ -32,9 +33,15 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
     /// <summary>How long an unused connection stays open. Its stream of appends ends after the first half of this time.</summary>
     public TimeSpan IdleMax { get; init; } = TimeSpan.FromMinutes(1);
 
-    public Task<PeerAnswer> AppendAsync(ClusterNode leader, in PeerAppend append) =>
-        Find(leader) is { } peer ? peer.StreamOf(append.Request.Partition).AppendAsync(append)
-            : Task.FromResult(new PeerAnswer(PeerArrival.NotSent, AppendResult.Refused(BrokerErrorCode.NotLeader, ExplainNoAddress(leader))));
+    public Task<PeerAnswer> AppendAsync(ClusterNode leader, in PeerAppend append)
+    {
+        if (Find(leader) is not { } peer)
+        {
+            return Task.FromResult(new PeerAnswer(PeerArrival.NotSent, AppendResult.Refused(BrokerErrorCode.NotLeader, ExplainNoAddress(leader))));
+        }
+        AppendStream stream = peer.StreamOf(append.Request.Partition);
+        return append.Request.Trace is AppendTrace trace ? trace.ForwardAsync(leader, stream, append) : stream.AppendAsync(append);
+    }
 
     public async Task<IReadOnlyList<PartitionNews>?> AwaitNewsAsync(ClusterNode leader, IReadOnlyList<KnownEnd> known, TimeSpan wait)
     {

@@ -36,6 +36,8 @@ internal static class PeerMessages
             Attempt = append.Attempt,
             Position = append.Position,
             LeaderEpoch = append.Epoch,
+            Traceparent = append.Request.Hop?.TraceParent ?? "",
+            Tracestate = append.Request.Hop?.TraceState ?? "",
             Batch = UnsafeByteOperations.UnsafeWrap(append.Request.Batch.Memory),
         };
         if (append.Missing is { } missing)
@@ -48,7 +50,10 @@ internal static class PeerMessages
     }
 
     public static PeerAppend Of(IncomingAppend append) => new(
-        new Contracts.Partitions.AppendRequest(Of(append.Message.Partition), append.Batch, (Contracts.Partitions.Acks)append.Message.Acks),
+        new Contracts.Partitions.AppendRequest(Of(append.Message.Partition), append.Batch, (Contracts.Partitions.Acks)append.Message.Acks)
+        {
+            Hop = append.Message.Traceparent.Length == 0 ? null : new RemoteSpan(append.Message.Traceparent, append.Message.Tracestate),
+        },
         append.Message.Attempt, append.Message.Position,
         append.Message.HasMissingSequence
             ? new RefusedBatch(

@@ -15,6 +15,9 @@ internal sealed class Appender(IBroker broker, TimeProvider clock) : IDisposable
 {
     private RecordEncoder? _encoder;
 
+    /// <summary>Headers for the records that are encoded here and have no trace context of their own.</summary>
+    public RecordHeader[] TraceContext { get; init; } = [];
+
     /// <summary>
     /// Passes a request to the broker before it returns, so the order of calls is the order of offsets. The caller may release the request
     /// immediately: the broker has its own references.
@@ -35,7 +38,7 @@ internal sealed class Appender(IBroker broker, TimeProvider clock) : IDisposable
                 bytes = received.Owner.Capacity;
                 return broker.Partitions.Append(new AppendRequest(partition, received, acks));
             }
-            BufferSlice batch = (_encoder ??= new RecordEncoder(broker.Buffers, clock)).Encode(message);
+            BufferSlice batch = (_encoder ??= new RecordEncoder(broker.Buffers, clock, TraceContext)).Encode(message);
             bytes = batch.Owner.Capacity;
             try
             {

@@ -7,6 +7,7 @@ using StreamHouse.Rpc.V1;
 using StreamHouse.Rpc.Wire;
 using StreamHouse.Server.Grpc.Errors;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Telemetry;
 
 namespace StreamHouse.Server.Grpc.Producing;
 
@@ -46,7 +47,7 @@ internal sealed class ProducerService(
         Task<AppendResult> append;
         using (IncomingProduce incoming = IncomingProduce.Copy(request, broker.Buffers))
         {
-            using Appender appender = new(broker, clock);
+            using Appender appender = new(broker, clock) { TraceContext = RequestTraces.HeadersOfCaller() };
             append = appender.Append(incoming, out _);
         }
         AppendResult result = append.IsCompleted ? await append : await append.WaitAsync(context.CancellationToken);

@@ -8,7 +8,7 @@ using Record = StreamHouse.Rpc.V1.Record;
 namespace StreamHouse.Server.Grpc.Producing;
 
 /// <summary>Encodes the records of a request into one batch. For one caller at a time.</summary>
-internal sealed class RecordEncoder(BufferPool buffers, TimeProvider clock) : IDisposable
+internal sealed class RecordEncoder(BufferPool buffers, TimeProvider clock, RecordHeader[] trace) : IDisposable
 {
     private readonly RecordBatchBuilder _builder = new();
     private readonly List<RecordHeader> _headers = [];
@@ -61,6 +61,10 @@ internal sealed class RecordEncoder(BufferPool buffers, TimeProvider clock) : ID
         foreach (Header header in record.Headers)
         {
             _headers.Add(new RecordHeader(header.Key, header.HasValue ? header.Value.Memory : null));
+        }
+        if (trace.Length > 0 && TraceHeaders.Read(CollectionsMarshal.AsSpan(_headers)) is null)
+        {
+            _headers.AddRange(trace);
         }
         OptionalBytes key = record.HasKey ? record.Key.Span : OptionalBytes.Null;
         OptionalBytes value = record.HasValue ? record.Value.Span : OptionalBytes.Null;

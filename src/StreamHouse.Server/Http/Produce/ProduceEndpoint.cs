@@ -3,9 +3,11 @@ using Microsoft.Net.Http.Headers;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 using StreamHouse.Server.Http.Problems;
 using StreamHouse.Server.Http.Requests;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Telemetry;
 
 namespace StreamHouse.Server.Http.Produce;
 
@@ -75,9 +77,14 @@ internal sealed class ProduceEndpoint(
             List<IncomingRecord> records = parse(body.Bytes);
             int sticky = placement.NextSticky(broker, topic);
             long nowMs = clock.GetUtcNow().ToUnixTimeMilliseconds();
+            RecordHeader[] trace = RequestTraces.HeadersOfCaller();
             for (int i = 0; i < records.Count; i++)
             {
                 IncomingRecord record = records[i];
+                if (trace.Length > 0 && TraceHeaders.Read(record.Headers) is null)
+                {
+                    record = record with { Headers = [.. record.Headers, .. trace] };
+                }
                 batches.Add(record, RecordPlacement.Place(topic, record, i, sticky), nowMs);
             }
         }

@@ -1,7 +1,7 @@
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Tls;
 
 namespace StreamHouse.Server.Kafka.Listeners;
 
@@ -10,11 +10,11 @@ internal static class KafkaEndpoints
 {
     /// <summary>Returns all listeners. The first is <c>internal</c>.</summary>
     /// <exception cref="StartupException">An address cannot be resolved, or a name matches no listener.</exception>
-    public static IReadOnlyList<KafkaEndpoint> Of(ServerOptions server, KafkaOptions options)
+    public static IReadOnlyList<KafkaEndpoint> Of(ServerOptions server, KafkaOptions options, ListenerTls? certificates = null)
     {
         ListenerAddress.TryParseList(options.Listeners, portRequired: true, out IReadOnlyList<ListenerAddress> further);
         ListenerAddress.TryParseList(options.AdvertisedListeners, portRequired: false, out IReadOnlyList<ListenerAddress> advertised);
-        HashSet<string> tls = options.TlsCertificatePath.Length == 0
+        HashSet<string> tls = certificates is null
             ? [] : [.. options.TlsListeners.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)];
         string[] names = [ListenerAddress.InternalName, .. further.Select(f => f.Name)];
         if (advertised.Select(a => a.Name).Concat(tls.Where(t => t != "*")).FirstOrDefault(n => !names.Contains(n)) is { } unknown)
@@ -26,19 +26,8 @@ internal static class KafkaEndpoints
         return [.. names.Zip(requested, (name, endpoint) =>
         {
             ListenerAddress? told = advertised.FirstOrDefault(a => a.Name == name);
-            return new KafkaEndpoint(name, endpoint, told?.Host, told?.Port, tls.Contains("*") || tls.Contains(name));
+            return new KafkaEndpoint(name, endpoint, told?.Host, told?.Port, tls.Contains("*") || tls.Contains(name) ? certificates : null);
         })];
-    }
-
-    /// <summary>Returns the server's TLS options; null without a certificate.</summary>
-    /// <exception cref="StartupException">The certificate or its key cannot be read.</exception>
-    public static SslServerAuthenticationOptions? TlsOf(KafkaOptions options)
-    {
-        if (options.TlsCertificatePath.Length == 0)
-        {
-            return null;
-        }
-        return new SslServerAuthenticationOptions { ServerCertificateContext = PemCertificate.Read("Kafka", options.TlsCertificatePath, options.TlsKeyPath) };
     }
 
     private static IPAddress Resolve(string host)

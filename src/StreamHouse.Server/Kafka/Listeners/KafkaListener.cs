@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using StreamHouse.Contracts.Diagnostics;
@@ -7,6 +6,7 @@ using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Kafka.Connections;
 using StreamHouse.Server.Kafka.Dispatch;
 using StreamHouse.Server.Kafka.Polling;
+using StreamHouse.Server.Tls;
 
 namespace StreamHouse.Server.Kafka.Listeners;
 
@@ -20,7 +20,6 @@ internal sealed class KafkaListener : IAsyncDisposable
 
     private readonly KafkaServices _services;
     private readonly IReadOnlyList<KafkaEndpoint> _endpoints;
-    private readonly SslServerAuthenticationOptions? _tls;
     private readonly List<Socket> _sockets = [];
     private EventLoops? _eventLoops;
     private readonly ConnectionTable _table;
@@ -39,7 +38,6 @@ internal sealed class KafkaListener : IAsyncDisposable
         _services = services;
         _table = new ConnectionTable(services.Options);
         _refusals = new LogThrottle(services.Clock);
-        _tls = KafkaEndpoints.TlsOf(services.Options);
     }
 
     /// <summary>Number of open connections.</summary>
@@ -175,18 +173,18 @@ internal sealed class KafkaListener : IAsyncDisposable
             return;
         }
         _services.Metrics.Connected();
-        _ = ServeAsync(socket, new KafkaClient(endpoint, remote, local) { Stopping = _stopping.Token }, endpoint.UsesTls);
+        _ = ServeAsync(socket, new KafkaClient(endpoint, remote, local) { Stopping = _stopping.Token }, endpoint.Tls);
     }
 
-    private async Task ServeAsync(Socket socket, KafkaClient client, bool usesTls)
+    private async Task ServeAsync(Socket socket, KafkaClient client, ListenerTls? tls)
     {
         using KafkaClient served = client;
         try
         {
             // Either way the accept loop does not wait for the new client's first request.
-            if (usesTls)
+            if (tls is not null)
             {
-                await ServeTlsAsync(socket, client);
+                await ServeTlsAsync(socket, client, tls);
             }
             else
             {
@@ -225,28 +223,33 @@ internal sealed class KafkaListener : IAsyncDisposable
         }
     }
 
-    private async Task ServeTlsAsync(Socket socket, KafkaClient client)
+    private async Task ServeTlsAsync(Socket socket, KafkaClient client, ListenerTls tls)
     {
         await Task.Yield();
-        using Transport? transport = await ShakeHandsAsync(socket, client);
+        using Transport? transport = await ShakeHandsAsync(socket, client, tls);
         if (transport is not null)
         {
             await ServeAsync(new KafkaConnection(transport, client, _services));
         }
     }
 
-    private async Task<Transport?> ShakeHandsAsync(Socket socket, KafkaClient client)
+    private async Task<Transport?> ShakeHandsAsync(Socket socket, KafkaClient client, ListenerTls tls)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
         limit.CancelAfter(_services.Options.TlsHandshakeTimeout);
+        string refusal = ListenerTls.NoHandshake;
         try
         {
-            return await TlsTransport.AcceptAsync(socket, _tls!, limit.Token);
+            return await TlsTransport.AcceptAsync(socket, tls.ForServer(reason => refusal = reason), limit.Token);
         }
         catch (Exception e) when (e is AuthenticationException or IOException or SocketException or OperationCanceledException or ObjectDisposedException)
         {
             _services.Metrics.Rejected();
             _services.Log.HandshakeFailed(e, client.Remote);
+            if (e is AuthenticationException)
+            {
+                tls.LogRefusal(client.Remote, refusal);
+            }
             return null;
         }
     }

@@ -63,7 +63,7 @@ internal sealed class KafkaRig : IAsyncDisposable
         _listener = KafkaFrontEnd.Create(
             Engine.Broker, new FrontEndMetrics(_metrics.Meter), new BackgroundLoops(_metrics.BackgroundLoopFailed, TimeProvider.System, NullLogger.Instance),
             TimeProvider.System, _options,
-            [new KafkaEndpoint("internal", new IPEndPoint(IPAddress.Loopback, 0), null, null, UsesTls: false)], NullLoggerFactory.Instance);
+            [new KafkaEndpoint("internal", new IPEndPoint(IPAddress.Loopback, 0), null, null)], NullLoggerFactory.Instance);
         _endpoint = _listener.Start()[0].Endpoint;
         Client = Connect();
     }

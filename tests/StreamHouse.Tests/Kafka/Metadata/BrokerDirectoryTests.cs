@@ -158,7 +158,7 @@ public sealed class BrokerDirectoryTests
         });
         BrokerDirectory directory = new(new FixedCluster(view), new KafkaOptions { NodeId = asked, Leaders = leaders });
         using KafkaClient client = new(
-            new KafkaEndpoint("internal", new IPEndPoint(IPAddress.Loopback, 9092), null, null, false), new(IPAddress.Loopback, 1), new(IPAddress.Loopback, 9092));
+            new KafkaEndpoint("internal", new IPEndPoint(IPAddress.Loopback, 9092), null, null), new(IPAddress.Loopback, 1), new(IPAddress.Loopback, 9092));
         return await directory.ListAsync(client);
     }
 

@@ -1,0 +1,111 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging.Abstractions;
+using StreamHouse.Client;
+using StreamHouse.Records;
+using StreamHouse.Tests.Client;
+
+namespace StreamHouse.Tests.Telemetry;
+
+/// <summary>These tests run alone, because a listener adds headers to the records of all producers in the process.</summary>
+[CollectionDefinition(nameof(ClientListeners), DisableParallelization = true)]
+public sealed class ClientListeners;
+
+[Collection(nameof(ClientListeners))]
+public sealed class ClientTelemetryTests
+{
+    private const string Topic = ProducerRig.Topic;
+
+    private readonly ProducerRig _rig = new();
+
+    [Fact]
+    public void Trace_leads_from_the_caller_through_the_record_to_its_processing() => _rig.Time.Run(() =>
+    {
+        using RecordedSpans spans = new(StreamHouseTelemetry.Name, samplesNewTraces: true);
+        using (Activity caller = StartCaller(ActivityTraceFlags.Recorded))
+        {
+            _ = _rig.Producer.SendAsync(Topic, default, "a"u8).AsTask();
+            Activity.Current.ShouldBe(caller);
+            _rig.Time.Await(_rig.Producer.FlushAsync());
+            spans.Named("send orders").ShouldHaveSingleItem().ParentId.ShouldBe(caller.Id);
+        }
+        Activity send = spans.Named("send orders")[0];
+        send.Kind.ShouldBe(ActivityKind.Producer);
+        send.GetTagItem("messaging.streamhouse.offset").ShouldBe(0L);
+
+        using Activity process = _rig.Time.Await(ReadFirstAsync()).StartProcessing()!;
+
+        (process.DisplayName, process.Kind, process.ParentId).ShouldBe(("process orders", ActivityKind.Consumer, send.Id));
+        spans.Named("receive orders").ShouldHaveSingleItem();
+        using Activity batch = new ConsumedBatch(Topic, 0, _rig.Cluster.Partition(Topic, 0).Batches[0].Bytes).StartProcessing()!;
+        batch.Links.ShouldHaveSingleItem().Context.SpanId.ShouldBe(send.SpanId);
+    });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Context_that_is_not_sampled_travels_only_if_something_listens(bool listens) => _rig.Time.Run(() =>
+    {
+        using RecordedSpans? spans = listens ? new(StreamHouseTelemetry.Name, samplesNewTraces: true) : null;
+        using Activity caller = StartCaller(ActivityTraceFlags.None);
+
+        _rig.Time.Await(_rig.Send("a"));
+
+        (TraceHeaders.Read([.. _rig.Time.Await(ReadFirstAsync()).Headers])?.SpanId).ShouldBe(listens ? caller.SpanId : null);
+    });
+
+    [Fact]
+    public void Record_keeps_the_context_that_it_has() => _rig.Time.Run(() =>
+    {
+        using RecordedSpans spans = new(StreamHouseTelemetry.Name, samplesNewTraces: true);
+
+        _ = _rig.Producer.SendAsync(Topic, default, "a"u8, TraceHeaders.Create($"00-{1:x32}-{2:x16}-01", null)).AsTask();
+
+        RecordHeader header = _rig.Time.Await(ReadFirstAsync()).Headers.ShouldHaveSingleItem();
+        TraceHeaders.Read([header]).ShouldBe(spans.Named("send orders").Single().Links.Single().Context);
+    });
+
+    [Fact]
+    public void Metrics_and_spans_tell_sent_failed_and_consumed_records() => _rig.Time.Run(() =>
+    {
+        using RecordedSpans spans = new(StreamHouseTelemetry.Name, samplesNewTraces: true);
+        List<string> measured = [];
+        using MeterListener listener = new();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Meter.Name == StreamHouseTelemetry.Name)
+            {
+                listener.EnableMeasurementEvents(instrument);
+            }
+        };
+        listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) => measured.Add($"{instrument.Name} {value} {tags[^1]}"));
+        listener.SetMeasurementEventCallback<double>((instrument, _, tags, _) => measured.Add($"{instrument.Name} {tags[1].Value}"));
+        listener.Start();
+
+        _rig.Time.Await(_rig.Send("a"));
+        Should.Throw<StreamHouseException>(() => _rig.Time.Await(_rig.Send("b", partition: 9)));
+        _rig.Time.Await(ReadFirstAsync());
+
+        spans.Named("send orders").Select(s => s.Status).ShouldBe([ActivityStatusCode.Unset, ActivityStatusCode.Error]);
+        measured.ShouldBe(
+        [
+            "messaging.client.sent.messages 1 [messaging.destination.partition.id, 0]",
+            "messaging.client.operation.duration send",
+            "messaging.client.sent.messages 1 [error.type, UnknownPartition]",
+            "messaging.client.operation.duration receive",
+            "messaging.client.consumed.messages 1 [messaging.destination.partition.id, 0]",
+        ]);
+    });
+
+    private static Activity StartCaller(ActivityTraceFlags flags) => new Activity("caller") { ActivityTraceFlags = flags }.Start();
+
+    private async Task<ConsumedRecord> ReadFirstAsync()
+    {
+        await using StreamHouseClient client = new(new(), _rig.Cluster, _rig.Time, new Random(1), NullLoggerFactory.Instance);
+        await using Consumer consumer = client.CreateConsumer();
+        consumer.Assign(Topic, ConsumerStart.Earliest);
+        await using IAsyncEnumerator<ConsumedRecord> records = consumer.GetAsyncEnumerator();
+        await records.MoveNextAsync();
+        return records.Current;
+    }
+}
