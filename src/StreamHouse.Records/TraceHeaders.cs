@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Diagnostics;
 using System.Text;
 
@@ -12,6 +13,8 @@ public static class TraceHeaders
 
     // A longer state is dropped, because it would be copied to every record and span.
     private const int StateLengthMax = 512;
+
+    private static readonly SearchValues<byte> Digits = SearchValues.Create("0123456789abcdef"u8);
 
     /// <summary>Creates the headers for a context.</summary>
     public static RecordHeader[] Create(string traceParent, string? traceState)
@@ -49,9 +52,16 @@ public static class TraceHeaders
         return parent.Length == ParentLength && "13579bdf"u8.Contains(parent[^1]) ? Parse(parent, state) : null;
     }
 
+    // The parser of .NET accepts some malformed values. This check also keeps a batch full of them cheap.
+    private static bool IsWellFormed(ReadOnlySpan<byte> parent) =>
+        parent.Length == ParentLength && parent.StartsWith("00-"u8) && IsId(parent[3..35]) && parent[35] == '-' && IsId(parent[36..52])
+        && parent[52] == '-' && !parent[53..].ContainsAnyExcept(Digits);
+
+    private static bool IsId(ReadOnlySpan<byte> id) => !id.ContainsAnyExcept(Digits) && id.ContainsAnyExcept((byte)'0');
+
     private static ActivityContext? Parse(ReadOnlySpan<byte> parent, ReadOnlySpan<byte> state)
     {
-        if (parent.Length != ParentLength)
+        if (!IsWellFormed(parent))
         {
             return null;
         }
