@@ -64,6 +64,10 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
                 services.Metrics.UploadSucceeded(services.Clock.GetElapsedTime(started), segment.Bytes);
                 services.Health.Objects.WriteSucceeded();
                 Trace(slices, AppendStep.Upload, started, segment.Bytes, null);
+                if (slices[0].Partition.Durability == Durability.Object)
+                {
+                    services.Stored?.Invoke(segment);
+                }
                 return CommitOf(segment, slices);
             }
             catch (Exception e) when (e is IOException || (e is OperationCanceledException && !stopped.IsCancellationRequested))
