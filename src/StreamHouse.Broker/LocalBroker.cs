@@ -130,7 +130,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             _topics.AwaitLeaders = _member.AwaitLeadersAsync;
             _topics.Announce = ports.PeerCalls is { } peers ? new TopicAnnouncer(peers, cluster, shared).AnnounceAsync : null;
             Groups = _forwarder is null ? shards : new RemoteGroups(shards, _forwarder);
-            admin = new ClusterAdmin(ports.Metadata, cluster, shared, ports.Clock);
+            admin = new ClusterAdmin(ports.Metadata, cluster, keeper.History, shared, ports.Clock);
         }
         else
         {
@@ -139,7 +139,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             {
                 IsOfThisLog = IsOfThisLogAsync,
             };
-            admin = new LoneServer(_leadership, _catalog, _led);
+            admin = new LoneServer(_leadership, _catalog, _led, _storage, ports.Clock);
             _sole = sole is null ? null : new SoleSession(
                 ports.Metadata, sole, start.Incarnation, start.RegisteredAt, ports.Clock, _loops, OnFault, ports.Loggers.CreateLogger<SoleSession>());
         }
@@ -167,7 +167,8 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             start.ClusterId, ports, _catalog, _forwarder, followed, followerReads, linearizable, offsets, _epochs, marks);
         Peer = new PeerRequests(_requests.Append, _led, slices, ports.Clock, options.Break);
         Cluster = new LocalCluster(cluster, _member, admin, _settings);
-        HealthMonitor health = new(ports, CheckMetadataAsync, _storage, _memory, _catalog, agents);
+        HealthMonitor health = new(
+            ports, CheckMetadataAsync, _storage, _memory, _catalog, agents, () => cluster?.View.Find(_leadership.Incarnation));
         Server = new LocalServer(options, _leadership, ports.Metadata, health, _catalog, _led, marks, Describe, forwardsAll: _forwarder is not null);
         _nodeLog.SpaceChanged += _memory.WakeWaiters;
     }

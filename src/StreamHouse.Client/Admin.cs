@@ -214,6 +214,31 @@ public sealed class Admin : IAdmin
     }
 
     /// <inheritdoc/>
+    public async IAsyncEnumerable<PartitionAssignment> ListAssignmentsAsync(
+        string? topic = null, string? agentId = null, AssignmentState? state = null, [EnumeratorCancellation] CancellationToken ct = default)
+    {
+        string token = "";
+        do
+        {
+            ListAssignmentsRequest request = new()
+            {
+                Topic = topic ?? "", AgentId = agentId ?? "", State = (Rpc.V1.AssignmentState)state.GetValueOrDefault(), PageToken = token,
+            };
+            Task<ListAssignmentsResponse> call = _caller.CallAsync(ClusterService.ListAssignments, request, isRepeatable: true, ct);
+            ListAssignmentsResponse page = await (topic is null ? call : AboutAsync(topic, call));
+            foreach (Rpc.V1.PartitionAssignment assignment in page.Assignments)
+            {
+                yield return ClusterConversions.ToAssignment(assignment);
+            }
+            token = page.NextPageToken;
+        }
+        while (token.Length > 0);
+    }
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<ClusterEvent> WatchClusterAsync(CancellationToken ct = default) => _caller.WatchClusterAsync(ct);
+
+    /// <inheritdoc/>
     public Task DrainAgentAsync(string agentId, bool undo = false, CancellationToken ct = default) =>
         _caller.CallAsync(ClusterService.DrainAgent, new DrainAgentRequest { AgentId = agentId, Undo = undo }, isRepeatable: true, ct);
 

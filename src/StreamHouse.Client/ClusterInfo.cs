@@ -13,6 +13,18 @@ public sealed record ClusterInfo(IReadOnlyList<AgentInfo> Agents, int Partitions
 /// <param name="Partitions">The number of partitions that it leads.</param>
 public sealed record AgentInfo(string Id, int NodeId, AgentState State, int Partitions)
 {
+    /// <summary>Whether it leads partitions or is an API server.</summary>
+    public AgentRole Role => Capacity == 0 ? AgentRole.Api : AgentRole.Agent;
+
+    /// <summary>Why it gets no partitions. Null if it gets some, and for an API server that runs.</summary>
+    public string? Reason { get; init; }
+
+    /// <summary>What it cannot reach: a store, or other agents. Null if it reports no fault.</summary>
+    public string? Fault { get; init; }
+
+    /// <summary>The id of its session. It changes with each start.</summary>
+    public string Incarnation { get; init; } = "";
+
     /// <summary>The version of its software.</summary>
     public string Version { get; init; } = "";
 
@@ -33,6 +45,16 @@ public sealed record AgentInfo(string Id, int NodeId, AgentState State, int Part
 
     /// <summary>The partitions that it leads. Only <see cref="IAdmin.DescribeAgentAsync"/> returns them.</summary>
     public IReadOnlyList<TopicPartition> Led { get; init; } = [];
+}
+
+/// <summary>The work of a server in its cluster.</summary>
+public enum AgentRole
+{
+    /// <summary>It leads partitions.</summary>
+    Agent,
+
+    /// <summary>It leads no partitions, but serves all of them.</summary>
+    Api,
 }
 
 /// <summary>The state of an agent.</summary>

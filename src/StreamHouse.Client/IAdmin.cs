@@ -84,6 +84,20 @@ public interface IAdmin
     /// <exception cref="StreamHouseException">There is no running agent with this id.</exception>
     Task<AgentInfo> DescribeAgentAsync(string agentId, CancellationToken ct = default);
 
+    /// <summary>Lists partitions with their leaders and states, by topic name and number. A filter that is null selects all.</summary>
+    /// <param name="topic">Selects the partitions of this topic.</param>
+    /// <param name="agentId">Selects the partitions that this agent leads or leads next.</param>
+    /// <param name="state">Selects the partitions in this state.</param>
+    /// <param name="ct">Cancels the enumeration.</param>
+    IAsyncEnumerable<PartitionAssignment> ListAssignmentsAsync(
+        string? topic = null, string? agentId = null, AssignmentState? state = null, CancellationToken ct = default);
+
+    /// <summary>
+    /// Returns all agents, then their joins, losses and changes of health, until it is cancelled. If its server goes away, it retries without a
+    /// time limit, and then reports what has changed in between.
+    /// </summary>
+    IAsyncEnumerable<ClusterEvent> WatchClusterAsync(CancellationToken ct = default);
+
     /// <summary>Tells an agent to hand its partitions to others.</summary>
     /// <param name="agentId">The agent.</param>
     /// <param name="undo">Lets the agent take partitions again.</param>

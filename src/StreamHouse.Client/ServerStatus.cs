@@ -20,6 +20,9 @@ public sealed record ServerStatus(
     /// <summary>The stores that fail, with their errors. Null if none does.</summary>
     public string? Fault { get; init; }
 
+    /// <summary>Settings that look like mistakes, such as misspelt environment variables.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
     /// <summary>Whether the server accepts records and changes of topics. With a fault, only some topics may.</summary>
     public bool IsReady { get; init; } = true;
 

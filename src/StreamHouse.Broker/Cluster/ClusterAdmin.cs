@@ -6,28 +6,33 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Cluster;
 
 /// <summary>Serves requests of operators. Any process can do this, because all follow the same metadata.</summary>
-internal sealed class ClusterAdmin(IMetadataStore store, ClusterFollower cluster, ClusterMembership options, TimeProvider clock) : IClusterAdmin
+internal sealed class ClusterAdmin(
+    IMetadataStore store, ClusterFollower cluster, AssignmentHistory history, ClusterMembership options, TimeProvider clock) : IClusterAdmin
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(100);
 
+    private ClusterWatch? _watch;
+    private volatile ClusterReport? _watched;
+
     public async Task<ClusterReport> DescribeAsync(CancellationToken ct)
     {
-        ClusterView view = await ReadAsync();
-        ILookup<Guid?, NamedPartition> led = Visible(view).ToLookup(l => l.Holder, l => NameOf(view, l));
-        ILookup<Guid?, Lease> shards = view.Leases.Except(Visible(view)).ToLookup(l => l.Holder);
-        Dictionary<TopicPartition, ClusterNode> assigned = Assignment.Compute(view);
-        return new ClusterReport(
-            [.. view.Nodes.Select(node =>
-                new AgentReport(node, StateOf(view, node), [.. led[node.Incarnation].Order()], shards[node.Incarnation].Count()))],
-            Visible(view).Count(),
-            [.. Visible(view).Where(l => view.LeaderOf(l.Partition).Node is null)
-                .Select(l => new LeaderlessPartition(NameOf(view, l), Explain(view, l, assigned.GetValueOrDefault(l.Partition))))
-                .OrderBy(l => l.Partition)]);
+        // Read the sessions first. A process that they lack has then just joined, so the view has its newest state.
+        IReadOnlyList<ClusterNode> sessions = await StorageFaults.TranslateAsync(() => store.ListNodesAsync(ct));
+        return history.At(await ReadAsync()).Describe(sessions);
     }
+
+    public async Task<AssignmentPage> ListAssignmentsAsync(AssignmentQuery query, CancellationToken ct)
+    {
+        ClusterState state = history.At(await ReadAsync());
+        return query.Apply(state.Assignments, state.View.Nodes);
+    }
+
+    public IAsyncEnumerable<IReadOnlyList<ClusterEvent>> WatchAsync(CancellationToken ct) =>
+        LazyInitializer.EnsureInitialized(ref _watch, () => new ClusterWatch(DescribeForWatchersAsync, options.ScanInterval, clock)).WatchAsync(ct);
 
     public async Task SetDrainingAsync(string agentId, bool draining, CancellationToken ct)
     {
-        if (!await store.SetDrainingAsync(agentId, draining, ct))
+        if (!await StorageFaults.TranslateAsync(() => store.SetDrainingAsync(agentId, draining, ct)))
         {
             throw ClusterReport.NotRunning(agentId, (await ReadAsync()).Nodes);
         }
@@ -45,7 +50,7 @@ internal sealed class ClusterAdmin(IMetadataStore store, ClusterFollower cluster
         {
             ThrowIfCannotLead(view, topic, agentId);
         }
-        await store.PreferAgentAsync(partition, agentId, ct);
+        await StorageFaults.TranslateAsync(() => store.PreferAgentAsync(partition, agentId, ct));
         await AwaitMoveAsync(topic, partition, agentId, ct);
     }
 
@@ -60,7 +65,7 @@ internal sealed class ClusterAdmin(IMetadataStore store, ClusterFollower cluster
         {
             foreach (Lease lease in view.Leases.Where(l => l.PreferredAgent is not null))
             {
-                await store.PreferAgentAsync(lease.Partition, null, ct);
+                await StorageFaults.TranslateAsync(() => store.PreferAgentAsync(lease.Partition, null, ct));
             }
         }
         return moves;
@@ -71,20 +76,18 @@ internal sealed class ClusterAdmin(IMetadataStore store, ClusterFollower cluster
 
     private static NamedPartition NameOf(ClusterView view, Lease lease) => new(view.Topics[lease.Partition.Topic].Name, lease.Partition.Partition);
 
-    private static AgentState StateOf(ClusterView view, ClusterNode node) =>
-        node.IsDraining ? AgentState.Draining
-        : node.HasExpired ? AgentState.Expired
-        : Assignment.IsCutOff(view, node) ? AgentState.Unreachable
-        : AgentState.Running;
-
-    private static string Explain(ClusterView view, Lease lease, ClusterNode? next)
+    // Without the metadata, this process knows no news of the others. Watchers learn of that as its fault.
+    private async Task<ClusterReport> DescribeForWatchersAsync()
     {
-        string group = view.Topics[lease.Partition.Topic].AgentGroup;
-        List<ClusterNode> candidates = [.. view.Nodes.Where(n => n.Session.AgentGroup == group)];
-        string of = group.Length > 0 ? $" of the agent group '{group}'" : "";
-        return next is not null ? $"Agent '{next.AgentId}' is taking it over."
-            : candidates.Count == 0 ? $"No agent{of} is running."
-            : $"All agents{of} are draining or unreachable: {string.Join(", ", candidates.Select(c => c.AgentId))}.";
+        try
+        {
+            return _watched = await DescribeAsync(CancellationToken.None);
+        }
+        catch (BrokerException e)
+        {
+            ClusterReport last = history.At(cluster.View).Describe([.. _watched?.Agents.Select(a => a.Node) ?? []]);
+            return last with { Agents = [.. last.Agents.Select(a => a.Node.AgentId == options.AgentId ? a with { Fault = e.Message } : a)] };
+        }
     }
 
     private static void ThrowIfCannotLead(ClusterView view, TopicDescription topic, string agentId)
@@ -100,8 +103,9 @@ internal sealed class ClusterAdmin(IMetadataStore store, ClusterFollower cluster
                 BrokerErrorCode.InvalidRequest,
                 $"Agent '{agentId}' is in the agent group '{node.Session.AgentGroup}', but topic '{topic.Name}' belongs to '{topic.AgentGroup}'.");
         }
-        if (StateOf(view, node) is var state and not AgentState.Running)
+        if (node.IsDraining || Assignment.IsCutOff(view, node))
         {
+            AgentState state = node.IsDraining ? AgentState.Draining : AgentState.Unreachable;
             throw new BrokerException(BrokerErrorCode.InvalidRequest, $"Agent '{agentId}' cannot take partitions. Its state is: {state}.");
         }
     }
@@ -131,7 +135,7 @@ internal sealed class ClusterAdmin(IMetadataStore store, ClusterFollower cluster
 
     private async Task<ClusterView> ReadAsync()
     {
-        await cluster.ReadAsync();
+        await StorageFaults.TranslateAsync(cluster.ReadAsync);
         return cluster.View;
     }
 }

@@ -9,13 +9,19 @@ namespace StreamHouse.Broker.Health;
 /// </summary>
 internal sealed class StoreHealth(string store, string step, TimeProvider clock, ILogger logger)
 {
+    private const int ErrorLengthMax = 500;
+
     /// <summary>Writes are retried. They only count as failing after this time.</summary>
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(3);
+
+    /// <summary>Checks only run on request, so the last one may be old. <see cref="RecentError"/> ignores its failure after this time.</summary>
+    private static readonly TimeSpan CheckLifetime = TimeSpan.FromSeconds(30);
 
     private readonly Lock _lock = new();
     private volatile UploadFault? _fault;
     private volatile UploadFault? _smallFault;
     private string? _checkError;
+    private long _checkFailedAt;
     private long _lastSuccess = clock.GetTimestamp();
     private long _failingSince;
     private long _lastWrite = long.MinValue;
@@ -28,6 +34,24 @@ internal sealed class StoreHealth(string store, string step, TimeProvider clock,
 
     /// <summary>Time since the last write that succeeded. Null if there was none.</summary>
     public TimeSpan? SinceLastWrite => Interlocked.Read(ref _lastWrite) is var last and not long.MinValue ? clock.GetElapsedTime(last) : null;
+
+    /// <summary>The store's error for other processes: one short line, whatever the store has responded. Null if none is known.</summary>
+    public string? RecentError
+    {
+        get
+        {
+            lock (_lock)
+            {
+                string? error = WriteError ?? (_checkError is not null && clock.GetElapsedTime(_checkFailedAt) < CheckLifetime ? _checkError : null);
+
+                // PostgreSQL refuses NUL and half a surrogate pair. That would fail the renewal of the session.
+                return error is null ? null
+                    : string.Concat(error.Take(ErrorLengthMax).Select(c => char.IsControl(c) || char.IsSurrogate(c) ? ' ' : c));
+            }
+        }
+    }
+
+    private string? WriteError => AnyFault is { } fault && clock.GetElapsedTime(fault.Since) > Tolerance ? fault.Error.Message : null;
 
     private bool IsFailing => AnyFault is not null || _checkError is not null;
 
@@ -62,14 +86,14 @@ internal sealed class StoreHealth(string store, string step, TimeProvider clock,
         Fail(error.Message, () => _smallFault = new UploadFault(step, error, AnyFault?.Since ?? began));
 
     /// <summary>A health check failed.</summary>
-    public void CheckFailed(string error) => Fail(error, () => _checkError = error);
+    public void CheckFailed(string error) => Fail(error, () => (_checkError, _checkFailedAt) = (error, clock.GetTimestamp()));
 
     /// <summary>Returns the store's health for a report.</summary>
     public HealthCheck Describe(string name)
     {
         lock (_lock)
         {
-            string? error = _checkError ?? (AnyFault is { } fault && clock.GetElapsedTime(fault.Since) > Tolerance ? fault.Error.Message : null);
+            string? error = _checkError ?? WriteError;
             return new HealthCheck(name, error, error is null ? null : clock.GetElapsedTime(_lastSuccess));
         }
     }

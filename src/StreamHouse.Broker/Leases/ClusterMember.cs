@@ -172,7 +172,8 @@ internal sealed class ClusterMember : IAsyncDisposable
     {
         try
         {
-            await _session.RenewAsync(new SessionReport(_objects.SinceLastWrite, _peers?.FindUnreachable() ?? []), _leases, ct);
+            SessionReport report = new(_objects.SinceLastWrite, _peers?.FindUnreachable() ?? []) { Fault = _objects.RecentError };
+            await _session.RenewAsync(report, _leases, ct);
         }
         catch (Exception e) when (e is SupersededException or ClusterOccupiedException)
         {

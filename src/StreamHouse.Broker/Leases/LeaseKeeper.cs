@@ -35,6 +35,9 @@ internal sealed class LeaseKeeper(
     /// <summary>The view that the topics and leases of this process are based on.</summary>
     public ClusterView Applied => _applied;
 
+    /// <summary>The state of each partition, and since when it has it.</summary>
+    public AssignmentHistory History { get; } = new(clock);
+
     /// <summary>Time until the next read of the cluster. Short while partitions move to or from this process.</summary>
     public TimeSpan Interval =>
         clock.GetElapsedTime(_appliedAt) < ExpectingMax && (_expects || HoldsMovable) ? ExpectingInterval : options.ScanInterval;
@@ -141,6 +144,7 @@ internal sealed class LeaseKeeper(
     {
         Dictionary<TopicPartition, ClusterNode> before = _assigned;
         _assigned = Assignment.Compute(view);
+        History.Observe(view, _assigned);
         if (broken == EngineBreak.KeepEverything && view.Find(leadership.Incarnation) is { } self)
         {
             _assigned = _assigned.Keys.ToDictionary(p => p, _ => self);

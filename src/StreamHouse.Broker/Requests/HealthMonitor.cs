@@ -3,6 +3,7 @@ using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 
@@ -15,9 +16,10 @@ namespace StreamHouse.Broker.Requests;
 /// <param name="memory">The records that are not in objects yet.</param>
 /// <param name="topics">The topics.</param>
 /// <param name="agentCheck">Checks the agents. Null if this process leads partitions itself.</param>
+/// <param name="findSelf">Returns this process as its cluster knows it, or null.</param>
 internal sealed class HealthMonitor(
     BrokerPorts ports, Func<CancellationToken, Task> checkMetadata, StorageHealth health, TailMemory memory, TopicCatalog topics,
-    AgentCheck? agentCheck)
+    AgentCheck? agentCheck, Func<ClusterNode?> findSelf)
 {
     /// <summary>Checks both stores at the same time. A store without a response when <paramref name="ct"/> is cancelled counts as failing.</summary>
     public async Task<HealthReport> CheckAsync(CancellationToken ct)
@@ -32,7 +34,14 @@ internal sealed class HealthMonitor(
         {
             return new HealthReport(StateOf(checks[0], checks[1]), checks);
         }
-        HealthCheck agents = new("agents", await agentFault, null);
+        HealthCheck agents = new(HealthCheck.Agents, await agentFault, null);
+
+        // Only API servers leave their load balancer. A draining agent must stay reachable, because it may still lead partitions.
+        if (findSelf() is { IsDraining: true } self)
+        {
+            string reason = $"This API server is drained or stopping. To undo a drain: streamctl agent drain {self.AgentId} --undo";
+            return new HealthReport(HealthState.Unavailable, [.. checks, agents, new HealthCheck(HealthCheck.Drain, reason, null)]);
+        }
         return new HealthReport(agents.Error is null ? StateOf(checks[0], checks[1]) : HealthState.Unavailable, [.. checks, agents]);
     }
 

@@ -1,35 +1,66 @@
 using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Health;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Requests;
 
 /// <summary>Serves requests of operators in a unified server: a cluster of one agent, which leads all partitions.</summary>
-internal sealed class LoneServer(Leadership leadership, TopicCatalog topics, LedPartitions led) : IClusterAdmin
+internal sealed class LoneServer(Leadership leadership, TopicCatalog topics, LedPartitions led, StorageHealth health, TimeProvider clock)
+    : IClusterAdmin
 {
     private const string AgentId = "unified";
 
+    private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(1);
+
+    private readonly DateTimeOffset _startedAt = clock.GetUtcNow();
+    private ClusterWatch? _watch;
+
+    private ClusterNode Node => new(
+        new Session(leadership.Incarnation, AgentId, new Dictionary<string, string>()) { IsAlone = true }, NodeId: 1, IsDraining: false,
+        HasExpired: false, SessionReport.None);
+
+    private IEnumerable<PartitionAssignment> Assignments => topics.All.SelectMany(t => Enumerable.Range(0, t.Partitions).Select(p => Describe(t, p)));
+
     public Task<ClusterReport> DescribeAsync(CancellationToken ct)
     {
-        ILookup<bool, NamedPartition> partitions = topics.All
-            .SelectMany(t => Enumerable.Range(0, t.Partitions).Select(p => (led.Describe(new TopicPartition(t.Id, p)).Online, Name: new NamedPartition(t.Name, p))))
-            .ToLookup(p => p.Online, p => p.Name);
-        ClusterNode node = new(
-            new Session(leadership.Incarnation, AgentId, new Dictionary<string, string>()), NodeId: 1, IsDraining: false, HasExpired: false, SessionReport.None);
+        ILookup<bool, PartitionAssignment> online = Assignments.OrderBy(a => a.Partition).ToLookup(a => a.State == AssignmentState.Active);
+        AgentReport agent = new(Node, AgentState.Running, [.. online[true].Select(a => a.Partition)], GroupShards: 1)
+        {
+            Fault = health.Metadata.RecentError ?? health.Objects.RecentError,
+        };
         return Task.FromResult(new ClusterReport(
-            [new AgentReport(node, AgentState.Running, [.. partitions[true].Order()], GroupShards: 1)],
-            partitions.Sum(p => p.Count()),
-            [.. partitions[false].Order().Select(p => new LeaderlessPartition(p, "The partition is offline, because its storage failed. Restart the server."))]));
+            [agent], online.Sum(p => p.Count()), [.. online[false].Select(a => new LeaderlessPartition(a.Partition, a.Reason!))]));
     }
+
+    public Task<AssignmentPage> ListAssignmentsAsync(AssignmentQuery query, CancellationToken ct) =>
+        Task.FromResult(query.Apply(Assignments, [Node]));
+
+    public IAsyncEnumerable<IReadOnlyList<ClusterEvent>> WatchAsync(CancellationToken ct) => LazyInitializer
+        .EnsureInitialized(ref _watch, () => new ClusterWatch(() => DescribeAsync(CancellationToken.None), WatchInterval, clock)).WatchAsync(ct);
 
     public Task SetDrainingAsync(string agentId, bool draining, CancellationToken ct) => throw Refuse();
 
     public Task MoveAsync(TopicPartition partition, string? agentId, CancellationToken ct) => throw Refuse();
 
     public Task<IReadOnlyList<PartitionMove>> RebalanceAsync(bool dryRun, CancellationToken ct) => Task.FromResult<IReadOnlyList<PartitionMove>>([]);
+
+    private PartitionAssignment Describe(TopicDescription topic, int number)
+    {
+        PartitionStatus status = led.Describe(new TopicPartition(topic.Id, number));
+        NamedPartition name = new(topic.Name, number);
+        DateTimeOffset ledSince = topic.CreatedAt > _startedAt ? topic.CreatedAt : _startedAt;
+        return status.Online
+            ? new PartitionAssignment(name, AssignmentState.Active, AgentId, status.LeaderEpoch, ledSince, MayBeOlder: false)
+            : new PartitionAssignment(name, AssignmentState.Offline, null, status.LeaderEpoch, clock.GetUtcNow(), MayBeOlder: true)
+            {
+                Reason = "The partition is offline, because its storage failed. Restart the server.",
+            };
+    }
 
     private static BrokerException Refuse() => new(
         BrokerErrorCode.InvalidRequest, "This server runs alone, so its partitions cannot move. See the guide to fleets for several servers.");

@@ -65,10 +65,16 @@ internal static class AgentCommands
             string agent = parse.GetValue(id)!;
             bool isUndo = parse.GetValue(undo);
             await client.Admin.DrainAgentAsync(agent, isUndo, ct);
+            if (!isUndo && (await client.Admin.DescribeAgentAsync(agent, ct)).Role == AgentRole.Api)
+            {
+                Output.Text(terminal, $"{agent} reports that it is not ready. Stop it when your load balancer has noticed.\n");
+                return ExitCode.Success;
+            }
             int left = isUndo ? 0 : await AgentDrain.WaitAsync(client.Admin, agent, parse.GetValue(globals.Timeout) ?? GlobalOptions.DefaultTimeout, ct);
-            Output.Text(terminal, isUndo ? $"{agent} takes partitions again.\n"
+            Output.Text(terminal, isUndo ? $"{agent} is no longer drained.\n"
                 : left == 0 ? $"{agent} leads no partitions now. You can stop it.\n"
-                : $"{agent} still leads {Plural.Of(left, "partition")}, including shards of consumer groups. See 'streamctl agent describe {agent}'.\n");
+                : $"{agent} still leads {Plural.Of(left, "partition")}, including shards of consumer groups. "
+                    + $"See 'streamctl partition list --agent {agent}'.\n");
             return left == 0 ? ExitCode.Success : ExitCode.Failure;
         });
         return command;

@@ -11,6 +11,7 @@ internal static class ClusterCommands
         new HelpfulCommand("cluster", "Shows the servers of a cluster, spreads partitions evenly, and changes settings")
         {
             Status(globals, terminal),
+            Watch(globals, terminal),
             Rebalance(globals, terminal),
             ClusterConfigCommands.Build(globals, terminal),
         };
@@ -20,7 +21,7 @@ internal static class ClusterCommands
         Option<OutputFormat> output = Output.Option();
         HelpfulCommand command = new(
             "status",
-            "Lists the agents, and says why partitions have no leader",
+            "Lists the agents and their faults, and says why partitions have no leader",
             "streamctl cluster status",
             "streamctl cluster status --output json")
         {
@@ -30,6 +31,39 @@ internal static class ClusterCommands
         {
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
             ClusterOutput.WriteStatus(terminal, parse.GetValue(output), await client.Admin.DescribeClusterAsync(ct));
+            return ExitCode.Success;
+        });
+        return command;
+    }
+
+    private static HelpfulCommand Watch(GlobalOptions globals, Terminal terminal)
+    {
+        Option<int?> count = new("--count", "-n") { Description = "Stop after this many events", HelpName = "N" };
+        Option<OutputFormat> output = Output.Option();
+        HelpfulCommand command = new(
+            "watch",
+            "Prints all agents, then their joins, losses and changes of health, one event a line",
+            "streamctl cluster watch",
+            "streamctl cluster watch --output json")
+        {
+            count, output,
+        };
+        command.SetAction(async (parse, ct) =>
+        {
+            int? left = parse.GetValue(count);
+            if (left < 1)
+            {
+                throw new CommandException(ExitCode.Usage, "--count must be at least 1.");
+            }
+            await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
+            await foreach (ClusterEvent change in client.Admin.WatchClusterAsync(ct))
+            {
+                ClusterOutput.WriteEvent(terminal, parse.GetValue(output), change);
+                if (--left == 0)
+                {
+                    break;
+                }
+            }
             return ExitCode.Success;
         });
         return command;

@@ -28,6 +28,11 @@ internal static class ClusterOutput
             return;
         }
         WriteAgents(terminal, format, cluster.Agents);
+        // Without partitions, idle agents need no explanation.
+        IEnumerable<AgentInfo> noted = cluster.Agents.Where(
+            a => a.Fault is not null || (a.Reason is not null && (cluster.Partitions > 0 || a.State != AgentState.Running)));
+        string notes = string.Concat(noted.Select(a => $"{a.Id}: {NoteOf(a)}\n"));
+        Output.Text(terminal, notes.Length > 0 ? $"\n{notes}" : "");
         if (cluster.Leaderless.Count == 0)
         {
             Output.Text(terminal, $"\n{(cluster.Partitions == 0 ? "There are no partitions yet." : "All partitions have a leader.")}\n");
@@ -57,10 +62,10 @@ internal static class ClusterOutput
             });
             return;
         }
-        Output.Table(terminal, [">NODE", "AGENT", "STATE", "ZONE", "GROUP", ">PARTITIONS", "VERSION", "ADDRESS"], agents.Select(agent => new[]
+        Output.Table(terminal, [">NODE", "AGENT", "ROLE", "STATE", "ZONE", "GROUP", ">PARTITIONS", "VERSION", "ADDRESS"], agents.Select(agent => new[]
         {
-            Text(agent.NodeId), agent.Id, NameOf(agent.State), agent.Zone, agent.AgentGroup, Text(agent.Partitions), agent.Version,
-            agent.Addresses.GetValueOrDefault("grpc", ""),
+            Text(agent.NodeId), agent.Id, NameOf(agent.Role), NameOf(agent.State), agent.Zone, agent.AgentGroup, Text(agent.Partitions),
+            agent.Version, agent.Addresses.GetValueOrDefault("grpc", ""),
         }));
     }
 
@@ -80,8 +85,9 @@ internal static class ClusterOutput
         Fields fields = new Fields()
             .Add("agent", agent.Id)
             .Add("node", Text(agent.NodeId))
-            .Add("role", agent.Capacity == 0 ? "api" : "agent")
+            .Add("role", NameOf(agent.Role))
             .Add("state", NameOf(agent.State))
+            .Add("fault", agent.Fault ?? "none")
             .Add("version", agent.Version)
             .Add("zone", agent.Zone.Length > 0 ? agent.Zone : "none")
             .Add("group", agent.AgentGroup.Length > 0 ? agent.AgentGroup : "default")
@@ -90,7 +96,59 @@ internal static class ClusterOutput
         {
             fields.Add(listener, address);
         }
-        fields.Add("leads", GroupOutput.Summary(agent.Led)).Add("coordinates", $"{Plural.Of(agent.GroupShards, "shard")} of consumer groups").Write(terminal);
+        fields.Add("leads", GroupOutput.Summary(agent.Led));
+        if ((agent.Reason ?? (agent.Role == AgentRole.Api ? "API servers lead no partitions. The setting Role chooses this." : null)) is { } reason)
+        {
+            fields.Add("reason", reason);
+        }
+        fields.Add("coordinates", $"{Plural.Of(agent.GroupShards, "shard")} of consumer groups").Write(terminal);
+    }
+
+    public static void WriteAssignments(Terminal terminal, OutputFormat format, List<PartitionAssignment> assignments)
+    {
+        if (format == OutputFormat.Json)
+        {
+            Output.Json(terminal, json =>
+            {
+                json.WriteStartArray();
+                assignments.ForEach(assignment => WriteObject(json, assignment));
+                json.WriteEndArray();
+            });
+            return;
+        }
+        if (assignments.Count == 0)
+        {
+            terminal.Error.WriteLine("There are no such partitions.");
+            return;
+        }
+        Output.Table(terminal, ["TOPIC", ">PARTITION", "STATE", "LEADER", "TARGET", "PINNED", "SINCE", "REASON"], assignments.Select(a => new[]
+        {
+            a.Partition.Topic, Text(a.Partition.Partition), NameOf(a.State), a.Leader ?? "none", a.Target ?? "", a.PinnedTo ?? "",
+            (a.MayBeOlder ? "before " : "") + Text(a.Since), a.Reason ?? "",
+        }));
+    }
+
+    /// <summary>Writes an event as one line.</summary>
+    public static void WriteEvent(Terminal terminal, OutputFormat format, ClusterEvent change)
+    {
+        AgentInfo agent = change.Agent;
+        if (format != OutputFormat.Json)
+        {
+            string state = change.Kind == ClusterEventKind.Lost ? $"was {NameOf(agent.State)}" : $"{NameOf(agent.State)}  {NoteOf(agent)}".TrimEnd();
+            Output.Text(terminal, $"{Text(change.Time)}  {NameOf(change.Kind),-7}  {agent.Id}  {NameOf(agent.Role)}  {state}\n");
+            return;
+        }
+        using (Utf8JsonWriter json = new(terminal.Output, Output.JsonOptions))
+        {
+            json.WriteStartObject();
+            json.WriteString("kind", NameOf(change.Kind));
+            json.WriteString("time", Text(change.Time));
+            json.WriteStartObject("agent");
+            WriteFields(json, agent);
+            json.WriteEndObject();
+            json.WriteEndObject();
+        }
+        Output.Text(terminal, "\n");
     }
 
     public static void WriteMoves(Terminal terminal, OutputFormat format, IReadOnlyList<PartitionMove> moves, bool isDryRun)
@@ -141,11 +199,30 @@ internal static class ClusterOutput
         Output.Table(terminal, ["SETTING", "VALUE", "MEANING"], settings.Select(s => new[] { s.Name, s.Value ?? "not set", s.Description }));
     }
 
+    private static void WriteObject(Utf8JsonWriter json, PartitionAssignment assignment)
+    {
+        json.WriteStartObject();
+        WriteFields(json, assignment.Partition);
+        json.WriteString("state", NameOf(assignment.State));
+        json.WriteString("leader", assignment.Leader);
+        json.WriteNumber("leaderEpoch", assignment.LeaderEpoch);
+        json.WriteString("target", assignment.Target);
+        json.WriteString("pinnedTo", assignment.PinnedTo);
+        json.WriteString("since", Text(assignment.Since));
+        json.WriteBoolean("mayBeOlder", assignment.MayBeOlder);
+        json.WriteString("reason", assignment.Reason);
+        json.WriteEndObject();
+    }
+
     private static void WriteFields(Utf8JsonWriter json, AgentInfo agent)
     {
         json.WriteString("agent", agent.Id);
         json.WriteNumber("nodeId", agent.NodeId);
+        json.WriteString("incarnation", agent.Incarnation);
+        json.WriteString("role", NameOf(agent.Role));
         json.WriteString("state", NameOf(agent.State));
+        json.WriteString("reason", agent.Reason);
+        json.WriteString("fault", agent.Fault);
         json.WriteString("version", agent.Version);
         json.WriteString("zone", agent.Zone);
         json.WriteString("agentGroup", agent.AgentGroup);
@@ -178,7 +255,11 @@ internal static class ClusterOutput
         json.WriteEndArray();
     }
 
-    private static string NameOf(AgentState state) => state.ToString().ToLowerInvariant();
+    private static string NoteOf(AgentInfo agent) => $"{agent.Fault} {agent.Reason}".Trim();
+
+    private static string Text(DateTimeOffset time) => TimeText.Format(time.ToUnixTimeMilliseconds());
+
+    private static string NameOf(Enum value) => value.ToString().ToLowerInvariant();
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

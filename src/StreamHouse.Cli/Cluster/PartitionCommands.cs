@@ -9,7 +9,39 @@ namespace StreamHouse.Cli.Cluster;
 internal static class PartitionCommands
 {
     public static Command Build(GlobalOptions globals, Terminal terminal) =>
-        new HelpfulCommand("partition", "Moves partitions between the agents of a cluster") { Move(globals, terminal) };
+        new HelpfulCommand("partition", "Lists partitions, and moves them between agents") { List(globals, terminal), Move(globals, terminal) };
+
+    private static HelpfulCommand List(GlobalOptions globals, Terminal terminal)
+    {
+        Option<string?> topic = new("--topic", "-t") { Description = "Show only this topic", HelpName = "TOPIC" };
+        Option<string?> agent = new("--agent") { Description = "Show only what this agent leads or leads next", HelpName = "AGENT" };
+        Option<string?> state = new("--state") { Description = "Show only partitions in this state", HelpName = "active|moving|offline" };
+        Option<OutputFormat> output = Output.Option();
+        HelpfulCommand command = new(
+            "list",
+            "Lists partitions with their leaders, and says since when and why they move or are offline",
+            "streamctl partition list --topic orders",
+            "streamctl partition list --state offline")
+        {
+            topic, agent, state, output,
+        };
+        command.SetAction(async (parse, ct) =>
+        {
+            AssignmentState? only = parse.GetValue(state) switch
+            {
+                null => null,
+                "active" => AssignmentState.Active,
+                "moving" => AssignmentState.Moving,
+                "offline" => AssignmentState.Offline,
+                string other => throw new CommandException(ExitCode.Usage, $"--state must be active, moving or offline, not '{other}'."),
+            };
+            await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
+            IAsyncEnumerable<PartitionAssignment> found = client.Admin.ListAssignmentsAsync(parse.GetValue(topic), parse.GetValue(agent), only, ct);
+            ClusterOutput.WriteAssignments(terminal, parse.GetValue(output), await found.ToListAsync(ct));
+            return ExitCode.Success;
+        });
+        return command;
+    }
 
     private static HelpfulCommand Move(GlobalOptions globals, Terminal terminal)
     {

@@ -13,6 +13,7 @@ internal static class GroupCommands
             List(globals, terminal),
             Describe(globals, terminal),
             Lag(globals, terminal),
+            DiagnoseCommand.Build(globals, terminal),
             ResetOffsetsCommand.Build(globals, terminal),
             Delete(globals, terminal),
         };

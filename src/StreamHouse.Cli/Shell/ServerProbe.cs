@@ -42,8 +42,11 @@ internal static class ServerProbe
         {
             Version = HttpVersion.Version20,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            // A frame with an empty message.
-            Content = new ByteArrayContent(new byte[5]) { Headers = { ContentType = new MediaTypeHeaderValue("application/grpc") } },
+            // A frame that asks for the unknown service "?". For a known one, the server would first check its stores, which may hang.
+            Content = new ByteArrayContent([0, 0, 0, 0, 3, 0x0A, 1, (byte)'?'])
+            {
+                Headers = { ContentType = new MediaTypeHeaderValue("application/grpc") },
+            },
         };
         try
         {

@@ -49,7 +49,7 @@ internal static class StatusCommand
             .Add("cluster", status.ClusterId.ToString())
             .Add("topics", TopicsOf(status))
             .Add("groups", GroupsOf(status))
-            .Add("objects", $"{ObjectsOf(status)}, stored in {status.ObjectStore}")
+            .Add("objects", $"{ObjectsOf(status)}, stored in {PlaceOf(status)}")
             .Add("memory", $"{ByteText.Format(status.TailBytes)} for records that are not yet in objects");
         if (status.DataDirectory.Length > 0)
         {
@@ -61,8 +61,16 @@ internal static class StatusCommand
         {
             fields.Add(listener.Protocol, $"{listener.Address}, {Plural.Of(listener.Connections, "connection")}");
         }
+        foreach (string warning in status.Warnings)
+        {
+            fields.Add("warning", warning);
+        }
         fields.Write(terminal);
     }
+
+    private static string PlaceOf(ServerStatus status) =>
+        status.DataDirectory.Length > 0 && status.ObjectStore.Contains(status.DataDirectory, StringComparison.Ordinal)
+            ? $"{status.ObjectStore} (a folder, because STREAMHOUSE_BUCKET is not set)" : status.ObjectStore;
 
     private static string HealthOf(ServerStatus status) =>
         status.Fault is not { } fault ? "ready" : status.IsReady ? $"degraded: {fault}" : $"NOT READY: {fault}";
@@ -87,6 +95,12 @@ internal static class StatusCommand
         json.WriteNumber("uptimeMs", (long)status.Uptime.TotalMilliseconds);
         json.WriteBoolean("isReady", status.IsReady);
         json.WriteString("fault", status.Fault);
+        json.WriteStartArray("warnings");
+        foreach (string warning in status.Warnings)
+        {
+            json.WriteStringValue(warning);
+        }
+        json.WriteEndArray();
         json.WriteNumber("topics", status.Topics);
         json.WriteNumber("partitions", status.Partitions);
         json.WriteStartObject("groups");

@@ -16,8 +16,24 @@ internal static class ClusterConversions
     public static IReadOnlyList<ClusterSetting> ToSettings(ListSettingsResponse response) =>
         [.. response.Settings.Select(s => new ClusterSetting(s.Name, s.HasValue ? s.Value : null, s.Description))];
 
+    public static PartitionAssignment ToAssignment(Rpc.V1.PartitionAssignment assignment) => new(
+        ToPartition(assignment.Partition), Enum.IsDefined(assignment.State) ? (AssignmentState)assignment.State : AssignmentState.Unknown,
+        NullIfEmpty(assignment.Leader), assignment.LeaderEpoch, DateTimeOffset.FromUnixTimeMilliseconds(assignment.SinceMs), assignment.MayBeOlder)
+    {
+        Target = NullIfEmpty(assignment.Target),
+        PinnedTo = NullIfEmpty(assignment.PinnedTo),
+        Reason = NullIfEmpty(assignment.Reason),
+    };
+
+    public static ClusterEvent ToEvent(Rpc.V1.ClusterEvent change) => new(
+        Enum.IsDefined(change.Kind) ? (ClusterEventKind)change.Kind : ClusterEventKind.Unknown,
+        DateTimeOffset.FromUnixTimeMilliseconds(change.TimeMs), ToAgent(change.Agent));
+
     private static AgentInfo ToAgent(Agent agent) => new(agent.Id, agent.NodeId, ToState(agent.State), agent.Partitions)
     {
+        Reason = NullIfEmpty(agent.Reason),
+        Fault = NullIfEmpty(agent.Fault),
+        Incarnation = agent.Incarnation,
         Version = agent.Version,
         Zone = agent.Zone,
         AgentGroup = agent.AgentGroup,

@@ -85,6 +85,7 @@ internal static class Conversions
             status.Partitions, status.NodeLogBytes, status.TailBytes, status.DataDir, status.ObjectStore, listeners)
         {
             Fault = status.Fault.Length > 0 ? status.Fault : null,
+            Warnings = status.Warnings,
             IsReady = !status.IsUnavailable,
             Objects = status.Objects is { } objects ? new ObjectUsage(objects.Objects, objects.Bytes) : null,
             Groups = status.Groups is { } groups ? new GroupUsage(groups.Groups, groups.Lag, groups.SlowestGroup, groups.SlowestLag) : null,

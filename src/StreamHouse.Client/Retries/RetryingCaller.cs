@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using StreamHouse.Client.Administration;
 using StreamHouse.Client.Transport;
 
 namespace StreamHouse.Client.Retries;
@@ -60,6 +61,10 @@ internal sealed class RetryingCaller(IClientTransport transport, RetryOptions op
             await Task.Delay(delay, clock, ct);
         }
     }
+
+    /// <summary>Follows the events of the cluster. A stream has no timeout, so its retries never end.</summary>
+    public IAsyncEnumerable<ClusterEvent> WatchClusterAsync(CancellationToken ct) =>
+        new ClusterWatcher(transport, options, clock, random).WatchAsync(ct);
 
     // The last attempt had little time left, so its timeout says less than the failure before it.
     private static StreamHouseException CutShort(StreamHouseException before, StreamHouseException last) => new(

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Grpc.Core;
 using StreamHouse.Client.Transport;
@@ -87,6 +88,22 @@ internal sealed class RoutedTransport : IClientTransport
     }
 
     public IDeliveryStream Subscribe(SubscribeRequest request) => new RoutedSubscription(this, _routes, request);
+
+    public async IAsyncEnumerable<WatchClusterResponse> WatchClusterAsync([EnumeratorCancellation] CancellationToken ct)
+    {
+        ServerConnection server = Enter(null, _calls);
+        try
+        {
+            await foreach (WatchClusterResponse events in server.Transport.WatchClusterAsync(ct).OnFailureAsync(e => Failed(null, server, e, _calls)))
+            {
+                yield return events;
+            }
+        }
+        finally
+        {
+            _servers.Leave(server);
+        }
+    }
 
     public ValueTask DisposeAsync()
     {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -72,6 +73,36 @@ internal sealed class GrpcTransport : IClientTransport
     }
 
     public IDeliveryStream Subscribe(SubscribeRequest request) => new GrpcDeliveryStream(NextServer(), request);
+
+    public async IAsyncEnumerable<WatchClusterResponse> WatchClusterAsync([EnumeratorCancellation] CancellationToken ct)
+    {
+        AsyncServerStreamingCall<WatchClusterResponse>? call = null;
+        try
+        {
+            while (await ReadAsync() is { } message)
+            {
+                yield return message;
+            }
+        }
+        finally
+        {
+            call?.Dispose();
+        }
+
+        async Task<WatchClusterResponse?> ReadAsync()
+        {
+            try
+            {
+                call ??= _servers[0].AsyncServerStreamingCall(ClusterService.Watch, null, default, new WatchClusterRequest());
+                return await call.ResponseStream.MoveNext(ct) ? call.ResponseStream.Current : null;
+            }
+            catch (Exception e) when (ErrorMapping.IsOfCall(e))
+            {
+                ct.ThrowIfCancellationRequested();
+                throw ErrorMapping.ToException(e);
+            }
+        }
+    }
 
     public async ValueTask DisposeAsync()
     {

@@ -24,6 +24,9 @@ internal interface IClientTransport : IAsyncDisposable
 
     /// <summary>Subscribes to partitions of one topic from given offsets, without retries.</summary>
     IDeliveryStream Subscribe(SubscribeRequest request);
+
+    /// <summary>Follows the events of the cluster on one server, without retries.</summary>
+    IAsyncEnumerable<WatchClusterResponse> WatchClusterAsync(CancellationToken ct);
 }
 
 /// <summary>A batch to send.</summary>

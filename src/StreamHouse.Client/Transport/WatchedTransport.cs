@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Grpc.Core;
 using StreamHouse.Rpc.V1;
@@ -33,6 +34,15 @@ internal sealed class WatchedTransport(IClientTransport inner, ServerState serve
     }
 
     public IDeliveryStream Subscribe(SubscribeRequest request) => new WatchedStream(inner.Subscribe(request), server);
+
+    public async IAsyncEnumerable<WatchClusterResponse> WatchClusterAsync([EnumeratorCancellation] CancellationToken ct)
+    {
+        await foreach (WatchClusterResponse message in inner.WatchClusterAsync(ct).OnFailureAsync(e => server.Failed(server.Changes, e)))
+        {
+            server.Responded(server.Changes);
+            yield return message;
+        }
+    }
 
     public ValueTask DisposeAsync() => inner.DisposeAsync();
 

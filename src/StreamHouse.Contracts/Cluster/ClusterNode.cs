@@ -38,6 +38,9 @@ public sealed record SessionReport(TimeSpan? ObjectWrittenAgo, IReadOnlyCollecti
     /// <summary>Whether <see cref="Unreachable"/> differs from the last report, so that all processes must read it.</summary>
     public bool IsNews { get; init; }
 
+    /// <summary>The error of the process's object store. Null if the store works. Only operators need it, so a change is no news.</summary>
+    public string? Fault { get; init; }
+
     /// <summary>A report without news.</summary>
     public static SessionReport None { get; } = new(null, []);
 }
@@ -55,6 +58,9 @@ public sealed record ClusterNode(Session Session, int NodeId, bool IsDraining, b
 
     /// <summary>The agent's permanent name.</summary>
     public string AgentId => Session.AgentId;
+
+    /// <summary>Whether it drains by itself, because it cannot write objects.</summary>
+    public bool IsImpaired { get; init; }
 
     /// <summary>Name and address, for messages.</summary>
     public string Describe()

@@ -21,7 +21,17 @@ public sealed record ClusterReport(IReadOnlyList<AgentReport> Agents, int Partit
 /// <param name="State">Its state.</param>
 /// <param name="Partitions">The partitions that it leads, in order.</param>
 /// <param name="GroupShards">Number of shards of consumer groups that it coordinates.</param>
-public sealed record AgentReport(ClusterNode Node, AgentState State, IReadOnlyList<NamedPartition> Partitions, int GroupShards);
+public sealed record AgentReport(ClusterNode Node, AgentState State, IReadOnlyList<NamedPartition> Partitions, int GroupShards)
+{
+    /// <summary><c>agent</c>, or <c>api</c> for an API server.</summary>
+    public string Role => Node.Session.Capacity == 0 ? "api" : "agent";
+
+    /// <summary>Why it gets no partitions. Null if it gets some, and for an API server that runs.</summary>
+    public string? Reason { get; init; }
+
+    /// <summary>What it cannot reach: a store, or other processes. Null if it reports no fault.</summary>
+    public string? Fault { get; init; }
+}
 
 /// <summary>The state of a process in its cluster.</summary>
 public enum AgentState

@@ -8,6 +8,16 @@ public interface IClusterAdmin
     /// <summary>Describes the processes and the partitions that have no leader.</summary>
     Task<ClusterReport> DescribeAsync(CancellationToken ct);
 
+    /// <summary>Lists partitions with their leaders and states.</summary>
+    /// <exception cref="BrokerException">The query is invalid, or the metadata did not respond.</exception>
+    Task<AssignmentPage> ListAssignmentsAsync(AssignmentQuery query, CancellationToken ct);
+
+    /// <summary>
+    /// Follows the processes until it is cancelled. The first list has all of them. Then a list of changes follows about once a second, even if it
+    /// is empty. A slow reader gets the difference to its last list, so nothing queues up.
+    /// </summary>
+    IAsyncEnumerable<IReadOnlyList<ClusterEvent>> WatchAsync(CancellationToken ct);
+
     /// <summary>Tells an agent to hand its partitions to others, or to take partitions again. Returns when the change is stored.</summary>
     /// <exception cref="BrokerException">The agent does not run.</exception>
     Task SetDrainingAsync(string agentId, bool draining, CancellationToken ct);

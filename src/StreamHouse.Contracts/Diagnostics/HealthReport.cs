@@ -20,4 +20,11 @@ public sealed record HealthReport(HealthState State, IReadOnlyList<HealthCheck> 
 /// <param name="Name">Name of the store.</param>
 /// <param name="Error">The last error. Null if the store works.</param>
 /// <param name="SinceSuccess">Time since the store last worked. Null if it works.</param>
-public sealed record HealthCheck(string Name, string? Error, TimeSpan? SinceSuccess);
+public sealed record HealthCheck(string Name, string? Error, TimeSpan? SinceSuccess)
+{
+    /// <summary>Name of the check that fails if an API server reaches no agent.</summary>
+    public const string Agents = "agents";
+
+    /// <summary>Name of the check that fails while an API server is drained. Other servers do not list it.</summary>
+    public const string Drain = "drain";
+}

@@ -24,6 +24,8 @@ public static partial class AdminService
 public static partial class ClusterService
 {
     internal static Method<DescribeClusterRequest, DescribeClusterResponse> Describe => __Method_Describe;
+    internal static Method<ListAssignmentsRequest, ListAssignmentsResponse> ListAssignments => __Method_ListAssignments;
+    internal static Method<WatchClusterRequest, WatchClusterResponse> Watch => __Method_Watch;
     internal static Method<DrainAgentRequest, DrainAgentResponse> DrainAgent => __Method_DrainAgent;
     internal static Method<MovePartitionRequest, MovePartitionResponse> MovePartition => __Method_MovePartition;
     internal static Method<RebalanceRequest, RebalanceResponse> Rebalance => __Method_Rebalance;

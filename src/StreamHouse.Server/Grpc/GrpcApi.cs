@@ -1,5 +1,6 @@
 using Grpc.AspNetCore.Server.Model;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using StreamHouse.Server.Grpc.Admin;
 using StreamHouse.Server.Grpc.Cluster;
 using StreamHouse.Server.Grpc.Consuming;
@@ -7,12 +8,14 @@ using StreamHouse.Server.Grpc.Errors;
 using StreamHouse.Server.Grpc.Groups;
 using StreamHouse.Server.Grpc.Health;
 using StreamHouse.Server.Grpc.Producing;
+using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Http;
 
 namespace StreamHouse.Server.Grpc;
 
 /// <summary>
 /// The gRPC API. Its host also registers an <see cref="StreamHouse.Contracts.IBroker"/>, <see cref="StreamHouse.Server.Metrics.FrontEndMetrics"/>,
-/// <see cref="StreamHouse.Server.Hosting.ServerIdentity"/>, <see cref="ProduceOptions"/> and <see cref="ConsumeOptions"/>.
+/// <see cref="ServerIdentity"/>, <see cref="ProduceOptions"/> and <see cref="ConsumeOptions"/>.
 /// </summary>
 internal static class GrpcApi
 {
@@ -33,6 +36,9 @@ internal static class GrpcApi
         services.AddGrpcReflection();
         services.AddSingleton(TimeProvider.System);
         services.AddSingleton<ErrorInterceptor>();
+        // The health service checks readiness as /health/ready does, with the same settings.
+        services.TryAddSingleton(new HttpApiOptions());
+        services.AddSingleton<ReadinessProbe>();
         services.AddSingleton<HealthService>();
         services.AddSingleton<AdminService>();
         services.AddSingleton<ClusterService>();

@@ -81,7 +81,7 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
         var endpointsFile = EndpointsFile.Of(_options, folder);
         endpointsFile.Remove();
         LogStart(folder);
-        ServerIdentity identity = new(folder?.Path);
+        ServerIdentity identity = new(folder?.Path) { Warnings = settings.Warnings };
 
         await patience.RunAsync(() => Task.FromResult(CheckPorts(kafkaEndpoints)), signals.Received);
         await using Engine engine = await patience.RunAsync(() => Engine.StartAsync(folder, settings, _tls, logs, signals.Received), signals.Received);
@@ -129,7 +129,7 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
             return await failed;
         }
         endpointsFile.Remove();
-        grpc.Services.GetRequiredService<HealthService>().SetServing(false);
+        grpc.Services.GetRequiredService<HealthService>().NoteStopping();
         return await DrainAsync(await signals.First, [grpc, http, .. peers is null ? [] : new[] { peers }], kafka, engine);
     }
 
@@ -193,6 +193,7 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
     {
         services.AddSingleton(identity).AddSingleton<IBroker>(engine.Broker).AddSingleton(metrics);
         services.AddSingleton(settings.Get<ProduceOptions>()).AddSingleton(settings.Get<ConsumeOptions>());
+        services.AddSingleton(settings.Get<HttpApiOptions>());
         services.AddGrpcApi(settings.Get<GrpcOptions>());
         PeerService.Register(services, engine.Broker.Peer);
     }

@@ -15,6 +15,9 @@ internal sealed class ServerIdentity(string? dataFolder)
     /// <summary>Absolute path of the data folder. Null for a server without one.</summary>
     public string? DataFolder { get; } = dataFolder;
 
+    /// <summary>Settings that look like mistakes.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
     /// <summary>Time since this object was created, early in the start.</summary>
     public TimeSpan Uptime => Stopwatch.GetElapsedTime(_started);
 

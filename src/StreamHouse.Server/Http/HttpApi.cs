@@ -1,5 +1,7 @@
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Http.Cluster;
 using StreamHouse.Server.Http.Consume;
 using StreamHouse.Server.Http.Events;
 using StreamHouse.Server.Http.Groups;
@@ -17,7 +19,7 @@ namespace StreamHouse.Server.Http;
 
 /// <summary>
 /// The HTTP API. Its host also registers an <see cref="StreamHouse.Contracts.IBroker"/>, <see cref="FrontEndMetrics"/> and
-/// <see cref="StreamHouse.Server.Hosting.ServerIdentity"/>.
+/// <see cref="ServerIdentity"/>.
 /// </summary>
 internal static class HttpApi
 {
@@ -33,6 +35,7 @@ internal static class HttpApi
         services.AddSingleton<ProduceEndpoint>();
         services.AddSingleton<ConsumeEndpoint>();
         services.AddSingleton<EventStreams>();
+        services.AddSingleton<ClusterEventsEndpoint>();
         services.AddSingleton<EventsEndpoint>();
         services.AddSingleton<IStartupFilter, ProblemStartupFilter>();
 
@@ -68,6 +71,7 @@ internal static class HttpApi
         ProduceEndpoint.Map(api);
         ConsumeEndpoint.Map(api);
         EventsEndpoint.Map(api);
+        api.MapCluster();
         api.MapOffsets();
         api.MapGroups();
         api.MapSegments();

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using StreamHouse.Server.Http.Cluster;
 using StreamHouse.Server.Http.Consume;
 using StreamHouse.Server.Http.Events;
 using StreamHouse.Server.Http.Groups;
@@ -20,7 +21,11 @@ namespace StreamHouse.Server.Http;
     NumberHandling = JsonNumberHandling.Strict,
     RespectNullableAnnotations = true,
     AllowDuplicateProperties = false)]
+[JsonSerializable(typeof(AgentEvent))]
+[JsonSerializable(typeof(AgentList))]
 [JsonSerializable(typeof(AlterTopic))]
+[JsonSerializable(typeof(AssignmentList))]
+[JsonSerializable(typeof(ClusterDetails))]
 [JsonSerializable(typeof(CommitOffsets))]
 [JsonSerializable(typeof(CreateTopic))]
 [JsonSerializable(typeof(DeletedRecords))]
@@ -33,12 +38,16 @@ namespace StreamHouse.Server.Http;
 [JsonSerializable(typeof(GroupOffsets))]
 [JsonSerializable(typeof(Health))]
 [JsonSerializable(typeof(HomePage))]
+[JsonSerializable(typeof(MovePartition))]
 [JsonSerializable(typeof(Problem))]
 [JsonSerializable(typeof(ProduceAccepted))]
 [JsonSerializable(typeof(ProduceAnswer))]
 [JsonSerializable(typeof(ProduceBody))]
+[JsonSerializable(typeof(Rebalance))]
+[JsonSerializable(typeof(RebalancePlan))]
 [JsonSerializable(typeof(SegmentList))]
 [JsonSerializable(typeof(ServerStatus))]
+[JsonSerializable(typeof(SharedSettings))]
 [JsonSerializable(typeof(TopicDetails))]
 [JsonSerializable(typeof(TopicList))]
 [JsonSerializable(typeof(TopicOffsets))]

@@ -9,7 +9,7 @@ internal static class Migrations
     private static readonly Func<SqlDialect, string[]>[] Steps =
     [
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
-        DeletedObjects,
+        DeletedObjects, SessionFaults,
     ];
 
     /// <summary>The schema version of this program.</summary>
@@ -212,6 +212,9 @@ internal static class Migrations
 
     // A session ends when its process hangs. The process then gets a new one, which must drain too.
     private static string[] Drains(SqlDialect d) => ["ALTER TABLE agents ADD COLUMN draining integer NOT NULL DEFAULT 0"];
+
+    // Lets any server tell an operator what fails in another one, without a connection to it. Sessions of older versions report nothing.
+    private static string[] SessionFaults(SqlDialect d) => ["ALTER TABLE sessions ADD COLUMN fault text"];
 
     // The rows of deleted objects stay for a month, but the collector must not read them all every minute. The old index goes first, because that
     // takes the strongest lock. Taken later, it could cause a deadlock with other servers.

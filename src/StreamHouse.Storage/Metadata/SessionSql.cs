@@ -11,7 +11,7 @@ internal static class SessionSql
     private const string Nodes =
         """
         SELECT s.incarnation, s.agent_id, s.endpoints, s.zone, s.agent_group, s.capacity, s.program_version, a.node_id, s.draining, s.expires_at,
-               s.object_written_at, s.unreachable, s.alone
+               s.object_written_at, s.unreachable, s.alone, s.fault, a.draining
           FROM sessions s JOIN agents a ON a.agent_id = s.agent_id ORDER BY a.node_id
         """;
 
@@ -186,12 +186,13 @@ internal static class SessionSql
     private static bool Extend(SqlSession session, Guid incarnation, TimeSpan timeToLive, SessionReport report, string condition) =>
         session.Execute(
             $"""
-            UPDATE sessions SET
+            UPDATE sessions SET fault = @fault,
                    steady_since = CASE WHEN expires_at <= {session.Dialect.Now} + @ttl / 3 THEN {session.Dialect.Now} ELSE steady_since END,
                    expires_at = {session.Dialect.Now} + @ttl, unreachable = @unreachable, object_written_at = {session.Dialect.Now} - @writtenAgo
              WHERE incarnation = @incarnation AND {condition}
             """,
             ("@ttl", (long)timeToLive.TotalMilliseconds), ("@unreachable", string.Join(',', report.Unreachable.Select(id => id.ToString("D")))),
+            ("@fault", report.Fault),
             ("@writtenAgo", (long?)report.ObjectWrittenAgo?.TotalMilliseconds), ("@incarnation", incarnation)) == 1;
 
     private static ClusterNode Map(SqlRow row, long now) => new(
@@ -203,5 +204,11 @@ internal static class SessionSql
         row.Int(7), row.Int(8) == 1, !row.IsNull(9) && row.Long(9) <= now,
         new SessionReport(
             row.IsNull(10) ? null : TimeSpan.FromMilliseconds(now - row.Long(10)),
-            [.. row.Text(11).Split(',', StringSplitOptions.RemoveEmptyEntries).Select(id => Guid.Parse(id, CultureInfo.InvariantCulture))]));
+            [.. row.Text(11).Split(',', StringSplitOptions.RemoveEmptyEntries).Select(id => Guid.Parse(id, CultureInfo.InvariantCulture))])
+        {
+            Fault = row.TextOrNull(13),
+        })
+    {
+        IsImpaired = row.Int(8) == 1 && row.Int(14) == 0,
+    };
 }

@@ -56,7 +56,8 @@ internal static class S3Errors
             _ when service.StatusCode is HttpStatusCode.MovedPermanently => "the bucket is in another region. Correct AWS_REGION.",
             _ => $"the store responded with {(int)service.StatusCode} {service.ErrorCode}: {service.Message}",
         };
-        return new ObjectStoreException($"{place}: {advice}", e) { IsTransient = IsTransient(service) };
+        string status = service.StatusCode == HttpStatusCode.Forbidden ? $" (403 {service.ErrorCode})" : "";
+        return new ObjectStoreException($"{place}{status}: {advice}", e) { IsTransient = IsTransient(service) };
     }
 
     private static bool IsTransient(AmazonServiceException e) =>

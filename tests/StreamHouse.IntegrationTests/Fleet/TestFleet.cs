@@ -39,6 +39,9 @@ internal sealed class TestFleet : IAsyncDisposable
     /// <summary>The load balancer in front of those servers, or null. Clients then know no other address.</summary>
     public LoadBalancer? Balancer { get; set; }
 
+    /// <summary>The URL of PostgreSQL, for its tools.</summary>
+    public string DatabaseUrl => _database.OriginalString.Trim();
+
     /// <summary>The bootstrap addresses for Kafka clients.</summary>
     public string Bootstrap => Balancer?.Kafka ?? string.Join(',', Servers.Select(n => n.Kafka));
 

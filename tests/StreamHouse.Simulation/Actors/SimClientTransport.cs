@@ -57,6 +57,8 @@ internal sealed class SimClientTransport(SimWorld world, SimProcess process) : I
     }
 
     /// <inheritdoc/>
+    public IAsyncEnumerable<WatchClusterResponse> WatchClusterAsync(CancellationToken ct) => throw new NotSupportedException();
+
     public IDeliveryStream Subscribe(SubscribeRequest request) => throw new NotSupportedException("Only producers run over this.");
 
     /// <inheritdoc/>

@@ -124,6 +124,8 @@ internal sealed class FakeCluster : IClientTransport
         return batch.Answer;
     }
 
+    public IAsyncEnumerable<WatchClusterResponse> WatchClusterAsync(CancellationToken ct) => throw new NotSupportedException();
+
     public IDeliveryStream Subscribe(SubscribeRequest request)
     {
         if (TakeBug() is { } bug)

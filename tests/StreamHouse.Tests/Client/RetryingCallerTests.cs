@@ -67,6 +67,8 @@ public sealed class RetryingCallerTests
 
         public Task<ProduceOutcome> ProduceAsync(in ProduceCall call) => throw new InvalidOperationException("Not called.");
 
+        public IAsyncEnumerable<WatchClusterResponse> WatchClusterAsync(CancellationToken ct) => throw new NotSupportedException();
+
         public IDeliveryStream Subscribe(SubscribeRequest request) => throw new InvalidOperationException("Not called.");
 
         public ValueTask DisposeAsync() => default;

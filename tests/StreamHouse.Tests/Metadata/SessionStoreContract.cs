@@ -260,16 +260,18 @@ public abstract class SessionStoreContract : MetadataStoreContract
     public async Task A_report_is_kept_until_the_next()
     {
         await RegisterAsync(Id(1), Ttl);
-        SessionReport report = new(TimeSpan.FromSeconds(2), [Id(2), Id(3)]);
+        SessionReport report = new(TimeSpan.FromSeconds(2), [Id(2), Id(3)]) { Fault = "Access is denied." };
         await Store.RenewSessionAsync(Id(1), Ttl, report, Ct);
         Clock.Advance(TimeSpan.FromSeconds(1));
 
         SessionReport read = (await Store.ListNodesAsync(Ct)).Single().Report;
         read.ObjectWrittenAgo.ShouldBe(TimeSpan.FromSeconds(3));
         read.Unreachable.ShouldBe([Id(2), Id(3)]);
+        read.Fault.ShouldBe("Access is denied.");
         await RenewAsync(Id(1));
         read = (await Store.ListNodesAsync(Ct)).Single().Report;
         (read.ObjectWrittenAgo, read.Unreachable.Count).ShouldBe((null, 0));
+        read.Fault.ShouldBeNull();
     }
 
     [Fact]

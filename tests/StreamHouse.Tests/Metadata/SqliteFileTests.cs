@@ -52,7 +52,7 @@ public sealed class SqliteFileTests : IDisposable
                 "partition_leases.state_slices", "partition_leases.changed", "partition_leases.successor", "partition_leases.reserved_until",
                 "partition_leases.preferred_agent", "topics.changed", "sessions.capacity", "sessions.program_version", "sessions.draining",
                 "sessions.alone", "sessions.steady_since", "sessions.object_written_at", "sessions.unreachable",
-                "sessions.shared_settings",
+                "sessions.shared_settings", "sessions.fault",
             ];
             string[] undo =
             [

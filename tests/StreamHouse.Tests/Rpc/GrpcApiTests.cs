@@ -49,7 +49,7 @@ public sealed class GrpcApiTests
         unknown.StatusCode.ShouldBe(StatusCode.NotFound);
         (await watch.ResponseStream.MoveNext(Ct)).ShouldBeTrue();
         watch.ResponseStream.Current.Status.ShouldBe(Status.Serving);
-        server.Services.GetRequiredService<HealthService>().SetServing(false);
+        server.Services.GetRequiredService<HealthService>().NoteStopping();
         (await watch.ResponseStream.MoveNext(Ct)).ShouldBeTrue();
         watch.ResponseStream.Current.Status.ShouldBe(Status.NotServing);
         Task<bool> next = watch.ResponseStream.MoveNext(Ct);

@@ -37,6 +37,7 @@ internal sealed class StatusService(IBroker broker, ServerIdentity identity, Tim
         {
             Protocol = listener.Protocol, Address = listener.Address, Connections = listener.CountConnections(),
         }));
+        response.Warnings.AddRange(identity.Warnings);
         await AddStoredAsync(response, withUsage: !request.WithoutUsage, ct);
         return response;
     }

@@ -3,23 +3,56 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Rpc.V1;
-using AgentState = StreamHouse.Contracts.Cluster.AgentState;
+using ClusterEvent = StreamHouse.Contracts.Cluster.ClusterEvent;
 
 namespace StreamHouse.Server.Grpc.Cluster;
 
 /// <summary>Serves <c>streamhouse.v1.ClusterService</c>.</summary>
-internal sealed class ClusterService(IBroker broker) : Rpc.V1.ClusterService.ClusterServiceBase
+internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime lifetime) : Rpc.V1.ClusterService.ClusterServiceBase
 {
     public override async Task<DescribeClusterResponse> Describe(DescribeClusterRequest request, ServerCallContext context)
     {
         ClusterReport report = await broker.Cluster.Admin.DescribeAsync(context.CancellationToken);
         DescribeClusterResponse response = new() { Partitions = report.Partitions };
         response.Agents.AddRange(request.AgentId.Length > 0
-            ? [MessageOf(report.Require(request.AgentId), withPartitions: true)]
-            : report.Agents.Select(a => MessageOf(a, withPartitions: false)));
+            ? [ClusterMessages.Of(report.Require(request.AgentId), withPartitions: true)]
+            : report.Agents.Select(a => ClusterMessages.Of(a, withPartitions: false)));
         response.Leaderless.AddRange(report.Leaderless.Select(
-            l => new DescribeClusterResponse.Types.Leaderless { Partition = MessageOf(l.Partition), Reason = l.Reason }));
+            l => new DescribeClusterResponse.Types.Leaderless { Partition = ClusterMessages.Of(l.Partition), Reason = l.Reason }));
         return response;
+    }
+
+    public override async Task<ListAssignmentsResponse> ListAssignments(ListAssignmentsRequest request, ServerCallContext context)
+    {
+        AssignmentQuery query = new(
+            request.Topic.Length > 0 ? (await broker.RequireAsync(request.Topic)).Name : null, NullIfEmpty(request.AgentId),
+            ClusterMessages.FilterOf(request.State), request.PageSize == 0 ? null : request.PageSize, NullIfEmpty(request.PageToken));
+        AssignmentPage page = await broker.Cluster.Admin.ListAssignmentsAsync(query, context.CancellationToken);
+        return new ListAssignmentsResponse
+        {
+            Assignments = { page.Assignments.Select(ClusterMessages.Of) }, NextPageToken = page.NextPageToken ?? "",
+        };
+    }
+
+    public override async Task Watch(WatchClusterRequest request, IServerStreamWriter<WatchClusterResponse> responseStream, ServerCallContext context)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
+        try
+        {
+            bool isFirst = true;
+            await foreach (IReadOnlyList<ClusterEvent> events in broker.Cluster.Admin.WatchAsync(ending.Token))
+            {
+                if (isFirst || events.Count > 0)
+                {
+                    await responseStream.WriteAsync(new WatchClusterResponse { Events = { events.Select(ClusterMessages.Of) } }, ending.Token);
+                }
+                isFirst = false;
+            }
+        }
+        catch (OperationCanceledException) when (lifetime.ApplicationStopping.IsCancellationRequested)
+        {
+            throw new BrokerException(BrokerErrorCode.ShuttingDown, "The server is shutting down. Watch through another one.");
+        }
     }
 
     public override async Task<DrainAgentResponse> DrainAgent(DrainAgentRequest request, ServerCallContext context)
@@ -32,7 +65,7 @@ internal sealed class ClusterService(IBroker broker) : Rpc.V1.ClusterService.Clu
     {
         PartitionName name = request.Partition ?? throw new BrokerException(BrokerErrorCode.InvalidRequest, "The request names no partition.");
         TopicPartition partition = new((await broker.RequireAsync(name.Topic)).Id, name.Partition);
-        await broker.Cluster.Admin.MoveAsync(partition, request.AgentId.Length > 0 ? request.AgentId : null, context.CancellationToken);
+        await broker.Cluster.Admin.MoveAsync(partition, NullIfEmpty(request.AgentId), context.CancellationToken);
         return new MovePartitionResponse();
     }
 
@@ -40,7 +73,7 @@ internal sealed class ClusterService(IBroker broker) : Rpc.V1.ClusterService.Clu
     {
         RebalanceResponse response = new();
         response.Moves.AddRange((await broker.Cluster.Admin.RebalanceAsync(request.DryRun, context.CancellationToken)).Select(
-            m => new RebalanceResponse.Types.Move { Partition = MessageOf(m.Partition), FromAgent = m.From ?? "", ToAgent = m.To ?? "" }));
+            m => new RebalanceResponse.Types.Move { Partition = ClusterMessages.Of(m.Partition), FromAgent = m.From ?? "", ToAgent = m.To ?? "" }));
         return response;
     }
 
@@ -70,34 +103,5 @@ internal sealed class ClusterService(IBroker broker) : Rpc.V1.ClusterService.Clu
         return new ChangeSettingsResponse();
     }
 
-    private static Agent MessageOf(AgentReport agent, bool withPartitions)
-    {
-        Agent message = new()
-        {
-            Id = agent.Node.AgentId,
-            NodeId = agent.Node.NodeId,
-            State = agent.State switch
-            {
-                AgentState.Running => Rpc.V1.AgentState.Running,
-                AgentState.Draining => Rpc.V1.AgentState.Draining,
-                AgentState.Expired => Rpc.V1.AgentState.Expired,
-                AgentState.Unreachable => Rpc.V1.AgentState.Unreachable,
-                _ => throw new InvalidOperationException($"{agent.State} is not a state."),
-            },
-            Version = agent.Node.Session.Version,
-            Zone = agent.Node.Session.Zone,
-            AgentGroup = agent.Node.Session.AgentGroup,
-            Capacity = agent.Node.Session.Capacity,
-            Partitions = agent.Partitions.Count,
-            GroupShards = agent.GroupShards,
-        };
-        foreach ((string listener, string address) in agent.Node.Session.Endpoints)
-        {
-            message.Addresses.Add(listener, address);
-        }
-        message.Led.AddRange(withPartitions ? agent.Partitions.Select(MessageOf) : []);
-        return message;
-    }
-
-    private static PartitionName MessageOf(NamedPartition partition) => new() { Topic = partition.Topic, Partition = partition.Partition };
+    private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
 }

@@ -27,6 +27,7 @@ internal static class HomeEndpoints
         new("streamctl", "/guides/streamctl", "the command line"),
         new("HTTP API", "/guides/http-api", "commands to paste"),
         new("A fleet of servers", "/guides/fleet", "several servers over PostgreSQL and S3"),
+        new("Operations", "/guides/operations", "symptoms and their causes, restarts and backups"),
         new(".NET client", "/guides/dotnet-client", "producers, consumers and consumer groups"),
         new("Configuration", "/guides/configuration", "all settings, files and exit codes"),
         new("Metrics and alerts", "/guides/metrics", "all metrics, and which need an alert"),

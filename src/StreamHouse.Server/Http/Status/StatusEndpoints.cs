@@ -57,8 +57,14 @@ internal static class StatusEndpoints
             return;
         }
         string detail = string.Join(' ', checks.Where(c => c.Detail is not null).Select(Explain));
-        Problem problem = Problem.Of(context, StatusCodes.Status503ServiceUnavailable, BrokerErrorCode.StorageFailed, detail);
-        await (problem with { Checks = checks }).WriteAsync(context);
+        BrokerErrorCode code = checks.FirstOrDefault(c => c.Detail is not null)?.Name switch
+        {
+            HealthCheck.Agents => BrokerErrorCode.NotLeader,
+            HealthCheck.Drain => BrokerErrorCode.ShuttingDown,
+            _ => BrokerErrorCode.StorageFailed,
+        };
+        Problem problem = Problem.Of(context, StatusCodes.Status503ServiceUnavailable, code, detail);
+        await (problem with { Type = "urn:streamhouse:problem:not-ready", Title = "Not ready", Checks = checks }).WriteAsync(context);
     }
 
     private static string Explain(StoreStatus check) =>

@@ -24,6 +24,8 @@ internal sealed class CuttableTransport(IClientTransport inner) : IClientTranspo
 
     public Task<ProduceOutcome> ProduceAsync(in ProduceCall call) => inner.ProduceAsync(call);
 
+    public IAsyncEnumerable<WatchClusterResponse> WatchClusterAsync(CancellationToken ct) => inner.WatchClusterAsync(ct);
+
     public IDeliveryStream Subscribe(SubscribeRequest request) => inner.Subscribe(request);
 
     public ValueTask DisposeAsync() => default;

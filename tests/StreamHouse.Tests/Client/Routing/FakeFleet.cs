@@ -163,6 +163,8 @@ internal sealed class FakeFleet(FakeCluster log, TimeProvider clock)
                 : Task.FromResult(new ProduceOutcome(fleet.NotLeader(address, call.Topic, call.Partition)));
         }
 
+        public IAsyncEnumerable<WatchClusterResponse> WatchClusterAsync(CancellationToken ct) => throw new NotSupportedException();
+
         public IDeliveryStream Subscribe(SubscribeRequest request)
         {
             foreach (PartitionStart start in request.Partitions)

@@ -1,7 +1,8 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Server.Http;
 
-namespace StreamHouse.Server.Http.Status;
+namespace StreamHouse.Server.Hosting;
 
 /// <summary>Runs the broker's health checks. Concurrent callers share one check and, for a short time, its result.</summary>
 internal sealed class ReadinessProbe(IBroker broker, HttpApiOptions options, TimeProvider clock)

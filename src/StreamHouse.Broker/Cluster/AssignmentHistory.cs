@@ -1,0 +1,64 @@
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Cluster;
+
+/// <summary>The state of a partition.</summary>
+/// <param name="State">The state.</param>
+/// <param name="Epoch">The epoch of its lease.</param>
+/// <param name="Next">The process that should lead it. Null if none can.</param>
+/// <param name="LastLeader">The agent that leads it or led it last. Null if this process has seen none.</param>
+/// <param name="Since">When this process first saw the state.</param>
+/// <param name="MayBeOlder">Whether the state is from before this process's start.</param>
+internal readonly record struct AssignmentMark(
+    AssignmentState State, long Epoch, ClusterNode? Next, string? LastLeader, DateTimeOffset Since, bool MayBeOlder);
+
+/// <summary>Remembers since when each partition is active, moving or offline. Thread-safe.</summary>
+internal sealed class AssignmentHistory(TimeProvider clock)
+{
+    private readonly Lock _lock = new();
+    private volatile ClusterState _state = new(ClusterView.Unknown, new Dictionary<TopicPartition, AssignmentMark>());
+
+    /// <summary>Returns the state of a view, or of a newer one.</summary>
+    public ClusterState At(ClusterView view)
+    {
+        if (view.Version > _state.View.Version)
+        {
+            Observe(view, Assignment.Compute(view));
+        }
+        return _state;
+    }
+
+    /// <summary>Notes a view with its assignment. Ignores a view that is not newer than the last one.</summary>
+    public void Observe(ClusterView view, Dictionary<TopicPartition, ClusterNode> assigned)
+    {
+        lock (_lock)
+        {
+            ClusterState before = _state;
+            if (view.Version <= before.View.Version)
+            {
+                return;
+            }
+            DateTimeOffset now = clock.GetUtcNow();
+            Dictionary<TopicPartition, AssignmentMark> marks = new(before.Marks.Count);
+            foreach (Lease lease in view.Leases)
+            {
+                ClusterNode? leader = lease.Holder is { } holder ? view.Find(holder) : null;
+                ClusterNode? successor = lease.Successor is { } reserved ? view.Find(reserved) : null;
+                ClusterNode? next = successor ?? assigned.GetValueOrDefault(lease.Partition);
+                AssignmentState state = leader is null && successor is null ? AssignmentState.Offline
+                    : next is null || next.Incarnation == leader?.Incarnation ? AssignmentState.Active
+                    : AssignmentState.Moving;
+
+                // Each failed hand-over raises the epoch, but the move is still the same.
+                bool lasts = before.Marks.TryGetValue(lease.Partition, out AssignmentMark last) && last.State == state
+                    && (state == AssignmentState.Moving || last.Epoch == lease.Epoch);
+                marks[lease.Partition] = new AssignmentMark(
+                    state, lease.Epoch, next, leader?.AgentId ?? last.LastLeader, lasts ? last.Since : now,
+                    lasts ? last.MayBeOlder : before.View == ClusterView.Unknown);
+            }
+            _state = new ClusterState(view, marks);
+        }
+    }
+}

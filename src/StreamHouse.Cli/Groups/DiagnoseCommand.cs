@@ -1,0 +1,109 @@
+using System.CommandLine;
+using System.Globalization;
+using StreamHouse.Cli.Shell;
+using StreamHouse.Client;
+
+namespace StreamHouse.Cli.Groups;
+
+/// <summary><c>streamctl group diagnose</c>.</summary>
+internal static class DiagnoseCommand
+{
+    /// <summary>Three times the interval at which Kafka's consumers commit by default.</summary>
+    private static readonly TimeSpan DurationDefault = TimeSpan.FromSeconds(15);
+
+    private static readonly TimeSpan DurationMax = TimeSpan.FromDays(1);
+
+    public static Command Build(GlobalOptions globals, Terminal terminal)
+    {
+        Argument<string> name = GroupCommands.Name();
+        Option<TimeSpan?> duration = new("--for")
+        {
+            Description = "How long to observe the group: longer than the time between its commits. 15s by default",
+            HelpName = "DURATION",
+            CustomParser = result => TimeText.ParseDuration(result),
+        };
+        Option<OutputFormat> output = Output.Option();
+        HelpfulCommand command = new(
+            "diagnose",
+            "Observes a group, and says why it stands still or falls behind",
+            "streamctl group diagnose billing",
+            "streamctl group diagnose billing --for 1m")
+        {
+            name, duration, output,
+        };
+        command.SetAction(async (parse, ct) =>
+        {
+            (string group, TimeSpan time) = (parse.GetValue(name)!, parse.GetValue(duration) ?? DurationDefault);
+            if (time > DurationMax)
+            {
+                throw new CommandException(ExitCode.Usage, "--for must be at most 1d.");
+            }
+            await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
+            GroupSample before = await SampleAsync(client.Admin, group, ct);
+            terminal.Error.WriteLine($"Observing {group} for {TimeText.FormatDuration(time)}.");
+            await Task.Delay(time, terminal.Clock, ct);
+            GroupDiagnosis diagnosis = GroupDiagnosis.Of(before, await SampleAsync(client.Admin, group, ct));
+            if (parse.GetValue(output) == OutputFormat.Json)
+            {
+                WriteJson(terminal, diagnosis);
+            }
+            else
+            {
+                WriteText(terminal, diagnosis);
+            }
+            return ExitCode.Success;
+        });
+        return command;
+    }
+
+    private static async Task<GroupSample> SampleAsync(Admin admin, string group, CancellationToken ct)
+    {
+        try
+        {
+            return new GroupSample(await admin.DescribeGroupAsync(group, ct), await PartitionLag.FindAsync(admin, group, null, ct));
+        }
+        catch (StreamHouseException e) when (e.IsRetriable)
+        {
+            throw new CommandException(
+                ExitCode.Failure, $"The cluster cannot serve group {group}: {e.Message}", "'streamctl cluster status' shows the cause.");
+        }
+    }
+
+    private static void WriteText(Terminal terminal, GroupDiagnosis diagnosis)
+    {
+        string[] columns = ["TOPIC", ">PARTITION", ">OFFSET", ">LAG", ">WRITTEN", ">COMMITTED", "MEMBER"];
+        Output.Table(terminal, columns, diagnosis.Partitions.Select(p => new[]
+        {
+            p.Now.Partition.Topic, Text(p.Now.Partition.Partition), p.Now.Committed is { } offset ? Text(offset) : "none", Text(p.Now.Lag),
+            $"+{Text(p.Written)}", $"+{Text(p.Committed)}", p.Now.Owner?.MemberId ?? "none",
+        }));
+        Output.Text(terminal, $"\n{string.Join('\n', diagnosis.Findings.DefaultIfEmpty("The group keeps up, or is catching up."))}\n");
+    }
+
+    private static void WriteJson(Terminal terminal, GroupDiagnosis diagnosis) => Output.Json(terminal, json =>
+    {
+        json.WriteStartObject();
+        json.WriteStartArray("partitions");
+        foreach (PartitionTrend trend in diagnosis.Partitions)
+        {
+            json.WriteStartObject();
+            json.WriteString("topic", trend.Now.Partition.Topic);
+            json.WriteNumber("partition", trend.Now.Partition.Partition);
+            json.WriteNumber("lag", trend.Now.Lag);
+            json.WriteNumber("recordsWritten", trend.Written);
+            json.WriteNumber("recordsCommitted", trend.Committed);
+            json.WriteString("member", trend.Now.Owner?.MemberId);
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+        json.WriteStartArray("findings");
+        foreach (string finding in diagnosis.Findings)
+        {
+            json.WriteStringValue(finding);
+        }
+        json.WriteEndArray();
+        json.WriteEndObject();
+    });
+
+    private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,27 @@
+namespace StreamHouse.Client.Transport;
+
+/// <summary>Handles the errors of a stream. An iterator cannot catch them around its <c>yield</c>.</summary>
+internal static class StreamErrors
+{
+    /// <summary>Passes the messages on. If the stream breaks, it calls <paramref name="failed"/> before it throws.</summary>
+    public static async IAsyncEnumerable<T> OnFailureAsync<T>(this IAsyncEnumerable<T> messages, Action<StreamHouseException> failed)
+    {
+        await using IAsyncEnumerator<T> stream = messages.GetAsyncEnumerator();
+        while (true)
+        {
+            try
+            {
+                if (!await stream.MoveNextAsync())
+                {
+                    yield break;
+                }
+            }
+            catch (StreamHouseException e)
+            {
+                failed(e);
+                throw;
+            }
+            yield return stream.Current;
+        }
+    }
+}
