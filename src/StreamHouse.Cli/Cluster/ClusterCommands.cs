@@ -38,7 +38,10 @@ internal static class ClusterCommands
 
     private static HelpfulCommand Watch(GlobalOptions globals, Terminal terminal)
     {
-        Option<int?> count = new("--count", "-n") { Description = "Stop after this many events", HelpName = "N" };
+        Option<int?> count = new("--count", "-n")
+        {
+            Description = "Stop after this many events", HelpName = "N", CustomParser = NumberText.ParseOptional<int>,
+        };
         Option<OutputFormat> output = Output.Option();
         HelpfulCommand command = new(
             "watch",

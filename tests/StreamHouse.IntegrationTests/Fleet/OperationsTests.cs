@@ -133,11 +133,11 @@ public sealed class OperationsTests(OperatedFleet shared, S3Server emptyBucket)
     [Fact]
     public async Task A_server_is_not_ready()
     {
-        Api.Database.Cut();
+        (await CliRun.RunAsync(new Uri(Api.Grpc), "agent", "drain", Api.Name)).Output.ShouldContain("reports that it is not ready");
 
         await FindCauseAsync("A server is not ready");
 
-        Api.Database.Heal();
+        await _client.Admin.DrainAgentAsync(Api.Name, undo: true, Ct);
         using HttpCalls http = new(Api.Http);
         await http.UntilFailingAsync([]);
     }
