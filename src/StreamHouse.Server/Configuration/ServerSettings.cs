@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using System.Globalization;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Hosting;
 
@@ -43,7 +44,7 @@ internal sealed class ServerSettings
                 }
                 else if (setting.Section == section && MemoryShares.DefaultOf(setting, memoryBytes) is { } share)
                 {
-                    setting.Property.SetValue(record, share);
+                    setting.Property.SetValue(record, Convert.ChangeType(share, setting.Property.PropertyType, CultureInfo.InvariantCulture));
                 }
             }
             // Invalid settings keep their defaults here, so that one run reports the errors of the other settings too.
