@@ -28,7 +28,6 @@ internal enum ProbeResult
 internal static class ServerProbe
 {
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan PageTimeLimit = TimeSpan.FromSeconds(2);
 
     /// <summary>Probes an address. Takes at most five seconds.</summary>
     /// <exception cref="OperationCanceledException"><paramref name="ct"/> was cancelled.</exception>
@@ -75,7 +74,7 @@ internal static class ServerProbe
     /// <summary>Reads the gRPC address from the start page of a server's HTTP port. Returns null if this is not an HTTP port of StreamHouse.</summary>
     public static async Task<string?> FindGrpcAddressAsync(Uri http, CancellationToken ct)
     {
-        using HttpClient client = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = PageTimeLimit };
+        using HttpClient client = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeLimit };
         client.DefaultRequestHeaders.Accept.ParseAdd("application/json");
         try
         {
