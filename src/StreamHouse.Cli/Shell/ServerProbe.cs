@@ -33,7 +33,6 @@ internal enum ProbeResult
 internal static class ServerProbe
 {
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan PageTimeLimit = TimeSpan.FromSeconds(2);
 
     /// <summary>Probes an address. Takes at most five seconds.</summary>
     /// <exception cref="OperationCanceledException"><paramref name="ct"/> was cancelled.</exception>
@@ -59,8 +58,11 @@ internal static class ServerProbe
         {
             Version = HttpVersion.Version20,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            // A frame with an empty message.
-            Content = new ByteArrayContent(new byte[5]) { Headers = { ContentType = new MediaTypeHeaderValue("application/grpc") } },
+            // A frame that asks for the unknown service "?". For a known one, the server would first check its stores, which may hang.
+            Content = new ByteArrayContent([0, 0, 0, 0, 3, 0x0A, 1, (byte)'?'])
+            {
+                Headers = { ContentType = new MediaTypeHeaderValue("application/grpc") },
+            },
         };
         try
         {
@@ -89,7 +91,7 @@ internal static class ServerProbe
     /// <summary>Reads the gRPC address from the start page of a server's HTTP port. Returns null if this is not an HTTP port of StreamHouse.</summary>
     public static async Task<string?> FindGrpcAddressAsync(Uri http, CancellationToken ct)
     {
-        using HttpClient client = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = PageTimeLimit };
+        using HttpClient client = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeLimit };
         client.DefaultRequestHeaders.Accept.ParseAdd("application/json");
         try
         {
