@@ -9,7 +9,7 @@ internal static class RequestTraces
     /// <summary>Whether a request may get a span. Probes and polls would be noise, and a stream would collect hours of work in one trace.</summary>
     public static bool IsWorthASpan(PathString path) => path.Value?.Split('/') switch
     {
-        ["", "v1", "topics", _, "events"] => false,
+        ["", "v1", "topics", _, "events"] or ["", "v1", "cluster", "events"] => false,
         ["", "v1", ..] => true,
         ["", _, "ProduceStream" or "Subscribe" or "Heartbeat" or "AwaitNews" or "Append" or "Watch"] => false,
         ["", var service, _] => service.StartsWith("streamhouse.", StringComparison.Ordinal),
