@@ -21,8 +21,9 @@ public sealed record LifecycleOptions
     [Range(typeof(TimeSpan), "00:00:00.01", "1.00:00:00")]
     public TimeSpan CollectInterval { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>How often a milestone is stored. Milestones reveal metadata that was restored from an older copy. 1 s to 1 day.</summary>
-    [Range(typeof(TimeSpan), "00:00:01", "1.00:00:00")]
+    /// <summary>How often a milestone is stored. Milestones reveal metadata that was restored from an older copy. 1 s to 3 min.</summary>
+    // The maximum is below DeleteDelay. So a copy that refers to deleted objects is older than the last milestone.
+    [Range(typeof(TimeSpan), "00:00:01", "00:03:00")]
     public TimeSpan MilestoneInterval { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>How often the object store is searched for unreferenced objects. 10 ms to 30 days.</summary>

@@ -53,7 +53,7 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
         Task Repeat(BackgroundLoop loop, Func<TimeSpan> interval, Func<CancellationToken, Task> pass) =>
             loops.RepeatAsync(loop, () => Jitter.Around(interval(), ports.Random), pass, _stop.Token);
 
-        // So an idle process knows whether it can write, and tells the others.
+        // Every process writes a milestone or a probe. So even an idle one knows whether it can write objects.
         async Task WriteSmallObjectAsync(CancellationToken ct)
         {
             bool maintains = await TryHoldAsync(ct);

@@ -6,8 +6,8 @@ using StreamHouse.Broker.Metadata;
 namespace StreamHouse.Broker.Lifecycle;
 
 /// <summary>
-/// Chooses the one process of a fleet that prunes the manifest, collects objects and stores milestones. The lease only saves work: all three are safe if
-/// a paused holder runs them beside its successor.
+/// Chooses the one process of a fleet that prunes the manifest, collects objects and stores milestones. The lease only saves work.
+/// Nothing is harmed if a former holder and its successor do this work at the same time.
 /// </summary>
 internal sealed class MaintenanceLease(IClusterStore store, Leadership leadership, StoreHealth objects, LifecycleOptions options, ILogger logger)
 {
@@ -23,7 +23,8 @@ internal sealed class MaintenanceLease(IClusterStore store, Leadership leadershi
         // Pruning and milestones both renew the lease, so it outlasts a long collection.
         TimeSpan renewal = options.RetentionInterval < options.MilestoneInterval ? options.RetentionInterval : options.MilestoneInterval;
 
-        // A process that cannot write objects leaves the lease to any other. It still works if no other does, because only deleting frees a full store.
+        // A process that cannot write objects lets its lease expire at once, so that any other can take it.
+        // Until one does, this process keeps collecting, because only deleting frees a full store.
         bool isHeld = await store.HoldMaintenanceAsync(leadership.Incarnation, objects.AnyFault is null ? 4 * renewal : TimeSpan.Zero, ct);
         if (Interlocked.Exchange(ref _isHeld, isHeld ? 1 : 0) == 0 && isHeld)
         {

@@ -81,7 +81,7 @@ internal sealed class Milestones(Guid clusterId, IClusterStore metadata, IObject
         }
     }
 
-    // An old milestone that stays does no harm. The process can write, which is what others conclude from a new one.
+    // A failed deletion does no harm. It does not count as a failed write, because the PUT before it succeeded.
     private async Task DeleteAsync(string key, CancellationToken ct)
     {
         try

@@ -10,6 +10,9 @@ internal static partial class Log
     [LoggerMessage(Level = LogLevel.Debug, Message = "The manifest changed while {Key} was merged. The collector will delete the object.")]
     public static partial void Outdated(ILogger logger, string key);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot read {Key} for merging. A later merge tries again. Reason: {Reason}")]
+    public static partial void Refused(ILogger logger, string key, string reason);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "Added {Slices} slices to the old metadata. They were merged after the copy was made.")]
     public static partial void Adopted(ILogger logger, int slices);
 

@@ -16,7 +16,7 @@ public sealed record MergeOptions
     [Range(2, 500)]
     public int ObjectsMin { get; init; } = 32;
 
-    /// <summary>This many new objects are merged at once, before the interval has passed. 2 to 500.</summary>
+    /// <summary>After this many new objects, a merge begins without waiting for the interval. 2 to 500.</summary>
     [Range(2, 500)]
     public int ObjectsMax { get; init; } = 200;
 

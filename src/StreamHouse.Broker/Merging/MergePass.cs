@@ -8,14 +8,20 @@ internal sealed class MergePass(MergeLevel level, MergeOptions options, MergeSer
 {
     private const int PageRows = 1000;
 
-    /// <summary>Objects that are planned at the same time. A partition with several runs needs several objects, which others can share.</summary>
-    private const int PlansMax = 4;
+    // Plans stay open, so that the next partitions can join them. These limits bound their memory and the age of their rows.
+    private const int PlannedRowsMax = 100_000;
+    private const long PlannedFullObjectsMax = 4;
 
     private readonly MergeWriter _writer = new(services);
-    private readonly List<MergePlan> _plans = [];
+    private readonly Queue<MergePlan> _plans = [];
+    private bool _hasFullPage;
+    private bool _hasCommitted;
 
-    /// <summary>Whether a partition had more slices than one pass takes.</summary>
-    public bool HasMore { get; private set; }
+    /// <summary>Whether the pass made progress, but a partition had more slices than one pass takes.</summary>
+    public bool HasMore => _hasFullPage && _hasCommitted;
+
+    private bool HasPlannedTooMuch =>
+        _plans.Sum(p => p.Rows) > PlannedRowsMax || _plans.Sum(p => (long)p.Bytes) > PlannedFullObjectsMax * options.ObjectBytesMax;
 
     /// <summary>Merges the partitions that have at least <paramref name="slicesMin"/> slices to merge.</summary>
     public async Task RunAsync(IEnumerable<MergedPartition> partitions, int slicesMin, CancellationToken ct)
@@ -27,12 +33,13 @@ internal sealed class MergePass(MergeLevel level, MergeOptions options, MergeSer
             {
                 continue;
             }
-            foreach (SliceRun run in SliceRun.Cut(partition, rows, options.OwnObjectBytes))
+            Plan(partition, rows);
+            while (HasPlannedTooMuch)
             {
-                await PlanAsync(run, ct);
+                await MergeAsync(_plans.Dequeue(), ct);
             }
         }
-        foreach (MergePlan plan in _plans)
+        while (_plans.TryDequeue(out MergePlan? plan))
         {
             await MergeAsync(plan, ct);
         }
@@ -51,31 +58,22 @@ internal sealed class MergePass(MergeLevel level, MergeOptions options, MergeSer
         {
             partition.ListedEnd = end;
             partition.MayBeBehind = page.Count == PageRows && free.Length > 0;
-            HasMore |= partition.MayBeBehind;
+            _hasFullPage |= partition.MayBeBehind;
         }
         return [.. free.Where(s => s.Level == level - 1).Select(s => s.Row)];
     }
 
-    private async Task PlanAsync(SliceRun run, CancellationToken ct)
+    private void Plan(MergedPartition partition, IEnumerable<SegmentRow> rows)
     {
-        bool isLarge = run.Bytes >= options.OwnObjectBytes;
-        if (!isLarge && _plans.Exists(p => p.TryAdd(run)))
+        foreach (SliceRun run in SliceRun.Cut(partition, rows, options.OwnObjectBytes))
         {
-            return;
+            if (_plans.FirstOrDefault(p => p.Fits(run)) is not { } plan)
+            {
+                plan = new MergePlan(level, options);
+                _plans.Enqueue(plan);
+            }
+            plan.Add(run);
         }
-        MergePlan plan = new(level, options);
-        plan.TryAdd(run);
-        if (isLarge)
-        {
-            await MergeAsync(plan, ct);
-            return;
-        }
-        if (_plans.Count == PlansMax)
-        {
-            await MergeAsync(_plans[0], ct);
-            _plans.RemoveAt(0);
-        }
-        _plans.Add(plan);
     }
 
     private async Task MergeAsync(MergePlan plan, CancellationToken ct)
@@ -83,22 +81,39 @@ internal sealed class MergePass(MergeLevel level, MergeOptions options, MergeSer
         TimeProvider clock = services.Ports.Clock;
         long began = clock.GetTimestamp();
         bool isCommitted = await _writer.MergeAsync(plan, ct);
+        _hasCommitted |= isCommitted;
         foreach (SliceRun run in plan.Runs)
         {
-            if (isCommitted && run.DamagedUntil is null)
-            {
-                run.Partition.MergedOnce += level == MergeLevel.Last ? -run.Rows.Count : run.Bytes < options.LargeSliceBytes ? 1 : 0;
-                continue;
-            }
-
-            // Continue behind damage. The slices before it stay small until the partition gets a new leader.
-            run.Partition.Cursor = Math.Max(run.Partition.Cursor, run.DamagedUntil ?? 0);
-            run.Partition.MayBeBehind = true;
+            NoteResult(run, isCommitted);
         }
         TimeSpan pause = TimeSpan.FromSeconds((double)plan.Bytes / options.BytesPerSecondMax) - clock.GetElapsedTime(began);
         if (pause > TimeSpan.Zero)
         {
             await Task.Delay(pause, clock, ct);
+        }
+    }
+
+    private void NoteResult(SliceRun run, bool isCommitted)
+    {
+        MergedPartition partition = run.Partition;
+        if (!run.IsReadable)
+        {
+            // This pass merges the rest of the run. Later passes begin after a damaged slice, but try a refused one again.
+            Plan(partition, run.ReadableRows);
+            partition.Cursor = Math.Max(partition.Cursor, run.DamagedUntil);
+            partition.MayBeBehind = true;
+        }
+        else if (!isCommitted)
+        {
+            partition.MayBeBehind = true;
+        }
+        else if (level == MergeLevel.Last)
+        {
+            partition.MergedOnce -= run.Rows.Count;
+        }
+        else if (run.Bytes < options.LargeSliceBytes)
+        {
+            partition.MergedOnce++;
         }
     }
 }

@@ -12,7 +12,7 @@ internal sealed class MergePlan(MergeLevel level, MergeOptions options)
     private const int RunsMax = 1000;
 
     private readonly List<SliceRun> _runs = [];
-    private int _rows;
+    private readonly HashSet<MergedPartition> _partitions = [];
 
     public MergeLevel Level => level;
 
@@ -21,22 +21,25 @@ internal sealed class MergePlan(MergeLevel level, MergeOptions options)
     /// <summary>Length of all runs together.</summary>
     public int Bytes { get; private set; }
 
-    /// <summary>Adds a run if it fits. The first run always does. Runs must come partition by partition.</summary>
-    public bool TryAdd(SliceRun run)
+    /// <summary>Number of manifest rows in all runs together.</summary>
+    public int Rows { get; private set; }
+
+    /// <summary>Adds the first run, or one that <see cref="Fits"/>.</summary>
+    public void Add(SliceRun run)
     {
-        if (_runs.Count > 0 && !Fits(run))
-        {
-            return false;
-        }
         _runs.Add(run);
-        _rows += run.Rows.Count;
+        _partitions.Add(run.Partition);
+        Rows += run.Rows.Count;
         Bytes += run.Bytes;
-        return true;
     }
 
-    // An object has at most one slice of a partition. It stays until all its slices have expired, so the last level mixes only equal retention times.
-    private bool Fits(SliceRun run) =>
-        run.Partition != _runs[^1].Partition
-        && Bytes + run.Bytes <= options.ObjectBytesMax && _rows + run.Rows.Count <= RowsMax && _runs.Count < RunsMax
-        && (level != MergeLevel.Last || run.Partition.AgeMax == _runs[0].Partition.AgeMax);
+    /// <summary>Whether a run can join the others. An object has at most one slice of a partition.</summary>
+    public bool Fits(SliceRun run) =>
+        !_partitions.Contains(run.Partition)
+        && Math.Max(run.Bytes, _runs[0].Bytes) < options.OwnObjectBytes
+        && Bytes + run.Bytes <= options.ObjectBytesMax && Rows + run.Rows.Count <= RowsMax && _runs.Count < RunsMax
+        && LifetimeOf(run) == LifetimeOf(_runs[0]);
+
+    // An object stays until its last slice is gone, so its slices should live equally long. Null means that the slice lives until its second merge.
+    private long? LifetimeOf(SliceRun run) => level == MergeLevel.Last || run.Bytes >= options.LargeSliceBytes ? run.Partition.AgeMax : null;
 }

@@ -13,7 +13,7 @@ internal sealed class MergeWriter(MergeServices services)
     private readonly RunReader _reader = new(services);
     private readonly ILogger _logger = services.Ports.Loggers.CreateLogger<Merger>();
 
-    /// <summary>Merges those runs of a plan that have no damage.</summary>
+    /// <summary>Merges those runs of a plan that can be read.</summary>
     /// <returns>False if nothing was committed.</returns>
     public async Task<bool> MergeAsync(MergePlan plan, CancellationToken ct)
     {
@@ -44,7 +44,7 @@ internal sealed class MergeWriter(MergeServices services)
                 at += run.Bytes;
             }
             await _reader.ReadAsync(plan.Runs, ct);
-            SliceRun[] runs = [.. plan.Runs.Where(r => r.DamagedUntil is null)];
+            SliceRun[] runs = [.. plan.Runs.Where(r => r.IsReadable)];
             if (runs.Length == 0)
             {
                 return null;

@@ -54,7 +54,7 @@ internal sealed class Merger(LedPartitions led, MergeOptions options, MergeServi
         MergePass first = new(MergeLevel.First, options, services);
         try
         {
-            // After new uploads, even a single slice moves. Otherwise it would keep its whole object from being deleted.
+            // After new uploads, even a single slice is merged. Otherwise it would keep its whole object from being deleted.
             await first.RunAsync(due, slicesMin: hasNew ? 1 : options.ObjectsMin, ct);
         }
         catch
@@ -85,6 +85,7 @@ internal sealed class Merger(LedPartitions led, MergeOptions options, MergeServi
         bool hasMore = false;
         while (true)
         {
+            // With a backlog, the pause is 100 ms by default.
             await _due.WaitAsync(hasMore ? options.Interval / 600 : options.Interval);
             ct.ThrowIfCancellationRequested();
             services.Recent.Drop(options.Interval * IntervalsKept);
@@ -92,7 +93,7 @@ internal sealed class Merger(LedPartitions led, MergeOptions options, MergeServi
         }
     }
 
-    // Uploads store their slices in the same order, so the partitions of one merged object are neighbours in each source.
+    // Uploads sort their slices in this order too. So a merge finds its slices next to each other in each uploaded object.
     private List<MergedPartition> ListPartitions()
     {
         _partitions = led.Visible.Where(w => w.Durability == Durability.Object && w.IsOpen && w.Describe().TieredEndOffset > 0)

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Partitions;
 
@@ -9,7 +10,14 @@ internal sealed class RunReader(MergeServices services)
 {
     private const int ObjectsAtOnce = 8;
 
-    /// <summary>Reads all runs. A damaged slice is reported, and noted in its run.</summary>
+    /// <summary>If the store refuses more objects than this, the whole store counts as failing.</summary>
+    private const int RefusedObjectsMax = 8;
+
+    private readonly Lock _lock = new();
+    private readonly HashSet<Guid> _refused = [];
+    private readonly ILogger _logger = services.Ports.Loggers.CreateLogger<Merger>();
+
+    /// <summary>Reads all runs. A slice that cannot be read is reported, and noted in its run.</summary>
     /// <exception cref="ObjectStoreException">The store failed.</exception>
     public async Task ReadAsync(IReadOnlyList<SliceRun> runs, CancellationToken ct)
     {
@@ -17,7 +25,7 @@ internal sealed class RunReader(MergeServices services)
 
         // Usually the last snapshot of a run has all producers. If it has only changes, the other snapshots are needed too.
         await ReadObjectsAsync(
-            runs.Where(run => !run.HasAllProducers && run.DamagedUntil is null)
+            runs.Where(run => !run.HasAllProducers && run.IsReadable)
                 .SelectMany(run => run.Rows.SkipLast(1).Select(row => new Part(run, row, Batches: default, NeedsProducers: true))),
             ct);
     }
@@ -74,7 +82,25 @@ internal sealed class RunReader(MergeServices services)
         catch (Exception e) when (e is SegmentFormatException or ObjectNotFoundException)
         {
             services.Damaged.Report(current, e.Message);
-            Array.ForEach(parts, part => part.Run.NoteDamage(part.Row));
+            Array.ForEach(parts, part => part.Run.NoteUnreadable(part.Row, isDamaged: true));
+        }
+        catch (ObjectStoreException e)
+        {
+            if (CountRefused(current.ObjectId) > RefusedObjectsMax)
+            {
+                throw;
+            }
+            Log.Refused(_logger, current.Key, e.Message);
+            Array.ForEach(parts, part => part.Run.NoteUnreadable(part.Row, isDamaged: false));
+        }
+    }
+
+    private int CountRefused(Guid objectId)
+    {
+        lock (_lock)
+        {
+            _refused.Add(objectId);
+            return _refused.Count;
         }
     }
 

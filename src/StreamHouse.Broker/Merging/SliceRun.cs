@@ -14,6 +14,7 @@ internal sealed class SliceRun(MergedPartition partition)
     private readonly Lock _lock = new();
     private readonly List<SegmentRow> _rows = [];
     private readonly Dictionary<long, ProducerEntry> _producers = [];
+    private readonly HashSet<long> _unreadable = [];
 
     public MergedPartition Partition => partition;
 
@@ -28,15 +29,21 @@ internal sealed class SliceRun(MergedPartition partition)
     /// <summary>Whether one of the added snapshots was complete.</summary>
     public bool HasAllProducers { get; private set; }
 
-    /// <summary>End offset of the last slice that is missing or damaged. Null if there is none.</summary>
-    public long? DamagedUntil { get; private set; }
+    /// <summary>End offset of the last slice that is missing or damaged. 0 if there is none.</summary>
+    public long DamagedUntil { get; private set; }
+
+    /// <summary>False once the read of a slice has failed.</summary>
+    public bool IsReadable => _unreadable.Count == 0;
+
+    /// <summary>The slices whose reads have not failed.</summary>
+    public IEnumerable<SegmentRow> ReadableRows => _rows.Where(r => !_unreadable.Contains(r.BaseOffset));
 
     /// <summary>The compression of all slices together. Null if it is unknown for one of them.</summary>
     public SliceCompression? Compression => _rows.Select(r => r.Compression).Aggregate((sum, next) => (sum, next) is ({ } a, { } b)
         ? new SliceCompression(a.CodecBits | b.CodecBits, a.UncompressedLength + b.UncompressedLength)
         : null);
 
-    /// <summary>The producer state of the merged slice. It says the same as the added snapshots together.</summary>
+    /// <summary>The producer state of the merged slice: the newest entry of each producer in the added snapshots.</summary>
     public ProducerSnapshot Producers => new([.. _producers.Values.OrderBy(LastOffset)], isPartial: !HasAllProducers);
 
     /// <summary>Cuts slices, in offset order, into runs. A run ends once it has <paramref name="fullBytes"/>.</summary>
@@ -72,11 +79,12 @@ internal sealed class SliceRun(MergedPartition partition)
     }
 
     /// <summary>Notes that a slice cannot be read. Thread-safe.</summary>
-    public void NoteDamage(SegmentRow row)
+    public void NoteUnreadable(SegmentRow row, bool isDamaged)
     {
         lock (_lock)
         {
-            DamagedUntil = Math.Max(DamagedUntil ?? 0, row.EndOffset);
+            _unreadable.Add(row.BaseOffset);
+            DamagedUntil = Math.Max(DamagedUntil, isDamaged ? row.EndOffset : 0);
         }
     }
 

@@ -6,7 +6,7 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Segments;
 
 /// <summary>
-/// Caches manifest pages of the most recently read partitions. Rows never change, so a cached row becomes stale only when it is removed. A reader
+/// Caches manifest pages of the most recently read partitions. A cached row becomes stale when retention or a merge removes it. A reader
 /// whose object is gone calls <see cref="Forget"/> and looks again.
 /// </summary>
 internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions options)

@@ -25,7 +25,7 @@ internal static class MergeSql
     /// <exception cref="MergeOutdatedException">The transaction must be rolled back.</exception>
     public static bool Commit(SqlSession session, MergeCommit merge)
     {
-        // A row is only ever replaced by one of a higher level. So if the number of rows is the same, they are the rows that the merge has read.
+        // Counting the removed rows is enough to notice a change: pruning leaves fewer rows, and another merge leaves rows of a higher level.
         MergedSlice[] slices = [.. merge.Slices.OrderBy(s => s.Slice.Partition, TopicPartition.KeyOrder)];
         int[] removed = session.ExecuteMany(
             $"DELETE FROM segments WHERE {OnePartition} AND base_offset >= @base AND base_offset < @end AND end_offset <= @end AND level = @level",

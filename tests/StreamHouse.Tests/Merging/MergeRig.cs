@@ -4,6 +4,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.Merging;
@@ -36,6 +37,10 @@ internal static class MergeRig
 
     /// <summary>The end offsets of the first partition's slices.</summary>
     public static async Task<long[]> EndsAsync(this EngineRig rig, TopicDescription topic) => [.. (await rig.RowsAsync(topic)).Select(r => r.EndOffset)];
+
+    /// <summary>Runs SQL statements in one transaction.</summary>
+    public static Task<int> ExecuteAsync(this EngineRig rig, params string[] statements) =>
+        ((SqlMetadataStore)rig.Store).Executor.WriteAsync(session => statements.Sum(sql => session.Execute(sql)), CancellationToken.None);
 
     /// <summary>Deletes the replaced objects without the collector's delay.</summary>
     public static async Task CollectAsync(this EngineRig rig)

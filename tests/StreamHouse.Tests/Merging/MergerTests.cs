@@ -3,7 +3,6 @@ using StreamHouse.Broker.Producers;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Engine;
 using static StreamHouse.Tests.Merging.MergeRig;
 
@@ -145,7 +144,7 @@ public sealed class MergerTests
     [InlineData("flipped")]
     [InlineData("cut")]
     [InlineData("missing")]
-    public async Task A_damaged_object_stays_and_merging_continues_behind_it(string damage)
+    public async Task A_damaged_object_stays_and_merging_continues_after_it(string damage)
     {
         await using EngineRig rig = await EngineRig.StartAsync(ByHand);
         TopicDescription topic = await rig.CreateTopicAsync("t", 1, Durability.Object);
@@ -207,7 +206,7 @@ public sealed class MergerTests
         TopicDescription byAge = await rig.CreateTopicAsync("age", 1, Durability.Object, ("retention.ms", "600000"));
         await rig.FillAsync(bySize, 7, new string('x', 1000));
         await rig.FillAsync(byAge, 7);
-        await ExecuteAsync(rig, "UPDATE segments SET committed_at = 1000000 + base_offset * 40000");
+        await rig.ExecuteAsync("UPDATE segments SET committed_at = 1000000 + base_offset * 40000");
 
         await rig.MergeAsync();
 
@@ -227,7 +226,7 @@ public sealed class MergerTests
         await rig.MergeAsync();
         await rig.Append(topic, EngineRig.Batch(["mine"], producer: 7, sequence: 0));
         List<string> before = await rig.ReadAllAsync(topic);
-        await ExecuteAsync(rig, [.. tables.Select(t => $"CREATE TABLE saved_{t} AS SELECT * FROM {t}")]);
+        await rig.ExecuteAsync([.. tables.Select(t => $"CREATE TABLE saved_{t} AS SELECT * FROM {t}")]);
         await rig.RestartAsync();
         for (int i = 0; i < laterMerges; i++)
         {
@@ -236,7 +235,7 @@ public sealed class MergerTests
         }
         await rig.CollectAsync();
 
-        await ExecuteAsync(rig, [.. tables.SelectMany(t => new[] { $"DELETE FROM {t}", $"INSERT INTO {t} SELECT * FROM saved_{t}" })]);
+        await rig.ExecuteAsync([.. tables.SelectMany(t => new[] { $"DELETE FROM {t}", $"INSERT INTO {t} SELECT * FROM saved_{t}" })]);
         rig.NextOptions = ByHand with { AcceptOldMetadata = true };
         await rig.RestartAsync();
 
@@ -245,7 +244,4 @@ public sealed class MergerTests
         (await rig.Append(topic, EngineRig.Batch(["mine"], producer: 7, sequence: 0))).BaseOffset.ShouldBe(5);
         (await rig.AppendAsync(topic, "new")).ShouldBe(after.Count);
     }
-
-    private static Task<int> ExecuteAsync(EngineRig rig, params string[] statements) =>
-        ((SqlMetadataStore)rig.Store).Executor.WriteAsync(session => statements.Sum(sql => session.Execute(sql)), Ct);
 }
