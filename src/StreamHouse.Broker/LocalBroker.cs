@@ -83,7 +83,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         Uploads = new Uploaders(options.LocalUploadsInForce, options.ObjectUploads, uploads, OnFault);
         AppendTimeouts timeouts = new(ports.Clock, options.Tail.WaitTimeout, _loops);
         BatchIntake intake = new(
-            new BatchValidator(ports.Clock, options.DecompressedBatchBytesMax), buffers, options.DecompressedBatchBytesMax);
+            new BatchValidator(ports.Clock, options.DecompressedBatchBytesMax), buffers, options.DecompressedBatchBytesMax, ports.Tracer);
         ProducerExpiry producers = new(ports.Clock);
         PartitionServices services = new(
             ports.Clock, _nodeLog, new SlabArena(buffers), _memory, new AppendAdmission(_nodeLog, _memory, _storage, timeouts, Uploads.Flush),
@@ -138,7 +138,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             _topics.AwaitLeaders = _member.AwaitLeadersAsync;
             _topics.Announce = ports.PeerCalls is { } peers ? new TopicAnnouncer(peers, cluster, shared).AnnounceAsync : null;
             Groups = _forwarder is null ? shards : new RemoteGroups(shards, _forwarder);
-            admin = new ClusterAdmin(ports.Metadata, cluster, shared, ports.Clock);
+            admin = new ClusterAdmin(ports.Metadata, cluster, keeper.History, shared, ports.Clock);
         }
         else
         {
@@ -147,7 +147,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             {
                 IsOfThisLog = IsOfThisLogAsync,
             };
-            admin = new LoneServer(_leadership, _catalog, _led);
+            admin = new LoneServer(_leadership, _catalog, _led, _storage, ports.Clock);
             _sole = sole is null ? null : new SoleSession(
                 ports.Metadata, sole, start.Incarnation, start.RegisteredAt, ports.Clock, _loops, OnFault, ports.Loggers.CreateLogger<SoleSession>());
         }
@@ -162,11 +162,11 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         if (followed is not null)
         {
             _led.BeforeLeaving = followed.TakeOver;
-            followerReads = new FollowerReads(
-                followed, new FetchCoordinator(followed.FindReadable, _catalog.ExplainNotLed, tiered, barrier, ports.Clock, ports.Metrics, options.Fetch));
+            followerReads = new FollowerReads(followed, new FetchCoordinator(
+                followed.FindReadable, _catalog.ExplainNotLed, tiered, barrier, ports.Clock, ports.Metrics, options.Fetch, ports.Tracer));
         }
         Func<TopicPartition, IReadablePartition?> find = _forwarder is null || followed is null ? _led.Find : followed.Find;
-        FetchCoordinator fetches = new(find, _catalog.ExplainNotLed, tiered, barrier, ports.Clock, ports.Metrics, options.Fetch);
+        FetchCoordinator fetches = new(find, _catalog.ExplainNotLed, tiered, barrier, ports.Clock, ports.Metrics, options.Fetch, ports.Tracer);
         LinearizableReads linearizable = new(find, barrier, fetches, ports.Clock, options.Break);
         OffsetFinder offsets = new(tiered, _epochs, ports.Clock);
         _requests = new LocalPartitions(
@@ -175,7 +175,8 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             start.ClusterId, ports, _catalog, _forwarder, followed, followerReads, linearizable, offsets, _epochs, marks);
         Peer = new PeerRequests(_requests.Append, _led, slices, ports.Clock, options.Break);
         Cluster = new LocalCluster(cluster, _member, admin, _settings);
-        HealthMonitor health = new(ports, CheckMetadataAsync, _storage, _memory, _catalog, agents);
+        HealthMonitor health = new(
+            ports, CheckMetadataAsync, _storage, _memory, _catalog, agents, () => cluster?.View.Find(_leadership.Incarnation));
         Server = new LocalServer(options, _leadership, ports.Metadata, health, _catalog, _led, marks, Describe, forwardsAll: _forwarder is not null);
         _nodeLog.SpaceChanged += _memory.WakeWaiters;
     }

@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Text.Json;
+using StreamHouse.Rpc.Tls;
 
 namespace StreamHouse.Cli.Shell;
 
@@ -13,6 +15,9 @@ internal enum ProbeResult
 
     /// <summary>Something else, for example the HTTP or the Kafka port.</summary>
     SomethingElse,
+
+    /// <summary>A server whose certificate is not accepted.</summary>
+    Untrusted,
 
     /// <summary>No process listens there.</summary>
     Refused,
@@ -28,22 +33,36 @@ internal enum ProbeResult
 internal static class ServerProbe
 {
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan PageTimeLimit = TimeSpan.FromSeconds(2);
 
     /// <summary>Probes an address. Takes at most five seconds.</summary>
     /// <exception cref="OperationCanceledException"><paramref name="ct"/> was cancelled.</exception>
-    public static async Task<ProbeResult> RunAsync(Uri address, CancellationToken ct)
+    public static async Task<ProbeResult> RunAsync(Uri address, TlsFiles tls, CancellationToken ct)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
         limit.CancelAfter(TimeLimit);
         using SocketsHttpHandler handler = new() { UseProxy = false, AllowAutoRedirect = false };
+        bool isUntrusted = false;
+        if (address.Scheme == Uri.UriSchemeHttps)
+        {
+            TlsCredentials credentials = tls.Read();
+            handler.SslOptions.ClientCertificateContext = credentials.Own;
+            handler.SslOptions.CertificateChainPolicy = credentials.CreatePolicy();
+            handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, errors) =>
+            {
+                isUntrusted = errors != SslPolicyErrors.None;
+                return !isUntrusted;
+            };
+        }
         using HttpMessageInvoker http = new(handler);
         using HttpRequestMessage request = new(HttpMethod.Post, new Uri(address, "/grpc.health.v1.Health/Check"))
         {
             Version = HttpVersion.Version20,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            // A frame with an empty message.
-            Content = new ByteArrayContent(new byte[5]) { Headers = { ContentType = new MediaTypeHeaderValue("application/grpc") } },
+            // A frame that asks for the unknown service "?". For a known one, the server would first check its stores, which may hang.
+            Content = new ByteArrayContent([0, 0, 0, 0, 3, 0x0A, 1, (byte)'?'])
+            {
+                Headers = { ContentType = new MediaTypeHeaderValue("application/grpc") },
+            },
         };
         try
         {
@@ -60,7 +79,7 @@ internal static class ServerProbe
                 HttpRequestError.ConnectionError => e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused }
                     ? ProbeResult.Refused
                     : ProbeResult.Silent,
-                _ => ProbeResult.SomethingElse,
+                _ => isUntrusted ? ProbeResult.Untrusted : ProbeResult.SomethingElse,
             };
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
@@ -72,7 +91,7 @@ internal static class ServerProbe
     /// <summary>Reads the gRPC address from the start page of a server's HTTP port. Returns null if this is not an HTTP port of StreamHouse.</summary>
     public static async Task<string?> FindGrpcAddressAsync(Uri http, CancellationToken ct)
     {
-        using HttpClient client = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = PageTimeLimit };
+        using HttpClient client = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeLimit };
         client.DefaultRequestHeaders.Accept.ParseAdd("application/json");
         try
         {
