@@ -145,10 +145,14 @@ internal sealed record ClusterProcess(string Agent, LocalBroker Broker, FaultyMe
         }
     }
 
+    /// <summary>Makes the member's session outlast the test. The clock is real, and the member sends no heartbeats.</summary>
+    public static JoinRequest Lasting(JoinRequest request) =>
+        request with { SessionTimeout = TimeSpan.FromMinutes(5), RebalanceTimeout = TimeSpan.FromMinutes(5) };
+
     /// <summary>Makes the group stable with one member.</summary>
     public async Task<MemberIdentity> JoinAsync(string group)
     {
-        JoinResult joined = await Groups.JoinAsync(GroupRig.Request() with { Group = group }, CancellationToken.None).Soon();
+        JoinResult joined = await Groups.JoinAsync(Lasting(GroupRig.Request() with { Group = group }), CancellationToken.None).Soon();
         joined.Error.ShouldBe(BrokerErrorCode.None, joined.Message);
         MemberIdentity member = GroupRig.Identity(joined);
         SyncResult synced = await Groups.SyncAsync(

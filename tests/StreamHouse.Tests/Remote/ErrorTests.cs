@@ -68,7 +68,7 @@ public sealed class ErrorTests : IAsyncLifetime
             GroupRig.Request() with { Group = "subscribed", Protocols = [new StreamHouse.Contracts.Groups.GroupProtocol("range", subscription)] },
         })
         {
-            (await _agent.Groups.JoinAsync(request, Ct).Soon()).Error.ShouldBe(BrokerErrorCode.None);
+            (await _agent.Groups.JoinAsync(ClusterProcess.Lasting(request), Ct).Soon()).Error.ShouldBe(BrokerErrorCode.None);
         }
     }
 
