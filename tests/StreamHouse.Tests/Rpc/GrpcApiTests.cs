@@ -185,11 +185,28 @@ public sealed class GrpcApiTests
             await Task.Delay(i % 5, Ct);
         }
 
+        await server.StopAsync(); // Otherwise a late request could rent a buffer after the wait.
         long began = Stopwatch.GetTimestamp();
         while (_broker.Buffers.Bytes > 0 && Stopwatch.GetElapsedTime(began) < TimeSpan.FromSeconds(10))
         {
             await Task.Delay(10, Ct);
         }
+        _broker.Buffers.Bytes.ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task Buffer_is_released_if_the_stream_is_reset_while_its_request_is_decoded()
+    {
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(_broker, configure: app => app.Use((context, next) =>
+        {
+            context.Features.Set<IRequestBodyPipeFeature>(new ResetBody(context.Request.BodyReader));
+            return next(context);
+        }));
+        using AsyncDuplexStreamingCall<ProduceStreamRequest, ProduceStreamResponse> call = ProduceStream(server);
+
+        _ = call.RequestStream.WriteAsync(RequestOf(1, Batch()), Ct);
+
+        await Should.ThrowAsync<RpcException>(call.ResponseStream.MoveNext(Ct));
         _broker.Buffers.Bytes.ShouldBe(0);
     }
 
@@ -246,6 +263,28 @@ public sealed class GrpcApiTests
         using RecordBatchBuilder builder = new();
         builder.Add(1_700_000_000_000, OptionalBytes.Null, "value"u8);
         return builder.Build(RecordBatchOptions.Default).ToArray();
+    }
+
+    /// <summary>Fails when a whole message is consumed, as Kestrel's reader does after a reset.</summary>
+    private sealed class ResetBody(PipeReader inner) : PipeReader, IRequestBodyPipeFeature
+    {
+        public PipeReader Reader => this;
+
+        public override void AdvanceTo(SequencePosition consumed)
+        {
+            inner.AdvanceTo(consumed);
+            throw new IOException("The client has reset the stream.");
+        }
+
+        public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) => inner.AdvanceTo(consumed, examined);
+
+        public override void CancelPendingRead() => inner.CancelPendingRead();
+
+        public override void Complete(Exception? exception = null) => inner.Complete(exception);
+
+        public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default) => inner.ReadAsync(cancellationToken);
+
+        public override bool TryRead(out ReadResult result) => inner.TryRead(out result);
     }
 
     private sealed class CountingBody(IHttpResponseBodyFeature inner, Action onFlush) : IHttpResponseBodyFeature

@@ -3,6 +3,7 @@ using Grpc.Core;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Rpc.Peer.V1;
 using StreamHouse.Rpc.Wire;
+using StreamHouse.Server.Grpc;
 
 namespace StreamHouse.Server.Fleet.Peers;
 
@@ -13,7 +14,9 @@ internal sealed record IncomingAppend(AppendRequest Message, BufferSlice Batch) 
 {
     /// <summary>Creates the codec. It copies a received request once, to a buffer of the engine.</summary>
     public static Marshaller<IncomingAppend> CodecOf(BufferPool buffers) =>
-        new(static (_, _) => throw new NotSupportedException("Only senders encode requests."), context => Read(context, buffers));
+        new(
+            static (_, _) => throw new NotSupportedException("Only senders encode requests."),
+            context => UnclaimedRequest.Hold(Read(context, buffers)));
 
     /// <inheritdoc/>
     public void Dispose() => Batch.Owner.Release();

@@ -53,6 +53,7 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
         Channel<AppendResponse> done = Channel.CreateUnbounded<AppendResponse>(new() { SingleReader = true });
         using SemaphoreSlim room = new(UnansweredMax);
         Task answering = AnswerAsync(done.Reader, new ResponseBuffer<AppendResponse>(responses, context), room);
+        using UnclaimedRequest unclaimed = UnclaimedRequest.Watch();
         List<Task> open = [];
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
         try
@@ -60,7 +61,7 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
             // Senders keep the stream open, so this server must end it when it shuts down.
             while (await requests.MoveNext(end.Token))
             {
-                using IncomingAppend request = requests.Current;
+                using IncomingAppend request = unclaimed.Claim(requests.Current);
                 await room.WaitAsync(end.Token);
                 Task<AppendResult> append = peer.Append(PeerMessages.IdOf(request.Message.Sender), PeerMessages.Of(request));
                 if (open.Count > 2 * (UnansweredMax - room.CurrentCount))

@@ -14,7 +14,9 @@ internal sealed record IncomingProduce(ProduceRequest Message, BufferSlice? Batc
 {
     /// <summary>Creates the codec for the requests of ProduceStream. It copies a received request once, to a buffer of the engine.</summary>
     public static Marshaller<IncomingProduce> CodecOf(BufferPool buffers) =>
-        new(static (_, _) => throw new NotSupportedException("Only clients send requests."), context => Read(context, buffers));
+        new(
+            static (_, _) => throw new NotSupportedException("Only clients send requests."),
+            context => UnclaimedRequest.Hold(Read(context, buffers)));
 
     /// <summary>Copies the batch of a received message to a buffer of the engine.</summary>
     public static IncomingProduce Copy(ProduceRequest message, BufferPool buffers)

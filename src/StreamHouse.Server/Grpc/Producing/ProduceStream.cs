@@ -46,10 +46,11 @@ internal sealed class ProduceStream(
 
     private async Task ReadAsync(CancellationToken stopping)
     {
+        using UnclaimedRequest unclaimed = UnclaimedRequest.Watch();
         using Appender appender = new(broker, clock);
         while (await _pending.WaitForRoomAsync() && await requests.MoveNext(stopping))
         {
-            using IncomingProduce request = requests.Current;
+            using IncomingProduce request = unclaimed.Claim(requests.Current);
             long arrived = clock.GetTimestamp();
             ProduceRequest message = request.Message;
             await LearnAsync(message.Topic, TopicLookup.IdOf(message.TopicId));
