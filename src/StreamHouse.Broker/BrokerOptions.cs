@@ -1,6 +1,7 @@
 using System.ComponentModel.DataAnnotations;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
+using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
@@ -65,6 +66,12 @@ public sealed record BrokerOptions
 
     /// <summary>Limits of consumer groups.</summary>
     public GroupOptions Groups { get; init; } = new();
+
+    /// <summary>Limits of metrics.</summary>
+    public MetricsOptions Metrics { get; init; } = new();
+
+    /// <summary>Prices in cost reports.</summary>
+    public CostOptions Cost { get; init; } = new();
 
     /// <summary>Settings of retention and garbage collection.</summary>
     public LifecycleOptions Lifecycle { get; init; } = new();

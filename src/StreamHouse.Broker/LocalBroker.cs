@@ -6,6 +6,7 @@ using StreamHouse.Broker.Health;
 using StreamHouse.Broker.Leases;
 using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Producers;
@@ -168,7 +169,10 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         Peer = new PeerRequests(_requests.Append, _led, slices, ports.Clock, options.Break);
         Cluster = new LocalCluster(cluster, _member, admin, _settings);
         HealthMonitor health = new(ports, CheckMetadataAsync, _storage, _memory, _catalog, agents);
-        Server = new LocalServer(options, _leadership, ports.Metadata, health, _catalog, _led, marks, Describe, forwardsAll: _forwarder is not null);
+        CostAccounts cost = new(ports.Metadata, ports.Metrics.Usage, _catalog, options.Cost, start.Incarnation, shared?.AgentGroup);
+        Monitor = new EngineMonitor(Observe(options.Metrics, shared ?? sole, cluster), cost, _memory, Uploads);
+        Server = new LocalServer(
+            options, _leadership, ports.Metadata, health, _catalog, _led, marks, cost, Describe, forwardsAll: _forwarder is not null);
         _nodeLog.SpaceChanged += _memory.WakeWaiters;
     }
 
@@ -195,6 +199,9 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
 
     /// <inheritdoc/>
     public IServerInfo Server { get; }
+
+    /// <summary>Measures load, lag and usage.</summary>
+    public EngineMonitor Monitor { get; }
 
     /// <summary>
     /// Completes with the cause when the node log, the metadata store or the uploads have failed permanently. The process must then exit without
@@ -361,6 +368,21 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
     // Whether the leader epoch of a committed offset can belong to this cluster's log.
     private Task<bool> IsOfThisLogAsync(GroupOffset offset, CancellationToken ct) => StorageFaults.TranslateAsync(
         () => _epochs.AreOfOneLogAsync(offset.Partition, _led.Find(offset.Partition), offset.LeaderEpoch, offset.Offset, ct));
+
+    private TopicGauges Observe(MetricsOptions options, ClusterMembership? me, ClusterFollower? cluster)
+    {
+        TopicGauges topics = new(_ports.Metadata, _catalog, _led, _leadership, options);
+        topics.Observe(_ports.Metrics, me?.AgentId ?? "");
+        if (me is not null)
+        {
+            FleetGauges.ObserveSession(_ports.Metrics, me, () => _member?.SinceRenewal ?? _sole!.SinceRenewal);
+        }
+        if (me is not null && cluster is not null)
+        {
+            FleetGauges.ObserveMember(_ports.Metrics, me, cluster, _led, _forwarder);
+        }
+        return topics;
+    }
 
     private void ClosePartitions()
     {

@@ -198,6 +198,10 @@ public sealed class Admin : IAdmin
     }
 
     /// <inheritdoc/>
+    public async Task<CostInfo> GetCostAsync(int hours = 24, CancellationToken ct = default) =>
+        Conversions.ToCost(await _caller.CallAsync(AdminService.GetCost, new GetCostRequest { Hours = hours }, isRepeatable: true, ct));
+
+    /// <inheritdoc/>
     public async Task<ServerStatus> GetStatusAsync(CancellationToken ct = default) =>
         Conversions.ToStatus(await _caller.CallAsync(AdminService.GetStatus, new GetStatusRequest(), isRepeatable: true, ct));
 

@@ -66,6 +66,11 @@ public interface IAdmin
     /// </exception>
     Task DeleteGroupAsync(string group, CancellationToken ct = default);
 
+    /// <summary>Reports what each topic costs, on all servers of the agent group together.</summary>
+    /// <param name="hours">Full hours to count besides the current one: 1 to 744.</param>
+    /// <param name="ct">Cancels the call.</param>
+    Task<CostInfo> GetCostAsync(int hours = 24, CancellationToken ct = default);
+
     /// <summary>Lists the slices of objects that hold a topic's records, by partition and offset.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="partition">Lists only this partition; null lists all.</param>

@@ -27,6 +27,11 @@ public interface IServerInfo
 
     /// <summary>Measures what the stores hold: the objects in use, and the lag of consumer groups.</summary>
     Task<BrokerUsage> MeasureUsageAsync(CancellationToken ct);
+
+    /// <summary>Reports what each topic of this server's agent group costs.</summary>
+    /// <param name="hours">Full hours to count besides the current one: 1 to <see cref="CostReport.HoursMax"/>.</param>
+    /// <param name="ct">Cancels the call.</param>
+    Task<CostReport> MeasureCostAsync(int hours, CancellationToken ct);
 }
 
 /// <summary>Limits and defaults of a server.</summary>

@@ -14,7 +14,7 @@ internal sealed class ProcessSession(
     private readonly Lock _lock = new();
     private IReadOnlyDictionary<string, string> _endpoints = new Dictionary<string, string>();
     private HashSet<Guid> _unreachableTold = [];
-    private long _renewedAt;
+    private long _renewedAt = clock.GetTimestamp();
     private bool _registered;
     private bool _wasRegistered;
 
@@ -29,6 +29,9 @@ internal sealed class ProcessSession(
             }
         }
     }
+
+    /// <summary>Time since the last successful renewal was sent, or since the start.</summary>
+    public TimeSpan SinceRenewal => clock.GetElapsedTime(Interlocked.Read(ref _renewedAt));
 
     /// <summary>Registers the current incarnation for the first time.</summary>
     /// <param name="endpoints">See <see cref="Session.Endpoints"/>.</param>

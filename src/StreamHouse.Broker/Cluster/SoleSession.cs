@@ -31,7 +31,10 @@ internal sealed class SoleSession : IAsyncDisposable
     }
 
     /// <summary>True while the session cannot have expired.</summary>
-    public bool IsSure => _clock.GetElapsedTime(Interlocked.Read(ref _renewedAt)) < _times.SessionTimeToLive;
+    public bool IsSure => SinceRenewal < _times.SessionTimeToLive;
+
+    /// <summary>Time since the last successful renewal was sent.</summary>
+    public TimeSpan SinceRenewal => _clock.GetElapsedTime(Interlocked.Read(ref _renewedAt));
 
     public async ValueTask DisposeAsync()
     {

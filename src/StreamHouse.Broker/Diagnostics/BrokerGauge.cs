@@ -1,6 +1,6 @@
 namespace StreamHouse.Broker.Diagnostics;
 
-/// <summary>Values that are read when metrics are collected. See <see cref="BrokerMetrics.Observe"/>.</summary>
+/// <summary>Values that are read when metrics are collected. See <see cref="BrokerMetrics.Observe(BrokerGauge, Func{long})"/>.</summary>
 public enum BrokerGauge
 {
     /// <summary>Rented bytes of batches that are not in objects yet.</summary>

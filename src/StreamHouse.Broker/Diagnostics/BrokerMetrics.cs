@@ -42,6 +42,9 @@ public sealed class BrokerMetrics : IDisposable
     private readonly Counter<long> _deletedBytes;
     private readonly Counter<long> _orphans;
     private readonly Counter<long> _leases;
+    private readonly Histogram<double> _leaseDuration;
+    private readonly Counter<long> _failovers;
+    private readonly Histogram<double> _metadataDuration;
     private readonly Counter<long> _groupGenerations;
     private readonly Counter<long> _groupMembersLost;
     private readonly Counter<long> _committedOffsets;
@@ -78,6 +81,9 @@ public sealed class BrokerMetrics : IDisposable
         _deletedBytes = Meter.CreateCounter<long>("streamhouse.collector.deleted", "By", "Bytes of objects deleted from the object store.");
         _orphans = Meter.CreateCounter<long>("streamhouse.collector.orphans", null, "Unreferenced objects claimed for deletion.");
         _leases = Meter.CreateCounter<long>("streamhouse.leases.taken", null, "Partition leases taken.");
+        _leaseDuration = Duration("streamhouse.lease.take.duration", "Time to take a set of free leases and open their partitions.");
+        _failovers = Meter.CreateCounter<long>("streamhouse.failovers", null, "Leases taken from servers whose sessions ended without a hand-over.");
+        _metadataDuration = Duration("streamhouse.metadata.duration", "Time of calls to the metadata store, including the wait for a connection.");
         _groupGenerations = Meter.CreateCounter<long>("streamhouse.group.rebalances", null, "Completed rebalances of consumer groups.");
         _groupMembersLost = Meter.CreateCounter<long>(
             "streamhouse.group.members.lost", null, "Members removed from consumer groups because they were silent or late.");
@@ -87,6 +93,9 @@ public sealed class BrokerMetrics : IDisposable
 
     /// <summary>The meter of the instruments. A process may run several brokers; compare meters by reference to tell them apart.</summary>
     public Meter Meter { get; }
+
+    /// <summary>Counts what each topic costs.</summary>
+    internal UsageLedger Usage { get; } = new();
 
     /// <summary>Records a batch that got its offsets.</summary>
     public void BatchSequenced(int records, int bytes)
@@ -184,6 +193,17 @@ public sealed class BrokerMetrics : IDisposable
     /// <summary>Counts partition leases taken.</summary>
     public void LeasesTaken(int leases) => _leases.Add(leases);
 
+    /// <summary>Records how long a process of a cluster needed to take leases, and how many of them had lost their holder.</summary>
+    public void LeasesOpened(TimeSpan duration, int failovers)
+    {
+        _leaseDuration.Record(duration.TotalSeconds);
+        _failovers.Add(failovers);
+    }
+
+    /// <summary>Records a response of the metadata store, or its failure.</summary>
+    public void MetadataAnswered(MetadataOperation operation, bool succeeded, TimeSpan duration) =>
+        _metadataDuration.Record(duration.TotalSeconds, MetricTags.Of(operation), succeeded ? MetricTags.Succeeded : MetricTags.Failed);
+
     /// <summary>Counts a new generation of a consumer group.</summary>
     public void GroupRebalanced() => _groupGenerations.Add(1);
 
@@ -217,6 +237,20 @@ public sealed class BrokerMetrics : IDisposable
         Meter.CreateObservableGauge(name, read, unit, description);
     }
 
+    /// <summary>Registers the source of a metric's series. Their number must be bounded, and no two may have the same labels.</summary>
+    public void Observe(ObservedMetric metric, Func<IEnumerable<Measurement<double>>> read)
+    {
+        (string name, string? unit, string description) = MetricGauges.Describe(metric);
+        if (metric is ObservedMetric.TopicPuts or ObservedMetric.TopicGets)
+        {
+            Meter.CreateObservableCounter(name, read, unit, description);
+        }
+        else
+        {
+            Meter.CreateObservableGauge(name, read, unit, description);
+        }
+    }
+
     /// <summary>Adds zero to all counters, so that a new listener shows them before their first event.</summary>
     public void RecordZeros()
     {
@@ -238,6 +272,7 @@ public sealed class BrokerMetrics : IDisposable
         {
             _loopFailures.Add(0, MetricTags.Of(loop));
         }
+        _failovers.Add(0);
         _waitingFetches.Add(0);
         _committedOffsets.Add(0, MetricTags.Of(BrokerErrorCode.None));
     }

@@ -25,4 +25,32 @@ internal static class MetricGauges
         BrokerGauge.GroupMembers => ("streamhouse.group.members", null, "Members of all consumer groups."),
         _ => throw new ArgumentOutOfRangeException(nameof(gauge), gauge, "Not a gauge."),
     };
+
+    public static (string Name, string? Unit, string Description) Describe(ObservedMetric metric) => metric switch
+    {
+        ObservedMetric.AgentInfo => ("streamhouse.agent.info", null, "Always 1. The labels describe this server of a fleet."),
+        ObservedMetric.Sessions => ("streamhouse.sessions", null, "Sessions in this server's agent group, by state."),
+        ObservedMetric.HeartbeatAge => ("streamhouse.heartbeat.age", "s", "Time since this server last renewed its session."),
+        ObservedMetric.SessionTimeToLive => ("streamhouse.session.ttl", "s", "Age of the heartbeat at which the session expires."),
+        ObservedMetric.Leases => ("streamhouse.leases", null, "Leases that this agent holds, by kind."),
+        ObservedMetric.LeaderEpoch => ("streamhouse.partition.leader_epoch", null, "Epoch of each partition that this server leads."),
+        ObservedMetric.BreakerOpen => (
+            "streamhouse.peer.breaker.open", null, "1 while this API server holds back appends from an agent that fails, else 0."),
+        ObservedMetric.PeerStreams => (
+            "streamhouse.peer.streams", null, "Open streams of appends to other servers. Each uses one pooled connection."),
+        ObservedMetric.PoolConnections => ("streamhouse.metadata.pool.connections", null, "Connections to PostgreSQL, by state."),
+        ObservedMetric.PoolLimit => ("streamhouse.metadata.pool.limit", null, "Most connections to PostgreSQL."),
+        ObservedMetric.PoolWaiting => ("streamhouse.metadata.pool.waiting", null, "Calls that wait for a connection to PostgreSQL."),
+        ObservedMetric.ConsumerLag => ("streamhouse.consumer.lag", null, "Records after a group's committed offset, by group, topic and partition."),
+        ObservedMetric.ConsumerOffset => ("streamhouse.consumer.offset", null, "Committed offset, by group, topic and partition."),
+        ObservedMetric.OmittedSeries => ("streamhouse.metrics.omitted_series", null, "Series that are left out because of Metrics:SeriesMax."),
+        ObservedMetric.TailAge => ("streamhouse.tail.age", "s", "Time since the arrival of the oldest record that is not in objects yet."),
+        ObservedMetric.DiskFree => ("streamhouse.disk.free", "By", "Free space on the disk of the data folder."),
+        ObservedMetric.DiskSize => ("streamhouse.disk.size", "By", "Size of the disk of the data folder."),
+        ObservedMetric.Load => ("streamhouse.load.ratio", null, "The fullest of processor, tail memory and upload queue, from 0 to 1."),
+        ObservedMetric.ResourceLoad => ("streamhouse.resource.load.ratio", null, "How full each resource was in the last 15 seconds, from 0 to 1."),
+        ObservedMetric.TopicPuts => ("streamhouse.topic.puts", null, "Objects written, by topic. Topics in one object share it by their bytes."),
+        ObservedMetric.TopicGets => ("streamhouse.topic.gets", null, "Reads from the object store, by topic."),
+        _ => throw new ArgumentOutOfRangeException(nameof(metric), metric, "Not a metric."),
+    };
 }

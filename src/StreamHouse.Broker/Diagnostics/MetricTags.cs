@@ -12,6 +12,7 @@ internal static class MetricTags
     private static readonly EnumTags<AckDurability> Durabilities = new("durability");
     private static readonly EnumTags<ReadSource> Sources = new("source");
     private static readonly EnumTags<ObjectStoreOperation> Operations = new("operation");
+    private static readonly EnumTags<MetadataOperation> MetadataOperations = new("operation");
     private static readonly EnumTags<BackgroundLoop> Loops = new("loop");
     private static readonly EnumTags<GroupState> GroupStates = new("state");
 
@@ -30,6 +31,8 @@ internal static class MetricTags
     public static KeyValuePair<string, object?> Of(ReadSource value) => Sources[value];
 
     public static KeyValuePair<string, object?> Of(ObjectStoreOperation value) => Operations[value];
+
+    public static KeyValuePair<string, object?> Of(MetadataOperation value) => MetadataOperations[value];
 
     public static KeyValuePair<string, object?> Of(BackgroundLoop value) => Loops[value];
 

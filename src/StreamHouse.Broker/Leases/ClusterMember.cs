@@ -65,6 +65,9 @@ internal sealed class ClusterMember : IAsyncDisposable
     /// <summary>See <see cref="ProcessSession.IsSure"/>.</summary>
     public bool IsSure => _session.IsSure;
 
+    /// <summary>See <see cref="ProcessSession.SinceRenewal"/>.</summary>
+    public TimeSpan SinceRenewal => _session.SinceRenewal;
+
     /// <summary>The agent's permanent number, once started.</summary>
     public int NodeId { get; private set; }
 

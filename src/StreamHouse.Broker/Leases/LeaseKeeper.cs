@@ -63,7 +63,12 @@ internal sealed class LeaseKeeper(
         List<HeldLease> wanted = [.. view.Leases.Where(l => IsDue(view, l, me)).Select(l => new HeldLease(l.Partition, l.Epoch))];
         if (wanted.Count > 0)
         {
-            Lead(await store.TakeLeasesAsync(me, wanted, ct), me);
+            long began = clock.GetTimestamp();
+            IReadOnlyList<Lease> taken = await store.TakeLeasesAsync(me, wanted, ct);
+            Lead(taken, me);
+
+            // A hand-over removes the holder from the lease. The end of a session does not.
+            metrics.LeasesOpened(clock.GetElapsedTime(began), taken.Count(l => view.FindLease(l.Partition)?.Holder is { } last && last != me));
             groups.Follow();
             await cluster.ReadAsync();
         }

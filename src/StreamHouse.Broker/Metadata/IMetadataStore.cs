@@ -4,7 +4,8 @@ namespace StreamHouse.Broker.Metadata;
 /// All metadata of a cluster, as small ports. Each method is one transaction: it happens entirely or not at all. After a
 /// <see cref="MetadataUnavailableException"/> the outcome is unknown. Methods can be called concurrently.
 /// </summary>
-public interface IMetadataStore : IClusterStore, ITopicStore, ISessionStore, ILeaseStore, IManifestStore, IGroupStore, IProducerIdStore, ISettingStore;
+public interface IMetadataStore
+    : IClusterStore, ITopicStore, ISessionStore, ILeaseStore, IManifestStore, IGroupStore, IProducerIdStore, ISettingStore, IUsageStore;
 
 /// <summary>The store did not respond in time. The outcome of a change is unknown.</summary>
 public sealed class MetadataUnavailableException(string message, Exception? inner = null) : IOException(message, inner);

@@ -201,9 +201,11 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
             RecordBatchStamp.SetLogAppendTime(stored.Span, now);
         }
         RecordBatchStamp.SetOffset(stored.Span, baseOffset, (int)partition.Epoch);
+        long sequencedAt = services.Clock.GetTimestamp();
         log.Add(new TailBatch(baseOffset, count, partition.Epoch, new RecordBatchView(stored.Span).MaxTimestamp, stored)
         {
             UncompressedBytes = request.UncompressedBytes,
+            AddedAt = sequencedAt,
         });
         services.Memory.Entered(stored.Length);
         if (stamp is { } known)
@@ -219,7 +221,7 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
             Batch = stored,
             Stamp = stamp,
             Acknowledgement = Acknowledge(baseOffset, count, appendTime),
-            SequencedAt = services.Clock.GetTimestamp(),
+            SequencedAt = sequencedAt,
             SequencedMs = now,
         };
         _inFlight.Enqueue(append);

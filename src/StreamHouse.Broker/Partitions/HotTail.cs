@@ -24,6 +24,9 @@ internal sealed class HotTail(TailMemory memory)
     /// <summary>The first offset in the tail, or <see cref="long.MaxValue"/> if it is empty.</summary>
     public long StartOffset => _count == 0 ? long.MaxValue : At(0).BaseOffset;
 
+    /// <summary>When the oldest batch that is not in objects was added. Null if there is none.</summary>
+    public long? UntieredSince => _tiered < _count ? At(_tiered).AddedAt : null;
+
     /// <summary>A batch by index. The oldest has index 0.</summary>
     public ref readonly TailBatch this[int index] => ref At(index);
 

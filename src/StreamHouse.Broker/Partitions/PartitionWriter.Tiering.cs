@@ -14,6 +14,18 @@ internal sealed partial class PartitionWriter
     // The end of the batches that are ready for upload.
     private long ReadyEnd => Durability == Durability.Local ? _log.HighWatermark : _log.End;
 
+    /// <summary>The age of the oldest batch that is not in objects. Zero if there is none.</summary>
+    public TimeSpan UntieredAge
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _log.Tail.UntieredSince is { } since ? _services.Clock.GetElapsedTime(since) : TimeSpan.Zero;
+            }
+        }
+    }
+
     /// <summary>Takes the oldest batches that are ready for upload. The caller must release the slice.</summary>
     /// <param name="bytesMax">The slice ends with the batch that reaches this size.</param>
     /// <param name="upload">Completes when the slice's upload has ended. The next slice waits for it.</param>

@@ -55,6 +55,7 @@ internal sealed partial class PartitionWriter : IReadablePartition
                 _log.Add(new TailBatch(batch.BaseOffset, batch.Count, batch.Epoch, view.MaxTimestamp, batch.Batch)
                 {
                     UncompressedBytes = view.Codec == CompressionCodec.None ? batch.Batch.Length : 0,
+                    AddedAt = services.Clock.GetTimestamp(),
                 });
             }
             _log.Show(_log.End, 0);

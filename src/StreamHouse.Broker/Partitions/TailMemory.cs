@@ -83,6 +83,10 @@ internal sealed class TailMemory(TailOptions options)
         }
     }
 
+    /// <summary>The used share of the fuller limit. An API server has no tails: its batches count as waiting.</summary>
+    public double Load =>
+        Math.Max((double)UntieredBytes / options.UntieredBytesMax, (double)Volatile.Read(ref _waitingBytes) / options.WaitingBytesMax);
+
     /// <summary>The configured limits.</summary>
     public TailOptions Options => options;
 

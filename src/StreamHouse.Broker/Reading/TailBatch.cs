@@ -14,4 +14,7 @@ internal readonly record struct TailBatch(long BaseOffset, int Count, long Epoch
 
     /// <summary>The size that the batch has without compression; 0 if unknown, after a recovery.</summary>
     public int UncompressedBytes { get; init; }
+
+    /// <summary>When the batch was sequenced or recovered, as a timestamp of the clock.</summary>
+    public long AddedAt { get; init; }
 }

@@ -107,6 +107,9 @@ internal sealed class Forwarder(
     /// <summary>Reads the current leaders of all partitions from the metadata.</summary>
     public Task FindLeadersAsync() => cluster.TryReadAsync();
 
+    /// <summary>See <see cref="PeerBreaker.IsOpen"/>.</summary>
+    public bool IsBreakerOpen(ClusterNode agent) => _breakers.TryGetValue(agent.Incarnation, out PeerBreaker? breaker) && breaker.IsOpen;
+
     /// <summary>Forgets deleted topics and processes that have ended.</summary>
     public void DropUnused()
     {

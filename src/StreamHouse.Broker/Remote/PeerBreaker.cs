@@ -28,6 +28,18 @@ internal sealed class PeerBreaker(TimeProvider clock, IRandomSource random, long
     private TimeSpan _pause;
     private bool _tries;
 
+    /// <summary>Whether the process fails now. Old failures do not count, because only a request can show that they are over.</summary>
+    public bool IsOpen
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _failures >= FailuresMax && (_tries || clock.GetElapsedTime(_failedAt) < PauseMax * 2);
+            }
+        }
+    }
+
     /// <summary>Whether a request may be sent now. The caller must report its outcome.</summary>
     /// <param name="bytes">The size of the request.</param>
     public bool TryPass(int bytes)

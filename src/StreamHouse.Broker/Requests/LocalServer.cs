@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Broker.Topics;
@@ -14,7 +15,7 @@ namespace StreamHouse.Broker.Requests;
 /// <summary>Reports the state of this process.</summary>
 internal sealed class LocalServer(
     BrokerOptions options, Leadership leadership, IMetadataStore metadata, HealthMonitor health, TopicCatalog catalog, LedPartitions led,
-    PartitionMarks marks,
+    PartitionMarks marks, CostAccounts cost,
     Func<BrokerStatus> status, bool forwardsAll) : IServerInfo
 {
     public Guid Incarnation => leadership.Incarnation;
@@ -26,6 +27,8 @@ internal sealed class LocalServer(
     public ServerLimits Limits { get; } = options.Limits;
 
     public Task<HealthReport> CheckHealthAsync(CancellationToken ct) => health.CheckAsync(ct);
+
+    public Task<CostReport> MeasureCostAsync(int hours, CancellationToken ct) => StorageFaults.TranslateAsync(() => cost.MeasureAsync(hours, ct));
 
     public Task<BrokerUsage> MeasureUsageAsync(CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
     {

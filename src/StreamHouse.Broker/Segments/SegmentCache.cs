@@ -283,6 +283,10 @@ public sealed class SegmentCache : IDisposable
             try
             {
                 int read = await _store.ReadAsync(block.Source.Key, block.Start, buffer.Memory[..block.Length], _stopping.Token);
+                if (block.Source.Payer is { } topic)
+                {
+                    _metrics.Usage.CountGet(topic);
+                }
                 if (read < block.Length)
                 {
                     failure = block.Source.Damaged($"It ends at byte {block.Start + read}, but should have {block.Source.Bytes} bytes.");

@@ -1,5 +1,6 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Segments;
 
@@ -9,7 +10,10 @@ namespace StreamHouse.Broker.Segments;
 /// <param name="Bytes">The object's size.</param>
 internal readonly record struct SegmentSource(Guid Id, string Key, long Bytes)
 {
-    public static SegmentSource Of(SegmentRow row) => new(row.ObjectId, row.Key, row.ObjectBytes);
+    /// <summary>The topic that pays for the reads. Null if the reader wants no particular slice.</summary>
+    public TopicId? Payer { get; private init; }
+
+    public static SegmentSource Of(SegmentRow row) => new(row.ObjectId, row.Key, row.ObjectBytes) { Payer = row.Partition.Topic };
 
     public BrokerException Damaged(string what, Exception? inner = null) =>
         new(BrokerErrorCode.DataDamaged, $"Object '{Key}' is damaged. {what}", inner);

@@ -106,6 +106,7 @@ internal sealed class SegmentPut(
             ProgressLimit? progress = services.Break == EngineBreak.JudgeUploadsByTotalTime ? null : limit;
             await services.Objects.PutAsync(segment.Key, segment.Content, progress, limit.Token);
             times.Note(services.Clock.GetElapsedTime(started));
+            services.Metrics.Usage.CountPut(slices.Select(static s => (s.Partition.Partition.Topic, s.Bytes)));
             End(limit, services.Break == EngineBreak.CommitNewestCopy ? _newest : segment, error: null);
         }
         catch (Exception e)

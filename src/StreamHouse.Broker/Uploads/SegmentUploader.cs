@@ -22,6 +22,7 @@ internal sealed class SegmentUploader : IAsyncDisposable
     private readonly CancellationTokenSource _stopped = new();
     private Task _loop = Task.CompletedTask;
     private int _inFlight;
+    private long _bytesInFlight;
     private bool _draining;
 
     /// <param name="options">Decides when to upload.</param>
@@ -41,6 +42,13 @@ internal sealed class SegmentUploader : IAsyncDisposable
 
     /// <summary>Number of uploads that have begun but are not committed.</summary>
     public int InFlight => Volatile.Read(ref _inFlight);
+
+    /// <summary>
+    /// The bytes in flight, and those that wait for a free upload, as a share of what full uploads carry at once. Bytes that only wait for a larger
+    /// object are no load.
+    /// </summary>
+    public double Load => (Interlocked.Read(ref _bytesInFlight) + (InFlight >= _options.InFlightMax ? _queue.Bytes : 0))
+        / ((double)_options.InFlightMax * _options.FlushBytes);
 
     /// <summary>Starts the loop.</summary>
     public void Start() => _loop = RunOrFailAsync(RunAsync);
@@ -174,7 +182,10 @@ internal sealed class SegmentUploader : IAsyncDisposable
 
     private async Task UploadAsync(List<SealedSlice> slices, TaskCompletionSource ended)
     {
+        long bytes = slices.Sum(static s => s.Bytes);
+        Interlocked.Add(ref _bytesInFlight, bytes);
         await RunOrFailAsync(() => _upload.RunAsync(slices, _stopped.Token));
+        Interlocked.Add(ref _bytesInFlight, -bytes);
 
         // Not earlier: after an unexpected error, the next upload of these partitions must see that the uploader has stopped.
         ended.SetResult();

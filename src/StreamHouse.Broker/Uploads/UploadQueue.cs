@@ -31,6 +31,9 @@ internal sealed class UploadQueue(UploadOptions options, PutTimes times, TimePro
         }
     }
 
+    /// <summary>The bytes that wait for an upload.</summary>
+    public long Bytes => Interlocked.Read(ref _bytes);
+
     /// <summary>Notes that a partition has new data.</summary>
     /// <returns>Whether the uploader must check again when the next upload is due.</returns>
     public bool Add(PartitionWriter partition, int bytes)

@@ -4,6 +4,7 @@ using StreamHouse.Cli.Bench;
 using StreamHouse.Cli.Cluster;
 using StreamHouse.Cli.Completion;
 using StreamHouse.Cli.Consuming;
+using StreamHouse.Cli.Cost;
 using StreamHouse.Cli.Groups;
 using StreamHouse.Cli.NodeLogs;
 using StreamHouse.Cli.Offsets;
@@ -116,6 +117,7 @@ internal static class Streamctl
             SegmentCommands.Build(globals, terminal),
             WalCommands.Build(terminal),
             StatusCommand.Build(globals, terminal),
+            CostCommand.Build(globals, terminal),
             ClusterCommands.Build(globals, terminal),
             AgentCommands.Build(globals, terminal),
             PartitionCommands.Build(globals, terminal),

@@ -73,6 +73,14 @@ internal static class Conversions
         Codecs = [.. segment.Codecs],
     };
 
+    public static CostInfo ToCost(GetCostResponse cost) => new(
+        DateTimeOffset.FromUnixTimeMilliseconds(cost.FromMs), DateTimeOffset.FromUnixTimeMilliseconds(cost.ToMs), cost.Currency,
+        [
+            .. cost.Topics.Select(t => new TopicCostInfo(
+                t.Topic, t.Puts, t.Gets, t.StoredBytes, t.CrossZoneBytes,
+                new MonthlyCostInfo(t.MonthlyPuts, t.MonthlyGets, t.MonthlyStorage, t.MonthlyCrossZone))),
+        ]);
+
     public static ServerStatus ToStatus(GetStatusResponse status)
     {
         List<ListenerInfo> listeners = new(status.Listeners.Count);

@@ -45,6 +45,15 @@ public enum BackgroundLoop
     /// <summary>Learns of new records in partitions that other processes lead.</summary>
     PartitionNews,
 
+    /// <summary>Samples the load of the process.</summary>
+    LoadSamples,
+
+    /// <summary>Measures the lag of consumer groups.</summary>
+    ConsumerLag,
+
+    /// <summary>Stores what each topic has used.</summary>
+    UsageReports,
+
     /// <summary>Accepts Kafka connections.</summary>
     KafkaAccept,
 

@@ -27,7 +27,7 @@ public readonly record struct GroupLag(long Records, string? SlowestGroup, long 
             }
             if (find(committed.Partition) is { } partition)
             {
-                long lag = Math.Max(0, partition.HighWatermark - Math.Max(committed.Offset, partition.LogStartOffset));
+                long lag = In(partition, committed);
                 ofGroup += lag;
                 sum = sum with { Records = sum.Records + lag };
             }
@@ -38,4 +38,8 @@ public readonly record struct GroupLag(long Records, string? SlowestGroup, long 
         }
         return sum;
     }
+
+    /// <summary>The lag in one partition. Deleted records do not count.</summary>
+    internal static long In(PartitionStatus partition, CommittedOffset committed) =>
+        Math.Max(0, partition.HighWatermark - Math.Max(committed.Offset, partition.LogStartOffset));
 }

@@ -19,6 +19,7 @@ public static partial class AdminService
     internal static Method<ListSegmentsRequest, ListSegmentsResponse> ListSegments => __Method_ListSegments;
     internal static Method<ReadObjectRequest, ReadObjectResponse> ReadObject => __Method_ReadObject;
     internal static Method<GetStatusRequest, GetStatusResponse> GetStatus => __Method_GetStatus;
+    internal static Method<GetCostRequest, GetCostResponse> GetCost => __Method_GetCost;
 }
 
 public static partial class ClusterService

@@ -1,6 +1,7 @@
 using StreamHouse.Broker;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
+using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
@@ -24,6 +25,8 @@ internal static class EngineOptions
         Fetch = settings.Get<FetchOptions>(),
         Topics = settings.Get<TopicOptions>(),
         Groups = settings.Get<GroupOptions>(),
+        Metrics = settings.Get<MetricsOptions>(),
+        Cost = settings.Get<CostOptions>(),
         Lifecycle = settings.Get<LifecycleOptions>(),
     };
 }

@@ -2,6 +2,7 @@ using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
+using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
@@ -39,6 +40,8 @@ internal static class SettingCatalog
         OptionSection.Of<BrokerOptions>("Broker"),
         OptionSection.Of<TopicOptions>("Topics"),
         OptionSection.Of<GroupOptions>("Groups"),
+        OptionSection.Of<MetricsOptions>("Metrics"),
+        OptionSection.Of<CostOptions>("Cost"),
         OptionSection.Of<TailOptions>("Tail"),
         OptionSection.Of<FetchOptions>("Fetch"),
         new("NodeLog", static () => new NodeLogOptions()) { Problems = static o => ProblemOf(((NodeLogOptions)o).Validate) },

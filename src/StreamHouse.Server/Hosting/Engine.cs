@@ -129,11 +129,14 @@ internal sealed class Engine : IAsyncDisposable
         undo.Push(() => Dispose(metrics));
         MetricsCollector collector = new(metrics);
         undo.Push(() => Dispose(collector));
+        metadata.Observe(metrics);
         BrokerPorts ports = new(metadata, objects, device, LoopClock.Instance, new SystemRandomSource(), metrics, logs) { FreeMemory = MemoryPages.Release };
         GrpcPeerCalls peers = new(tls, logs.CreateLogger("StreamHouse.Server"));
         undo.Push(peers.DisposeAsync);
         LocalBroker broker = await StartBrokerAsync(folder, ports, peers, settings, ct);
         undo.Push(broker.DisposeAsync);
+        metrics.Observe(ObservedMetric.PeerStreams, () => [MetricSample.Of(peers.OpenStreams)]);
+        undo.Push(new MonitoringLoops(broker.Monitor, metrics, folder, settings, logs).DisposeAsync);
         undo.Push(TimeProvider.System.CreateTimer(static b => ((LocalBroker)b!).FreeIdleMemory(), broker, IdleInterval, IdleInterval).DisposeAsync);
         metadata.FillReserve();
         return new Engine(broker, metrics, collector, undo);

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using StreamHouse.Server.Http.Consume;
+using StreamHouse.Server.Http.Cost;
 using StreamHouse.Server.Http.Events;
 using StreamHouse.Server.Http.Groups;
 using StreamHouse.Server.Http.Home;
@@ -70,6 +71,7 @@ internal static class HttpApi
         EventsEndpoint.Map(api);
         api.MapOffsets();
         api.MapGroups();
+        api.MapCost();
         api.MapSegments();
         api.MapStatus();
         endpoints.MapHome();

@@ -22,6 +22,7 @@ namespace StreamHouse.Server.Http;
     AllowDuplicateProperties = false)]
 [JsonSerializable(typeof(AlterTopic))]
 [JsonSerializable(typeof(CommitOffsets))]
+[JsonSerializable(typeof(Contracts.Diagnostics.CostReport))]
 [JsonSerializable(typeof(CreateTopic))]
 [JsonSerializable(typeof(DeletedRecords))]
 [JsonSerializable(typeof(EventElsewhere))]

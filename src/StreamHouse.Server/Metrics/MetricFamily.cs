@@ -8,6 +8,7 @@ internal sealed class MetricFamily(string name, MetricKind kind, string help, do
     private readonly Lock _adding = new();
     private volatile MetricSeries[] _series = [];
     private long _discarded;
+    private List<MetricSeries>? _observed;
 
     /// <summary>Maximum combinations of tags. Measurements of further combinations are counted and discarded, so that memory stays bounded.</summary>
     public const int SeriesMax = 256;
@@ -24,9 +25,22 @@ internal sealed class MetricFamily(string name, MetricKind kind, string help, do
 
     public long Discarded => Volatile.Read(ref _discarded);
 
+    /// <summary>Whether the instrument lists all its series at each collection. It limits their number itself.</summary>
+    public bool IsObserved { get; init; }
+
+    /// <summary>Replaces the series of an observed instrument with those since the last call. One collection at a time.</summary>
+    public void EndCollection()
+    {
+        if (IsObserved)
+        {
+            _series = _observed?.ToArray() ?? [];
+            _observed = null;
+        }
+    }
+
     public void Record(double measurement, ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {
-        MetricSeries? series = Find(_series, tags) ?? Add(tags);
+        MetricSeries? series = IsObserved ? AddObserved(tags) : Find(_series, tags) ?? Add(tags);
         if (series is null)
         {
             Interlocked.Increment(ref _discarded);
@@ -44,15 +58,27 @@ internal sealed class MetricFamily(string name, MetricKind kind, string help, do
             {
                 return existing;
             }
-            var own = new KeyValuePair<string, string>[tags.Length];
-            for (int i = 0; i < tags.Length; i++)
-            {
-                own[i] = new(tags[i].Key, Text(tags[i].Value));
-            }
-            var added = new MetricSeries(Kind, Bounds, own);
+            MetricSeries added = Create(tags);
             _series = [.. _series, added];
             return added;
         }
+    }
+
+    private MetricSeries AddObserved(ReadOnlySpan<KeyValuePair<string, object?>> tags)
+    {
+        MetricSeries added = Create(tags);
+        (_observed ??= []).Add(added);
+        return added;
+    }
+
+    private MetricSeries Create(ReadOnlySpan<KeyValuePair<string, object?>> tags)
+    {
+        var own = new KeyValuePair<string, string>[tags.Length];
+        for (int i = 0; i < tags.Length; i++)
+        {
+            own[i] = new(tags[i].Key, Text(tags[i].Value));
+        }
+        return new MetricSeries(Kind, Bounds, own);
     }
 
     private static MetricSeries? Find(MetricSeries[] series, ReadOnlySpan<KeyValuePair<string, object?>> tags)

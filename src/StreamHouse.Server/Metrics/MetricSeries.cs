@@ -5,6 +5,9 @@ internal sealed class MetricSeries
 {
     private const int Value = 0;
 
+    // Measurements that replace the value need no cells.
+    private static readonly ShardedSum NoSums = new(1);
+
     private readonly MetricKind _kind;
     private readonly double[] _bounds;
     private readonly ShardedSum _sums;
@@ -20,7 +23,8 @@ internal sealed class MetricSeries
         Tags = tags;
 
         // A histogram has its sum in cell 0 and the bucket counts, including infinity's, after it.
-        _sums = new ShardedSum(kind == MetricKind.Histogram ? bounds.Length + 2 : 1);
+        _sums = kind is MetricKind.Gauge or MetricKind.ObservedCounter
+            ? NoSums : new ShardedSum(kind == MetricKind.Histogram ? bounds.Length + 2 : 1);
     }
 
     public KeyValuePair<string, string>[] Tags { get; }

@@ -40,7 +40,14 @@ internal sealed class MetricsCollector : IDisposable
     {
         lock (_observing)
         {
-            _listener.RecordObservableInstruments();
+            try
+            {
+                _listener.RecordObservableInstruments();
+            }
+            finally
+            {
+                Array.ForEach(_families, static f => f.EndCollection());
+            }
         }
         return _families;
     }
@@ -58,8 +65,12 @@ internal sealed class MetricsCollector : IDisposable
         {
             return;
         }
-        string name = PrometheusName.Of(Renamed(instrument.Name), instrument.Unit, kind);
-        var family = new MetricFamily(name, kind, instrument.Description ?? instrument.Name, BoundsOf(instrument));
+        string prefix = instrument.Meter.Name == RuntimeMeter ? "streamhouse." : "";
+        string name = PrometheusName.Of(prefix + Renamed(instrument.Name), instrument.Unit, kind);
+        var family = new MetricFamily(name, kind, instrument.Description ?? instrument.Name, BoundsOf(instrument))
+        {
+            IsObserved = instrument.IsObservable,
+        };
         lock (_publishing)
         {
             _families = [.. _families.Append(family).OrderBy(f => f.Name, StringComparer.Ordinal)];

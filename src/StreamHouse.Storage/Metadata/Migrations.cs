@@ -9,11 +9,14 @@ internal static class Migrations
     private static readonly Func<SqlDialect, string[]>[] Steps =
     [
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
-        DeletedObjects,
+        DeletedObjects, Usage,
     ];
 
     /// <summary>The schema version of this program.</summary>
     public static int Current => Steps.Length;
+
+    /// <summary>The first version that counts the usage of topics.</summary>
+    public static int WithUsage => Array.IndexOf(Steps, Usage) + 1;
 
     /// <summary>Applies the missing steps.</summary>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.StorageFailed"/> if the database has a newer version.</exception>
@@ -220,5 +223,20 @@ internal static class Migrations
         "DROP INDEX objects_pending",
         "CREATE INDEX objects_pending ON objects (changed_at) WHERE state = 'pending_delete' AND deleted_at IS NULL",
         "CREATE INDEX objects_deleted ON objects (deleted_at) WHERE deleted_at IS NOT NULL",
+    ];
+
+    // Requests and traffic of each topic by hours since 1970, and the last report of each process. See ADR 0015.
+    private static string[] Usage(SqlDialect d) =>
+    [
+        $"""
+        CREATE TABLE topic_usage (
+            hour bigint NOT NULL,
+            topic_id {d.UuidType} NOT NULL,
+            puts double precision NOT NULL,
+            gets double precision NOT NULL,
+            cross_zone_bytes bigint NOT NULL,
+            PRIMARY KEY (hour, topic_id)){d.HotTable}
+        """,
+        $"CREATE TABLE usage_reports (reporter {d.UuidType} PRIMARY KEY, number bigint NOT NULL, hour bigint NOT NULL){d.HotTable}",
     ];
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
@@ -16,7 +17,7 @@ namespace StreamHouse.Storage.Metadata;
 /// </summary>
 public sealed class SqlMetadataStore : IMetadataStore, IAsyncDisposable
 {
-    private readonly ISqlExecutor _sql;
+    private ISqlExecutor _sql;
 
     private SqlMetadataStore(ISqlExecutor sql) => _sql = sql;
 
@@ -91,6 +92,13 @@ public sealed class SqlMetadataStore : IMetadataStore, IAsyncDisposable
     /// </summary>
     public void FillReserve() => _sql.FillReserve();
 
+    /// <summary>Measures all further calls, and the pool of connections. Call it once, before the store is shared.</summary>
+    public void Observe(BrokerMetrics metrics)
+    {
+        (_sql as PostgresExecutor)?.Observe(metrics);
+        _sql = new MeteredSqlExecutor(_sql, metrics);
+    }
+
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _sql.DisposeAsync();
 
@@ -146,6 +154,18 @@ public sealed class SqlMetadataStore : IMetadataStore, IAsyncDisposable
     /// <inheritdoc/>
     public Task ChangeSettingsAsync(IReadOnlyDictionary<string, string?> changes, CancellationToken ct) =>
         _sql.WriteAsync(s => SettingSql.Change(s, changes), ct);
+
+    /// <inheritdoc/>
+    public Task AddUsageAsync(UsageReport report, CancellationToken ct) =>
+        _sql.WriteAsync(s => UsageSql.Add(s, report), ct);
+
+    /// <inheritdoc/>
+    public Task<UsagePeriod> ReadUsageAsync(string? agentGroup, int hours, CancellationToken ct) =>
+        _sql.ReadAsync(s => UsageSql.Read(s, agentGroup, hours), ct);
+
+    /// <inheritdoc/>
+    public Task<(IReadOnlyList<CommittedOffset> Offsets, long Total)> ListLaggingOffsetsAsync(Guid holder, int limit, CancellationToken ct) =>
+        _sql.QueryAsync(s => UsageSql.ListLagging(s, holder, limit), ct);
 
     /// <inheritdoc/>
     public Task<int> NumberAgentAsync(string agentId, CancellationToken ct) => _sql.WriteAsync(s => SessionSql.NumberAgent(s, agentId), ct);

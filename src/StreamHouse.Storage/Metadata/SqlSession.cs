@@ -186,6 +186,8 @@ internal readonly struct SqlRow(DbDataReader reader, SqlDialect dialect)
 
     public int Int(int column) => reader.GetInt32(column);
 
+    public double Double(int column) => reader.GetDouble(column);
+
     public string Text(int column) => reader.GetString(column);
 
     public string? TextOrNull(int column) => reader.IsDBNull(column) ? null : reader.GetString(column);

@@ -257,6 +257,8 @@ internal sealed class MemoryBroker : IBroker, ITopicCatalog, ITopicAdmin, IParti
 
     public Task<BrokerUsage> MeasureUsageAsync(CancellationToken ct) => Task.FromResult(new BrokerUsage(0, 0, 0, default));
 
+    public Task<CostReport> MeasureCostAsync(int hours, CancellationToken ct) => Task.FromResult(new CostReport(default, default, "USD", []));
+
     public Task<HealthReport> CheckHealthAsync(CancellationToken ct)
     {
         HealthChecks++;

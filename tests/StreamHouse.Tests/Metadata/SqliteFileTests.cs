@@ -57,7 +57,7 @@ public sealed class SqliteFileTests : IDisposable
             string[] undo =
             [
                 "DELETE FROM partition_leases WHERE group_id = 2", "DROP TABLE deleted_groups", "DROP TABLE membership", "DROP TABLE agents",
-                "DROP TABLE cluster_settings", "DROP INDEX objects_deleted",
+                "DROP TABLE cluster_settings", "DROP INDEX objects_deleted", "DROP TABLE topic_usage", "DROP TABLE usage_reports",
                 .. added.Select(column => column.Split('.')).Select(c => $"ALTER TABLE {c[0]} DROP COLUMN {c[1]}"),
                 "INSERT INTO consumer_groups (group_id, generation, protocol_type) VALUES ('g', 3, 'consumer')",
                 "DELETE FROM schema_version WHERE version >= 4",

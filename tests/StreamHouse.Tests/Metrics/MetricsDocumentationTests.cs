@@ -16,10 +16,14 @@ public sealed class MetricsDocumentationTests
         {
             metrics.Observe(gauge, () => 1);
         }
+        foreach (ObservedMetric metric in Enum.GetValues<ObservedMetric>())
+        {
+            metrics.Observe(metric, () => []);
+        }
         metrics.ObserveGroups(_ => 1);
         _ = new KafkaMetrics(new FrontEndMetrics(metrics.Meter), TimeProvider.System);
         using MetricsCollector collector = new(metrics);
-        IEnumerable<string> rows = collector.Collect().Where(f => f.Name.StartsWith("streamhouse_", StringComparison.Ordinal))
+        IEnumerable<string> rows = collector.Collect().Where(f => !f.Name.StartsWith("streamhouse_dotnet_", StringComparison.Ordinal))
             .Select(f => (f.Name, Type: TypeOf(f.Kind), f.Help))
             .Append((Name: PrometheusWriter.DiscardedName, Type: "counter", Help: PrometheusWriter.DiscardedHelp))
             .OrderBy(row => row.Name, StringComparer.Ordinal).Select(row => $"| `{row.Name}` | {row.Type} | {row.Help} |\n");

@@ -32,6 +32,9 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
     /// <summary>How long an unused connection stays open. Its stream of appends ends after the first half of this time.</summary>
     public TimeSpan IdleMax { get; init; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>The number of open streams of appends, to all servers.</summary>
+    public int OpenStreams => _peers.Sum(static p => p.Value.OpenStreams);
+
     public Task<PeerAnswer> AppendAsync(ClusterNode leader, in PeerAppend append) =>
         Find(leader) is { } peer ? peer.StreamOf(append.Request.Partition).AppendAsync(append)
             : Task.FromResult(new PeerAnswer(PeerArrival.NotSent, AppendResult.Refused(BrokerErrorCode.NotLeader, ExplainNoAddress(leader))));
@@ -158,6 +161,8 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
         }
 
         public Rpc.Peer.V1.PeerService.PeerServiceClient Client { get; }
+
+        public int OpenStreams => _streams.Count(static s => s is { HasEnded: false });
 
         /// <summary>The appends of a partition share one stream, which keeps their order.</summary>
         public AppendStream StreamOf(TopicPartition partition)

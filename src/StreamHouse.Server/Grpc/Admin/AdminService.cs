@@ -16,6 +16,7 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
     private const int PageDefault = 100;
     private const int PageMax = 1000;
 
+    private readonly CostService _cost = new(broker);
     private readonly OffsetService _offsets = new(broker);
     private readonly SegmentService _segments = new(broker);
     private readonly StatusService _status = new(broker, identity, clock);
@@ -160,4 +161,7 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
 
     public override Task<GetStatusResponse> GetStatus(GetStatusRequest request, ServerCallContext context) =>
         _status.GetStatusAsync(request, context.CancellationToken);
+
+    public override Task<GetCostResponse> GetCost(GetCostRequest request, ServerCallContext context) =>
+        _cost.GetCostAsync(request, context.CancellationToken);
 }

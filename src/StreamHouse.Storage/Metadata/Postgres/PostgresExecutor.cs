@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Metadata;
 
 namespace StreamHouse.Storage.Metadata.Postgres;
@@ -40,6 +41,18 @@ internal sealed class PostgresExecutor : ISqlExecutor
 
     public Task<bool> TryCommitAsync(ObjectCommit commit, CancellationToken ct) =>
         RunAsync(session => PostgresCommit.Try(session, commit), PostgresWork.OneStatement, PostgresQueue.Unordered, ct);
+
+    /// <summary>Registers the state of the pool as metrics.</summary>
+    public void Observe(BrokerMetrics metrics)
+    {
+        metrics.Observe(ObservedMetric.PoolLimit, () => [MetricSample.Of(_options.ConnectionsMax)]);
+        metrics.Observe(ObservedMetric.PoolWaiting, () => [MetricSample.Of(_queue.Count)]);
+        metrics.Observe(ObservedMetric.PoolConnections, () =>
+        {
+            (int busy, int idle) = _workers.Count();
+            return [MetricSample.Of(busy, ("state", "busy")), MetricSample.Of(idle, ("state", "idle"))];
+        });
+    }
 
     public async ValueTask DisposeAsync()
     {

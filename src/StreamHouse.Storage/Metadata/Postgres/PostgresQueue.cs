@@ -19,6 +19,9 @@ internal sealed class PostgresQueue(int lanes, int readsMax, int requestsMax, in
     private long _sequence;
     private int _count;
 
+    /// <summary>The number of waiting calls.</summary>
+    public int Count => Volatile.Read(ref _count);
+
     /// <summary>Whether a call can be taken.</summary>
     public bool HasWork
     {

@@ -12,6 +12,15 @@ internal sealed class PostgresWorkers(int workersMax, PostgresQueue queue, Postg
     private int _threads;
     private bool _isStopping;
 
+    /// <summary>Counts the workers.</summary>
+    public (int Busy, int Idle) Count()
+    {
+        lock (_lock)
+        {
+            return (_working - _idle.Count, _idle.Count);
+        }
+    }
+
     /// <summary>Lets a worker look for calls. Returns false if the store is closed.</summary>
     public bool TryWake()
     {

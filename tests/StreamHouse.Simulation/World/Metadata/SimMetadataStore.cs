@@ -59,6 +59,15 @@ internal sealed class SimMetadataStore(SimDatabase database, SimProcess process,
     public Task ChangeSettingsAsync(IReadOnlyDictionary<string, string?> changes, CancellationToken ct) =>
         CallAsync(nameof(ChangeSettingsAsync), s => s.ChangeSettingsAsync(changes, ct), ct);
 
+    public Task AddUsageAsync(UsageReport report, CancellationToken ct) =>
+        CallAsync(nameof(AddUsageAsync), s => s.AddUsageAsync(report, ct), ct);
+
+    public Task<UsagePeriod> ReadUsageAsync(string? agentGroup, int hours, CancellationToken ct) =>
+        CallAsync(nameof(ReadUsageAsync), s => s.ReadUsageAsync(agentGroup, hours, ct), ct);
+
+    public Task<(IReadOnlyList<CommittedOffset> Offsets, long Total)> ListLaggingOffsetsAsync(Guid holder, int limit, CancellationToken ct) =>
+        CallAsync(nameof(ListLaggingOffsetsAsync), s => s.ListLaggingOffsetsAsync(holder, limit, ct), ct);
+
     public Task<int> NumberAgentAsync(string agentId, CancellationToken ct) =>
         CallAsync(nameof(NumberAgentAsync), s => s.NumberAgentAsync(agentId, ct), ct, agentId);
 

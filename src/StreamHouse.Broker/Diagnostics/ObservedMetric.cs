@@ -1,0 +1,68 @@
+namespace StreamHouse.Broker.Diagnostics;
+
+/// <summary>Metrics whose series are listed anew at each collection. So a series ends with the thing that it describes.</summary>
+public enum ObservedMetric
+{
+    /// <summary>Always 1. The labels describe this server of a fleet.</summary>
+    AgentInfo,
+
+    /// <summary>Sessions in this server's agent group, by state.</summary>
+    Sessions,
+
+    /// <summary>Time since this server last renewed its session.</summary>
+    HeartbeatAge,
+
+    /// <summary>Age of the heartbeat at which the session expires.</summary>
+    SessionTimeToLive,
+
+    /// <summary>Leases that this agent holds, by kind.</summary>
+    Leases,
+
+    /// <summary>Epoch of each partition that this server leads.</summary>
+    LeaderEpoch,
+
+    /// <summary>1 while this API server holds back appends from an agent that fails, else 0.</summary>
+    BreakerOpen,
+
+    /// <summary>Open streams of appends to other servers. Each uses one pooled connection.</summary>
+    PeerStreams,
+
+    /// <summary>Connections to PostgreSQL, by state.</summary>
+    PoolConnections,
+
+    /// <summary>Most connections to PostgreSQL.</summary>
+    PoolLimit,
+
+    /// <summary>Calls that wait for a connection to PostgreSQL.</summary>
+    PoolWaiting,
+
+    /// <summary>Records after a group's committed offset, by group, topic and partition.</summary>
+    ConsumerLag,
+
+    /// <summary>Committed offset, by group, topic and partition.</summary>
+    ConsumerOffset,
+
+    /// <summary>Series that are left out because of Metrics:SeriesMax.</summary>
+    OmittedSeries,
+
+    /// <summary>Time since the arrival of the oldest record that is not in objects yet.</summary>
+    TailAge,
+
+    /// <summary>Free space on the disk of the data folder.</summary>
+    DiskFree,
+
+    /// <summary>Size of the disk of the data folder.</summary>
+    DiskSize,
+
+    /// <summary>The fullest of processor, tail memory and upload queue, from 0 to 1.</summary>
+    Load,
+
+    /// <summary>How full each resource was in the last 15 seconds, from 0 to 1.</summary>
+    ResourceLoad,
+
+    /// <summary>Objects written, by topic. Topics in one object share it by their bytes.</summary>
+    TopicPuts,
+
+    /// <summary>Reads from the object store, by topic.</summary>
+    TopicGets,
+}

@@ -1,0 +1,28 @@
+using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Uploads;
+
+namespace StreamHouse.Broker.Monitoring;
+
+/// <summary>The measurements that the host repeats for metrics and cost reports. The engine works without them.</summary>
+public sealed class EngineMonitor
+{
+    private readonly TopicGauges _topics;
+    private readonly CostAccounts _cost;
+    private readonly TailMemory _memory;
+    private readonly Uploaders _uploads;
+
+    internal EngineMonitor(TopicGauges topics, CostAccounts cost, TailMemory memory, Uploaders uploads) =>
+        (_topics, _cost, _memory, _uploads) = (topics, cost, memory, uploads);
+
+    /// <summary>The used share of the memory for records that are not in objects. It can exceed 1.</summary>
+    public double TailLoad => _memory.Load;
+
+    /// <summary>The used share of what the uploads can carry at once. It can exceed 1.</summary>
+    public double UploadLoad => Math.Max(_uploads.Local.Load, _uploads.Objects.Load);
+
+    /// <summary>Measures the lag of consumer groups. Call it every <see cref="MetricsOptions.LagInterval"/>.</summary>
+    public Task MeasureLagAsync(CancellationToken ct) => _topics.MeasureLagAsync(ct);
+
+    /// <summary>Stores what topics have used. Call it every <see cref="CostOptions.ReportInterval"/>, and after the engine has stopped.</summary>
+    public Task ReportUsageAsync(CancellationToken ct) => _cost.ReportAsync(ct);
+}

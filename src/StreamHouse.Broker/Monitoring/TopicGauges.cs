@@ -1,0 +1,73 @@
+using System.Diagnostics.Metrics;
+using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Topics;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Partitions;
+
+namespace StreamHouse.Broker.Monitoring;
+
+/// <summary>The metrics with a series for each topic, partition or group. Only a partition's leader reports on the partition.</summary>
+internal sealed class TopicGauges(IUsageStore store, TopicCatalog catalog, LedPartitions led, Leadership leadership, MetricsOptions options)
+{
+    private volatile List<Position> _positions = [];
+    private long _omittedPositions;
+
+    private IEnumerable<PartitionWriter> Open => led.Visible.Where(p => p.IsOpen);
+
+    /// <summary>Registers the metrics. Collecting them reads memory only.</summary>
+    public void Observe(BrokerMetrics metrics, string agent)
+    {
+        metrics.Observe(ObservedMetric.ConsumerLag, () => OfPositions(p => p.Lag));
+        metrics.Observe(ObservedMetric.ConsumerOffset, () => OfPositions(p => p.Offset));
+        metrics.Observe(ObservedMetric.LeaderEpoch, () => Open
+            .OrderBy(p => p.Topic, StringComparer.Ordinal).ThenBy(p => p.Partition.Partition).Take(options.SeriesMax)
+            .Select(p => MetricSample.Of(p.Epoch, ("topic", p.Topic), ("partition", p.Partition.Partition), ("agent", agent))));
+        metrics.Observe(ObservedMetric.TailAge, () => [MetricSample.Of(Open.Select(p => p.UntieredAge.TotalSeconds).DefaultIfEmpty().Max())]);
+        metrics.Observe(ObservedMetric.TopicPuts, () => OfUsage(metrics.Usage, u => u.Puts));
+        metrics.Observe(ObservedMetric.TopicGets, () => OfUsage(metrics.Usage, u => u.Gets));
+        metrics.Observe(ObservedMetric.OmittedSeries, () =>
+        [
+            MetricSample.Of(Interlocked.Read(ref _omittedPositions), ("of", "consumers")),
+            MetricSample.Of(Math.Max(0, Open.Count() - options.SeriesMax), ("of", "partitions")),
+            MetricSample.Of(Math.Max(0, metrics.Usage.ReadTotals().Length - options.SeriesMax), ("of", "topics")),
+        ]);
+    }
+
+    /// <summary>Measures the lag of all groups in the led partitions. After a failure there is no lag, because an old one would mislead.</summary>
+    public async Task MeasureLagAsync(CancellationToken ct)
+    {
+        List<Position> positions = [];
+        try
+        {
+            (IReadOnlyList<CommittedOffset> offsets, long total) =
+                Open.Any() ? await store.ListLaggingOffsetsAsync(leadership.Incarnation, options.SeriesMax, ct) : ([], 0);
+            Interlocked.Exchange(ref _omittedPositions, total - offsets.Count);
+
+            // Older versions let other agent groups commit offsets too. A series must appear only once.
+            foreach (CommittedOffset committed in offsets.DistinctBy(o => (GroupName.WithoutPrefix(o.Group), o.Partition)))
+            {
+                if (led.Find(committed.Partition) is { } partition)
+                {
+                    PartitionStatus log = partition.Describe();
+                    positions.Add(new Position(GroupName.WithoutPrefix(committed.Group), partition, committed.Offset, GroupLag.In(log, committed)));
+                }
+            }
+        }
+        finally
+        {
+            _positions = positions;
+        }
+    }
+
+    private IEnumerable<Measurement<double>> OfPositions(Func<Position, long> value) => _positions.Where(p => p.Writer.IsOpen)
+        .Select(p => MetricSample.Of(value(p), ("group", p.Group), ("topic", p.Writer.Topic), ("partition", p.Writer.Partition.Partition)));
+
+    private IEnumerable<Measurement<double>> OfUsage(UsageLedger ledger, Func<TopicUsage, double> value) => ledger.ReadTotals()
+        .Select(t => (Topic: catalog.Find(t.Key), Value: value(t.Value))).Where(t => t.Topic is not null)
+        .OrderByDescending(t => t.Value).Take(options.SeriesMax).Select(t => MetricSample.Of(t.Value, ("topic", t.Topic!.Name)));
+
+    private sealed record Position(string Group, PartitionWriter Writer, long Offset, long Lag);
+}

@@ -1,0 +1,14 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
+
+namespace StreamHouse.Server.Http.Cost;
+
+/// <summary>Endpoint that reports the cost of each topic.</summary>
+internal static class CostEndpoint
+{
+    public static void MapCost(this RouteGroupBuilder api) => api.MapGet("/cost", MeasureAsync)
+        .WithSummary("Requests, storage and traffic of each topic in the last 'hours', and what 30 days of them cost.").Produces<CostReport>();
+
+    private static async Task<IResult> MeasureAsync(int? hours, IBroker broker, CancellationToken ct) =>
+        Results.Json(await broker.Server.MeasureCostAsync(hours ?? CostReport.HoursDefault, ct), ApiJson.Context.CostReport);
+}
