@@ -49,6 +49,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
     private readonly SettingsKeeper _settings;
     private readonly ClusterMember? _member;
     private readonly SoleSession? _sole;
+    private readonly ZoneTraffic _zones;
     private readonly Forwarder? _forwarder;
     private readonly FollowedPartitions? _followed;
     private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -97,12 +98,13 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         _topics = new TopicAdmin(
             ports.Metadata, _catalog, _led, options.Topics, _settings, _leadership, cluster, ports.Random, ports.Clock, ports.Metrics,
             _loops, ports.Loggers.CreateLogger<TopicAdmin>());
+        _zones = new ZoneTraffic(shared?.Zone ?? "", ports.Metrics);
         AgentCheck? agents = null;
         if (shared is { Capacity: 0 } && cluster is not null)
         {
             _forwarder = new Forwarder(
                 ports.PeerCalls ?? throw new ArgumentException("A process that leads no partitions needs PeerCalls.", nameof(ports)),
-                cluster, _catalog, _memory, ports.Random, ports.Clock, options.Break);
+                cluster, _catalog, _memory, _zones, ports.Random, ports.Clock, options.Break);
             agents = new AgentCheck(ports.PeerCalls, cluster, shared.AgentGroup);
         }
         AgentGroupStore groups = new(ports.Metadata, shared?.AgentGroup ?? "");
@@ -168,7 +170,8 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         Peer = new PeerRequests(_requests.Append, _led, slices, ports.Clock, options.Break);
         Cluster = new LocalCluster(cluster, _member, admin, _settings);
         HealthMonitor health = new(ports, CheckMetadataAsync, _storage, _memory, _catalog, agents);
-        Server = new LocalServer(options, _leadership, ports.Metadata, health, _catalog, _led, marks, Describe, forwardsAll: _forwarder is not null);
+        Server = new LocalServer(
+            options, _leadership, ports.Metadata, health, _catalog, _led, marks, _zones, Describe, forwardsAll: _forwarder is not null);
         _nodeLog.SpaceChanged += _memory.WakeWaiters;
     }
 
@@ -348,6 +351,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         ProducerLimit.Enforce(_led.All, _memory.Options.ProducersMax);
         _forwarder?.DropUnused();
         _followed?.DropUnused();
+        _zones.DropUnused(_catalog);
         Peer.DropUnused();
         Buffers.DropIdle();
     }

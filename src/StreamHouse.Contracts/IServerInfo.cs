@@ -1,3 +1,4 @@
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
 
@@ -13,6 +14,9 @@ public interface IServerInfo
     /// Whether this is an API server. It serves all partitions and groups, and forwards requests to their leaders, so clients need not find those.
     /// </summary>
     bool ForwardsAll { get; }
+
+    /// <summary>The server's zone, and the bytes that cross zones.</summary>
+    IZoneTraffic Zones { get; }
 
     /// <summary>Figures of the whole server. Reads memory only.</summary>
     BrokerStatus Status { get; }

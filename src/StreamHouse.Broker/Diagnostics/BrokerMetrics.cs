@@ -19,6 +19,7 @@ public sealed class BrokerMetrics : IDisposable
     private readonly Counter<long> _appendedBytes;
     private readonly Counter<long> _appendedBatches;
     private readonly Histogram<double> _appendDuration;
+    private readonly Counter<long> _crossZoneBytes;
     private readonly Counter<long> _readRecords;
     private readonly Counter<long> _readBytes;
     private readonly UpDownCounter<long> _waitingFetches;
@@ -55,6 +56,7 @@ public sealed class BrokerMetrics : IDisposable
         _appendedBytes = Meter.CreateCounter<long>("streamhouse.append", "By", "Bytes of batches sequenced, as stored.");
         _appendedBatches = Meter.CreateCounter<long>("streamhouse.append.batches", null, "Batches sequenced or rejected, by outcome.");
         _appendDuration = Duration("streamhouse.append.duration", "Time from a batch's arrival at its partition to its acknowledgement.");
+        _crossZoneBytes = Meter.CreateCounter<long>("streamhouse.cross_zone", "By", "Bytes of appends that crossed zones, by hop.");
         _readRecords = Meter.CreateCounter<long>("streamhouse.read.records", null, "Records returned to readers.");
         _readBytes = Meter.CreateCounter<long>("streamhouse.read", "By", "Bytes of batches returned to readers.");
         _waitingFetches = Meter.CreateUpDownCounter<long>("streamhouse.waiting.fetches", null, "Fetches waiting for data.");
@@ -102,6 +104,9 @@ public sealed class BrokerMetrics : IDisposable
     /// <summary>Records an acknowledged batch.</summary>
     public void BatchAcknowledged(AckDurability durability, TimeSpan sinceArrival) =>
         _appendDuration.Record(sinceArrival.TotalSeconds, MetricTags.Of(durability));
+
+    /// <summary>Counts bytes of an append that went from one zone to another.</summary>
+    public void BytesCrossedZones(ZoneHop hop, int bytes) => _crossZoneBytes.Add(bytes, MetricTags.Of(hop));
 
     /// <summary>Records batches that were returned to a reader.</summary>
     public void BatchesRead(ReadSource source, long records, long bytes)
@@ -233,6 +238,10 @@ public sealed class BrokerMetrics : IDisposable
         {
             _readRecords.Add(0, MetricTags.Of(source));
             _readBytes.Add(0, MetricTags.Of(source));
+        }
+        foreach (ZoneHop hop in Enum.GetValues<ZoneHop>())
+        {
+            _crossZoneBytes.Add(0, MetricTags.Of(hop));
         }
         foreach (BackgroundLoop loop in Enum.GetValues<BackgroundLoop>())
         {

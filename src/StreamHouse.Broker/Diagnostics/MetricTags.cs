@@ -11,6 +11,7 @@ internal static class MetricTags
     private static readonly EnumTags<BrokerErrorCode> Codes = new("code");
     private static readonly EnumTags<AckDurability> Durabilities = new("durability");
     private static readonly EnumTags<ReadSource> Sources = new("source");
+    private static readonly EnumTags<ZoneHop> Hops = new("hop");
     private static readonly EnumTags<ObjectStoreOperation> Operations = new("operation");
     private static readonly EnumTags<BackgroundLoop> Loops = new("loop");
     private static readonly EnumTags<GroupState> GroupStates = new("state");
@@ -28,6 +29,8 @@ internal static class MetricTags
     public static KeyValuePair<string, object?> Of(AckDurability value) => Durabilities[value];
 
     public static KeyValuePair<string, object?> Of(ReadSource value) => Sources[value];
+
+    public static KeyValuePair<string, object?> Of(ZoneHop value) => Hops[value];
 
     public static KeyValuePair<string, object?> Of(ObjectStoreOperation value) => Operations[value];
 

@@ -11,7 +11,8 @@ namespace StreamHouse.Broker.Remote;
 
 /// <summary>Sends appends to the processes that lead their partitions. Safe for concurrent use.</summary>
 internal sealed class Forwarder(
-    IPeerCalls peers, ClusterFollower cluster, TopicCatalog catalog, TailMemory memory, IRandomSource random, TimeProvider clock, EngineBreak broken)
+    IPeerCalls peers, ClusterFollower cluster, TopicCatalog catalog, TailMemory memory, ZoneTraffic zones, IRandomSource random, TimeProvider clock,
+    EngineBreak broken)
 {
     private readonly ConcurrentDictionary<TopicPartition, ForwardLane> _lanes = new();
     private readonly ConcurrentDictionary<Guid, PeerBreaker> _breakers = new();
@@ -59,7 +60,7 @@ internal sealed class Forwarder(
             leader.Incarnation, static (_, f) => new PeerBreaker(f.Clock, f.Random, f.Memory.Options.WaitingBytesMax / 2), this);
         int bytes = append.Request.Batch.Length;
         return breaker.TryPass(bytes)
-            ? WatchAsync(peers.AppendAsync(leader, append with { Epoch = lead.Epoch }), breaker, bytes)
+            ? WatchAsync(peers.AppendAsync(leader, append with { Epoch = lead.Epoch }), breaker, append.Request.Partition.Topic, leader, bytes)
             : NotSent($"{leader.Describe()} does not answer. Retry.");
     }
 
@@ -120,9 +121,13 @@ internal sealed class Forwarder(
         }
     }
 
-    private static async Task<PeerAnswer> WatchAsync(Task<PeerAnswer> call, PeerBreaker breaker, int bytes)
+    private async Task<PeerAnswer> WatchAsync(Task<PeerAnswer> call, PeerBreaker breaker, TopicId topic, ClusterNode leader, int bytes)
     {
         PeerAnswer answer = await call;
+        if (answer.Arrival != PeerArrival.NotSent)
+        {
+            zones.Forwarded(topic, leader.Session.Zone, bytes);
+        }
         if (answer.Arrival == PeerArrival.Answered)
         {
             breaker.Succeeded(bytes);

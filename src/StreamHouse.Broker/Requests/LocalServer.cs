@@ -4,6 +4,7 @@ using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
@@ -14,12 +15,14 @@ namespace StreamHouse.Broker.Requests;
 /// <summary>Reports the state of this process.</summary>
 internal sealed class LocalServer(
     BrokerOptions options, Leadership leadership, IMetadataStore metadata, HealthMonitor health, TopicCatalog catalog, LedPartitions led,
-    PartitionMarks marks,
+    PartitionMarks marks, IZoneTraffic zones,
     Func<BrokerStatus> status, bool forwardsAll) : IServerInfo
 {
     public Guid Incarnation => leadership.Incarnation;
 
     public bool ForwardsAll => forwardsAll;
+
+    public IZoneTraffic Zones => zones;
 
     public BrokerStatus Status => status();
 
