@@ -50,6 +50,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
     private readonly SettingsKeeper _settings;
     private readonly ClusterMember? _member;
     private readonly SoleSession? _sole;
+    private readonly ZoneTraffic _zones;
     private readonly Forwarder? _forwarder;
     private readonly FollowedPartitions? _followed;
     private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -98,12 +99,13 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         _topics = new TopicAdmin(
             ports.Metadata, _catalog, _led, options.Topics, _settings, _leadership, cluster, ports.Random, ports.Clock, ports.Metrics,
             _loops, ports.Loggers.CreateLogger<TopicAdmin>());
+        _zones = new ZoneTraffic(shared?.Zone ?? "", ports.Metrics);
         AgentCheck? agents = null;
         if (shared is { Capacity: 0 } && cluster is not null)
         {
             _forwarder = new Forwarder(
                 ports.PeerCalls ?? throw new ArgumentException("A process that leads no partitions needs PeerCalls.", nameof(ports)),
-                cluster, _catalog, _memory, ports.Random, ports.Clock, options.Break);
+                cluster, _catalog, _memory, _zones, ports.Random, ports.Clock, options.Break);
             agents = new AgentCheck(ports.PeerCalls, cluster, shared.AgentGroup);
         }
         AgentGroupStore groups = new(ports.Metadata, shared?.AgentGroup ?? "");
@@ -172,7 +174,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         CostAccounts cost = new(ports.Metadata, ports.Metrics.Usage, _catalog, options.Cost, start.Incarnation, shared?.AgentGroup);
         Monitor = new EngineMonitor(Observe(options.Metrics, shared ?? sole, cluster), cost, _memory, Uploads);
         Server = new LocalServer(
-            options, _leadership, ports.Metadata, health, _catalog, _led, marks, cost, Describe, forwardsAll: _forwarder is not null);
+            options, _leadership, ports.Metadata, health, _catalog, _led, marks, _zones, cost, Describe, forwardsAll: _forwarder is not null);
         _nodeLog.SpaceChanged += _memory.WakeWaiters;
     }
 

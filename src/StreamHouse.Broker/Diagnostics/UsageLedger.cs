@@ -10,14 +10,14 @@ internal sealed class UsageLedger
     private readonly Dictionary<TopicId, TopicUsage> _totals = [];
     private Dictionary<TopicId, TopicUsage> _unreported = [];
 
-    /// <summary>Counts one PUT. The topics of the object's slices share it by their bytes.</summary>
-    public void CountPut(IEnumerable<(TopicId Topic, long Bytes)> slices)
+    /// <summary>Counts the PUTs that stored one object. The topics of its slices share them by their bytes.</summary>
+    public void CountPut(IEnumerable<(TopicId Topic, long Bytes)> slices, int requests = 1)
     {
         (TopicId Topic, long Bytes)[] parts = [.. slices];
         double all = Math.Max(1, parts.Sum(static p => p.Bytes));
         foreach ((TopicId topic, long bytes) in parts)
         {
-            Add(topic, new TopicUsage(bytes / all, 0, 0));
+            Add(topic, new TopicUsage(requests * bytes / all, 0, 0));
         }
     }
 

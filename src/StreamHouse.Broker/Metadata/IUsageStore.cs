@@ -21,7 +21,7 @@ public interface IUsageStore
 }
 
 /// <summary>Requests and traffic of a topic. Topics can share a request, so the counts have fractions.</summary>
-/// <param name="Puts">Objects written.</param>
+/// <param name="Puts">Writes to the object store.</param>
 /// <param name="Gets">Reads from the object store.</param>
 /// <param name="CrossZoneBytes">Bytes of appends that crossed zones.</param>
 public readonly record struct TopicUsage(double Puts, double Gets, long CrossZoneBytes)

@@ -5,6 +5,7 @@ using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
@@ -15,12 +16,14 @@ namespace StreamHouse.Broker.Requests;
 /// <summary>Reports the state of this process.</summary>
 internal sealed class LocalServer(
     BrokerOptions options, Leadership leadership, IMetadataStore metadata, HealthMonitor health, TopicCatalog catalog, LedPartitions led,
-    PartitionMarks marks, CostAccounts cost,
+    PartitionMarks marks, IZoneTraffic zones, CostAccounts cost,
     Func<BrokerStatus> status, bool forwardsAll) : IServerInfo
 {
     public Guid Incarnation => leadership.Incarnation;
 
     public bool ForwardsAll => forwardsAll;
+
+    public IZoneTraffic Zones => zones;
 
     public BrokerStatus Status => status();
 

@@ -11,6 +11,9 @@ public interface IObjectStore
     /// </summary>
     bool IsLocal => false;
 
+    /// <summary>How many requests the store needs to write an object of a size.</summary>
+    int RequestsToPut(long bytes) => 1;
+
     /// <summary>Stores a new object durably. It never overwrites an object, and retries transient faults until the token is cancelled.</summary>
     /// <param name="key">The key, with slashes between its parts.</param>
     /// <param name="content">The bytes, in pieces that must not change until the task completes.</param>

@@ -15,6 +15,9 @@ public sealed class MeteredObjectStore(IObjectStore inner, BrokerMetrics metrics
     public bool IsLocal => inner.IsLocal;
 
     /// <inheritdoc/>
+    public int RequestsToPut(long bytes) => inner.RequestsToPut(bytes);
+
+    /// <inheritdoc/>
     public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct) =>
         PutAsync(key, content, progress: null, ct);
 

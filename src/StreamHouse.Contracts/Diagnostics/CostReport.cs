@@ -19,7 +19,7 @@ public sealed record CostReport(DateTimeOffset From, DateTimeOffset To, string C
 
 /// <summary>What a topic has used in a period, and what that costs.</summary>
 /// <param name="Topic">The topic's name.</param>
-/// <param name="Puts">Objects written. Topics in one object share it by their bytes.</param>
+/// <param name="Puts">Writes to the object store. Topics in one object share them by their bytes.</param>
 /// <param name="Gets">Reads from the object store.</param>
 /// <param name="StoredBytes">The bytes that the topic has in objects now.</param>
 /// <param name="CrossZoneBytes">Bytes of appends that crossed zones.</param>

@@ -50,7 +50,11 @@ internal sealed class TestFleet : IAsyncDisposable
     /// <param name="nodes">The number of servers that lead partitions.</param>
     /// <param name="apiServers">The number of servers that lead none.</param>
     /// <param name="zones">The zone of each server. Empty if there are none.</param>
-    public static async Task<TestFleet> StartAsync(S3Server s3, int nodes, int apiServers = 0, params string[] zones)
+    public static Task<TestFleet> StartAsync(S3Server s3, int nodes, int apiServers = 0, params string[] zones) =>
+        StartWithAsync([], s3, nodes, apiServers, zones);
+
+    /// <summary>Does the same with further settings for all servers.</summary>
+    public static async Task<TestFleet> StartWithAsync(string[] more, S3Server s3, int nodes, int apiServers, params string[] zones)
     {
         TestFleet fleet = new();
         try
@@ -59,7 +63,7 @@ internal sealed class TestFleet : IAsyncDisposable
             for (int i = 1; i <= nodes + apiServers; i++)
             {
                 string zone = zones.Length > 0 ? zones[i - 1] : "";
-                string[] settings = [.. Settings, $"Kafka:Leaders={(apiServers > 0 ? "Api" : "Agents")}", $"Cluster:Zone={zone}"];
+                string[] settings = [.. Settings, .. more, $"Kafka:Leaders={(apiServers > 0 ? "Api" : "Agents")}", $"Cluster:Zone={zone}"];
                 FleetNode node = new(i, isApi: i > nodes, settings, s3.Environment, fleet._database);
                 foreach (FleetNode other in fleet.Nodes)
                 {

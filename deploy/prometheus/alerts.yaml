@@ -1,0 +1,145 @@
+# Alerts for servers that Prometheus scrapes in the job "streamhouse". docs/runbook.md explains each.
+# After a change, run: promtool test rules alerts.test.yaml
+groups:
+  - name: streamhouse
+    rules:
+      # The leader of a partition reports its lag. These series continue when the partition moves.
+      - record: streamhouse:consumer_lag:max
+        expr: max by (job, group, topic, partition) (streamhouse_consumer_lag)
+      - record: streamhouse:consumer_offset:max
+        expr: max by (job, group, topic, partition) (streamhouse_consumer_offset)
+
+      - alert: StreamHouseServerDown
+        expr: up{job="streamhouse"} == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.instance }}."
+          runbook: docs/runbook.md#streamhouseserverdown
+
+      - alert: StreamHousePartitionsOffline
+        expr: max by (job) (streamhouse_partitions_offline) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Clients cannot write to some partitions."
+          runbook: docs/runbook.md#streamhousepartitionsoffline
+
+      - alert: StreamHouseFailOver
+        expr: sum by (job) (increase(streamhouse_failovers_total[5m])) > 0
+        labels: { severity: info }
+        annotations:
+          summary: "Agents have taken over from a server that handed nothing over."
+          runbook: docs/runbook.md#streamhousefailover
+
+      - alert: StreamHouseMetadataUnreachable
+        expr: streamhouse_heartbeat_age_seconds > streamhouse_session_ttl_seconds
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot renew its session in PostgreSQL."
+          runbook: docs/runbook.md#streamhousemetadataunreachable
+
+      - alert: StreamHouseObjectStoreFailing
+        expr: |
+          sum without (outcome) (rate(streamhouse_object_store_duration_seconds_count{outcome="failed"}[3m]))
+            / sum without (outcome) (rate(streamhouse_object_store_duration_seconds_count[3m])) > 0.5
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Most {{ $labels.operation }} requests of {{ $labels.instance }} to the object store fail."
+          runbook: docs/runbook.md#streamhouseobjectstorefailing
+
+      - alert: StreamHouseUploadsStuck
+        expr: streamhouse_tail_age_seconds > 60
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has records that do not reach the object store."
+          runbook: docs/runbook.md#streamhouseuploadsstuck
+
+      - alert: StreamHouseAppendsSlow
+        expr: histogram_quantile(0.99, sum without (durability) (rate(streamhouse_append_duration_seconds_bucket[5m]))) > 2.5
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "More than 1 % of the appends at {{ $labels.instance }} take over 2.5 seconds."
+          runbook: docs/runbook.md#streamhouseappendsslow
+
+      - alert: StreamHouseBreakerOpen
+        expr: streamhouse_peer_breaker_open == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot send appends to the agent {{ $labels.peer }}."
+          runbook: docs/runbook.md#streamhousebreakeropen
+
+      - alert: StreamHouseOverloaded
+        expr: avg_over_time(streamhouse_load_ratio[5m]) > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} works at its limit."
+          runbook: docs/runbook.md#streamhouseoverloaded
+
+      - alert: StreamHouseDiskLow
+        expr: streamhouse_disk_free_bytes / streamhouse_disk_size_bytes < 0.1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is more than 90 % full."
+          runbook: docs/runbook.md#streamhousedisklow
+
+      - alert: StreamHouseCertificateExpires
+        expr: streamhouse_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The {{ $labels.listener }} certificate of {{ $labels.instance }} has less than 14 days left."
+          runbook: docs/runbook.md#streamhousecertificateexpires
+
+      - alert: StreamHouseObjectsDamaged
+        expr: streamhouse_damaged_objects > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has found objects that are missing or damaged."
+          runbook: docs/runbook.md#streamhouseobjectsdamaged
+
+      - alert: StreamHouseCollectorHalted
+        expr: streamhouse_collector_halted == 1
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has stopped deleting objects."
+          runbook: docs/runbook.md#streamhousecollectorhalted
+
+      - alert: StreamHouseBackgroundWorkFailing
+        expr: increase(streamhouse_background_failures_total[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The loop {{ $labels.loop }} of {{ $labels.instance }} keeps failing."
+          runbook: docs/runbook.md#streamhousebackgroundworkfailing
+
+      - alert: StreamHouseGroupStalled
+        expr: |
+          count by (job, group, topic) (
+            min_over_time(streamhouse:consumer_lag:max[5m]) > 0 and changes(streamhouse:consumer_offset:max[5m]) == 0
+          )
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The group {{ $labels.group }} has unread records in {{ $labels.topic }}, and commits nothing."
+          runbook: docs/runbook.md#streamhousegroupstalled
+
+      - alert: StreamHouseLagNotShrinking
+        expr: |
+          count by (job, group, topic) (
+            max_over_time(streamhouse:consumer_lag:max[2m]) >= min_over_time(streamhouse:consumer_lag:max[2m] offset 5m)
+              and min_over_time(streamhouse:consumer_lag:max[2m]) > delta(streamhouse:consumer_offset:max[2m])
+              and changes(streamhouse:consumer_offset:max[5m]) > 0
+          )
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The group {{ $labels.group }} is behind in {{ $labels.topic }}, and does not catch up."
+          runbook: docs/runbook.md#streamhouselagnotshrinking

@@ -1,0 +1,37 @@
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Support;
+
+namespace StreamHouse.IntegrationTests.Monitoring;
+
+/// <summary>A unified server with what the servers of a test fleet lack: a certificate, and a disk of 256 MiB that only it uses.</summary>
+internal sealed class LoneServer : IAsyncDisposable
+{
+    public string Disk { get; } = Directory.CreateTempSubdirectory("streamhouse-disk-").FullName;
+
+    public ServerProcess? Process { get; private set; }
+
+    /// <summary>Starts the server, and returns its HTTP address.</summary>
+    public async Task<Uri> StartAsync(params string[] settings)
+    {
+        ToolRun mount = await Tool.RunAsync("mount", ["-t", "tmpfs", "-o", "size=256m", "tmpfs", Disk], "");
+        mount.ExitCode.ShouldBe(0, mount.Error);
+        (string certificate, string key) = IssueCertificate(days: 90);
+        string[] all = [$"Kafka:TlsCertificatePath={certificate}", $"Kafka:TlsKeyPath={key}", "NodeLog:FileBytes=4194304", .. settings];
+        Process = await ServerProcess.StartAsync(Path.Combine(Disk, "data"), all.SelectMany(s => new[] { "--set", s }));
+        return Process.Http;
+    }
+
+    /// <summary>Writes or replaces the server's certificate.</summary>
+    public (string Certificate, string Key) IssueCertificate(int days)
+    {
+        using TestAuthority authority = new(Disk, "authority");
+        return authority.Issue("server", validUntil: TimeSpan.FromDays(days));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await (Process?.DisposeAsync() ?? ValueTask.CompletedTask);
+        await Tool.RunAsync("umount", ["--lazy", Disk], "");
+        Directory.Delete(Disk, recursive: true);
+    }
+}
