@@ -81,7 +81,8 @@ internal sealed partial class PrometheusServer : IAsyncDisposable
     {
         try
         {
-            return JsonNode.Parse(await _http.GetStringAsync($"/api/v1/query?query={Uri.EscapeDataString(query)}", Ct))!["data"]!["result"]!.AsArray();
+            string response = await _http.GetStringAsync($"/api/v1/query?query={Uri.EscapeDataString(query)}", Ct);
+            return JsonNode.Parse(response)!["data"]!["result"]!.AsArray();
         }
         catch (HttpRequestException e)
         {

@@ -40,7 +40,7 @@ public sealed class MonitoringTests
         rig.Metadata.Unavailable = false;
         await rig.Broker.Monitor.MeasureLagAsync(Ct);
         Values(collector, "consumer_lag").ShouldBe([3, 2]);
-        await rig.Broker.TopicAdmin.DeleteAsync(topic.Name, Ct);
+        await rig.Broker.TopicAdmin.DeleteAsync(topic.Id, Ct);
         PrometheusWriter.Write(collector.Collect()).ShouldNotContain("topic=");
     }
 
