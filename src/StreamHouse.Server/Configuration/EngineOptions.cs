@@ -1,6 +1,7 @@
 using StreamHouse.Broker;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
+using StreamHouse.Broker.Merging;
 using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
@@ -25,6 +26,7 @@ internal static class EngineOptions
         Fetch = settings.Get<FetchOptions>(),
         Topics = settings.Get<TopicOptions>(),
         Groups = settings.Get<GroupOptions>(),
+        Merging = settings.Get<MergeOptions>(),
         Metrics = settings.Get<MetricsOptions>(),
         Cost = settings.Get<CostOptions>(),
         Lifecycle = settings.Get<LifecycleOptions>(),
