@@ -14,8 +14,6 @@ internal sealed class ZoneTraffic(string zone, BrokerMetrics metrics) : IZoneTra
     /// <summary>Counts a batch that this process has sent to the leader of its partition, if both have a zone and the zones differ.</summary>
     public void Forwarded(TopicId topic, string leaderZone, int bytes) => Count(ZoneHop.Forward, topic, leaderZone, bytes);
 
-    public long CrossedBytes(TopicId topic) => metrics.Usage.ReadTotals().FirstOrDefault(t => t.Key == topic).Value.CrossZoneBytes;
-
     private void Count(ZoneHop hop, TopicId topic, ReadOnlySpan<char> otherZone, int bytes)
     {
         if (zone.Length == 0 || otherZone.IsEmpty || otherZone.SequenceEqual(zone))

@@ -10,7 +10,4 @@ public interface IZoneTraffic
 
     /// <summary>Counts bytes that a client has sent to this server, if both have a zone and the zones differ.</summary>
     void Received(TopicId topic, ReadOnlySpan<char> clientZone, int bytes);
-
-    /// <summary>The bytes that this process has counted for a topic since its start.</summary>
-    long CrossedBytes(TopicId topic);
 }
