@@ -9,6 +9,7 @@ namespace StreamHouse.IntegrationTests.Monitoring;
 public sealed class SlowAlertTests(S3Server s3) : IClassFixture<S3Server>
 {
     private const string Reason = "These faults take minutes. ./test.sh --long makes them.";
+    private const string SharedBucket = "Broker:AllowOtherClusters=true";
     private const string ThreeRecords = """{"records":[{"value":"a"},{"value":"b"},{"value":"c"}]}""";
 
     public static bool IsLong => Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1";
@@ -18,7 +19,7 @@ public sealed class SlowAlertTests(S3Server s3) : IClassFixture<S3Server>
     [Fact(Skip = Reason, SkipUnless = nameof(IsLong))]
     public async Task Only_groups_whose_lag_does_not_shrink_fire()
     {
-        await using TestFleet fleet = await TestFleet.StartWithAsync(["Metrics:LagInterval=200ms"], s3, nodes: 1, apiServers: 0);
+        await using TestFleet fleet = await TestFleet.StartWithAsync([SharedBucket, "Metrics:LagInterval=200ms"], s3, nodes: 1, apiServers: 0);
         await using PrometheusServer prometheus = new([fleet.Nodes[0].Http]);
         using HttpCalls http = new(fleet.Nodes[0].Http);
         await using StreamHouseClient client = new(fleet.Nodes[0].Grpc);
@@ -50,7 +51,7 @@ public sealed class SlowAlertTests(S3Server s3) : IClassFixture<S3Server>
     [Fact(Skip = Reason, SkipUnless = nameof(IsLong))]
     public async Task Faults_of_the_bucket_and_the_network_fire()
     {
-        string[] settings = ["ObjectUploads:FlushBytes=4096", "ObjectUploads:StallTimeMin=0s", "Postgres:CallTimeout=3s"];
+        string[] settings = [SharedBucket, "ObjectUploads:FlushBytes=4096", "ObjectUploads:StallTimeMin=0s", "Postgres:CallTimeout=3s"];
         await using TestFleet fleet = await TestFleet.StartWithAsync(settings, s3, nodes: 1, apiServers: 1);
         await using PrometheusServer prometheus = new(fleet.Nodes.Select(n => n.Http));
         (FleetNode agent, FleetNode api) = (fleet.Nodes[0], fleet.Nodes[1]);
