@@ -31,9 +31,10 @@ public sealed class MonitoredFleetTests(S3Server s3) : IClassFixture<S3Server>
         await fleet.UntilSettledAsync();
         for (int partition = 0; partition < Partitions; partition++)
         {
-            (await CliRun.RunAsync(new Uri(api.Grpc), "produce", "orders", "--partition", $"{partition}", "a", "b")).ExitCode.ShouldBe(0);
+            string record = $$"""{"partition":{{partition}},"value":"a"}""";
+            await http.ProduceAsync("orders", $$"""{"records":[{{record}},{{record}}]}""");
         }
-        (await CliRun.RunAsync(new Uri(api.Grpc), "consume", "orders")).ExitCode.ShouldBe(0);
+        (await http.ReadAsync("/v1/topics/orders/partitions/0/records?offset=0")).Count.ShouldBe(2);
         await CommitAsync(client, 2);
 
         List<string> queries = Dashboards.ReadQueries();
