@@ -141,7 +141,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             _topics.AwaitLeaders = _member.AwaitLeadersAsync;
             _topics.Announce = ports.PeerCalls is { } peers ? new TopicAnnouncer(peers, cluster, shared).AnnounceAsync : null;
             Groups = _forwarder is null ? shards : new RemoteGroups(shards, _forwarder);
-            admin = new ClusterAdmin(ports.Metadata, cluster, shared, ports.Clock);
+            admin = new ClusterAdmin(ports.Metadata, cluster, keeper.History, shared, ports.Clock);
         }
         else
         {
@@ -150,7 +150,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             {
                 IsOfThisLog = IsOfThisLogAsync,
             };
-            admin = new LoneServer(_leadership, _catalog, _led);
+            admin = new LoneServer(_leadership, _catalog, _led, _storage, ports.Clock);
             _sole = sole is null ? null : new SoleSession(
                 ports.Metadata, sole, start.Incarnation, start.RegisteredAt, ports.Clock, _loops, OnFault, ports.Loggers.CreateLogger<SoleSession>());
         }
@@ -178,7 +178,8 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             start.ClusterId, ports, _catalog, _forwarder, followed, followerReads, linearizable, offsets, _epochs, marks);
         Peer = new PeerRequests(_requests.Append, _led, slices, ports.Clock, options.Break);
         Cluster = new LocalCluster(cluster, _member, admin, _settings);
-        HealthMonitor health = new(ports, CheckMetadataAsync, _storage, _memory, _catalog, agents);
+        HealthMonitor health = new(
+            ports, CheckMetadataAsync, _storage, _memory, _catalog, agents, () => cluster?.View.Find(_leadership.Incarnation));
         CostAccounts cost = new(ports.Metadata, ports.Metrics.Usage, _catalog, options.Cost, start.Incarnation, shared?.AgentGroup);
         Monitor = new EngineMonitor(Observe(options.Metrics, shared ?? sole, cluster), cost, _memory, Uploads);
         Server = new LocalServer(

@@ -19,7 +19,7 @@ public abstract class UsageStoreContract : MetadataStoreContract
             await ReportAsync(lease.Partition.Topic, reporter, number);
         }
 
-        (await Store.ReadUsageAsync("", 1, Ct)).Topics.ShouldBe([("orders", new TopicUsage(3.0 / (1 << 20), 6, 3L << 40), 1000)]);
+        (await Store.ReadUsageAsync("", 1, Ct)).Topics.ShouldBe([("led", new TopicUsage(3.0 / (1 << 20), 6, 3L << 40), 1000)]);
     }
 
     [Fact]
