@@ -7,6 +7,7 @@ using StreamHouse.Broker.Leases;
 using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Merging;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Producers;
@@ -50,6 +51,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
     private readonly SettingsKeeper _settings;
     private readonly ClusterMember? _member;
     private readonly SoleSession? _sole;
+    private readonly ZoneTraffic _zones;
     private readonly Forwarder? _forwarder;
     private readonly FollowedPartitions? _followed;
     private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -105,12 +107,13 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         _topics = new TopicAdmin(
             ports.Metadata, _catalog, _led, options.Topics, _settings, _leadership, cluster, ports.Random, ports.Clock, ports.Metrics,
             _loops, ports.Loggers.CreateLogger<TopicAdmin>());
+        _zones = new ZoneTraffic(shared?.Zone ?? "", ports.Metrics);
         AgentCheck? agents = null;
         if (shared is { Capacity: 0 } && cluster is not null)
         {
             _forwarder = new Forwarder(
                 ports.PeerCalls ?? throw new ArgumentException("A process that leads no partitions needs PeerCalls.", nameof(ports)),
-                cluster, _catalog, _memory, ports.Random, ports.Clock, options.Break);
+                cluster, _catalog, _memory, _zones, ports.Random, ports.Clock, options.Break);
             agents = new AgentCheck(ports.PeerCalls, cluster, shared.AgentGroup);
         }
         AgentGroupStore groups = new(ports.Metadata, shared?.AgentGroup ?? "");
@@ -177,7 +180,10 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         Cluster = new LocalCluster(cluster, _member, admin, _settings);
         HealthMonitor health = new(
             ports, CheckMetadataAsync, _storage, _memory, _catalog, agents, () => cluster?.View.Find(_leadership.Incarnation));
-        Server = new LocalServer(options, _leadership, ports.Metadata, health, _catalog, _led, marks, Describe, forwardsAll: _forwarder is not null);
+        CostAccounts cost = new(ports.Metadata, ports.Metrics.Usage, _catalog, options.Cost, start.Incarnation, shared?.AgentGroup);
+        Monitor = new EngineMonitor(Observe(options.Metrics, shared ?? sole, cluster), cost, _memory, Uploads);
+        Server = new LocalServer(
+            options, _leadership, ports.Metadata, health, _catalog, _led, marks, _zones, cost, Describe, forwardsAll: _forwarder is not null);
         _nodeLog.SpaceChanged += _memory.WakeWaiters;
     }
 
@@ -204,6 +210,9 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
 
     /// <inheritdoc/>
     public IServerInfo Server { get; }
+
+    /// <summary>Measures load, lag and usage.</summary>
+    public EngineMonitor Monitor { get; }
 
     /// <summary>
     /// Completes with the cause when the node log, the metadata store or the uploads have failed permanently. The process must then exit without
@@ -379,6 +388,21 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
     // Whether the leader epoch of a committed offset can belong to this cluster's log.
     private Task<bool> IsOfThisLogAsync(GroupOffset offset, CancellationToken ct) => StorageFaults.TranslateAsync(
         () => _epochs.AreOfOneLogAsync(offset.Partition, _led.Find(offset.Partition), offset.LeaderEpoch, offset.Offset, ct));
+
+    private TopicGauges Observe(MetricsOptions options, ClusterMembership? me, ClusterFollower? cluster)
+    {
+        TopicGauges topics = new(_ports.Metadata, _catalog, _led, _leadership, options);
+        topics.Observe(_ports.Metrics, me?.AgentId ?? "");
+        if (me is not null)
+        {
+            FleetGauges.ObserveSession(_ports.Metrics, me, () => _member?.SinceRenewal ?? _sole!.SinceRenewal);
+        }
+        if (me is not null && cluster is not null)
+        {
+            FleetGauges.ObserveMember(_ports.Metrics, me, cluster, _led, _forwarder);
+        }
+        return topics;
+    }
 
     private void ClosePartitions()
     {

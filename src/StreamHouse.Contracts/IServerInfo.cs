@@ -1,3 +1,4 @@
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
 
@@ -14,6 +15,9 @@ public interface IServerInfo
     /// </summary>
     bool ForwardsAll { get; }
 
+    /// <summary>The server's zone, and the bytes that cross zones.</summary>
+    IZoneTraffic Zones { get; }
+
     /// <summary>Figures of the whole server. Reads memory only.</summary>
     BrokerStatus Status { get; }
 
@@ -27,6 +31,11 @@ public interface IServerInfo
 
     /// <summary>Measures what the stores hold: the objects in use, and the lag of consumer groups.</summary>
     Task<BrokerUsage> MeasureUsageAsync(CancellationToken ct);
+
+    /// <summary>Reports what each topic of this server's agent group costs.</summary>
+    /// <param name="hours">Full hours to count besides the current one: 1 to <see cref="CostReport.HoursMax"/>.</param>
+    /// <param name="ct">Cancels the call.</param>
+    Task<CostReport> MeasureCostAsync(int hours, CancellationToken ct);
 }
 
 /// <summary>Limits and defaults of a server.</summary>

@@ -5,7 +5,7 @@ namespace StreamHouse.Broker.Metadata;
 /// <see cref="MetadataUnavailableException"/> the outcome is unknown. Methods can be called concurrently.
 /// </summary>
 public interface IMetadataStore
-    : IClusterStore, ITopicStore, ISessionStore, ILeaseStore, IManifestStore, IMergeStore, IGroupStore, IProducerIdStore, ISettingStore;
+    : IClusterStore, ITopicStore, ISessionStore, ILeaseStore, IManifestStore, IMergeStore, IGroupStore, IProducerIdStore, ISettingStore, IUsageStore;
 
 /// <summary>The store did not respond in time. The outcome of a change is unknown.</summary>
 public sealed class MetadataUnavailableException(string message, Exception? inner = null) : IOException(message, inner);

@@ -1,9 +1,11 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
@@ -14,18 +16,22 @@ namespace StreamHouse.Broker.Requests;
 /// <summary>Reports the state of this process.</summary>
 internal sealed class LocalServer(
     BrokerOptions options, Leadership leadership, IMetadataStore metadata, HealthMonitor health, TopicCatalog catalog, LedPartitions led,
-    PartitionMarks marks,
+    PartitionMarks marks, IZoneTraffic zones, CostAccounts cost,
     Func<BrokerStatus> status, bool forwardsAll) : IServerInfo
 {
     public Guid Incarnation => leadership.Incarnation;
 
     public bool ForwardsAll => forwardsAll;
 
+    public IZoneTraffic Zones => zones;
+
     public BrokerStatus Status => status();
 
     public ServerLimits Limits { get; } = options.Limits;
 
     public Task<HealthReport> CheckHealthAsync(CancellationToken ct) => health.CheckAsync(ct);
+
+    public Task<CostReport> MeasureCostAsync(int hours, CancellationToken ct) => StorageFaults.TranslateAsync(() => cost.MeasureAsync(hours, ct));
 
     public Task<BrokerUsage> MeasureUsageAsync(CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
     {

@@ -2,6 +2,7 @@ using StreamHouse.Broker;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Merging;
+using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
@@ -26,6 +27,8 @@ internal static class EngineOptions
         Topics = settings.Get<TopicOptions>(),
         Groups = settings.Get<GroupOptions>(),
         Merging = settings.Get<MergeOptions>(),
+        Metrics = settings.Get<MetricsOptions>(),
+        Cost = settings.Get<CostOptions>(),
         Lifecycle = settings.Get<LifecycleOptions>(),
     };
 }

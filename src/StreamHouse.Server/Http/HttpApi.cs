@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Http.Cluster;
 using StreamHouse.Server.Http.Consume;
+using StreamHouse.Server.Http.Cost;
 using StreamHouse.Server.Http.Events;
 using StreamHouse.Server.Http.Groups;
 using StreamHouse.Server.Http.Home;
@@ -74,6 +75,7 @@ internal static class HttpApi
         api.MapCluster();
         api.MapOffsets();
         api.MapGroups();
+        api.MapCost();
         api.MapSegments();
         api.MapStatus();
         endpoints.MapHome();

@@ -27,6 +27,7 @@ namespace StreamHouse.Server.Http;
 [JsonSerializable(typeof(AssignmentList))]
 [JsonSerializable(typeof(ClusterDetails))]
 [JsonSerializable(typeof(CommitOffsets))]
+[JsonSerializable(typeof(Contracts.Diagnostics.CostReport))]
 [JsonSerializable(typeof(CreateTopic))]
 [JsonSerializable(typeof(DeletedRecords))]
 [JsonSerializable(typeof(EventElsewhere))]

@@ -54,6 +54,10 @@ public sealed class S3ObjectStore : IObjectStore, IDisposable
     /// <inheritdoc/>
     public string Location => _options.ToString();
 
+    /// <summary>An upload in parts needs a request for each part, one to begin and one to complete.</summary>
+    public int RequestsToPut(long bytes) =>
+        bytes < _options.MultipartFromBytes ? 1 : 2 + (int)((bytes + _options.PartBytes - 1) / _options.PartBytes);
+
     /// <inheritdoc/>
     public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct) =>
         PutAsync(key, content, progress: null, ct);

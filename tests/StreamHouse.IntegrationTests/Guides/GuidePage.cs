@@ -10,6 +10,7 @@ internal static class GuidePage
     private static readonly Dictionary<string, string[]> Expected = new()
     {
         ["README.md"] = ["hello", "world", "\"name\":\"orders\""],
+        ["docs/cost.md"] = ["USD TOTAL", "\"puts\": 1"],
         ["docs/dotnet-client.md"] = ["@0"],
         ["docs/http-api.md"] = ["data: {\"partition\":2,\"offset\":0,\"timestamp\":1767225600000", "streamhouse_produce_requests_total"],
         ["docs/kafka.md"] =

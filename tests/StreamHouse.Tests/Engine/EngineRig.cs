@@ -50,6 +50,8 @@ internal sealed class EngineRig : IAsyncDisposable
 
     public LocalBroker Broker { get; private set; } = null!;
 
+    public BrokerMetrics Metrics => _metrics;
+
     public GatedLogDevice Log { get; private set; } = null!;
 
     public FaultyObjectStore Objects { get; private set; } = null!;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker;
+using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Contracts;
@@ -73,6 +74,8 @@ internal sealed class MemoryBroker : IBroker, ITopicCatalog, ITopicAdmin, IParti
     public ServerLimits Limits => new BrokerOptions().Limits;
 
     public IClusterView? View => null;
+
+    public IZoneTraffic Zones { get; } = new ZoneTraffic("", new BrokerMetrics());
 
     public IClusterAdmin Admin => throw new NotSupportedException();
 
@@ -256,6 +259,8 @@ internal sealed class MemoryBroker : IBroker, ITopicCatalog, ITopicAdmin, IParti
     public Task<int> ReadObjectAsync(string key, long position, Memory<byte> destination, CancellationToken ct) => Task.FromResult(0);
 
     public Task<BrokerUsage> MeasureUsageAsync(CancellationToken ct) => Task.FromResult(new BrokerUsage(0, 0, 0, default));
+
+    public Task<CostReport> MeasureCostAsync(int hours, CancellationToken ct) => Task.FromResult(new CostReport(default, default, "USD", []));
 
     public Task<HealthReport> CheckHealthAsync(CancellationToken ct)
     {

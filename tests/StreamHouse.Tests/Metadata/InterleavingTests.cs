@@ -96,7 +96,8 @@ public sealed class InterleavingTests
     public async Task Two_writers_leave_what_one_after_the_other_would()
     {
         ConcurrentQueue<(Writer, Writer)> pairs = new(Writers.SelectMany((a, i) => Writers.Skip(i).Where(b => a.Lane is null || a.Lane != b.Lane).Select(b => (a, b)))
-            .Append((new Writer("commit offsets as the coordinator", CommitAsCoordinator), new Writer("take over from the coordinator", TakeOverCoordinator))));
+            .Append((new Writer("commit offsets as the coordinator", CommitAsCoordinator), new Writer("take over from the coordinator", TakeOverCoordinator)))
+            .Append((Report(Alive, Orders, Deleted), Report(Successor, Deleted, Orders))).Append((Report(Alive, Orders), Report(Alive, Orders))));
         ConcurrentQueue<string> wrong = [];
         string[] databases = await Task.WhenAll(Enumerable.Range(0, Workers).Select(_ => CreateAsync()));
         await Task.WhenAll(databases.Select(database => Task.Factory.StartNew(
@@ -111,6 +112,10 @@ public sealed class InterleavingTests
             CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
         wrong.ShouldBeEmpty();
     }
+
+    // No other transaction writes the tables of usage.
+    private static Writer Report(Guid reporter, params TopicId[] topics) =>
+        new("report usage", s => UsageSql.Add(s, new UsageReport(reporter, 1, topics.ToDictionary(t => t, _ => new TopicUsage(1, 2, 3)))));
 
     private static void Compare(Interleaving interleaving, Writer a, Writer b, Action<string> report)
     {

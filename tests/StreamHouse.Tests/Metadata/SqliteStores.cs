@@ -124,6 +124,11 @@ public sealed class SqliteMemoryObjectLedgerTests : ObjectLedgerContract
     protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
 }
 
+public sealed class SqliteMemoryUsageTests : UsageStoreContract
+{
+    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
+}
+
 public sealed class SqliteMemorySettingTests : SettingStoreContract
 {
     protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);

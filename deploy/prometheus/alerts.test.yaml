@@ -1,0 +1,262 @@
+# Each test has faulty and healthy series. The alert must not fire too early, and only for the faulty ones.
+rule_files: [alerts.yaml]
+evaluation_interval: 1m
+tests:
+  - interval: 1m
+    input_series:
+      - { series: 'up{instance="bad",job="streamhouse"}', values: 1x4 0x25 }
+      - { series: 'up{instance="good",job="streamhouse"}', values: 1x4 0 1x25 }
+      - { series: 'up{instance="other",job="other"}', values: 0x30 }
+    alert_rule_test:
+      - { alertname: StreamHouseServerDown, eval_time: 6m, exp_alerts: [] }
+      - alertname: StreamHouseServerDown
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: bad, job: streamhouse }
+            exp_annotations:
+              summary: Prometheus cannot scrape bad.
+              runbook: docs/runbook.md#streamhouseserverdown
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_partitions_offline{instance="bad"}', values: 0x4 3x25 }
+      - { series: 'streamhouse_partitions_offline{instance="good"}', values: 0 2 0x28 }
+    alert_rule_test:
+      - { alertname: StreamHousePartitionsOffline, eval_time: 5m, exp_alerts: [] }
+      - alertname: StreamHousePartitionsOffline
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: Clients cannot write to some partitions.
+              runbook: docs/runbook.md#streamhousepartitionsoffline
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_failovers_total{instance="bad"}', values: 0x4 8x25 }
+      - { series: 'streamhouse_failovers_total{instance="good"}', values: 5 5 0x28 }
+    alert_rule_test:
+      - { alertname: StreamHouseFailOver, eval_time: 4m, exp_alerts: [] }
+      - alertname: StreamHouseFailOver
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: info }
+            exp_annotations:
+              summary: Agents have taken over from a server that handed nothing over.
+              runbook: docs/runbook.md#streamhousefailover
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_heartbeat_age_seconds{instance="bad"}', values: 2x4 30+60x25 }
+      - { series: 'streamhouse_heartbeat_age_seconds{instance="good"}', values: 2x4 12 2x25 }
+      - { series: 'streamhouse_session_ttl_seconds{instance="bad"}', values: 10x30 }
+      - { series: 'streamhouse_session_ttl_seconds{instance="good"}', values: 10x30 }
+    alert_rule_test:
+      - { alertname: StreamHouseMetadataUnreachable, eval_time: 5m, exp_alerts: [] }
+      - alertname: StreamHouseMetadataUnreachable
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: bad }
+            exp_annotations:
+              summary: bad cannot renew its session in PostgreSQL.
+              runbook: docs/runbook.md#streamhousemetadataunreachable
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_object_store_duration_seconds_count{instance="bad",operation="put",outcome="failed"}', values: 0x4 60+60x25 }
+      - { series: 'streamhouse_object_store_duration_seconds_count{instance="good",operation="put",outcome="failed"}', values: 0+3x30 }
+      - { series: 'streamhouse_object_store_duration_seconds_count{instance="bad",operation="put",outcome="succeeded"}', values: 0+60x4 240x25 }
+      - { series: 'streamhouse_object_store_duration_seconds_count{instance="good",operation="put",outcome="succeeded"}', values: 0+60x30 }
+    alert_rule_test:
+      - { alertname: StreamHouseObjectStoreFailing, eval_time: 6m, exp_alerts: [] }
+      - alertname: StreamHouseObjectStoreFailing
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: bad, operation: put }
+            exp_annotations:
+              summary: Most put requests of bad to the object store fail.
+              runbook: docs/runbook.md#streamhouseobjectstorefailing
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_tail_age_seconds{instance="bad"}', values: 0x4 70+60x25 }
+      - { series: 'streamhouse_tail_age_seconds{instance="good"}', values: 29x30 }
+    alert_rule_test:
+      - { alertname: StreamHouseUploadsStuck, eval_time: 7m, exp_alerts: [] }
+      - alertname: StreamHouseUploadsStuck
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: bad }
+            exp_annotations:
+              summary: bad has records that do not reach the object store.
+              runbook: docs/runbook.md#streamhouseuploadsstuck
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_append_duration_seconds_bucket{instance="bad",le="2.5"}', values: 0+900x30 }
+      - { series: 'streamhouse_append_duration_seconds_bucket{instance="good",le="2.5"}', values: 0+995x30 }
+      - { series: 'streamhouse_append_duration_seconds_bucket{instance="bad",le="5"}', values: 0+1000x30 }
+      - { series: 'streamhouse_append_duration_seconds_bucket{instance="good",le="5"}', values: 0+1000x30 }
+      - { series: 'streamhouse_append_duration_seconds_bucket{instance="bad",le="+Inf"}', values: 0+1000x30 }
+      - { series: 'streamhouse_append_duration_seconds_bucket{instance="good",le="+Inf"}', values: 0+1000x30 }
+    alert_rule_test:
+      - { alertname: StreamHouseAppendsSlow, eval_time: 5m, exp_alerts: [] }
+      - alertname: StreamHouseAppendsSlow
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: bad }
+            exp_annotations:
+              summary: More than 1 % of the appends at bad take over 2.5 seconds.
+              runbook: docs/runbook.md#streamhouseappendsslow
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_peer_breaker_open{instance="bad",peer="a"}', values: 0x4 1x25 }
+      - { series: 'streamhouse_peer_breaker_open{instance="good",peer="a"}', values: 0x4 1 0x25 }
+    alert_rule_test:
+      - { alertname: StreamHouseBreakerOpen, eval_time: 6m, exp_alerts: [] }
+      - alertname: StreamHouseBreakerOpen
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: bad, peer: a }
+            exp_annotations:
+              summary: bad cannot send appends to the agent a.
+              runbook: docs/runbook.md#streamhousebreakeropen
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_load_ratio{instance="bad"}', values: 0.95x30 }
+      - { series: 'streamhouse_load_ratio{instance="good"}', values: 0.5x2 1x2 0.7x25 }
+    alert_rule_test:
+      - { alertname: StreamHouseOverloaded, eval_time: 4m, exp_alerts: [] }
+      - alertname: StreamHouseOverloaded
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: bad }
+            exp_annotations:
+              summary: bad works at its limit.
+              runbook: docs/runbook.md#streamhouseoverloaded
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_disk_free_bytes{instance="bad"}', values: 50x4 9x25 }
+      - { series: 'streamhouse_disk_free_bytes{instance="good"}', values: 11x30 }
+      - { series: 'streamhouse_disk_size_bytes{instance="bad"}', values: 100x30 }
+      - { series: 'streamhouse_disk_size_bytes{instance="good"}', values: 100x30 }
+    alert_rule_test:
+      - { alertname: StreamHouseDiskLow, eval_time: 6m, exp_alerts: [] }
+      - alertname: StreamHouseDiskLow
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: bad }
+            exp_annotations:
+              summary: The disk of bad is more than 90 % full.
+              runbook: docs/runbook.md#streamhousedisklow
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_certificate_expiry_timestamp_seconds{instance="bad",listener="grpc"}', values: 1209870x30 }
+      - { series: 'streamhouse_certificate_expiry_timestamp_seconds{instance="good",listener="grpc"}', values: 7776000x30 }
+    alert_rule_test:
+      - { alertname: StreamHouseCertificateExpires, eval_time: 6m, exp_alerts: [] }
+      - alertname: StreamHouseCertificateExpires
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: bad, listener: grpc }
+            exp_annotations:
+              summary: The grpc certificate of bad has less than 14 days left.
+              runbook: docs/runbook.md#streamhousecertificateexpires
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_damaged_objects{instance="bad"}', values: 0x4 1x25 }
+      - { series: 'streamhouse_damaged_objects{instance="good"}', values: 0x30 }
+    alert_rule_test:
+      - { alertname: StreamHouseObjectsDamaged, eval_time: 4m, exp_alerts: [] }
+      - alertname: StreamHouseObjectsDamaged
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: bad }
+            exp_annotations:
+              summary: bad has found objects that are missing or damaged.
+              runbook: docs/runbook.md#streamhouseobjectsdamaged
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_collector_halted{instance="bad"}', values: 0x4 1x25 }
+      - { series: 'streamhouse_collector_halted{instance="good"}', values: 0x30 }
+    alert_rule_test:
+      - { alertname: StreamHouseCollectorHalted, eval_time: 4m, exp_alerts: [] }
+      - alertname: StreamHouseCollectorHalted
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: bad }
+            exp_annotations:
+              summary: bad has stopped deleting objects.
+              runbook: docs/runbook.md#streamhousecollectorhalted
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_background_failures_total{instance="bad",loop="retention"}', values: 0+2x30 }
+      - { series: 'streamhouse_background_failures_total{instance="good",loop="retention"}', values: 0 1x29 }
+    alert_rule_test:
+      - { alertname: StreamHouseBackgroundWorkFailing, eval_time: 10m, exp_alerts: [] }
+      - alertname: StreamHouseBackgroundWorkFailing
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: bad, loop: retention }
+            exp_annotations:
+              summary: The loop retention of bad keeps failing.
+              runbook: docs/runbook.md#streamhousebackgroundworkfailing
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_consumer_lag{group="idle",topic="t",partition="0",instance="a"}', values: 0x30 }
+      - { series: 'streamhouse_consumer_offset{group="idle",topic="t",partition="0",instance="a"}', values: 50x30 }
+      - { series: 'streamhouse_consumer_lag{group="keeps-up",topic="t",partition="0",instance="a"}', values: 500x30 }
+      - { series: 'streamhouse_consumer_offset{group="keeps-up",topic="t",partition="0",instance="a"}', values: 0+6000x30 }
+      - { series: 'streamhouse_consumer_lag{group="catches-up",topic="t",partition="0",instance="a"}', values: 900000-1000x30 }
+      - { series: 'streamhouse_consumer_offset{group="catches-up",topic="t",partition="0",instance="a"}', values: 0+2000x30 }
+      - { series: 'streamhouse_consumer_lag{group="stops",topic="t",partition="0",instance="a"}', values: 100x30 }
+      - { series: 'streamhouse_consumer_offset{group="stops",topic="t",partition="0",instance="a"}', values: 0+500x4 2000x25 }
+      - { series: 'streamhouse_consumer_lag{group="slow",topic="t",partition="0",instance="a"}', values: 9000+500x30 }
+      - { series: 'streamhouse_consumer_offset{group="slow",topic="t",partition="0",instance="a"}', values: 0+100x30 }
+    alert_rule_test:
+      - { alertname: StreamHouseGroupStalled, eval_time: 12m, exp_alerts: [] }
+      - alertname: StreamHouseGroupStalled
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, group: stops, topic: t }
+            exp_annotations:
+              summary: The group stops has unread records in t, and commits nothing.
+              runbook: docs/runbook.md#streamhousegroupstalled
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_consumer_lag{group="idle",topic="t",partition="0",instance="a"}', values: 0x30 }
+      - { series: 'streamhouse_consumer_offset{group="idle",topic="t",partition="0",instance="a"}', values: 50x30 }
+      - { series: 'streamhouse_consumer_lag{group="keeps-up",topic="t",partition="0",instance="a"}', values: 500x30 }
+      - { series: 'streamhouse_consumer_offset{group="keeps-up",topic="t",partition="0",instance="a"}', values: 0+6000x30 }
+      - { series: 'streamhouse_consumer_lag{group="catches-up",topic="t",partition="0",instance="a"}', values: 900000-1000x30 }
+      - { series: 'streamhouse_consumer_offset{group="catches-up",topic="t",partition="0",instance="a"}', values: 0+2000x30 }
+      - { series: 'streamhouse_consumer_lag{group="stops",topic="t",partition="0",instance="a"}', values: 9000+500x30 }
+      - { series: 'streamhouse_consumer_offset{group="stops",topic="t",partition="0",instance="a"}', values: 70x30 }
+      - { series: 'streamhouse_consumer_lag{group="grows",topic="t",partition="0",instance="a"}', values: 9000+500x30 }
+      - { series: 'streamhouse_consumer_offset{group="grows",topic="t",partition="0",instance="a"}', values: 0+100x30 }
+      - { series: 'streamhouse_consumer_lag{group="stays",topic="t",partition="0",instance="a"}', values: 9000x8 stale }
+      - { series: 'streamhouse_consumer_offset{group="stays",topic="t",partition="0",instance="a"}', values: 0+100x8 stale }
+      - { series: 'streamhouse_consumer_lag{group="stays",topic="t",partition="0",instance="b"}', values: _x10 9000x20 }
+      - { series: 'streamhouse_consumer_offset{group="stays",topic="t",partition="0",instance="b"}', values: _x10 1000+100x20 }
+    alert_rule_test:
+      - { alertname: StreamHouseLagNotShrinking, eval_time: 14m, exp_alerts: [] }
+      - alertname: StreamHouseLagNotShrinking
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: { severity: warning, group: grows, topic: t }
+            exp_annotations:
+              summary: The group grows is behind in t, and does not catch up.
+              runbook: docs/runbook.md#streamhouselagnotshrinking
+          - exp_labels: { severity: warning, group: stays, topic: t }
+            exp_annotations:
+              summary: The group stays is behind in t, and does not catch up.
+              runbook: docs/runbook.md#streamhouselagnotshrinking
