@@ -6,6 +6,8 @@ set -euo pipefail
 # A file of each package → the package
 declare -A needed=(
   [/usr/bin/strace]=strace
+  [/usr/bin/socat]=socat
+  [/sbin/ip]=iproute2
   [/usr/bin/promtool]=prometheus
   [/usr/bin/pg_lsclusters]=postgresql
   [/usr/bin/ceph-mon]=ceph-mon

@@ -92,7 +92,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         _led = new LedPartitions(services, (partition, bytes) => Uploads.Of(partition).NoteReady(partition, bytes));
         _catalog = new TopicCatalog(ports.Clock);
         _leadership = new Leadership(start.Incarnation);
-        ClusterFollower? cluster = shared is null ? null : new ClusterFollower(ports.Metadata, ports.Clock);
+        ClusterFollower? cluster = shared is null ? null : new ClusterFollower(ports.Metadata, ports.Clock, shared.AgentGroup);
         _gauges = new EngineGauges(_memory, _nodeLog, _cache, _damagedObjects, Uploads, _catalog, _led, cluster);
         _settings = new SettingsKeeper(ports.Metadata, cluster, options.Topics.PartitionsPerTopicMax);
         _topics = new TopicAdmin(
@@ -105,7 +105,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             _forwarder = new Forwarder(
                 ports.PeerCalls ?? throw new ArgumentException("A process that leads no partitions needs PeerCalls.", nameof(ports)),
                 cluster, _catalog, _memory, _zones, ports.Random, ports.Clock, options.Break);
-            agents = new AgentCheck(ports.PeerCalls, cluster, shared.AgentGroup);
+            agents = new AgentCheck(ports.PeerCalls, cluster);
         }
         AgentGroupStore groups = new(ports.Metadata, shared?.AgentGroup ?? "");
         PartitionMarks marks = new(ports.Metadata, cluster, ports.Clock);
@@ -164,14 +164,15 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         LinearizableReads linearizable = new(find, barrier, fetches, ports.Clock, options.Break);
         OffsetFinder offsets = new(tiered, _epochs, ports.Clock);
         _requests = new LocalPartitions(
-            start.ClusterId, ports, _catalog, _led, fetches, followerReads, linearizable, offsets, _epochs, marks, Uploads.Of);
+            start.ClusterId, shared?.AgentGroup, ports, _catalog, _led, fetches, followerReads, linearizable, offsets, _epochs, marks, Uploads.Of);
         Partitions = _forwarder is null || followed is null || followerReads is null ? _requests : new RemotePartitions(
-            start.ClusterId, ports, _catalog, _forwarder, followed, followerReads, linearizable, offsets, _epochs, marks);
+            start.ClusterId, shared?.AgentGroup, ports, _catalog, _forwarder, followed, followerReads, linearizable, offsets, _epochs, marks);
         Peer = new PeerRequests(_requests.Append, _led, slices, ports.Clock, options.Break);
         Cluster = new LocalCluster(cluster, _member, admin, _settings);
         HealthMonitor health = new(ports, CheckMetadataAsync, _storage, _memory, _catalog, agents);
         Server = new LocalServer(
-            options, _leadership, ports.Metadata, health, _catalog, _led, marks, _zones, Describe, forwardsAll: _forwarder is not null);
+            options, _leadership, ports.Metadata, shared is null ? ports.Metadata : groups, health, _catalog, _led, marks, _zones, Describe,
+            forwardsAll: _forwarder is not null);
         _nodeLog.SpaceChanged += _memory.WakeWaiters;
     }
 
@@ -244,7 +245,11 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         BufferPool buffers = new(options.PooledBytesMax, ports.FreeMemory);
         BrokerStart start = await BrokerStart.RunAsync(ports, options, alone: shared is null, sole, buffers, ct);
         LocalBroker broker = new(ports, options, shared, sole, buffers, start);
-        broker.OpenPartitions();
+        if (shared is null)
+        {
+            // A process of a cluster gets its topics from its view, which leaves out those of other agent groups.
+            broker.OpenPartitions();
+        }
         try
         {
             if (broker._member is { } member)
@@ -386,10 +391,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
     {
         ILookup<TopicId, Lease> leases = _start.Leases.ToLookup(l => l.Partition.Topic);
         List<TopicDescription> topics = [.. _start.Topics.Where(t => !TopicName.IsHidden(t.Name))];
-        if (_member is null)
-        {
-            topics.ForEach(t => _led.OpenAll(t, leases[t.Id], _start.Recovery.Groups));
-        }
+        topics.ForEach(t => _led.OpenAll(t, leases[t.Id], _start.Recovery.Groups));
         _catalog.Put(topics);
     }
 

@@ -21,10 +21,11 @@ public sealed class Producer : IProducer, IDisposable
     private TopicProducer? _lastTopic;
     private volatile bool _isClosed;
 
-    internal Producer(IClientTransport transport, ServerState server, ProducerOptions options, TimeProvider clock, Random random, ILogger log)
+    internal Producer(
+        IClientTransport transport, ServerState server, ProducerOptions options, TimeProvider clock, Random random, ILogger log, string zone = "")
     {
         options.Validate();
-        _core = new ProducerCore(transport, server, options, clock, random, log);
+        _core = new ProducerCore(transport, server, options, clock, random, log) { PreferredZone = options.PreferZone ? zone : "" };
     }
 
     /// <inheritdoc/>

@@ -52,7 +52,12 @@ public sealed record ProducerOptions
     /// </summary>
     public TimeSpan DeliveryTimeout { get; init; } = TimeSpan.FromMinutes(2);
 
-    /// <summary>How often to refresh a topic's number of partitions. Default 1 minute.</summary>
+    /// <summary>
+    /// Whether records without a key go to partitions that are led in <see cref="StreamHouseClientOptions.Zone"/>, if there are any. Default true.
+    /// </summary>
+    public bool PreferZone { get; init; } = true;
+
+    /// <summary>How often to refresh a topic's number of partitions and their zones. Default 1 minute.</summary>
     public TimeSpan MetadataAgeMax { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>The waits between attempts.</summary>

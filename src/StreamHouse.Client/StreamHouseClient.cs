@@ -58,7 +58,7 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
     /// <summary>Creates a producer. Disposing of it delivers the records it still buffers.</summary>
     /// <param name="options">The producer's options; null uses <see cref="StreamHouseClientOptions.Producer"/>.</param>
     public Producer CreateProducer(ProducerOptions? options = null) =>
-        new(_transport, _server, options ?? _options.Producer, _clock, _random, _logs.CreateLogger<Producer>());
+        new(_transport, _server, options ?? _options.Producer, _clock, _random, _logs.CreateLogger<Producer>(), _options.Zone);
 
     /// <summary>Creates a consumer. It reads nothing until it subscribes or is assigned partitions.</summary>
     /// <param name="options">The consumer's options; null uses <see cref="StreamHouseClientOptions.Consumer"/>.</param>

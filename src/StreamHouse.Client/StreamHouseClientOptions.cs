@@ -13,6 +13,7 @@ public sealed record StreamHouseClientOptions
 
     /// <summary>
     /// The zone in which the client runs. It prefers the addresses of servers whose <c>Cluster:Zone</c> is the same. Empty uses all addresses alike.
+    /// See also <see cref="ProducerOptions.PreferZone"/>.
     /// </summary>
     public string Zone { get; set; } = "";
 

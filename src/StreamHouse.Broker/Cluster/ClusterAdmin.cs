@@ -27,7 +27,8 @@ internal sealed class ClusterAdmin(IMetadataStore store, ClusterFollower cluster
 
     public async Task SetDrainingAsync(string agentId, bool draining, CancellationToken ct)
     {
-        if (!await store.SetDrainingAsync(agentId, draining, ct))
+        bool isForeign = (await store.ListNodesAsync(ct)).Any(n => n.AgentId == agentId && n.Session.AgentGroup != options.AgentGroup);
+        if (isForeign || !await store.SetDrainingAsync(agentId, draining, ct))
         {
             throw ClusterReport.NotRunning(agentId, (await ReadAsync()).Nodes);
         }
@@ -43,7 +44,7 @@ internal sealed class ClusterAdmin(IMetadataStore store, ClusterFollower cluster
         }
         if (agentId is not null)
         {
-            ThrowIfCannotLead(view, topic, agentId);
+            ThrowIfCannotLead(view, agentId);
         }
         await store.PreferAgentAsync(partition, agentId, ct);
         await AwaitMoveAsync(topic, partition, agentId, ct);
@@ -87,18 +88,12 @@ internal sealed class ClusterAdmin(IMetadataStore store, ClusterFollower cluster
             : $"All agents{of} are draining or unreachable: {string.Join(", ", candidates.Select(c => c.AgentId))}.";
     }
 
-    private static void ThrowIfCannotLead(ClusterView view, TopicDescription topic, string agentId)
+    private static void ThrowIfCannotLead(ClusterView view, string agentId)
     {
         ClusterNode node = view.Nodes.FirstOrDefault(n => n.AgentId == agentId) ?? throw ClusterReport.NotRunning(agentId, view.Nodes);
         if (node.Session.Capacity == 0)
         {
             throw new BrokerException(BrokerErrorCode.InvalidRequest, $"'{agentId}' is an API server, which leads no partitions. Name an agent.");
-        }
-        if (node.Session.AgentGroup != topic.AgentGroup)
-        {
-            throw new BrokerException(
-                BrokerErrorCode.InvalidRequest,
-                $"Agent '{agentId}' is in the agent group '{node.Session.AgentGroup}', but topic '{topic.Name}' belongs to '{topic.AgentGroup}'.");
         }
         if (StateOf(view, node) is var state and not AgentState.Running)
         {

@@ -3,8 +3,8 @@ using StreamHouse.Contracts;
 
 namespace StreamHouse.Broker.Cluster;
 
-/// <summary>Keeps a view of the cluster up to date. Concurrent callers share one read of the metadata.</summary>
-internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock)
+/// <summary>Keeps a view of one agent group of the cluster up to date. Concurrent callers share one read of the metadata.</summary>
+internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, string agentGroup = "")
 {
     private static readonly TimeSpan AgeMax = TimeSpan.FromMilliseconds(100);
 
@@ -21,6 +21,9 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock)
 
     /// <summary>The last view.</summary>
     public ClusterView View => _view;
+
+    /// <summary>The agent group that the view shows.</summary>
+    public AgentGroupScope Scope { get; } = new(agentGroup);
 
     /// <summary>Like <see cref="ReadAsync"/>, but returns false and keeps the last view if the metadata fails.</summary>
     public async Task<bool> TryReadAsync()
@@ -137,7 +140,7 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock)
             try
             {
                 long sent = clock.GetTimestamp();
-                ClusterChanges changes = await store.ReadChangesAsync(_view.Version, CancellationToken.None);
+                ClusterChanges changes = Scope.Filter(await store.ReadChangesAsync(_view.Version, CancellationToken.None), _view);
                 _view = _view.Apply(changes);
                 Interlocked.Exchange(ref _readAt, sent);
                 read.SetResult(changes);

@@ -6,7 +6,7 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Cluster;
 
-/// <summary>What a process knows of its cluster: the processes, the topics and the leader of each partition. Immutable.</summary>
+/// <summary>What a process knows of its agent group: the processes, the topics and the leader of each partition. Immutable.</summary>
 public sealed class ClusterView : IClusterView
 {
     private readonly ImmutableDictionary<TopicPartition, Lease> _leases;

@@ -39,7 +39,7 @@ internal sealed class SettingsKeeper(ISettingStore store, ClusterFollower? clust
                 BrokerErrorCode.InvalidConfig,
                 $"num.partitions cannot be above {partitionsPerTopicMax}, the limit of a topic. Raise Topics:PartitionsPerTopicMax on all servers first.");
         }
-        await store.ChangeSettingsAsync(valid, ct);
+        await store.ChangeSettingsAsync(cluster?.Scope.Qualify(valid) ?? valid, ct);
         await ReadAsync(ct);
     }
 }

@@ -34,7 +34,8 @@ public interface ISessionStore
     Task<bool> CloseSessionAsync(Guid incarnation, CancellationToken ct);
 
     /// <summary>
-    /// Ends all expired sessions. Does nothing unless the caller's own session has been renewed without a gap for <paramref name="steadyFor"/>: after an
+    /// Ends the expired sessions of the caller's agent group.
+    /// Does nothing unless the caller's own session has been renewed without a gap for <paramref name="steadyFor"/>: after an
     /// outage of the store, all sessions have expired although their processes run.
     /// </summary>
     /// <returns>The number of ended sessions.</returns>
@@ -91,6 +92,9 @@ public enum RenewalOutcome
 /// <param name="HasExpiredSessions">Whether some sessions have expired and must be ended.</param>
 public sealed record ClusterChanges(long Version, bool HasExpiredSessions)
 {
+    /// <summary>The agent groups of the expired sessions.</summary>
+    public IReadOnlyList<string> GroupsWithExpired { get; init; } = [];
+
     /// <summary>All sessions. Null if the version has not changed; then there are no other changes either.</summary>
     public IReadOnlyList<ClusterNode>? Nodes { get; init; }
 

@@ -7,11 +7,18 @@ namespace StreamHouse.Broker.Metadata;
 public interface ITopicStore
 {
     /// <summary>Creates a topic with free leases at epoch 0.</summary>
-    /// <exception cref="BrokerException"><see cref="BrokerErrorCode.TopicAlreadyExists"/>.</exception>
+    /// <exception cref="BrokerException">
+    /// <see cref="BrokerErrorCode.TopicAlreadyExists"/>, or <see cref="BrokerErrorCode.InvalidTopic"/> if another agent group has the name.
+    /// </exception>
     Task CreateTopicAsync(TopicDescription topic, CancellationToken ct);
 
     /// <summary>All live topics.</summary>
     Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(CancellationToken ct);
+
+    /// <summary>
+    /// Whether an object has slices of an agent group's topics. An unreferenced object counts only if no other group has ever had a topic.
+    /// </summary>
+    Task<bool> OwnsObjectAsync(string agentGroup, Guid objectId, CancellationToken ct);
 
     /// <summary>Ids of deleted topics whose lease rows still exist.</summary>
     Task<IReadOnlyList<TopicId>> ListDeletedTopicsAsync(CancellationToken ct);

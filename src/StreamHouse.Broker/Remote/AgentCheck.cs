@@ -6,13 +6,13 @@ namespace StreamHouse.Broker.Remote;
 /// <summary>
 /// Checks that an agent of this process's agent group answers a request. A connection is not enough: the agent may hang or refuse the certificate.
 /// </summary>
-internal sealed class AgentCheck(IPeerCalls peers, ClusterFollower cluster, string agentGroup)
+internal sealed class AgentCheck(IPeerCalls peers, ClusterFollower cluster)
 {
     /// <summary>Returns null as soon as one agent has answered, otherwise the reason.</summary>
     /// <param name="ct">Ends the wait. Agents that have not answered until then count as unreachable.</param>
     public async Task<string?> FindFaultAsync(CancellationToken ct)
     {
-        List<ClusterNode> agents = [.. cluster.View.Nodes.Where(n => n.Session.Capacity > 0 && n.Session.AgentGroup == agentGroup)];
+        List<ClusterNode> agents = [.. cluster.View.Nodes.Where(n => n.Session.Capacity > 0)];
         if (agents.Count == 0)
         {
             return "No agent is running in this server's agent group. Start one.";

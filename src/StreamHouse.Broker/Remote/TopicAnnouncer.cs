@@ -12,7 +12,7 @@ internal sealed class TopicAnnouncer(IPeerCalls peers, ClusterFollower cluster, 
     public async Task AnnounceAsync()
     {
         List<Task> calls = [.. cluster.View.Nodes
-            .Where(n => n.Session.Capacity == 0 && n.Session.AgentGroup == membership.AgentGroup && n.AgentId != membership.AgentId)
+            .Where(n => n.Session.Capacity == 0 && n.AgentId != membership.AgentId)
             .Select(peers.RefreshTopicsAsync)];
         foreach (Task call in calls)
         {

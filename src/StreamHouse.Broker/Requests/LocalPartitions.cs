@@ -13,10 +13,10 @@ namespace StreamHouse.Broker.Requests;
 /// Serves requests for partitions that this process leads. Refuses the others with the reason, except reads that any process may serve.
 /// </summary>
 internal sealed class LocalPartitions(
-    Guid clusterId, BrokerPorts ports, TopicCatalog catalog, LedPartitions led, FetchCoordinator fetches, FollowerReads? followerReads,
-    LinearizableReads linearizable, OffsetFinder offsets, EpochHistory epochs, PartitionMarks marks,
+    Guid clusterId, string? agentGroup, BrokerPorts ports, TopicCatalog catalog, LedPartitions led, FetchCoordinator fetches,
+    FollowerReads? followerReads, LinearizableReads linearizable, OffsetFinder offsets, EpochHistory epochs, PartitionMarks marks,
     Func<PartitionWriter, SegmentUploader> uploaderOf)
-    : StoredPartitions(clusterId, ports, catalog), IPartitions
+    : StoredPartitions(clusterId, agentGroup, ports, catalog), IPartitions
 {
     private readonly LogStarts _logStarts = new(ports.Metadata);
     private bool _stopping;

@@ -14,8 +14,8 @@ namespace StreamHouse.Broker.Requests;
 
 /// <summary>Reports the state of this process.</summary>
 internal sealed class LocalServer(
-    BrokerOptions options, Leadership leadership, IMetadataStore metadata, HealthMonitor health, TopicCatalog catalog, LedPartitions led,
-    PartitionMarks marks, IZoneTraffic zones,
+    BrokerOptions options, Leadership leadership, IMetadataStore metadata, IGroupStore groups, HealthMonitor health, TopicCatalog catalog,
+    LedPartitions led, PartitionMarks marks, IZoneTraffic zones,
     Func<BrokerStatus> status, bool forwardsAll) : IServerInfo
 {
     public Guid Incarnation => leadership.Incarnation;
@@ -34,10 +34,10 @@ internal sealed class LocalServer(
     {
         ObjectTotals objects = await metadata.MeasureObjectsAsync(ct);
         List<CommittedOffset> offsets =
-            [.. (await metadata.ListOffsetsAsync(ct)).Select(o => o with { Group = GroupName.WithoutPrefix(o.Group) })];
+            [.. (await groups.ListOffsetsAsync(ct)).Select(o => o with { Group = GroupName.WithoutPrefix(o.Group) })];
         IEnumerable<PartitionStatus> known = offsets.Select(o => o.Partition).Distinct().Where(catalog.Contains).Select(led.Describe);
         Dictionary<TopicPartition, PartitionStatus> partitions = (await marks.ReadAsync([.. known], ct)).ToDictionary(p => p.Partition);
         GroupLag lag = GroupLag.Of(offsets, partitions.GetValueOrDefault);
-        return new BrokerUsage(objects.Objects, objects.Bytes, (await metadata.ListGroupsAsync(ct)).Count, lag);
+        return new BrokerUsage(objects.Objects, objects.Bytes, (await groups.ListGroupsAsync(ct)).Count, lag);
     });
 }

@@ -8,9 +8,9 @@ namespace StreamHouse.Broker.Requests;
 
 /// <summary>Serves requests for all partitions in a process that leads none: it sends appends to the leaders, and reads objects itself.</summary>
 internal sealed class RemotePartitions(
-    Guid clusterId, BrokerPorts ports, TopicCatalog catalog, Forwarder forwarder, FollowedPartitions followed, FollowerReads reads,
-    LinearizableReads linearizable, OffsetFinder offsets, EpochHistory epochs, PartitionMarks marks)
-    : StoredPartitions(clusterId, ports, catalog), IPartitions
+    Guid clusterId, string? agentGroup, BrokerPorts ports, TopicCatalog catalog, Forwarder forwarder, FollowedPartitions followed,
+    FollowerReads reads, LinearizableReads linearizable, OffsetFinder offsets, EpochHistory epochs, PartitionMarks marks)
+    : StoredPartitions(clusterId, agentGroup, ports, catalog), IPartitions
 {
     public Task<AppendResult> Append(in AppendRequest request) => forwarder.Append(request);
 

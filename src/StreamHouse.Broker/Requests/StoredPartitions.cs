@@ -8,7 +8,8 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Requests;
 
 /// <summary>Serves the requests that need only the metadata and the object store. Every process can do that for all partitions.</summary>
-internal abstract class StoredPartitions(Guid clusterId, BrokerPorts ports, TopicCatalog catalog)
+/// <param name="agentGroup">The agent group of this process. Null for a unified server, which serves all groups.</param>
+internal abstract class StoredPartitions(Guid clusterId, string? agentGroup, BrokerPorts ports, TopicCatalog catalog)
 {
     private readonly ProducerIds _producerIds = new(ports.Metadata);
 
@@ -17,7 +18,8 @@ internal abstract class StoredPartitions(Guid clusterId, BrokerPorts ports, Topi
 
     /// <summary>See <see cref="IPartitions.ReadTieredBytesAsync"/>.</summary>
     public Task<IReadOnlyDictionary<TopicPartition, long>> ReadTieredBytesAsync(CancellationToken ct) =>
-        StorageFaults.TranslateAsync(() => ports.Metadata.ReadSliceBytesAsync(ct));
+        StorageFaults.TranslateAsync<IReadOnlyDictionary<TopicPartition, long>>(
+            async () => (await ports.Metadata.ReadSliceBytesAsync(ct)).Where(p => catalog.Contains(p.Key)).ToDictionary());
 
     /// <summary>See <see cref="IPartitions.ListSegmentsAsync"/>.</summary>
     public Task<IReadOnlyList<SegmentRow>> ListSegmentsAsync(TopicPartition partition, long fromOffset, int limit, CancellationToken ct) =>
@@ -27,7 +29,8 @@ internal abstract class StoredPartitions(Guid clusterId, BrokerPorts ports, Topi
     public Task<int> ReadObjectAsync(string key, long position, Memory<byte> destination, CancellationToken ct) =>
         StorageFaults.TranslateAsync(async () =>
         {
-            if (!SegmentKeys.IsSegment(clusterId, key))
+            if (!SegmentKeys.IsSegment(clusterId, key) || !SegmentKeys.TryParseObjectId(key, out Guid id)
+                || (agentGroup is not null && !await ports.Metadata.OwnsObjectAsync(agentGroup, id, ct)))
             {
                 return 0;
             }

@@ -54,9 +54,8 @@ internal sealed class TopicAdmin(
                 $"Topic '{name}' collides with topic '{similar.Name}': names must differ in more than '.' and '_'.");
         }
         ThrowIfTooMany(count, count);
-        ThrowIfNobodyLeads(config);
         TopicDescription topic = new(
-            default, name, count, durability ?? (cluster is not null ? Durability.Object : options.DurabilityDefault), config, default);
+            default, name, count, durability ?? (cluster is not null ? Durability.Object : options.DurabilityDefault), Claim(config), default);
         return cluster is not null && topic.Durability == Durability.Local
             ? throw new BrokerException(
                 BrokerErrorCode.InvalidConfig,
@@ -117,16 +116,7 @@ internal sealed class TopicAdmin(
         _stop.Dispose();
     }
 
-    private void ThrowIfNobodyLeads(TopicConfig config)
-    {
-        if (cluster?.View.Nodes is { Count: > 0 } nodes && nodes.All(n => n.Session.AgentGroup != config.AgentGroup))
-        {
-            throw new BrokerException(
-                BrokerErrorCode.InvalidConfig,
-                $"No server runs in the agent group '{config.AgentGroup}', so no server can lead the topic. Set streamhouse.agent.group to one of these: "
-                + $"{string.Join(", ", nodes.Select(n => $"'{n.Session.AgentGroup}'").Distinct().Order(StringComparer.Ordinal))}.");
-        }
-    }
+    private TopicConfig Claim(TopicConfig config) => cluster?.Scope.Claim(config) ?? config;
 
     private async Task<TopicDescription> CreateAsync(string name, int? partitionCount, Durability? durability, TopicConfig config)
     {
@@ -146,7 +136,7 @@ internal sealed class TopicAdmin(
             TopicDescription present = Require(id);
 
             // The metadata applies the change: another server may have changed other settings a moment ago.
-            TopicConfig config = await metadata.ChangeTopicConfigAsync(id, Change, CancellationToken.None);
+            TopicConfig config = await metadata.ChangeTopicConfigAsync(id, stored => Claim(change(stored)), CancellationToken.None);
             TopicDescription changed = present with { Config = config };
             _sync.Configure(changed);
             if (config.CleanupPolicy != present.Config.CleanupPolicy)
@@ -154,13 +144,6 @@ internal sealed class TopicAdmin(
                 WarnIfCompacted(changed);
             }
             return changed;
-
-            TopicConfig Change(TopicConfig stored)
-            {
-                TopicConfig next = change(stored);
-                ThrowIfNobodyLeads(next);
-                return next;
-            }
         }),
         ct);
 

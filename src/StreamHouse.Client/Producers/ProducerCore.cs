@@ -54,6 +54,9 @@ internal sealed class ProducerCore : IDisposable
     /// <summary>Failures that the next flush reports.</summary>
     public FailedDeliveries Failures { get; } = new();
 
+    /// <summary>The zone whose partitions get the records without a key. Empty for all zones.</summary>
+    public string PreferredZone { get; init; } = "";
+
     public Acks Acks { get; }
 
     /// <summary>Cancelled when the producer is closed, after all records are delivered.</summary>

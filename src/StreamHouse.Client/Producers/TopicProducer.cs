@@ -16,9 +16,9 @@ internal sealed class TopicProducer(ProducerCore core, string name)
 
     private readonly Lock _gate = new();
     private readonly Queue<PendingRecord> _line = new();
+    private readonly StickyPartition _sticky = new(core.PreferredZone, core.Random);
     private PartitionProducer[] _partitions = [];
     private long _refreshedAt;
-    private int _sticky;
     private bool _isDraining;
     private bool _isResolved;
 
@@ -113,7 +113,7 @@ internal sealed class TopicProducer(ProducerCore core, string name)
     {
         int partitions = Volatile.Read(ref _partitions).Length;
         isSticky = partition is null && record.Key.IsNull;
-        chosen = partition ?? (isSticky ? Volatile.Read(ref _sticky) : KeyPartitioner.PartitionOf(record.Key.Span, partitions));
+        chosen = partition ?? (isSticky ? _sticky.Current : KeyPartitioner.PartitionOf(record.Key.Span, partitions));
         return (uint)chosen < (uint)partitions;
     }
 
@@ -122,17 +122,15 @@ internal sealed class TopicProducer(ProducerCore core, string name)
         PartitionProducer[] partitions = Volatile.Read(ref _partitions);
         if (partitions[chosen].Append(record))
         {
-            OnBatchClosed(chosen, isSticky, partitions.Length);
+            OnBatchClosed(isSticky);
         }
     }
 
-    private void OnBatchClosed(int partition, bool isSticky, int partitions)
+    private void OnBatchClosed(bool isSticky)
     {
-        if (isSticky && partitions > 1)
+        if (isSticky)
         {
-            // Choose another partition at random.
-            int next = core.Random.Next(partitions - 1);
-            Volatile.Write(ref _sticky, next >= partition ? next + 1 : next);
+            _sticky.Move();
         }
         if (!_isRefreshing && core.Clock.GetElapsedTime(Volatile.Read(ref _refreshedAt)) >= core.Options.MetadataAgeMax)
         {
@@ -345,9 +343,9 @@ internal sealed class TopicProducer(ProducerCore core, string name)
                 {
                     after[i] = i < before.Length ? before[i] : new PartitionProducer(core, this, i, identity);
                 }
-                Volatile.Write(ref _sticky, core.Random.Next(count));
                 Volatile.Write(ref _partitions, after);
             }
+            _sticky.Learn(answer);
             Volatile.Write(ref _refreshedAt, core.Clock.GetTimestamp());
             _isResolved = true;
         }

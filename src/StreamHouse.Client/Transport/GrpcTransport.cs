@@ -108,10 +108,15 @@ internal sealed class GrpcTransport : IClientTransport
         {
             handler.SslOptions = options.Tls;
         }
+        HttpClient http = new(new GatheringHandler(ProducerService.ProduceStream, handler)) { Timeout = Timeout.InfiniteTimeSpan };
+        if (options.Zone.Length > 0)
+        {
+            http.DefaultRequestHeaders.Add(ZoneHeader.Name, Uri.EscapeDataString(options.Zone));
+        }
         return GrpcChannel.ForAddress(address, new GrpcChannelOptions
         {
             // With a bare handler, the channel would add its own connection attempts and delays. The client retries by itself.
-            HttpClient = new HttpClient(new GatheringHandler(ProducerService.ProduceStream, handler)) { Timeout = Timeout.InfiniteTimeSpan },
+            HttpClient = http,
             DisposeHttpClient = true,
             MaxReceiveMessageSize = options.MessageBytesMax,
         });

@@ -34,7 +34,7 @@ public enum CleanupPolicy
 /// </summary>
 public sealed class TopicConfig : IEquatable<TopicConfig>
 {
-    private const string AgentGroupName = "streamhouse.agent.group";
+    internal const string AgentGroupName = "streamhouse.agent.group";
 
     private TopicConfig(ImmutableSortedDictionary<string, string> overrides)
     {

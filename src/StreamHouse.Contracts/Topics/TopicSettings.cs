@@ -98,7 +98,7 @@ public static class TopicSettings
         NoEffect("segment.index.bytes", Int, "10485760", 0, Layout, "log.index.size.max.bytes"),
         NoEffect("segment.jitter.ms", Long, "0", 0, Layout, "log.roll.jitter.ms"),
         NoEffect("segment.ms", Long, "604800000", 1, Layout, "log.roll.ms"),
-        new("streamhouse.agent.group", Text, "", "The group of servers that leads the partitions (Cluster:AgentGroup). Only in a fleet."),
+        new("streamhouse.agent.group", Text, "", "The Cluster:AgentGroup of the server that created the topic. A fleet refuses to change it."),
         NoEffect("unclean.leader.election.enable", Flag, "false", 0, Replication, "unclean.leader.election.enable"),
     ];
 

@@ -30,6 +30,7 @@ internal static class SessionSql
     public static int Register(SqlSession session, Session process, TimeSpan? timeToLive)
     {
         ClusterVersion.Raise(session);
+        ThrowIfNameTaken(process, ListNodes(session));
         session.Execute("DELETE FROM sessions WHERE agent_id = @agent", ("@agent", process.AgentId));
         List<ClusterNode> registered = ListNodes(session);
         if (timeToLive is not null && registered.FindAll(n => process.IsAlone || n.Session.IsAlone) is { Count: > 0 } others)
@@ -56,6 +57,17 @@ internal static class SessionSql
             ("@zone", process.Zone), ("@group", process.AgentGroup), ("@capacity", process.Capacity), ("@version", process.Version),
             ("@settings", SqlJson.Write(process.SharedSettings)), ("@alone", process.IsAlone ? 1 : 0), ("@ttl", (long?)timeToLive?.TotalMilliseconds));
         return number;
+    }
+
+    // A process replaces an older one of its name, but never one of another agent group. Otherwise a copied setting could stop that group's server.
+    private static void ThrowIfNameTaken(Session process, List<ClusterNode> registered)
+    {
+        if (registered.Find(n => n.AgentId == process.AgentId && n.Session.AgentGroup != process.AgentGroup) is { } other)
+        {
+            throw new RegistrationRefusedException(
+                $"A server of another agent group has the agent id '{process.AgentId}'. Correct Cluster:AgentId or Cluster:AgentGroup.",
+                [other]) { EndsWithTheirSessions = true };
+        }
     }
 
     // Registrations run one after the other, because each raises the cluster's version first. So two new processes always see each other.
@@ -90,11 +102,12 @@ internal static class SessionSql
     }
 
     // Clients could not tell two processes at one address apart. The address of a dead process can be used again. API servers can share the address
-    // of their load balancer, because each of them serves every request.
+    // of their load balancer, because each of them serves every request of their agent group.
     private static void ThrowIfAddressTaken(Session process, List<ClusterNode> registered)
     {
         HashSet<string> mine = new(process.Endpoints.Values.Select(HostAndPort), StringComparer.OrdinalIgnoreCase);
-        foreach (ClusterNode other in registered.Where(n => !n.HasExpired && (n.Session.Capacity > 0 || process.Capacity > 0)))
+        foreach (ClusterNode other in registered.Where(n =>
+            !n.HasExpired && (n.Session.Capacity > 0 || process.Capacity > 0 || n.Session.AgentGroup != process.AgentGroup)))
         {
             if (other.Session.Endpoints.Values.Select(HostAndPort).FirstOrDefault(mine.Contains) is { } taken)
             {
@@ -130,6 +143,7 @@ internal static class SessionSql
         return session.Execute("DELETE FROM sessions WHERE incarnation = @incarnation", ("@incarnation", incarnation)) == 1;
     }
 
+    // A process judges only its own agent group. The network of another group may have lost the database, and that is not a death.
     public static int EndExpired(SqlSession session, Guid me, TimeSpan steadyFor)
     {
         ClusterVersion.Raise(session);
@@ -137,6 +151,7 @@ internal static class SessionSql
             $"""
             DELETE FROM sessions WHERE expires_at <= {session.Dialect.Now} AND EXISTS (
                 SELECT 1 FROM sessions m WHERE m.incarnation = @me AND m.steady_since <= {session.Dialect.Now} - @steady
+                   AND coalesce(m.agent_group, '') = coalesce(sessions.agent_group, '')
                    AND (m.expires_at IS NULL OR m.expires_at > {session.Dialect.Now} + @steady / 3))
             """,
             ("@me", me), ("@steady", (long)steadyFor.TotalMilliseconds));
@@ -168,9 +183,17 @@ internal static class SessionSql
     }
 
     /// <summary>Reads only the version, with one statement. Processes do this once a second.</summary>
-    public static ClusterChanges ReadVersion(SqlSession session) => session.Query(
-        $"SELECT version, CASE WHEN EXISTS (SELECT 1 FROM sessions WHERE expires_at <= {session.Dialect.Now}) THEN 1 ELSE 0 END FROM membership",
-        row => new ClusterChanges(row.Long(0), row.Int(1) == 1))[0];
+    public static ClusterChanges ReadVersion(SqlSession session)
+    {
+        List<(long Version, string? Group)> rows = session.Query(
+            $"""
+            SELECT m.version, e.agent_group FROM membership m LEFT JOIN (
+                SELECT DISTINCT coalesce(agent_group, '') AS agent_group FROM sessions WHERE expires_at <= {session.Dialect.Now}) e ON 1 = 1
+            """,
+            row => (row.Long(0), row.TextOrNull(1)));
+        string[] groups = [.. rows.Select(r => r.Group).OfType<string>()];
+        return new ClusterChanges(rows[0].Version, groups.Length > 0) { GroupsWithExpired = groups };
+    }
 
     public static ClusterChanges ReadChanges(SqlSession session, long since) => ReadVersion(session) with
     {

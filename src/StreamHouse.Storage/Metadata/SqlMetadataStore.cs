@@ -127,6 +127,10 @@ public sealed class SqlMetadataStore : IMetadataStore, IAsyncDisposable
     public async Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(CancellationToken ct) => await _sql.ReadAsync(TopicSql.List, ct);
 
     /// <inheritdoc/>
+    public Task<bool> OwnsObjectAsync(string agentGroup, Guid objectId, CancellationToken ct) =>
+        _sql.ReadAsync(s => TopicSql.OwnsObject(s, agentGroup, objectId), ct);
+
+    /// <inheritdoc/>
     public async Task<IReadOnlyList<TopicId>> ListDeletedTopicsAsync(CancellationToken ct) => await _sql.ReadAsync(TopicSql.ListDeleted, ct);
 
     /// <inheritdoc/>

@@ -11,16 +11,21 @@ namespace StreamHouse.Storage.Metadata;
 /// <summary>Transactions on <c>topics</c>.</summary>
 internal static class TopicSql
 {
-    private const string LiveName = "SELECT 1 FROM topics WHERE name = @name AND deleted_at IS NULL";
+    private const string GroupOfName = "SELECT coalesce(agent_group, '') FROM topics WHERE name = @name AND deleted_at IS NULL";
 
     private const string Columns = "id, name, partitions, durability, config, created_at";
 
     public static bool Create(SqlSession session, TopicDescription topic)
     {
         long version = ClusterVersion.Raise(session);
-        if (session.Scalar(LiveName, ("@name", topic.Name)) is not null)
+        if (session.Query(GroupOfName, row => row.Text(0), ("@name", topic.Name)) is [string group])
         {
-            throw new BrokerException(BrokerErrorCode.TopicAlreadyExists, $"Topic '{topic.Name}' already exists.");
+            // Clients take "already exists" for success, but they cannot use a topic of another group.
+            throw group == topic.AgentGroup
+                ? new BrokerException(BrokerErrorCode.TopicAlreadyExists, $"Topic '{topic.Name}' already exists.")
+                : new BrokerException(
+                    BrokerErrorCode.InvalidTopic,
+                    $"Another agent group uses the name '{topic.Name}'. Choose another name, or connect to a server of that group.");
         }
         session.Execute(
             """
@@ -36,6 +41,13 @@ internal static class TopicSql
 
     public static List<TopicDescription> List(SqlSession session) =>
         session.Query($"SELECT {Columns} FROM topics WHERE deleted_at IS NULL ORDER BY name", Map);
+
+    public static bool OwnsObject(SqlSession session, string agentGroup, Guid objectId) => session.Scalar(
+        """
+        SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM topics WHERE coalesce(agent_group, '') <> @group) OR EXISTS (
+            SELECT 1 FROM segments s JOIN topics t ON t.id = s.topic_id WHERE s.object_id = @object AND coalesce(t.agent_group, '') = @group)
+        """,
+        ("@group", agentGroup), ("@object", objectId)) is not null;
 
     public static List<TopicDescription> ListChanged(SqlSession session, long since) =>
         session.Query($"SELECT {Columns} FROM topics WHERE deleted_at IS NULL AND changed > @since ORDER BY name", Map, ("@since", since));

@@ -38,8 +38,10 @@ internal sealed class ClusterRig : IAsyncDisposable
     /// <param name="zone">See <see cref="ClusterMembership.Zone"/>.</param>
     /// <param name="peers">Calls the other processes. Null calls them without a network.</param>
     /// <param name="listen">Opens the gRPC port and returns its address. Null opens none.</param>
+    /// <param name="group">See <see cref="ClusterMembership.AgentGroup"/>.</param>
     public async Task<ClusterProcess> AddAsync(
-        string agent, bool joins = true, int capacity = 1, string zone = "", IPeerCalls? peers = null, Func<LocalBroker, Task<Uri>>? listen = null)
+        string agent, bool joins = true, int capacity = 1, string zone = "", IPeerCalls? peers = null, Func<LocalBroker, Task<Uri>>? listen = null,
+        string group = "")
     {
         FaultyMetadata metadata = FaultyMetadata.Over(Store);
         BrokerPorts ports = new(
@@ -56,6 +58,7 @@ internal sealed class ClusterRig : IAsyncDisposable
                 AgentId = agent,
                 Capacity = capacity,
                 Zone = zone,
+                AgentGroup = group,
                 SessionTimeToLive = TimeSpan.FromMinutes(5),
                 RenewInterval = TimeSpan.FromMinutes(1),
                 ScanInterval = TimeSpan.FromMilliseconds(20),

@@ -103,8 +103,8 @@ public sealed class FormerLeaderTests : IAsyncLifetime
     [Fact]
     public async Task Metrics_count_the_partitions_that_nobody_leads()
     {
-        TopicDescription topic = new(
-            new TopicId(Guid.NewGuid()), "t", 3, Durability.Object, TopicConfig.Default.With("streamhouse.agent.group", "none"), _rig.Time.GetUtcNow());
+        await _rig.Store.SetDrainingAsync((await _rig.Store.ListNodesAsync(Ct)).Single().AgentId, draining: true, Ct);
+        TopicDescription topic = new(new TopicId(Guid.NewGuid()), "t", 3, Durability.Object, TopicConfig.Default, _rig.Time.GetUtcNow());
         await _rig.Store.CreateTopicAsync(topic, Ct);
         await _rig.AdvanceUntilAsync(() => _rig.Broker.Topics.Find("t") is not null);
 

@@ -101,6 +101,50 @@ public abstract class SessionStoreContract : MetadataStoreContract
     }
 
     [Fact]
+    public async Task A_process_does_not_judge_the_sessions_of_another_agent_group()
+    {
+        await RegisterAsync(Id(1), Ttl, group: "production");
+        await RegisterSteadyAsync(Id(2));
+
+        ClusterChanges changes = await Store.ReadChangesAsync(0, Ct);
+
+        new AgentGroupScope("production").Filter(changes, ClusterView.Unknown).HasExpiredSessions.ShouldBeTrue();
+        new AgentGroupScope("").Filter(changes, ClusterView.Unknown).HasExpiredSessions.ShouldBeFalse();
+        (await Store.EndExpiredSessionsAsync(Id(2), Ttl, Ct)).ShouldBe(0);
+        (await RenewAsync(Id(1))).Outcome.ShouldBe(RenewalOutcome.Revived);
+    }
+
+    [Theory]
+    [InlineData("api", "other:9092", "Cluster:AgentId")]
+    [InlineData("other", "lb:9092", "AdvertisedHost")]
+    public async Task A_process_gets_neither_name_nor_address_of_one_in_another_agent_group(string agent, string address, string advice)
+    {
+        await Store.RegisterSessionAsync(Api(1, "api", "lb:9092", "production"), Ttl, Ct);
+
+        (await Should.ThrowAsync<RegistrationRefusedException>(Store.RegisterSessionAsync(Api(2, agent, address, "staging"), Ttl, Ct)))
+            .Message.ShouldContain(advice);
+        (await RenewAsync(Id(1))).ShouldBe(SessionRenewal.Renewed);
+
+        static Session Api(int id, string name, string at, string group) =>
+            new(Id(id), name, new Dictionary<string, string> { ["kafka-internal"] = at }) { AgentGroup = group, Capacity = 0 };
+    }
+
+    [Fact]
+    public async Task An_agent_group_owns_only_the_objects_of_its_topics()
+    {
+        Lease lease = await LedPartitionAsync();
+        ObjectCommit commit = Commit(Id(1), Slice(lease.Partition, lease.Epoch, 0, 1));
+        await Store.CommitAsync(commit, Ct);
+        (await Store.OwnsObjectAsync("", Id(9), Ct)).ShouldBeTrue("no other group can have written it");
+
+        await CreateTopicAsync(group: "staging");
+
+        (await Store.OwnsObjectAsync("", commit.ObjectId, Ct)).ShouldBeTrue();
+        (await Store.OwnsObjectAsync("staging", commit.ObjectId, Ct)).ShouldBeFalse();
+        (await Store.OwnsObjectAsync("", Id(9), Ct)).ShouldBeFalse();
+    }
+
+    [Fact]
     public async Task A_session_that_was_ended_is_not_revived()
     {
         await RegisterAsync(Id(1), Ttl);

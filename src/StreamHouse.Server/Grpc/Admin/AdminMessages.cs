@@ -31,7 +31,7 @@ internal static class AdminMessages
         return message;
     }
 
-    public static PartitionState Of(PartitionStatus partition, string leader, string address) => new()
+    public static PartitionState Of(PartitionStatus partition, string leader, string address, string zone = "") => new()
     {
         Partition = partition.Partition.Partition,
         LeaderEpoch = partition.LeaderEpoch,
@@ -41,6 +41,7 @@ internal static class AdminMessages
         LogEndOffset = partition.LogEndOffset,
         Leader = partition.Online ? leader : "",
         LeaderAddress = partition.Online ? address : "",
+        LeaderZone = partition.Online ? zone : "",
     };
 
     public static Segment Of(SegmentRow row) => new()

@@ -63,7 +63,7 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
         {
             response.Partitions.Add(cluster is null ? AdminMessages.Of(partition, self, "")
                 : cluster.LeaderOf(partition.Partition).Node is { } leader ? AdminMessages.Of(
-                    partition, leader.AgentId, broker.Server.ForwardsAll ? "" : leader.Session.Endpoints[BoundListener.Grpc])
+                    partition, leader.AgentId, broker.Server.ForwardsAll ? "" : leader.Session.Endpoints[BoundListener.Grpc], leader.Session.Zone)
                 : AdminMessages.Of(partition, "", ""));
         }
         return response;

@@ -31,7 +31,7 @@ internal sealed class StatusService(IBroker broker, ServerIdentity identity, Tim
             ObjectStore = status.ObjectStore,
             DiskBytes = disk?.TotalSize ?? 0,
             DiskFreeBytes = disk?.AvailableFreeSpace ?? 0,
-            Zone = broker.Cluster.View?.Nodes.FirstOrDefault(n => n.Incarnation == broker.Server.Incarnation)?.Session.Zone ?? "",
+            Zone = broker.Server.Zones.Zone,
         };
         response.Listeners.AddRange(identity.Listeners.Select(listener => new Listener
         {

@@ -4,6 +4,7 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Server.Fleet;
 using Acks = StreamHouse.Contracts.Partitions.Acks;
 
 namespace StreamHouse.Server.Grpc.Producing;
@@ -11,7 +12,7 @@ namespace StreamHouse.Server.Grpc.Producing;
 /// <summary>
 /// Passes the produce requests of one call to the broker, and encodes records that arrive without a batch. For one caller at a time.
 /// </summary>
-internal sealed class Appender(IBroker broker, TimeProvider clock) : IDisposable
+internal sealed class Appender(IBroker broker, TimeProvider clock, string clientZone) : IDisposable
 {
     private RecordEncoder? _encoder;
 
@@ -19,7 +20,7 @@ internal sealed class Appender(IBroker broker, TimeProvider clock) : IDisposable
     /// Passes a request to the broker before it returns, so the order of calls is the order of offsets. The caller may release the request
     /// immediately: the broker has its own references.
     /// </summary>
-    /// <param name="request">The request.</param>
+    /// <param name="request">The request. If it lets the server choose the partition, the choice is written into it.</param>
     /// <param name="bytes">Bytes that the broker may hold for the request.</param>
     public Task<AppendResult> Append(IncomingProduce request, out int bytes)
     {
@@ -28,15 +29,21 @@ internal sealed class Appender(IBroker broker, TimeProvider clock) : IDisposable
         {
             ProduceRequest message = request.Message;
             TopicDescription topic = broker.Require(message.Topic, TopicLookup.IdOf(message.TopicId));
+            if (message.AnyPartition)
+            {
+                message.Partition = ChoosePartition(message, topic);
+            }
             TopicPartition partition = new(topic.Id, message.Partition);
             Acks acks = AcksOf(message.Acks);
             if (request.Batch is { } received)
             {
                 bytes = received.Owner.Capacity;
+                broker.Server.Zones.Received(topic.Id, clientZone, received.Length);
                 return broker.Partitions.Append(new AppendRequest(partition, received, acks));
             }
             BufferSlice batch = (_encoder ??= new RecordEncoder(broker.Buffers, clock)).Encode(message);
             bytes = batch.Owner.Capacity;
+            broker.Server.Zones.Received(topic.Id, clientZone, batch.Length);
             try
             {
                 return broker.Partitions.Append(new AppendRequest(partition, batch, acks));
@@ -57,8 +64,9 @@ internal sealed class Appender(IBroker broker, TimeProvider clock) : IDisposable
     }
 
     /// <summary>Creates the response for an acknowledged append.</summary>
-    public static ProduceResponse ResponseOf(in AppendResult result, Rpc.V1.Acks acks) => new()
+    public static ProduceResponse ResponseOf(in AppendResult result, Rpc.V1.Acks acks, int partition) => new()
     {
+        Partition = partition,
         BaseOffset = acks == Rpc.V1.Acks.None ? -1 : result.BaseOffset,
         RecordCount = result.RecordCount,
         TimestampMs = result.LogAppendTimeMs,
@@ -72,6 +80,13 @@ internal sealed class Appender(IBroker broker, TimeProvider clock) : IDisposable
     };
 
     public void Dispose() => _encoder?.Dispose();
+
+    // Keys and sequence numbers belong to one partition. A retry that went to another one would be stored twice.
+    private int ChoosePartition(ProduceRequest message, TopicDescription topic) =>
+        message is { HasProducerId: false, Records: { } list } && !list.Records.Any(static r => r.HasKey)
+            ? broker.ChooseKeyless(topic, (uint)Random.Shared.Next())
+            : throw new BrokerException(
+                BrokerErrorCode.InvalidRequest, "any_partition needs `records` without keys and without producer_id. Name the partition instead.");
 
     private static Acks AcksOf(Rpc.V1.Acks acks) => acks switch
     {

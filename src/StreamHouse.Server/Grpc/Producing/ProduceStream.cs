@@ -12,7 +12,7 @@ namespace StreamHouse.Server.Grpc.Producing;
 /// available answers together.
 /// </summary>
 internal sealed class ProduceStream(
-    IBroker broker, FrontEndMetrics metrics, TimeProvider clock, ProduceOptions options,
+    IBroker broker, FrontEndMetrics metrics, TimeProvider clock, ProduceOptions options, string clientZone,
     IAsyncStreamReader<IncomingProduce> requests, ResponseBuffer<ProduceStreamResponse> responses)
 {
     private const int FlushBytes = 32 * 1024;
@@ -46,7 +46,7 @@ internal sealed class ProduceStream(
 
     private async Task ReadAsync(CancellationToken stopping)
     {
-        using Appender appender = new(broker, clock);
+        using Appender appender = new(broker, clock, clientZone);
         while (await _pending.WaitForRoomAsync() && await requests.MoveNext(stopping))
         {
             using IncomingProduce request = requests.Current;
@@ -105,7 +105,7 @@ internal sealed class ProduceStream(
         ProduceStreamResponse response = new() { Correlation = answer.Correlation };
         if (result.Error == BrokerErrorCode.None)
         {
-            response.Response = Appender.ResponseOf(result, answer.Acks);
+            response.Response = Appender.ResponseOf(result, answer.Acks, answer.Partition);
         }
         else
         {

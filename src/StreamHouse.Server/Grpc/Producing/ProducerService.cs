@@ -5,6 +5,7 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Rpc.Wire;
+using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Grpc.Errors;
 using StreamHouse.Server.Metrics;
 
@@ -46,13 +47,13 @@ internal sealed class ProducerService(
         Task<AppendResult> append;
         using (IncomingProduce incoming = IncomingProduce.Copy(request, broker.Buffers))
         {
-            using Appender appender = new(broker, clock);
+            using Appender appender = new(broker, clock, ClientZone.Of(context.GetHttpContext().Request));
             append = appender.Append(incoming, out _);
         }
         AppendResult result = append.IsCompleted ? await append : await append.WaitAsync(context.CancellationToken);
         metrics.ProduceAnswered(FrontEnd.Grpc, result.Error, clock.GetElapsedTime(arrived));
         return result.Error == BrokerErrorCode.None
-            ? Appender.ResponseOf(result, request.Acks)
+            ? Appender.ResponseOf(result, request.Acks, request.Partition)
             : throw BrokerErrors.Detail(broker, result.Error, result.Message, request.Topic, request.Partition).ToException();
     }
 
@@ -64,7 +65,8 @@ internal sealed class ProducerService(
         {
             // A client may wait for the headers before it sends its first request.
             await context.WriteResponseHeadersAsync(Metadata.Empty);
-            await new ProduceStream(broker, metrics, clock, options, requests, new ResponseBuffer<ProduceStreamResponse>(responses, context))
+            string zone = ClientZone.Of(context.GetHttpContext().Request);
+            await new ProduceStream(broker, metrics, clock, options, zone, requests, new ResponseBuffer<ProduceStreamResponse>(responses, context))
                 .RunAsync(lifetime.ApplicationStopping);
         }
         finally

@@ -3,6 +3,7 @@ using Microsoft.Net.Http.Headers;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Http.Problems;
 using StreamHouse.Server.Http.Requests;
 using StreamHouse.Server.Metrics;
@@ -72,6 +73,7 @@ internal sealed class ProduceEndpoint(
         Func<ReadOnlyMemory<byte>, List<IncomingRecord>> parse = ParserFor(context.Request, parameters);
         using (RequestBody body = await bodies.ReadAsync(context))
         {
+            broker.Server.Zones.Received(topic.Id, ClientZone.Of(context.Request), body.Bytes.Length);
             List<IncomingRecord> records = parse(body.Bytes);
             int sticky = placement.NextSticky(broker, topic);
             long nowMs = clock.GetUtcNow().ToUnixTimeMilliseconds();

@@ -1,31 +1,20 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records.Partitioning;
+using StreamHouse.Server.Fleet;
 
 namespace StreamHouse.Server.Http.Produce;
 
 /// <summary>
 /// Chooses the partition of a record: the requested one, or by key as Kafka's clients do. Records with neither go to one partition for each
-/// request, and requests rotate through the partitions that this server leads.
+/// request, and requests rotate through the nearest partitions.
 /// </summary>
 internal sealed class RecordPlacement
 {
     private int _requests;
 
     /// <summary>Returns the partition for the records of a request that have neither partition nor key.</summary>
-    public int NextSticky(IBroker broker, TopicDescription topic)
-    {
-        uint request = (uint)Interlocked.Increment(ref _requests);
-        if (broker.Cluster.View is not null)
-        {
-            int[] led = [.. broker.Partitions.Describe(topic.Id).Where(p => p.Online).Select(p => p.Partition.Partition)];
-            if (led.Length > 0)
-            {
-                return led[request % (uint)led.Length];
-            }
-        }
-        return (int)(request % (uint)topic.Partitions);
-    }
+    public int NextSticky(IBroker broker, TopicDescription topic) => broker.ChooseKeyless(topic, (uint)Interlocked.Increment(ref _requests));
 
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.UnknownPartition"/>. The message names the record.</exception>
     public static int Place(TopicDescription topic, in IncomingRecord record, int index, int sticky)

@@ -12,10 +12,11 @@ internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options)
     /// <summary>Lists the brokers for a client, by their numbers.</summary>
     /// <param name="client">The client.</param>
     /// <param name="isFresh">See <see cref="ICluster.ReadAsync"/>.</param>
-    public async ValueTask<BrokerList> ListAsync(KafkaClient client, bool isFresh = false)
+    /// <param name="clientZone">The zone that the client has named, or empty.</param>
+    public async ValueTask<BrokerList> ListAsync(KafkaClient client, bool isFresh = false, string clientZone = "")
     {
         KafkaBroker self = new(options.NodeId, client.AdvertisedHost, client.AdvertisedPort);
-        return await cluster.ReadAsync(isFresh) is { } view ? List(view, self, client.Listener) : new BrokerList(null, self, [self]);
+        return await cluster.ReadAsync(isFresh) is { } view ? List(view, self, client.Listener, clientZone) : new BrokerList(null, self, [self]);
     }
 
     /// <summary>Whether this server is in a zone.</summary>
@@ -26,19 +27,16 @@ internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options)
         cluster.View is { } view && view.Nodes.Any(n => n.Session.Zone == zone)
             ? List(view, new KafkaBroker(options.NodeId, client.AdvertisedHost, client.AdvertisedPort), client.Listener) : null;
 
-    private BrokerList List(IClusterView view, KafkaBroker self, string listener)
+    private BrokerList List(IClusterView view, KafkaBroker self, string listener, string clientZone = "")
     {
         if (options.Leaders == KafkaLeaders.Api)
         {
-            // Only those of this agent group, because each agent group has its own consumer groups and offsets.
-            Session? own = FindOwnSession(view);
-            List<KafkaBroker> servers = Find(
-                view.Nodes.Where(n => n.Session.Capacity == 0 && !n.IsDraining && (own is null || n.Session.AgentGroup == own.AgentGroup)),
-                listener, out KafkaBroker? me);
+            List<KafkaBroker> servers = Find(view.Nodes.Where(n => n.Session.Capacity == 0 && !n.IsDraining), listener, out KafkaBroker? me);
             if (servers.Count > 0)
             {
-                // Prefer API servers in the zone of this server, because the client or its load balancer has chosen this server.
-                List<KafkaBroker> near = servers.FindAll(s => s.Zone == own?.Zone);
+                // Without a zone of the client, prefer that of this server, because the client or its load balancer has chosen this server.
+                string? zone = servers.Exists(s => s.Zone == clientZone) ? clientZone : FindOwnSession(view)?.Zone;
+                List<KafkaBroker> near = servers.FindAll(s => s.Zone == zone);
                 return new BrokerList(view, me ?? servers[0], servers) { Forwarders = near.Count > 0 ? near : servers };
             }
         }

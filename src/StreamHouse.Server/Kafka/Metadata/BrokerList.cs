@@ -61,7 +61,7 @@ internal sealed record BrokerList(IClusterView? Cluster, KafkaBroker Self, IRead
         ulong highest = 0;
         for (int i = 0; i < Brokers.Count; i++)
         {
-            if (Brokers[i] is { IsLive: true } reader && reader.Zone == zone && (Forwarders is not null || reader.AgentGroup == leader!.AgentGroup))
+            if (Brokers[i] is { IsLive: true } reader && reader.Zone == zone)
             {
                 ulong score = StableHash.Mix(order ^ StableHash.Mix((ulong)reader.Id + 1));
                 if (best is null || score > highest)

@@ -12,9 +12,6 @@ internal sealed record KafkaBroker(int Id, string Host, int Port)
     /// <summary>Its failure zone, which Kafka calls a rack. Null if it has none.</summary>
     public string? Zone { get; init; }
 
-    /// <summary>See <see cref="Session.AgentGroup"/>.</summary>
-    public string AgentGroup { get; init; } = "";
-
     /// <summary>Whether it can serve clients of partitions that it does not lead: its session has not expired, and it is not draining.</summary>
     public bool IsLive { get; init; }
 
@@ -27,7 +24,6 @@ internal sealed record KafkaBroker(int Id, string Host, int Port)
         return new KafkaBroker(node.NodeId, address[..colon].Trim('[', ']'), int.Parse(address.AsSpan(colon + 1), CultureInfo.InvariantCulture))
         {
             Zone = node.Session.Zone.Length > 0 ? node.Session.Zone : null,
-            AgentGroup = node.Session.AgentGroup,
             IsLive = !node.HasExpired && !node.IsDraining && !node.Session.Version.StartsWith(VersionWithoutReads, StringComparison.Ordinal),
         };
     }

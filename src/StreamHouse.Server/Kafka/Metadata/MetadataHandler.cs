@@ -21,7 +21,7 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
     public async ValueTask<MetadataResponse> HandleAsync(MetadataRequest request, KafkaCall call)
     {
         await LearnAsync(request.Topics ?? []);
-        BrokerList brokers = await directory.ListAsync(call.Client);
+        BrokerList brokers = await directory.ListAsync(call.Client, clientZone: ClientZone.InClientId(call.ClientId).ToString());
         MetadataResponse response = Describe(request, brokers);
         bool withOperations = request.IncludeTopicAuthorizedOperations;
         bool wantsAll = request.Topics is null || (call.Version == 0 && request.Topics.Length == 0);

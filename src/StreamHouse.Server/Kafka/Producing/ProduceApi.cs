@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Produce;
 using StreamHouse.Records;
+using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Kafka.Connections;
 using StreamHouse.Server.Kafka.Dispatch;
 using StreamHouse.Server.Metrics;
@@ -87,6 +89,8 @@ internal sealed class ProduceApi(IBroker broker, FrontEndMetrics frontEndMetrics
                 ? (KafkaErrorCode.TransactionalIdAuthorizationFailed,
                     "This server does not support transactions yet. Remove transactional.id from the producer's settings.")
             : null;
+        IZoneTraffic zones = broker.Server.Zones;
+        ReadOnlySpan<char> clientZone = zones.Zone.Length == 0 ? [] : ClientZone.InClientId(frame.Header.ClientId);
         int next = 0;
         foreach (ref readonly ProduceTopicView topic in request.Topics)
         {
@@ -107,6 +111,7 @@ internal sealed class ProduceApi(IBroker broker, FrontEndMetrics frontEndMetrics
                 }
                 else
                 {
+                    zones.Received(found.Id, clientZone, bytes);
                     TopicPartition target = new(found.Id, partition.Index);
                     BufferSlice batch = frame.Bytes.Slice(frame.BodyAt + partition.RecordsPosition, bytes);
                     reply.Wait(next++, target, broker.Partitions.Append(new AppendRequest(target, batch, (Acks)request.Acks)));

@@ -187,6 +187,9 @@ internal sealed class SimMetadataStore(SimDatabase database, SimProcess process,
     public Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(CancellationToken ct) =>
         CallAsync(nameof(ListTopicsAsync), s => s.ListTopicsAsync(ct), ct);
 
+    public Task<bool> OwnsObjectAsync(string agentGroup, Guid objectId, CancellationToken ct) =>
+        CallAsync(nameof(OwnsObjectAsync), s => s.OwnsObjectAsync(agentGroup, objectId, ct), ct);
+
     public Task<IReadOnlyList<TopicId>> ListDeletedTopicsAsync(CancellationToken ct) =>
         CallAsync(nameof(ListDeletedTopicsAsync), s => s.ListDeletedTopicsAsync(ct), ct);
 

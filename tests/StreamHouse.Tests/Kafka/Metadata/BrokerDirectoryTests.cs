@@ -4,6 +4,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Kafka;
 using StreamHouse.Server.Kafka.Connections;
 using StreamHouse.Server.Kafka.Listeners;
@@ -52,6 +53,16 @@ public sealed class BrokerDirectoryTests
         Leaders(await ListAsync([Agent(1, "a"), Agent(2, "a"), Api(3, "b")], asked: 1, KafkaLeaders.Api)).ShouldAllBe(l => l.Id == 3 && l.Epoch == -1);
         Leaders(await ListAsync([Agent(1, "a"), Agent(2, "a")], asked: 1, KafkaLeaders.Api)).ShouldAllBe(l => l.Id <= 2 && l.Epoch == 7);
     }
+
+    [Theory]
+    [InlineData("zone=b", 4)]
+    [InlineData("billing, zone=b,v2", 4)]
+    [InlineData("timezone=b", 3)]
+    [InlineData("billing,zone=", 3)]
+    [InlineData("billing,zone=unknown", 3)]
+    public async Task Client_gets_the_api_servers_of_the_zone_in_its_id(string clientId, int expected) =>
+        Leaders(await ListAsync([Agent(1, "a"), Agent(2, "b"), Api(3, "a"), Api(4, "b")], asked: 3, KafkaLeaders.Api, clientId))
+            .ShouldAllBe(l => l.Id == expected);
 
     /// <summary>Each agent group has its own consumer groups, so a coordinator in another one would not know the committed offsets.</summary>
     [Fact]
@@ -148,18 +159,20 @@ public sealed class BrokerDirectoryTests
         Readers(await ListAsync([Agent(1, "a"), Agent(2, "b"), Agent(3, "c")], asked: 1, KafkaLeaders.Agents), "c").ShouldAllBe(id => id == 3);
     }
 
-    private static async Task<BrokerList> ListAsync(ClusterNode[] nodes, int asked, KafkaLeaders leaders)
+    private static async Task<BrokerList> ListAsync(ClusterNode[] nodes, int asked, KafkaLeaders leaders, string clientId = "")
     {
+        AgentGroupScope scope = new(Array.Find(nodes, n => n.NodeId == asked)?.Session.AgentGroup ?? "");
+
         // The first two servers lead the partitions in turn.
         ClusterView view = ClusterView.Unknown.Apply(new ClusterChanges(1, false)
         {
-            Nodes = nodes,
+            Nodes = scope.Filter(new ClusterChanges(1, false) { Nodes = nodes }, ClusterView.Unknown).Nodes,
             Leases = [.. Enumerable.Range(0, Partitions).Select(p => new Lease(new TopicPartition(Topic, p), p, 7, nodes[p % 2].Incarnation, null, 0, 0, false))],
         });
         BrokerDirectory directory = new(new FixedCluster(view), new KafkaOptions { NodeId = asked, Leaders = leaders });
         using KafkaClient client = new(
             new KafkaEndpoint("internal", new IPEndPoint(IPAddress.Loopback, 9092), null, null, false), new(IPAddress.Loopback, 1), new(IPAddress.Loopback, 9092));
-        return await directory.ListAsync(client);
+        return await directory.ListAsync(client, clientZone: ClientZone.InClientId(clientId).ToString());
     }
 
     private static List<(int Id, long Epoch)> Leaders(BrokerList brokers) => [.. Enumerable.Range(0, Partitions)
