@@ -13,7 +13,7 @@ public sealed record ClusterMembership
     /// <summary>The failure zone. Empty if the cluster has no zones.</summary>
     public string Zone { get; init; } = "";
 
-    /// <summary>The group of agents that share topics. Empty for the default group.</summary>
+    /// <summary>The pool of servers that share topics. A server serves and calls only its own group. Empty for the default group.</summary>
     public string AgentGroup { get; init; } = "";
 
     /// <summary>

@@ -111,9 +111,11 @@ internal sealed class TopicProducer(ProducerCore core, string name)
 
     private bool TryChoose(in NewRecord record, int? partition, out int chosen, out bool isSticky)
     {
+        // Read this first: a refresh adds partitions before it chooses one of them.
+        int sticky = _sticky.Current;
         int partitions = Volatile.Read(ref _partitions).Length;
         isSticky = partition is null && record.Key.IsNull;
-        chosen = partition ?? (isSticky ? _sticky.Current : KeyPartitioner.PartitionOf(record.Key.Span, partitions));
+        chosen = partition ?? (isSticky ? sticky : KeyPartitioner.PartitionOf(record.Key.Span, partitions));
         return (uint)chosen < (uint)partitions;
     }
 
