@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker;
+using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Contracts;
@@ -73,6 +74,8 @@ internal sealed class MemoryBroker : IBroker, ITopicCatalog, ITopicAdmin, IParti
     public ServerLimits Limits => new BrokerOptions().Limits;
 
     public IClusterView? View => null;
+
+    public IZoneTraffic Zones { get; } = new ZoneTraffic("", new BrokerMetrics());
 
     public IClusterAdmin Admin => throw new NotSupportedException();
 
