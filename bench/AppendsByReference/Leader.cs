@@ -36,8 +36,8 @@ internal sealed class Leader(IManifestStore manifest, Guid holder, TopicId topic
     /// <summary>Commits sequenced batches of an object, after those that were sequenced before.</summary>
     public Task CommitAsync(StoredObject stored, Batch[] batches) => _last = CommitAsync(stored, SlicesOf(batches), _last);
 
-    // The manifest allows one slice for each object and partition. So further slices are committed under another id with the same key.
-    // A server could not do that, because the collector would delete the object with its first id.
+    // The manifest allows one slice for each object and partition, and commits only a new object in one statement. So each commit gets an id of its
+    // own for the same key. A server could not do that, because the collector would delete the object with its first id.
     private async Task CommitAsync(StoredObject stored, List<SliceCommit> slices, Task earlier)
     {
         await earlier;
@@ -45,7 +45,7 @@ internal sealed class Leader(IManifestStore manifest, Guid holder, TopicId topic
         {
             Commits++;
             SplitCommits += rank.Key > 0 ? 1 : 0;
-            ObjectCommit commit = new(rank.Key == 0 ? stored.Id : Guid.NewGuid(), $"{stored.Id}", stored.Bytes.Length, holder, [.. rank]);
+            ObjectCommit commit = new(Guid.NewGuid(), $"{stored.Id}", stored.Bytes.Length, holder, [.. rank]);
             if ((await manifest.CommitAsync(commit, CancellationToken.None)).Contains(SliceOutcome.Fenced))
             {
                 throw new InvalidOperationException("The manifest has fenced a slice.");
