@@ -5,6 +5,7 @@ using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Health;
 using StreamHouse.Broker.Leases;
 using StreamHouse.Broker.Lifecycle;
+using StreamHouse.Broker.Merging;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
@@ -78,11 +79,12 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             ports.Metrics, _loops, options.Break, ports.Loggers.CreateLogger<SegmentUploader>())
         {
             Committed = shared is null ? null : slices.Add,
+            Stored = stored => Merger?.NoteUpload(stored),
         };
         Uploads = new Uploaders(options.LocalUploadsInForce, options.ObjectUploads, uploads, OnFault);
         AppendTimeouts timeouts = new(ports.Clock, options.Tail.WaitTimeout, _loops);
         BatchIntake intake = new(
-            new BatchValidator(ports.Clock, options.DecompressedBatchBytesMax), buffers, options.DecompressedBatchBytesMax);
+            new BatchValidator(ports.Clock, options.DecompressedBatchBytesMax), buffers, options.DecompressedBatchBytesMax, ports.Tracer);
         ProducerExpiry producers = new(ports.Clock);
         PartitionServices services = new(
             ports.Clock, _nodeLog, new SlabArena(buffers), _memory, new AppendAdmission(_nodeLog, _memory, _storage, timeouts, Uploads.Flush),
@@ -92,6 +94,12 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         _led = new LedPartitions(services, (partition, bytes) => Uploads.Of(partition).NoteReady(partition, bytes));
         _catalog = new TopicCatalog(ports.Clock);
         _leadership = new Leadership(start.Incarnation);
+        if (options.Merging.Enabled && shared is not { Capacity: 0 })
+        {
+            RecentUploads recent = new(buffers, options.Merging.ObjectBytesMax, ports.Clock);
+            Merger = new Merger(_led, options.Merging, new MergeServices(
+                start.ClusterId, ports, buffers, recent, _damagedObjects, _leadership, options.ObjectUploads.UploadTimeout, options.Break));
+        }
         ClusterFollower? cluster = shared is null ? null : new ClusterFollower(ports.Metadata, ports.Clock, shared.AgentGroup);
         _gauges = new EngineGauges(_memory, _nodeLog, _cache, _damagedObjects, Uploads, _catalog, _led, cluster);
         _settings = new SettingsKeeper(ports.Metadata, cluster, options.Topics.PartitionsPerTopicMax);
@@ -132,7 +140,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             _topics.AwaitLeaders = _member.AwaitLeadersAsync;
             _topics.Announce = ports.PeerCalls is { } peers ? new TopicAnnouncer(peers, cluster, shared).AnnounceAsync : null;
             Groups = _forwarder is null ? shards : new RemoteGroups(shards, _forwarder);
-            admin = new ClusterAdmin(ports.Metadata, cluster, shared, ports.Clock);
+            admin = new ClusterAdmin(ports.Metadata, cluster, keeper.History, shared, ports.Clock);
         }
         else
         {
@@ -141,7 +149,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             {
                 IsOfThisLog = IsOfThisLogAsync,
             };
-            admin = new LoneServer(_leadership, _catalog, _led);
+            admin = new LoneServer(_leadership, _catalog, _led, _storage, ports.Clock);
             _sole = sole is null ? null : new SoleSession(
                 ports.Metadata, sole, start.Incarnation, start.RegisteredAt, ports.Clock, _loops, OnFault, ports.Loggers.CreateLogger<SoleSession>());
         }
@@ -156,11 +164,11 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         if (followed is not null)
         {
             _led.BeforeLeaving = followed.TakeOver;
-            followerReads = new FollowerReads(
-                followed, new FetchCoordinator(followed.FindReadable, _catalog.ExplainNotLed, tiered, barrier, ports.Clock, ports.Metrics, options.Fetch));
+            followerReads = new FollowerReads(followed, new FetchCoordinator(
+                followed.FindReadable, _catalog.ExplainNotLed, tiered, barrier, ports.Clock, ports.Metrics, options.Fetch, ports.Tracer));
         }
         Func<TopicPartition, IReadablePartition?> find = _forwarder is null || followed is null ? _led.Find : followed.Find;
-        FetchCoordinator fetches = new(find, _catalog.ExplainNotLed, tiered, barrier, ports.Clock, ports.Metrics, options.Fetch);
+        FetchCoordinator fetches = new(find, _catalog.ExplainNotLed, tiered, barrier, ports.Clock, ports.Metrics, options.Fetch, ports.Tracer);
         LinearizableReads linearizable = new(find, barrier, fetches, ports.Clock, options.Break);
         OffsetFinder offsets = new(tiered, _epochs, ports.Clock);
         _requests = new LocalPartitions(
@@ -169,7 +177,8 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             start.ClusterId, shared?.AgentGroup, ports, _catalog, _forwarder, followed, followerReads, linearizable, offsets, _epochs, marks);
         Peer = new PeerRequests(_requests.Append, _led, slices, ports.Clock, options.Break);
         Cluster = new LocalCluster(cluster, _member, admin, _settings);
-        HealthMonitor health = new(ports, CheckMetadataAsync, _storage, _memory, _catalog, agents);
+        HealthMonitor health = new(
+            ports, CheckMetadataAsync, _storage, _memory, _catalog, agents, () => cluster?.View.Find(_leadership.Incarnation));
         Server = new LocalServer(
             options, _leadership, ports.Metadata, shared is null ? ports.Metadata : groups, health, _catalog, _led, marks, _zones, Describe,
             forwardsAll: _forwarder is not null);
@@ -272,10 +281,12 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         _ = broker.WatchAsync(broker._nodeLog.Failed);
         _ = broker.WatchAsync(ports.Metadata.Failed);
         broker.Uploads.Start();
+        broker.Merger?.Start(broker._loops);
         if (broker._forwarder is null)
         {
             broker._gauges.Lifecycle = new LifecycleWorkers(
-                ports, options.Lifecycle, start.ClusterId, broker._led, start.Milestones, broker._storage.Objects, broker._loops);
+                ports, options.Lifecycle, start.ClusterId, broker._led, start.Milestones, broker._storage.Objects,
+                shared is null ? null : broker._leadership, broker._loops);
         }
         (broker.Groups as GroupCoordinator)?.Start();
         return broker;
@@ -310,6 +321,10 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         StopSteps steps = new(_ports.Loggers.CreateLogger<LocalBroker>());
         await steps.RunAsync("consumer groups", async () => await ((IAsyncDisposable)Groups).DisposeAsync());
         await steps.RunAsync("changes of topics", () => DoAsync(_topics.Dispose));
+        if (Merger is { } merger)
+        {
+            await steps.RunAsync("merging", async () => await merger.DisposeAsync());
+        }
         if (_gauges.Lifecycle is { } lifecycle)
         {
             await steps.RunAsync("retention and collection", async () => await lifecycle.DisposeAsync());
@@ -363,6 +378,9 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
 
     /// <summary>The uploads of this process.</summary>
     internal Uploaders Uploads { get; }
+
+    /// <summary>Merges small objects. Null if this process does not.</summary>
+    internal Merger? Merger { get; }
 
     /// <summary>Uploads what a partition has now. See <see cref="SegmentUploader.FlushAsync"/>.</summary>
     internal Task FlushAsync(TopicPartition partition, CancellationToken ct) => _requests.FlushAsync(partition, ct);

@@ -1,6 +1,8 @@
 using System.ComponentModel.DataAnnotations;
+using System.Globalization;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Tls;
 
 namespace StreamHouse.Server.Configuration;
 
@@ -43,7 +45,7 @@ internal sealed class ServerSettings
                 }
                 else if (setting.Section == section && MemoryShares.DefaultOf(setting, memoryBytes) is { } share)
                 {
-                    setting.Property.SetValue(record, share);
+                    setting.Property.SetValue(record, Convert.ChangeType(share, setting.Property.PropertyType, CultureInfo.InvariantCulture));
                 }
             }
             // Invalid settings keep their defaults here, so that one run reports the errors of the other settings too.
@@ -60,6 +62,7 @@ internal sealed class ServerSettings
         ServerSettings settings = new(options, values.Warnings);
         failures.AddRange(EngineOptions.From(settings).FindContradictions());
         failures.AddRange(FleetSettings.FindProblems(settings));
+        failures.AddRange(ServerTls.FindProblems(settings));
         return failures.Count == 0 ? settings : throw new InvalidSettingsException(failures);
     }
 

@@ -2,6 +2,7 @@ using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
+using StreamHouse.Broker.Merging;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
@@ -15,6 +16,7 @@ using StreamHouse.Server.Grpc.Producing;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Http;
 using StreamHouse.Server.Kafka;
+using StreamHouse.Server.Telemetry;
 using StreamHouse.Storage.Metadata.Postgres;
 using StreamHouse.Storage.Metadata.Sqlite;
 using StreamHouse.Storage.Objects;
@@ -30,6 +32,7 @@ internal static class SettingCatalog
         OptionSection.Of<ServerOptions>(""),
         new("Cluster", static () => new ClusterMembership { AgentId = "" }) { Hidden = [nameof(ClusterMembership.Version)] },
         OptionSection.Of<PeerOptions>("Peers"),
+        OptionSection.Of<TelemetryOptions>("Telemetry"),
         new("Postgres", static () => new PostgresOptions()) { Problems = static o => ((PostgresOptions)o).Validate() },
         OptionSection.Of<KafkaOptions>("Kafka"),
         OptionSection.Of<GrpcOptions>("Grpc"),
@@ -45,6 +48,7 @@ internal static class SettingCatalog
         new("LocalUploads", static () => UploadOptions.ForLocal),
         new("ObjectUploads", static () => UploadOptions.ForObject),
         OptionSection.Of<ManifestCacheOptions>("Manifest"),
+        OptionSection.Of<MergeOptions>("Merging"),
         OptionSection.Of<LifecycleOptions>("Lifecycle"),
         new("SegmentCache", static () => new SegmentCacheOptions()) { Problems = static o => ((SegmentCacheOptions)o).Validate() },
         new("Metadata", static () => new SqliteOptions { Path = "metadata.db" }) { Hidden = [nameof(SqliteOptions.Path)] },

@@ -16,6 +16,9 @@ internal sealed class Appender(IBroker broker, TimeProvider clock, string client
 {
     private RecordEncoder? _encoder;
 
+    /// <summary>Headers for the records that are encoded here and have no trace context of their own.</summary>
+    public RecordHeader[] TraceContext { get; init; } = [];
+
     /// <summary>
     /// Passes a request to the broker before it returns, so the order of calls is the order of offsets. The caller may release the request
     /// immediately: the broker has its own references.
@@ -41,7 +44,7 @@ internal sealed class Appender(IBroker broker, TimeProvider clock, string client
                 broker.Server.Zones.Received(topic.Id, clientZone, received.Length);
                 return broker.Partitions.Append(new AppendRequest(partition, received, acks));
             }
-            BufferSlice batch = (_encoder ??= new RecordEncoder(broker.Buffers, clock)).Encode(message);
+            BufferSlice batch = (_encoder ??= new RecordEncoder(broker.Buffers, clock, TraceContext)).Encode(message);
             bytes = batch.Owner.Capacity;
             broker.Server.Zones.Received(topic.Id, clientZone, batch.Length);
             try

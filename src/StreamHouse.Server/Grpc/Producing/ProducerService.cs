@@ -8,6 +8,7 @@ using StreamHouse.Rpc.Wire;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Grpc.Errors;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Telemetry;
 
 namespace StreamHouse.Server.Grpc.Producing;
 
@@ -47,7 +48,8 @@ internal sealed class ProducerService(
         Task<AppendResult> append;
         using (IncomingProduce incoming = IncomingProduce.Copy(request, broker.Buffers))
         {
-            using Appender appender = new(broker, clock, ClientZone.Of(context.GetHttpContext().Request));
+            string zone = ClientZone.Of(context.GetHttpContext().Request);
+            using Appender appender = new(broker, clock, zone) { TraceContext = RequestTraces.HeadersOfCaller() };
             append = appender.Append(incoming, out _);
         }
         AppendResult result = append.IsCompleted ? await append : await append.WaitAsync(context.CancellationToken);
