@@ -32,7 +32,9 @@ internal sealed class ClusterAdmin(
 
     public async Task SetDrainingAsync(string agentId, bool draining, CancellationToken ct)
     {
-        if (!await StorageFaults.TranslateAsync(() => store.SetDrainingAsync(agentId, draining, ct)))
+        bool isForeign = (await StorageFaults.TranslateAsync(() => store.ListNodesAsync(ct)))
+            .Any(n => n.AgentId == agentId && n.Session.AgentGroup != options.AgentGroup);
+        if (isForeign || !await StorageFaults.TranslateAsync(() => store.SetDrainingAsync(agentId, draining, ct)))
         {
             throw ClusterReport.NotRunning(agentId, (await ReadAsync()).Nodes);
         }
@@ -48,7 +50,7 @@ internal sealed class ClusterAdmin(
         }
         if (agentId is not null)
         {
-            ThrowIfCannotLead(view, topic, agentId);
+            ThrowIfCannotLead(view, agentId);
         }
         await StorageFaults.TranslateAsync(() => store.PreferAgentAsync(partition, agentId, ct));
         await AwaitMoveAsync(topic, partition, agentId, ct);
@@ -90,18 +92,12 @@ internal sealed class ClusterAdmin(
         }
     }
 
-    private static void ThrowIfCannotLead(ClusterView view, TopicDescription topic, string agentId)
+    private static void ThrowIfCannotLead(ClusterView view, string agentId)
     {
         ClusterNode node = view.Nodes.FirstOrDefault(n => n.AgentId == agentId) ?? throw ClusterReport.NotRunning(agentId, view.Nodes);
         if (node.Session.Capacity == 0)
         {
             throw new BrokerException(BrokerErrorCode.InvalidRequest, $"'{agentId}' is an API server, which leads no partitions. Name an agent.");
-        }
-        if (node.Session.AgentGroup != topic.AgentGroup)
-        {
-            throw new BrokerException(
-                BrokerErrorCode.InvalidRequest,
-                $"Agent '{agentId}' is in the agent group '{node.Session.AgentGroup}', but topic '{topic.Name}' belongs to '{topic.AgentGroup}'.");
         }
         if (node.IsDraining || Assignment.IsCutOff(view, node))
         {

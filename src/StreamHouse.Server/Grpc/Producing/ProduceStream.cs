@@ -12,7 +12,7 @@ namespace StreamHouse.Server.Grpc.Producing;
 /// available answers together.
 /// </summary>
 internal sealed class ProduceStream(
-    IBroker broker, FrontEndMetrics metrics, TimeProvider clock, ProduceOptions options,
+    IBroker broker, FrontEndMetrics metrics, TimeProvider clock, ProduceOptions options, string clientZone,
     IAsyncStreamReader<IncomingProduce> requests, ResponseBuffer<ProduceStreamResponse> responses)
 {
     private const int FlushBytes = 32 * 1024;
@@ -47,7 +47,7 @@ internal sealed class ProduceStream(
     private async Task ReadAsync(CancellationToken stopping)
     {
         using UnclaimedRequest unclaimed = UnclaimedRequest.Watch();
-        using Appender appender = new(broker, clock);
+        using Appender appender = new(broker, clock, clientZone);
         while (await _pending.WaitForRoomAsync() && await requests.MoveNext(stopping))
         {
             using IncomingProduce request = unclaimed.Claim(requests.Current);
@@ -106,7 +106,7 @@ internal sealed class ProduceStream(
         ProduceStreamResponse response = new() { Correlation = answer.Correlation };
         if (result.Error == BrokerErrorCode.None)
         {
-            response.Response = Appender.ResponseOf(result, answer.Acks);
+            response.Response = Appender.ResponseOf(result, answer.Acks, answer.Partition);
         }
         else
         {

@@ -4,6 +4,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
+using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Http.Problems;
 using StreamHouse.Server.Http.Requests;
 using StreamHouse.Server.Metrics;
@@ -74,6 +75,7 @@ internal sealed class ProduceEndpoint(
         Func<ReadOnlyMemory<byte>, List<IncomingRecord>> parse = ParserFor(context.Request, parameters);
         using (RequestBody body = await bodies.ReadAsync(context))
         {
+            broker.Server.Zones.Received(topic.Id, ClientZone.Of(context.Request), body.Bytes.Length);
             List<IncomingRecord> records = parse(body.Bytes);
             int sticky = placement.NextSticky(broker, topic);
             long nowMs = clock.GetUtcNow().ToUnixTimeMilliseconds();
