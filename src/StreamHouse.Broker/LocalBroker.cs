@@ -292,7 +292,10 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
     /// Stops the engine. It rejects new appends, completes those in progress, uploads object topics until <paramref name="ct"/> is cancelled, then
     /// syncs and closes the node log. Data in the node log needs no upload, because the next start recovers it.
     /// </summary>
-    public async Task StopAsync(CancellationToken ct)
+    public Task StopAsync(CancellationToken ct) => StopAsync(uploadNodeLog: false, ct);
+
+    /// <summary>Does the same, and can upload the records of local topics too.</summary>
+    public async Task StopAsync(bool uploadNodeLog, CancellationToken ct)
     {
         if (Interlocked.Exchange(ref _isStopping, true))
         {
@@ -311,7 +314,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             await steps.RunAsync("taking leases", member.StopTakingAsync);
         }
         await steps.RunAsync("uploads of object topics", () => Uploads.Objects.StopAsync(drain: true, ct));
-        await steps.RunAsync("uploads of local topics", () => Uploads.Local.StopAsync(drain: false, ct));
+        await steps.RunAsync("uploads of local topics", () => Uploads.Local.StopAsync(uploadNodeLog, ct));
         await steps.RunAsync("the node log", async () => await _nodeLog.DisposeAsync());
         await steps.RunAsync("the partitions", () => DoAsync(ClosePartitions));
         if (_member is not null)

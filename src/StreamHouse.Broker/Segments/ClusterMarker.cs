@@ -89,8 +89,8 @@ public static class ClusterMarker
         }
     }
 
-    // Lists one object per top-level prefix instead of all objects.
-    private static async Task<Guid?> FindOtherAsync(IObjectStore store, Guid clusterId, CancellationToken ct)
+    /// <summary>Finds another cluster in the store. Lists one object per top-level prefix instead of all objects.</summary>
+    public static async Task<Guid?> FindOtherAsync(IObjectStore store, Guid clusterId, CancellationToken ct)
     {
         string? after = null;
         for (int i = 0; i < PrefixesMax; i++)

@@ -13,6 +13,7 @@ internal static class ClusterCommands
             Status(globals, terminal),
             Rebalance(globals, terminal),
             ClusterConfigCommands.Build(globals, terminal),
+            new MigrateCommand(terminal).Build(),
         };
 
     private static HelpfulCommand Status(GlobalOptions globals, Terminal terminal)

@@ -31,6 +31,11 @@ internal sealed class ServerCommand
         Description = "Create the bucket of the object store if it does not exist.",
     };
 
+    private readonly Option<bool> _drain = new("--drain")
+    {
+        Description = "Write all records of the node log to objects, then exit. Opens no port. Prepares 'streamctl cluster migrate'.",
+    };
+
     private readonly (Option<string?> Option, string Key)[] _direct =
     [
         (Direct("--data-dir", "folder", "Folder for all of the server's data. Created if missing. Default: data"), nameof(ServerOptions.DataDir)),
@@ -60,6 +65,7 @@ internal sealed class ServerCommand
             _root.Options.Add(option);
         }
         _root.Options.Add(_createBucket);
+        _root.Options.Add(_drain);
         _root.Options.Add(_config);
         _root.Options.Add(_set);
         _root.Options.Add(_settings);
@@ -131,6 +137,10 @@ internal sealed class ServerCommand
         if (ValueOf(parsed, _createBucket))
         {
             values.Add($"S3:{nameof(S3StoreOptions.CreateBucket)}", new SettingValue("true", _createBucket.Name));
+        }
+        if (ValueOf(parsed, _drain))
+        {
+            values.Add(nameof(ServerOptions.Drain), new SettingValue("true", _drain.Name));
         }
         return values;
     }

@@ -21,6 +21,10 @@ internal static class FleetSettings
         {
             yield break;
         }
+        if (settings.Get<ServerOptions>().Drain)
+        {
+            yield return "Drain: only a unified server has a node log. To move the partitions of a distributed one, use 'streamctl agent drain'.";
+        }
         if (string.IsNullOrWhiteSpace(membership.AgentId))
         {
             yield return "Cluster:AgentId: a distributed server needs a permanent name of its own, such as agent-1 (AGENT_ID).";

@@ -35,7 +35,7 @@ internal static class ExitCode
     /// <summary>The stop took longer than <c>ShutdownTimeout</c>. Acknowledged records are safe.</summary>
     public const int DrainTimedOut = 9;
 
-    /// <summary>A second signal ended the process at once.</summary>
+    /// <summary>A second signal ended the process at once, or a signal interrupted <c>--drain</c>.</summary>
     public const int Interrupted = 10;
 
     /// <summary>Other processes use the metadata, but it belongs to a unified server, or this one is unified.</summary>

@@ -26,6 +26,9 @@ internal static partial class Log
     [LoggerMessage(6, LogLevel.Information, "Stopped in {milliseconds} ms")]
     public static partial void Stopped(this ILogger logger, long milliseconds);
 
+    [LoggerMessage(70, LogLevel.Information, "Drained: all records are in objects")]
+    public static partial void NodeLogUploaded(this ILogger logger);
+
     [LoggerMessage(7, LogLevel.Error, "The stop took longer than {seconds} s, so the process ends now. Acknowledged records are safe")]
     public static partial void DrainTimedOut(this ILogger logger, double seconds);
 

@@ -81,6 +81,10 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
         var endpointsFile = EndpointsFile.Of(_options, folder);
         endpointsFile.Remove();
         LogStart(folder);
+        if (_options.Drain)
+        {
+            return await UploadNodeLogAsync(folder, patience, signals.Received);
+        }
         ServerIdentity identity = new(folder?.Path);
 
         await patience.RunAsync(() => Task.FromResult(CheckPorts(kafkaEndpoints)), signals.Received);
@@ -139,6 +143,27 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
     {
         await engine.JoinAsync(addresses, ct);
         return true;
+    }
+
+    private async Task<int> UploadNodeLogAsync(DataFolder? folder, StartPatience patience, CancellationToken ct)
+    {
+        await using Engine engine = await patience.RunAsync(() => Engine.StartAsync(folder, settings, tls: null, logs, ct), ct);
+        Task<int> failed = ExitWhenFailedAsync(engine.Broker);
+        try
+        {
+            await engine.Broker.StopAsync(uploadNodeLog: true, ct);
+            ct.ThrowIfCancellationRequested();
+        }
+        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        {
+            return ExitCode.Interrupted;
+        }
+        if (engine.Broker.Failed.IsCompleted)
+        {
+            return await failed;
+        }
+        _log.NodeLogUploaded();
+        return ExitCode.Success;
     }
 
     private void LogStart(DataFolder? folder)

@@ -49,6 +49,9 @@ public sealed record ServerOptions : IValidatableObject
     [Required]
     public string DataDir { get; init; } = "data";
 
+    /// <summary>A unified server writes all records of its node log to objects, and exits. It opens no port.</summary>
+    public bool Drain { get; init; }
+
     /// <summary>Address of all listeners: an IP address, <c>localhost</c>, or <c>*</c> for all interfaces.</summary>
     [Required]
     public string Bind { get; init; } = "127.0.0.1";

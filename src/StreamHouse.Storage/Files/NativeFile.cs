@@ -18,7 +18,11 @@ internal static partial class NativeFile
     public const int Interrupted = 4;
     public const int InvalidArgument = 22;
 
+    private const int LockExclusiveNonBlocking = 2 | 4;
+    private const int Unlock = 8;
+
     private const int InputOutput = 5;
+    private const int WouldBlock = 11;
     private const int FileTooLarge = 27;
     private const int NoSpace = 28;
     private const int NotSupported = 95;
@@ -118,6 +122,20 @@ internal static partial class NativeFile
 
     public static void Close(int descriptor) => close(descriptor);
 
+    /// <summary>Takes the exclusive lock of a file. Returns false if another process holds it.</summary>
+    public static bool TryLock(int descriptor, string path)
+    {
+        int error = flock(descriptor, LockExclusiveNonBlocking) == 0 ? 0 : Marshal.GetLastPInvokeError();
+        return error is 0 or WouldBlock ? error == 0 : throw Failure($"Cannot lock {path}", error);
+    }
+
+    /// <summary>Closes a locked file. Closing alone would keep the lock while a starting child process has a copy of the descriptor.</summary>
+    public static void UnlockAndClose(int descriptor)
+    {
+        _ = flock(descriptor, Unlock);
+        Close(descriptor);
+    }
+
     /// <summary>Creates the exception for an error number.</summary>
     public static IOException Failure(string what, int error)
     {
@@ -144,6 +162,9 @@ internal static partial class NativeFile
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int close(int descriptor);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial int flock(int descriptor, int operation);
 
     [LibraryImport("libc")]
     private static unsafe partial nint pread(int descriptor, byte* data, nint bytes, long position);

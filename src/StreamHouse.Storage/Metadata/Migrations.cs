@@ -6,6 +6,9 @@ namespace StreamHouse.Storage.Metadata;
 /// <summary>Upgrades a database to the current schema. The steps are numbered and run in order under a lock. There are no downgrades.</summary>
 internal static class Migrations
 {
+    /// <summary>The version of a database that a migration to a fleet has closed. Older programs refuse it too, because it is so high.</summary>
+    public const int Closed = 1_000_000;
+
     private static readonly Func<SqlDialect, string[]>[] Steps =
     [
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
@@ -23,6 +26,11 @@ internal static class Migrations
         dialect.LockSchema(session);
         session.Execute("CREATE TABLE IF NOT EXISTS schema_version (version integer PRIMARY KEY, applied_at bigint NOT NULL)");
         int found = (int)(session.Scalar("SELECT max(version) FROM schema_version") ?? 0);
+        if (found == Closed)
+        {
+            string explanation = session.Query("SELECT explanation FROM fleet_migration", row => row.Text(0))[0];
+            throw new BrokerException(BrokerErrorCode.StorageFailed, $"The metadata in {dialect.Source} is closed. {explanation}");
+        }
         if (found > Current)
         {
             throw new BrokerException(BrokerErrorCode.StorageFailed, string.Create(CultureInfo.InvariantCulture,

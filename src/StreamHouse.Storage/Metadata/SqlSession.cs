@@ -93,6 +93,21 @@ internal sealed class SqlSession(DbConnection connection, SqlDialect dialect) : 
         return rows;
     }
 
+    /// <summary>Reads the rows of a statement one at a time, with the driver's types. No other statement can run meanwhile.</summary>
+    public IEnumerable<object?[]> Stream(string sql)
+    {
+        using DbDataReader reader = Prepare(sql, []).ExecuteReader();
+        while (reader.Read())
+        {
+            object?[] values = new object?[reader.FieldCount];
+            for (int i = 0; i < values.Length; i++)
+            {
+                values[i] = reader.IsDBNull(i) ? null : reader.GetValue(i);
+            }
+            yield return values;
+        }
+    }
+
     /// <summary>Reads the first column of the first row. Returns null if there is no row or the column is null.</summary>
     public long? Scalar(string sql, params ReadOnlySpan<(string Name, object? Value)> parameters)
     {

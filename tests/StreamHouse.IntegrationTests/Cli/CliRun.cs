@@ -20,7 +20,11 @@ internal sealed record CliRun(int ExitCode, byte[] OutputBytes, string Error)
     /// <summary>Runs streamctl against an address, or without one if it is null.</summary>
     public static Task<CliRun> RunAsync(Uri? address, params string[] args) => RunAsync(address, [], args, TestContext.Current.CancellationToken);
 
-    public static async Task<CliRun> RunAsync(Uri? address, byte[] input, string[] args, CancellationToken ct)
+    public static async Task<CliRun> RunAsync(Uri? address, byte[] input, string[] args, CancellationToken ct) =>
+        await RunWithAsync(name => name == "STREAMHOUSE_ADDR" ? address?.GetLeftPart(UriPartial.Authority) : null, input, args, ct);
+
+    /// <summary>Runs streamctl with environment variables.</summary>
+    public static async Task<CliRun> RunWithAsync(Func<string, string?> environment, byte[] input, string[] args, CancellationToken ct)
     {
         using MemoryStream output = new();
         await using StringWriter error = new();
@@ -31,7 +35,7 @@ internal sealed record CliRun(int ExitCode, byte[] OutputBytes, string Error)
                 Input = new MemoryStream(input),
                 Output = output,
                 Error = error,
-                Environment = name => name == "STREAMHOUSE_ADDR" ? address?.GetLeftPart(UriPartial.Authority) : null,
+                Environment = environment,
             },
             ct);
         return new CliRun(exitCode, output.ToArray(), error.ToString());

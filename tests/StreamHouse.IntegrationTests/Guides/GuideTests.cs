@@ -17,7 +17,7 @@ public sealed partial class GuideTests
     };
 
     public static TheoryData<string> Pages =>
-        [.. GuidePages.All.Where(p => p != DotnetGuideTests.Page && GuidePages.BlocksOf(p).Any(b => b.IsRun))];
+        [.. GuidePages.All.Except(Deploying.Site.Pages).Where(p => p != DotnetGuideTests.Page && GuidePages.BlocksOf(p).Any(b => b.IsRun))];
 
     public static TheoryData<string, int> CSharpBlocks => [.. BlocksIn("csharp").Select(b => (b.Page, b.Line))];
 

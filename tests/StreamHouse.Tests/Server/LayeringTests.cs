@@ -16,7 +16,7 @@ public sealed partial class LayeringTests
         ["Kafka"] = ["Records"],
         ["Rpc"] = [],
         ["Client"] = ["Records", "Rpc"],
-        ["Cli"] = ["Client", "Broker"],
+        ["Cli"] = ["Client", "Broker", "Storage"],
         ["Console"] = ["Client"],
         ["Server"] = ["Raft", "Records", "Contracts", "Broker", "Storage", "Kafka", "Rpc", "Client", "Console"],
     };

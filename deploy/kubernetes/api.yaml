@@ -1,0 +1,124 @@
+# The API servers serve all clients, behind the Service "streamhouse".
+apiVersion: v1
+kind: Service
+metadata:
+  name: streamhouse
+spec:
+  selector: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: api }
+  ports:
+    - { name: kafka, port: 9092, targetPort: kafka }
+    - { name: grpc, port: 50051, targetPort: grpc }
+    - { name: http, port: 8080, targetPort: http }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: streamhouse-api
+spec:
+  strategy:
+    rollingUpdate: { maxUnavailable: 0, maxSurge: 1 }
+  # The autoscaler sets the number of replicas. A number here would reset it at each "kubectl apply".
+  minReadySeconds: 10
+  selector:
+    matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: api }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: api }
+    spec:
+      serviceAccountName: streamhouse
+      # Kubernetes would add variables such as STREAMHOUSE_PORT, which look like settings.
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 40
+      securityContext:
+        runAsNonRoot: true
+        seccompProfile: { type: RuntimeDefault }
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: api }
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: api }
+      containers:
+        - name: streamhouse
+          image: streamhouse
+          envFrom:
+            - configMapRef: { name: streamhouse }
+            - secretRef: { name: streamhouse }
+          env:
+            - name: AGENT_ID
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            # Servers find each other in PostgreSQL. A DNS name could still lead to the previous pod.
+            - name: STREAMHOUSE_ADVERTISED_HOST
+              valueFrom: { fieldRef: { fieldPath: status.podIP } }
+            - name: STREAMHOUSE_CLUSTER__ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+            - { name: STREAMHOUSE_MODE, value: Distributed }
+            - { name: STREAMHOUSE_ROLE, value: Api }
+            - name: NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            # Kafka clients keep the addresses that they are told. An upgrade changes those of all pods, but not that of the Service.
+            - name: STREAMHOUSE_KAFKA__ADVERTISED_LISTENERS
+              value: internal://streamhouse.$(NAMESPACE).svc:9092
+          ports:
+            - { name: kafka, containerPort: 9092 }
+            - { name: grpc, containerPort: 50051 }
+            - { name: http, containerPort: 8080 }
+          startupProbe:
+            httpGet: { path: /health/live, port: http }
+            periodSeconds: 2
+            failureThreshold: 60
+          livenessProbe:
+            httpGet: { path: /health/live, port: http }
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: { path: /health/ready, port: http }
+            periodSeconds: 5
+            timeoutSeconds: 5
+          # The Service sends new connections for a moment after the pod has been told to stop.
+          lifecycle:
+            preStop:
+              exec: { command: [sleep, "5"] }
+          # The load ratio compares the processor time with the limit. Without a limit, it would count all cores of the node.
+          resources:
+            requests: { cpu: "1", memory: 1536Mi }
+            limits: { cpu: "1", memory: 1536Mi }
+          securityContext:
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: streamhouse-api
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: api }
+---
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata:
+  name: streamhouse-api
+spec:
+  scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: streamhouse-api }
+  minReplicas: 2
+  maxReplicas: 6
+  metrics:
+    - type: Pods
+      pods:
+        metric: { name: streamhouse_load_ratio }
+        # The others must have room for the load of a pod that dies.
+        target: { type: AverageValue, averageValue: 450m }
+  behavior:
+    scaleUp:
+      stabilizationWindowSeconds: 60
+      policies: [{ type: Pods, value: 2, periodSeconds: 60 }]
+    scaleDown:
+      stabilizationWindowSeconds: 600
+      policies: [{ type: Pods, value: 1, periodSeconds: 120 }]
