@@ -8,7 +8,7 @@ COPY . .
 RUN ./build.sh
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS runtime
-# The health check needs curl. The server prefers the system's SQLite and zstd to those that it brings.
+# The health check needs curl. The programs use the system's SQLite and zstd.
 RUN apt-get update \
     && apt-get install -y --no-install-recommends curl libsqlite3-0 libzstd1 \
     && rm -rf /var/lib/apt/lists/* \

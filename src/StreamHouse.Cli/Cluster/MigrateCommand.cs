@@ -73,7 +73,8 @@ internal sealed class MigrateCommand(Terminal terminal)
         {
             throw new CommandException(ExitCode.Usage, $"The address of a database is invalid: {e.Message}");
         }
-        catch (Exception e) when (e is BrokerException or TimeoutException or (IOException and not (DirectoryNotFoundException or OutputClosedException)))
+        catch (Exception e) when (e is BrokerException or TimeoutException
+            or (IOException and not (DirectoryNotFoundException or OutputClosedException)))
         {
             throw new CommandException(
                 e is BrokerException { Code: BrokerErrorCode.DataDamaged } ? ExitCode.Damaged : ExitCode.Failure, e.Message,

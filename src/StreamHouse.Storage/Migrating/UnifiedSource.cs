@@ -39,7 +39,7 @@ public sealed class UnifiedSource : IDisposable
         try
         {
             return NativeFile.TryLock(lockFile, folder)
-                ? new UnifiedSource(folder, lockFile, database is null ? MigrationDatabase.OpenSqlite(file) : MigrationDatabase.OpenPostgres(database))
+                ? new(folder, lockFile, database is null ? MigrationDatabase.OpenSqlite(file) : MigrationDatabase.OpenPostgres(database))
                 : throw new MigrationRefusedException($"A server or another migration is running in {folder}.", "Stop it first.");
         }
         catch

@@ -35,12 +35,14 @@ public sealed partial class KubernetesTests(S3Gateway gateway)
         {
             Selects(selector.MatchLabels).ShouldBeTrue();
             _all.OfType<V1PodDisruptionBudget>().Count(b => Selects(b.Spec.Selector.MatchLabels)).ShouldBe(1);
-            _all.OfType<V2HorizontalPodAutoscaler>().Select(a => (a.Spec.ScaleTargetRef.Kind, a.Spec.ScaleTargetRef.Name)).ShouldContain((kind, name));
+            _all.OfType<V2HorizontalPodAutoscaler>().Select(a => (a.Spec.ScaleTargetRef.Kind, a.Spec.ScaleTargetRef.Name))
+                .ShouldContain((kind, name));
             _all.OfType<V1ServiceAccount>().Single().Name().ShouldBe(pod.Spec.ServiceAccountName);
             string stop = _all.OfType<V1ConfigMap>().Single().Data["STREAMHOUSE_SHUTDOWN_TIMEOUT"];
             pod.Spec.TerminationGracePeriodSeconds!.Value.ShouldBeGreaterThan(5 + int.Parse(stop.TrimEnd('s'), CultureInfo.InvariantCulture));
             V1Service service = _all.OfType<V1Service>().Single(s => Selects(s.Spec.Selector));
-            service.Spec.Ports.Select(p => (p.TargetPort.Value, p.Port)).ShouldBe(pod.Spec.Containers[0].Ports.Select(p => (p.Name, p.ContainerPort)));
+            service.Spec.Ports.Select(p => (p.TargetPort.Value, p.Port))
+                .ShouldBe(pod.Spec.Containers[0].Ports.Select(p => (p.Name, p.ContainerPort)));
             return service.Name();
 
             bool Selects(IDictionary<string, string> labels) => labels.All(pod.Metadata.Labels.Contains);
