@@ -31,7 +31,7 @@ public sealed class DeploymentGuideTests(S3Gateway gateway)
 
         string output = await site.ShellAsync($$"""
             unset AWS_ENDPOINT_URL AWS_ALLOW_HTTP
-            trap 'kill -KILL $(jobs -p); wait; cat *.log >&2' EXIT
+            trap 'set +e; kill -KILL $(jobs -p); wait; cat *.log >&2' EXIT
             sudo() { "$@"; }
             sudoedit() { cat $node >"$1"; }
             systemctl() { [ $1 != enable ] || { (set -a; . {{unit["EnvironmentFile"]}}; exec {{unit["ExecStart"]}}) >$node.log 2>&1 & }; }
