@@ -2,6 +2,7 @@ using System.ComponentModel.DataAnnotations;
 using System.Globalization;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Tls;
 
 namespace StreamHouse.Server.Configuration;
 
@@ -61,6 +62,7 @@ internal sealed class ServerSettings
         ServerSettings settings = new(options, values.Warnings);
         failures.AddRange(EngineOptions.From(settings).FindContradictions());
         failures.AddRange(FleetSettings.FindProblems(settings));
+        failures.AddRange(ServerTls.FindProblems(settings));
         return failures.Count == 0 ? settings : throw new InvalidSettingsException(failures);
     }
 
