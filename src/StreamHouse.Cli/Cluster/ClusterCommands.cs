@@ -14,6 +14,7 @@ internal static class ClusterCommands
             Watch(globals, terminal),
             Rebalance(globals, terminal),
             ClusterConfigCommands.Build(globals, terminal),
+            new MigrateCommand(terminal).Build(),
         };
 
     private static HelpfulCommand Status(GlobalOptions globals, Terminal terminal)
