@@ -1,18 +1,19 @@
 #!/usr/bin/env bash
 # Measures the server and, in turn with it, its peers; prints a table. Takes about two minutes a round on a quiet machine.
-#   ./bench.sh [--only native|kafka|fleet|api | --against CHECKOUT [--only reading]] [ROUNDS]
+#   ./bench.sh [--only native|kafka|fleet|api|scaling|puts | --against CHECKOUT [--only reading]] [ROUNDS]
 # ROUNDS are 3 by default. The tables show median, minimum and maximum.
 # native measures with StreamHouse's client (bench/native.sh), kafka with librdkafka (bench/kafka.sh). Both files list what they need.
 # fleet measures how several servers move partitions (bench/fleet.sh), and api the way through an API server (bench/api.sh). They run only on request.
+# scaling measures 1, 2 and 4 servers (bench/scaling.sh), and puts the latency on a slow store (bench/puts.sh). They also run only on request.
 # --against measures the server of another checkout in turn with this one and prints the ratios (bench/against.sh).
 # With --only reading it compares reads from objects (bench/reading.sh). That needs 1.5 GB of disk a round.
 set -euo pipefail
 cd "$(dirname "$0")"
 parts=(native kafka) rounds=3 other=
-usage() { sed -n '2,8s/^# //p' "$0" >&2; exit 2; }
+usage() { sed -n '2,9s/^# //p' "$0" >&2; exit 2; }
 while [ $# -gt 0 ]; do
   case $1 in
-    --only) case ${2:-} in native | kafka | fleet | api) parts=("$2"); shift ;; reading) [ -n "$other" ] || usage; parts=(reading); shift ;; *) usage ;; esac ;;
+    --only) case ${2:-} in native | kafka | fleet | api | scaling | puts) parts=("$2"); shift ;; reading) [ -n "$other" ] || usage; parts=(reading); shift ;; *) usage ;; esac ;;
     --against) other=${2:-}; [ -x "$other/build.sh" ] || usage; parts=(against); shift ;;
     [1-9] | [1-9][0-9]) rounds=$1 ;;
     *) usage ;;

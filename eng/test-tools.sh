@@ -6,6 +6,7 @@ set -euo pipefail
 # A file of each package → the package
 declare -A needed=(
   [/usr/bin/strace]=strace
+  [/usr/lib/$(uname -m)-linux-gnu/faketime/libfaketime.so.1]=libfaketime
   [/usr/bin/promtool]=prometheus
   [/usr/bin/pg_lsclusters]=postgresql
   [/usr/bin/ceph-mon]=ceph-mon

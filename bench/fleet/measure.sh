@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
 # Measures how a fleet of servers over PostgreSQL and S3 moves partitions. Prints "name value" lines. Called by bench/fleet.sh.
 set -euo pipefail
-. demo/servers.sh
+. bench/fleet/stores.sh
 node() { start "$1" --set Mode=Distributed --create-bucket; }
-trap 'stop_servers; eng/s3-server.sh stop "$folder/s3" || true; eng/postgres.sh remove "$folder/postgres" || true; rm -rf "$folder"' EXIT
 
 ctl() { artifacts/streamctl "$@" --addr "$(address node-1 grpc)"; }
 now() { date +%s%N; }
@@ -17,10 +16,6 @@ until_status() {
   echo "The cluster has not reached: $1" >&2
   exit 1
 }
-
-DATABASE_URL=$(eng/postgres.sh start "$folder/postgres" "$(free_port)" shared_preload_libraries=pg_stat_statements)
-export DATABASE_URL STREAMHOUSE_BUCKET=bench
-eval "export $(eng/s3-server.sh start "$folder/s3" "$(free_port)" | tr '\n' ' ')"
 
 node node-1
 ready node-1

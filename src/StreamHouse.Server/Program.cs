@@ -6,5 +6,9 @@ if (settings is null)
 {
     return exitCode;
 }
+if (settings.Get<ServerOptions>() is { IsDistributed: true } options)
+{
+    ExhaustionGuard.Install(options.LogFormat);
+}
 using ILoggerFactory logs = Logging.Create(settings.Get<ServerOptions>());
 return await ServerHost.RunToEndAsync(settings, logs);

@@ -104,6 +104,18 @@ internal sealed class AuditLedger
         }
     }
 
+    /// <summary>Checks only that every acknowledged record is at its offset. A producer without idempotence may repeat and reorder records.</summary>
+    public void CheckPresence(AuditPartition at, IReadOnlyList<AuditRecord> log)
+    {
+        foreach ((_, long offset, AuditRecord record) in _acknowledged.Where(a => a.At == at))
+        {
+            if (offset >= log.Count || log[(int)offset] != record)
+            {
+                Fault($"{at}@{offset}: {record} was acknowledged here and is lost.");
+            }
+        }
+    }
+
     private void CheckSequences(AuditPartition at, IReadOnlyList<AuditRecord> log, Func<int, bool> isOrdered, IReadOnlyList<AuditIdentity> identities)
     {
         Dictionary<(long, short), int> last = [];

@@ -41,7 +41,7 @@ internal sealed class FleetNode : IAsyncDisposable
         _args =
         [
             "--grpc-port", $"{_grpc}", "--http-port", $"{Http.Port}", "--kafka-port", $"{kafka}",
-            .. settings.Append($"Role={(isApi ? "Api" : "All")}").Append("AdvertisedHost=localhost").Append($"Kafka:AdvertisedListeners=internal://{Kafka}")
+            .. settings.Concat(isApi ? ["Role=Api"] : []).Append("AdvertisedHost=localhost").Append($"Kafka:AdvertisedListeners=internal://{Kafka}")
                 .Append($"EndpointsFile={Path.Combine(_folder, "endpoints.json")}").SelectMany(s => new[] { "--set", s }),
         ];
 
@@ -77,6 +77,15 @@ internal sealed class FleetNode : IAsyncDisposable
     /// <summary>The log of all its runs.</summary>
     public string Log => _earlierLogs + (_process?.Log ?? "");
 
+    /// <summary>The environment variables of its next start.</summary>
+    public IDictionary<string, string> Variables => _environment;
+
+    /// <summary>The program of its next start.</summary>
+    public string Executable { get; set; } = ServerProcess.Executable;
+
+    /// <summary>Shell commands that run before its next start, in its mount namespace. They contain no single quotes. $2 is its folder.</summary>
+    public string Prelude { get; set; } = "true";
+
     private string Hosts => Path.Combine(_folder, "hosts");
 
     /// <summary>Lets another server connect to this one.</summary>
@@ -85,14 +94,20 @@ internal sealed class FleetNode : IAsyncDisposable
 
     public async Task StartAsync()
     {
+        Launch();
+        await Process.WaitUntilReadyAsync();
+    }
+
+    /// <summary>Starts the process, and does not wait.</summary>
+    public void Launch()
+    {
         if (_earlierLogs.Length > 0)
         {
             ForEachPeer(link => link.Accept());
         }
         _process = ServerProcess.Launch(
             _folder, _args, _environment,
-            $"exec unshare --mount sh -c 'mount --bind {Hosts} /etc/hosts && exec \"$0\" \"$@\"' \"$0\" \"$@\"");
-        await _process.WaitUntilReadyAsync();
+            $"exec unshare --mount sh -c 'mount --bind {Hosts} /etc/hosts && {Prelude} && exec \"$0\" \"$@\"' '{Executable}' \"$@\"");
     }
 
     /// <summary>Kills the process with SIGKILL.</summary>

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 
@@ -17,6 +18,9 @@ internal sealed class TcpLink : IDisposable
 {
     private const int Backlog = 512;
 
+    /// <summary>A limited link makes up for this much idle time, because timers are late on a busy machine.</summary>
+    private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(250);
+
     private readonly IPEndPoint _target;
     private readonly Lock _lock = new();
     private readonly HashSet<Socket> _open = [];
@@ -24,6 +28,7 @@ internal sealed class TcpLink : IDisposable
     private Socket _listener;
     private TaskCompletionSource _healed = new();
     private LinkDirections _cut;
+    private TimeSpan _busyUntil;
 
     /// <param name="listen">Where clients connect.</param>
     /// <param name="target">The server.</param>
@@ -35,6 +40,9 @@ internal sealed class TcpLink : IDisposable
     }
 
     public IPEndPoint Address { get; }
+
+    /// <summary>The bandwidth towards the server, for all connections together. 0 for no limit.</summary>
+    public int BytesPerSecondMax { get; set; }
 
     /// <summary>
     /// Loses the bytes of a direction. Connections stay open, and new ones get no response, because a handshake needs both directions.
@@ -198,6 +206,10 @@ internal sealed class TcpLink : IDisposable
             while (await from.ReceiveAsync(buffer) is var read and > 0)
             {
                 await Passes(direction);
+                if (direction == LinkDirections.ToServer && BytesPerSecondMax is > 0 and int bandwidth)
+                {
+                    await Task.Delay(Occupy(TimeSpan.FromSeconds((double)read / bandwidth)));
+                }
                 for (int sent = 0; sent < read;)
                 {
                     sent += await to.SendAsync(buffer.AsMemory(sent, read - sent));
@@ -207,6 +219,17 @@ internal sealed class TcpLink : IDisposable
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
             // One side has closed the connection.
+        }
+    }
+
+    // Returns the time until the link has sent all earlier bytes and these.
+    private TimeSpan Occupy(TimeSpan duration)
+    {
+        lock (_lock)
+        {
+            TimeSpan now = Stopwatch.GetElapsedTime(0);
+            _busyUntil = (_busyUntil > now - Burst ? _busyUntil : now - Burst) + duration;
+            return _busyUntil > now ? _busyUntil - now : TimeSpan.Zero;
         }
     }
 

@@ -1,0 +1,21 @@
+#!/usr/bin/env bash
+# Prints the path of the server that the tests upgrade from. The first call builds it from the git history into ~/.cache/streamhouse.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+# The previous landed version. Change this after each release.
+commit=db4a691a
+
+folder=${XDG_CACHE_HOME:-$HOME/.cache}/streamhouse/version-$commit
+if [ ! -d "$folder" ]; then
+  git cat-file -e "$commit^{commit}" || { echo "This clone lacks the commit $commit. Run: git fetch --unshallow" >&2; exit 1; }
+  mkdir -p "$(dirname "$folder")"
+  source=$(mktemp -d "$folder.XXXXXX")
+  trap 'rm -rf "$source"' EXIT
+  git archive "$commit" | tar -x -C "$source"
+  dotnet build "$source/src/StreamHouse.Server" --configuration Release --output "$source/built" --nologo --verbosity quiet -m:1 \
+    -p:RunAnalyzers=false "-p:SourceRevisionId=$commit" >&2
+  # Another run may have been faster.
+  mv -T "$source/built" "$folder" || [ -d "$folder" ]
+fi
+echo "$folder/streamhouse"

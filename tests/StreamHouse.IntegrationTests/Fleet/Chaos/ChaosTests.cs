@@ -1,0 +1,42 @@
+using System.Globalization;
+using StreamHouse.IntegrationTests.Guides;
+using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Support;
+
+namespace StreamHouse.IntegrationTests.Fleet.Chaos;
+
+/// <summary>
+/// The hour of faults; see docs/reliability.md. Without <c>STREAMHOUSE_TEST_LONG=1</c>, each fault happens once, and the fleet begins with this
+/// version. <c>STREAMHOUSE_CHAOS_MINUTES</c> sets the duration, and <c>STREAMHOUSE_AUDIT_SEED</c> repeats a run's random choices.
+/// </summary>
+public sealed class ChaosTests(S3Server s3, ITestOutputHelper output) : IClassFixture<S3Server>
+{
+    [Fact]
+    public async Task Clients_with_default_settings_get_through_an_upgrade_and_every_fault()
+    {
+        RequiredTools.Require("prlimit", ChaosFleet.FakeTime);
+        bool isLong = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1";
+        int minutes = Number("STREAMHOUSE_CHAOS_MINUTES") ?? (isLong ? 60 : 0);
+        int seed = Number("STREAMHOUSE_AUDIT_SEED") ?? Random.Shared.Next();
+        string firstVersion = isLong ? await BuildPreviousVersionAsync() : ServerProcess.Executable;
+
+        ChaosReport report = new(isLong ? "chaos-long" : "chaos", output);
+        report.Say($"seed {seed}, {minutes} minutes, from {firstVersion}");
+        await using ChaosFleet fleet = new(s3, report);
+        await using ChaosRun run = new(fleet, TimeSpan.FromMinutes(minutes), new Random(seed), report);
+        await run.RunAsync(firstVersion);
+
+        report.Problems.ShouldBeEmpty($"Seed {seed}. The logs are in {report.Folder}.");
+    }
+
+    private static int? Number(string variable) =>
+        Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
+
+    private static async Task<string> BuildPreviousVersionAsync()
+    {
+        ToolRun build = await Tool.RunAsync(Path.Combine(GuidePages.Root, "eng/previous-version.sh"), [], "", patience: TimeSpan.FromMinutes(20));
+        build.ExitCode.ShouldBe(0, build.Error);
+        return build.Output.Trim();
+    }
+}
