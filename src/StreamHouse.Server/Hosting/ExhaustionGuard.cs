@@ -63,7 +63,7 @@ internal sealed partial class ExhaustionGuard
     }
 
     private static byte[] Line(LogFormat format, string message) => Encoding.UTF8.GetBytes(
-        (format == LogFormat.Json ? $$"""{"level":"critical","category":"StreamHouse.Server","message":"{{message}}"}""" : message) + "\n");
+        (format == LogFormat.Json ? $$"""{"level":"Critical","category":"StreamHouse.Server","message":"{{message}}"}""" : message) + "\n");
 
     [LibraryImport("libc", EntryPoint = "eventfd", SetLastError = true)]
     private static partial int OpenEvent(uint value, int flags);

@@ -69,50 +69,38 @@ internal sealed class ChaosFaults(ChaosFleet fleet, Func<Task> untilFlowing, Tim
         await node.StopAsync();
     }
 
-    private Task RemoveMemoryAsync() => StarveAsync("data", 4096, async node =>
+    // Large requests use up the memory that the process has already. They are invalid, so they write nothing.
+    private Task RemoveMemoryAsync() => StarveAsync("--data=4096", async node =>
     {
-        // Large requests use up the memory that the process has already. They are invalid, so they write nothing.
-        using HttpClient http = new() { Timeout = TimeSpan.FromSeconds(2) };
-        string body = new('x', 15 << 20);
-        await ChaosFleet.UntilAsync($"{node.Name} ends", async () =>
-        {
-            using StringContent content = new(body, null, "application/json");
-            Task request = http.PostAsync(new Uri(node.Http, $"/v1/topics/{ChaosTopic.Prefix}dotnet/records"), content);
-            await request.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return node.Process.HasEnded;
-        });
+        using HttpClient http = new() { Timeout = TimeSpan.FromSeconds(5) };
+        using StringContent content = new(new string('x', 15 << 20), null, "application/json");
+        Task request = http.PostAsync(new Uri(node.Http, $"/v1/topics/{ChaosTopic.Prefix}dotnet/records"), content);
+        await request.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     });
 
     // Open connections need no new descriptors, so PostgreSQL closes them.
-    private Task RemoveDescriptorsAsync() => StarveAsync("nofile", 3, node =>
+    private Task RemoveDescriptorsAsync() => StarveAsync("--nofile=3", node =>
         fleet.Database.CountAsync($"SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE application_name = '{node.Name}'"));
 
-    // Lowers a limit of a running agent. The agent may end. If it does not, it must work again when the limit is back.
-    private async Task StarveAsync(string resource, int limit, Func<FleetNode, Task> demand)
+    // Lowers a limit of a running agent, which must then end. The runtime may abort it first, so the exit code varies.
+    private async Task StarveAsync(string limit, Func<FleetNode, Task> demand)
     {
         FleetNode node = Pick(fleet.Agents);
-        string before = (await LimitAsync(node, $"--{resource}", "--output=SOFT", "--noheadings")).Output.Trim();
-        (await LimitAsync(node, $"--{resource}={limit}:")).ExitCode.ShouldBe(0);
+        (await Tool.RunAsync("prlimit", [$"--pid={node.Process.Id}", "--core=0", limit], "")).ExitCode.ShouldBe(0);
         try
         {
-            await demand(node);
-            await fleet.UntilLedByAsync(fleet.Agents.Except([node]));
-            await untilFlowing();
-            await Task.Delay(hold);
+            await ChaosFleet.UntilAsync($"{node.Name} ends", async () =>
+            {
+                await demand(node);
+                return node.Process.HasEnded;
+            });
+            int code = await node.Process.WaitForExitAsync();
+            report.Say($"  it has ended with code {code}");
+            code.ShouldNotBe(ExitCode.Success, "A supervisor would not start it again.");
         }
         finally
         {
-            if (node.Process.HasEnded)
-            {
-                int code = await node.Process.WaitForExitAsync();
-                report.Say($"  it has ended with code {code}");
-                await node.KillAsync();
-                code.ShouldNotBe(ExitCode.Success, "A supervisor would not start it again.");
-            }
-            else
-            {
-                await LimitAsync(node, $"--{resource}={before}:");
-            }
+            await KillAsync(node);
         }
     }
 
@@ -155,9 +143,6 @@ internal sealed class ChaosFaults(ChaosFleet fleet, Func<Task> untilFlowing, Tim
         double Read(string metric) =>
             double.Parse(lines.First(l => l.StartsWith(metric, StringComparison.Ordinal)).Split(' ')[^1], CultureInfo.InvariantCulture);
     }
-
-    private static Task<ToolRun> LimitAsync(FleetNode node, params string[] args) =>
-        Tool.RunAsync("prlimit", [$"--pid={node.Process.Id}", .. args], "");
 
     private FleetNode Pick(IReadOnlyList<FleetNode> nodes)
     {

@@ -46,6 +46,11 @@ internal sealed class ChaosFleet : IAsyncDisposable
             _uplinks.Add(new TcpLink(new IPEndPoint(IPAddress.Loopback, 0), IPEndPoint.Parse(new Uri(s3.Endpoint).Authority)));
             node.Variables["AWS_ENDPOINT_URL"] = $"http://{_uplinks[^1].Address}";
             node.Variables["DATABASE_URL"] = Database.UrlFor(node.Name);
+
+            // After each of the many starts, optimizing the code would take twice as much processor time as the work.
+            node.Variables["DOTNET_TC_CallCounting"] = "0";
+            node.Variables["DOTNET_EnableWriteXorExecute"] = "0";
+            node.Variables["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0";
             foreach (FleetNode other in _nodes)
             {
                 node.Admit(other);
