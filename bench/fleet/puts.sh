@@ -19,13 +19,13 @@ measure() {
   export STREAMHOUSE_ADDR
   artifacts/streamctl topic create "$name" --partitions 1000 >/dev/null
   artifacts/streamctl bench produce "$name" --rate "$rate" --count $((rate * (warm_up + seconds))) --warm-up $((rate * warm_up)) --output json \
-    >"$folder/produce.json" &
+    >"$folder/produce.json" 2>"$folder/produce.log" &
   pids[producer]=$!
   sleep "$warm_up"
   curl -fsS "$AWS_ENDPOINT_URL/puts" >/dev/null
   sleep "$seconds"
   curl -fsS "$AWS_ENDPOINT_URL/puts" | jq -r --arg name "$name" 'to_entries[] | "\($name)_store_\(.key) \(.value)"'
-  wait "${pids[producer]}"
+  wait "${pids[producer]}" || { tail -3 "$folder/produce.log" >&2; exit 1; }
   jq -r --arg name "$name" '.latencyMs | "\($name)_p50 \(.p50)", "\($name)_p99 \(.p99)"' "$folder/produce.json"
   curl -fsS "$(address agent http)/metrics" | awk -v name="$name" '
     /^streamhouse_commit_duration_seconds_sum/ { sum += $NF } /^streamhouse_commit_duration_seconds_count/ { count += $NF }

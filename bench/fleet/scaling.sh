@@ -5,8 +5,8 @@ set -euo pipefail
 role=$1 seconds=${BENCH_SECONDS:-12}
 servers=(node-1 node-2 node-3 node-4)
 
-# The runtime optimizes hot code in the background, which would take most of such a small share for minutes. So it compiles everything only once.
-export DOTNET_TieredCompilation=0 DOTNET_ReadyToRun=0
+# The runtime optimizes hot code in the background, which would take most of such a small share for minutes. So the precompiled code stays.
+export DOTNET_TieredCompilation=0
 
 # API servers forward to one agent without a limit. It uploads less often, so that it leaves the processor to them.
 if [ "$role" = Api ]; then

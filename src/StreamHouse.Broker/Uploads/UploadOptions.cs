@@ -12,7 +12,8 @@ public sealed record UploadOptions
     public static UploadOptions ForObject { get; } = new()
     {
         FlushBytes = 8 << 20,
-        FlushInterval = TimeSpan.FromMilliseconds(250),
+        // A little longer than a usual PUT to S3 with its commit. Records then do not wait for the end of a slow upload before theirs begins.
+        FlushInterval = TimeSpan.FromMilliseconds(85),
         FlushWhenIdle = true,
         InFlightMax = 4,
         StallTimeMin = TimeSpan.FromMilliseconds(200),

@@ -139,6 +139,45 @@ public sealed class ObjectUploadTests
             (Segments(world) - before).ShouldBe(uploads, "An idle process sends nothing.");
         });
 
+    /// <summary>The targets of docs/scaling.md, in virtual time. <c>bench.sh --only puts</c> adds real processes and 1,000 partitions.</summary>
+    [Theory]
+    [InlineData(0, 130, 380, 16)]
+    [InlineData(4, 220, 450, 4.1)] // The limit does not count the second copies of stalled PUTs.
+    public void Puts_of_60_ms_with_a_long_tail_meet_the_targets(int perSecondMax, double p50Max, double p99Max, double putsMax) =>
+        Run(UploadOptions.ForObject with { PerSecondMax = perSecondMax }, async (kernel, world, node) =>
+        {
+            TopicPartition partition = await BrokenNode.CreateAsync(node, Durability.Object);
+            Random random = new(1);
+            TimeSpan began = kernel.Now;
+            List<double> waits = [];
+            for (int i = 0; i < 10_000; i++)
+            {
+                // A log-normal distribution whose p99 is 250 ms.
+                double normal = Math.Sqrt(-2 * Math.Log(1 - random.NextDouble())) * Math.Cos(Math.Tau * random.NextDouble());
+                Answer(world, Put * Math.Exp(0.6135 * normal));
+                _ = MeasureAsync(i);
+                await kernel.DelayAsync(TimeSpan.FromMilliseconds(13));
+            }
+            double puts = Segments(world) / (kernel.Now - began).TotalSeconds;
+            await kernel.DelayAsync(TimeSpan.FromSeconds(5));
+
+            waits.Count.ShouldBe(10_000);
+            waits.Sort();
+            TestContext.Current.TestOutputHelper?.WriteLine($"p50 {waits[5000]:F0} ms, p99 {waits[9900]:F0} ms, {puts:F2} PUTs/s");
+            waits[5000].ShouldBeLessThan(p50Max);
+            waits[9900].ShouldBeLessThan(p99Max);
+            puts.ShouldBeLessThan(putsMax);
+
+            async Task MeasureAsync(int sequence)
+            {
+                TimeSpan sent = kernel.Now;
+                if ((await BrokenNode.AppendAsync(node, partition, sequence)).Error == BrokerErrorCode.None)
+                {
+                    waits.Add((kernel.Now - sent).TotalMilliseconds);
+                }
+            }
+        });
+
     [Theory]
     [InlineData(Durability.Local)]
     [InlineData(Durability.Object)]

@@ -88,6 +88,11 @@ internal sealed class ChaosRun(ChaosFleet fleet, TimeSpan duration, Random rando
         });
         report.Say($"  longest waits: {string.Join(", ", _topics.Select(topic => topic.TakeLongestWait()))}");
         fleet.KeepLogs();
+        if (duration == TimeSpan.Zero)
+        {
+            // In a broken fleet each further step would wait for minutes, and the suite would run out of time.
+            report.Problems.ShouldBeEmpty($"The logs are in {report.Folder}.");
+        }
 
         // In an hour, the fleet is healthy for half a minute between two faults.
         await Task.Delay(duration / 120);
