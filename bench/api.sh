@@ -8,7 +8,9 @@ prepare_api() {
   trap 'stop_servers; eng/s3-server.sh stop "$folder/s3" || true; eng/postgres.sh remove "$folder/postgres" || true; rm -rf "$folder" "$work"' EXIT
   DATABASE_URL=$(eng/postgres.sh start "$folder/postgres")
   export DATABASE_URL STREAMHOUSE_BUCKET=bench
-  eval "export $(eng/s3-server.sh start "$folder/s3" "$(free_port)" | tr '\n' ' ')"
+  # In two steps, so that a failure ends the script. Otherwise the servers would turn to Amazon S3.
+  s3=$(eng/s3-server.sh start "$folder/s3" "$(free_port)")
+  export $s3
   start agent --set Mode=Distributed --create-bucket
   ready agent
   start api --set Mode=Distributed --set Role=Api

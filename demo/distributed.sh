@@ -24,7 +24,9 @@ trap stop_all EXIT
 say "Starting PostgreSQL, an S3 server, three agents and two API servers of StreamHouse"
 export DATABASE_URL STREAMHOUSE_BUCKET=demo
 DATABASE_URL=$(eng/postgres.sh start "$folder/postgres")
-eval "export $(eng/s3-server.sh start "$folder/s3" "$(free_port)" | tr '\n' ' ')"
+# In two steps, so that a failure ends the script. Otherwise the servers would turn to Amazon S3.
+s3=$(eng/s3-server.sh start "$folder/s3" "$(free_port)")
+export $s3
 agent agent-1; agent agent-2; agent agent-3
 ready agent-1 agent-2 agent-3
 api api-1; api api-2

@@ -19,10 +19,10 @@ ready "${servers[@]}"
 # saturate TOPIC SECONDS PERCENT: each server gets 16 partitions, and each partition one request at a time.
 saturate() {
   local partitions=$((16 * ${#servers[@]})) files=("${servers[@]/#/$folder/}")
-  artifacts/streamctl topic create "$1" --partitions "$partitions" -a "$(address node-1 grpc)" >/dev/null
+  curl -fsS "$(address node-1 http)/v1/topics" --json "{\"name\": \"$1\", \"partitions\": $partitions}" >/dev/null
   sleep 2 # until all servers know the topic
   bench/fleet/saturate.py "$1" "$partitions" "$2" "$3" "${files[@]/%/.json}"
-  artifacts/streamctl topic delete "$1" -a "$(address node-1 grpc)" >/dev/null
+  curl -fsS -X DELETE "$(address node-1 http)/v1/topics/$1" >/dev/null
 }
 
 saturate warm-up 5 100 >/dev/null

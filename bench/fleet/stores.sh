@@ -11,4 +11,6 @@ trap stop_all EXIT
 
 DATABASE_URL=$(eng/postgres.sh start "$folder/postgres" "$(free_port)" shared_preload_libraries=pg_stat_statements)
 export DATABASE_URL STREAMHOUSE_BUCKET=bench
-eval "export $(eng/s3-server.sh start "$folder/s3" "$(free_port)" | tr '\n' ' ')"
+# In two steps, so that a failure ends the script. Otherwise the servers would turn to Amazon S3.
+s3=$(eng/s3-server.sh start "$folder/s3" "$(free_port)")
+export $s3

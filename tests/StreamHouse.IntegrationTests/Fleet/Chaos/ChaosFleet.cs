@@ -23,7 +23,7 @@ internal sealed class ChaosFleet : IAsyncDisposable
 
     // Few uploads keep the run light. The smallest tail lets an overload reach its limit.
     private static readonly string[] Settings =
-        ["Mode=Distributed", "ShutdownTimeout=25s", "ObjectUploads:PerSecondMax=4", "Tail:UntieredBytesMax=16777216"];
+        ["Mode=Distributed", "StartTimeout=3m", "ShutdownTimeout=25s", "ObjectUploads:PerSecondMax=4", "Tail:UntieredBytesMax=16777216"];
 
     private static readonly int[] ClockMinutes = [4, -3, 0, -5, 2];
 
