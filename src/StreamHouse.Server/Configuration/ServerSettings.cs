@@ -43,7 +43,7 @@ internal sealed class ServerSettings
                 }
                 else if (setting.Section == section && MemoryShares.DefaultOf(setting, memoryBytes) is { } share)
                 {
-                    setting.Property.SetValue(record, Convert.ChangeType(share, setting.Property.PropertyType, provider: null));
+                    setting.Property.SetValue(record, share);
                 }
             }
             // Invalid settings keep their defaults here, so that one run reports the errors of the other settings too.

@@ -104,7 +104,7 @@ internal sealed class ChaosFaults(ChaosFleet fleet, Func<Task> untilFlowing, Tim
         }
     }
 
-    // The other two get 120 % of what they can store, until the third returns.
+    // The other two get 120 % of what they can store. Then the load ends, and they work off the backlog.
     private async Task OverloadAsync()
     {
         FleetNode node = Pick(fleet.Agents);
@@ -116,18 +116,18 @@ internal sealed class ChaosFaults(ChaosFleet fleet, Func<Task> untilFlowing, Tim
             await load.WriteAsync((int)(0.8 * fleet.Agents.Count * UplinkBytesPerSecond / RecordBytes));
             await untilFlowing();
             await node.KillAsync();
-            for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < hold * 5; await Task.Delay(hold / 2))
+            for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < hold * 4; await Task.Delay(hold / 2))
             {
                 fullest = Math.Max(fullest, (await Task.WhenAll(fleet.Agents.Except([node]).Select(TailShareAsync))).Max());
             }
-            await node.StartAsync();
-            await fleet.UntilLedByAsync(fleet.Agents);
+            await load.StopWritingAsync();
             await untilFlowing();
         }
         finally
         {
             fleet.LimitUplinks(0);
         }
+        await node.StartAsync();
         await load.AuditAsync();
         report.Say($"  the fullest tail had {fullest:P0} of its limit; longest wait: {load.TakeLongestWait()}");
         await load.DeleteAsync();

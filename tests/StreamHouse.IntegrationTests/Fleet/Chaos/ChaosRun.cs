@@ -51,10 +51,10 @@ internal sealed class ChaosRun(ChaosFleet fleet, TimeSpan duration, Random rando
             await StepAsync($"{agent.Name} restarts with this version", agent.StopAsync);
         }
         _mergedFrom = report.Elapsed + MergeTime;
-        await StepAsync("the API servers join", async () =>
+        fleet.HasApiServers = true;
+        await StepAsync("the API servers join", fleet.StartAsync);
+        await StepAsync("their client starts", async () =>
         {
-            fleet.HasApiServers = true;
-            await fleet.StartAsync();
             await AddAsync("dotnet-api", new DotnetChaosClient(fleet.ApiServers));
             await fleet.CheckClocksAsync();
         });

@@ -40,6 +40,13 @@ internal sealed class ChaosTopic(string name, IChaosClient client, ChaosFleet fl
         _writing = Task.Run(() => SendAllAsync(recordsPerSecond));
     }
 
+    /// <summary>Sends no more records. Those in flight stay so.</summary>
+    public async Task StopWritingAsync()
+    {
+        await _stopWriting.CancelAsync();
+        await _writing;
+    }
+
     /// <summary>Starts the consumer.</summary>
     public void Read() => _reading = Task.Run(ReadAllAsync);
 
@@ -64,8 +71,7 @@ internal sealed class ChaosTopic(string name, IChaosClient client, ChaosFleet fl
     /// <summary>Stops the producer. Compares the log with the acknowledgements, and with what the consumer has read.</summary>
     public async Task AuditAsync()
     {
-        await _stopWriting.CancelAsync();
-        await _writing;
+        await StopWritingAsync();
         await UntilAsync($"All records of {name} have a response", () => _answered == _sent);
         using CancellationTokenSource limit = new(TimeSpan.FromMinutes(10));
         await using StreamHouseClient reader = Connect();
