@@ -9,7 +9,7 @@ internal static class Migrations
     private static readonly Func<SqlDialect, string[]>[] Steps =
     [
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
-        DeletedObjects, Merging,
+        DeletedObjects, Merging, SessionFaults,
     ];
 
     /// <summary>The schema version of this program.</summary>
@@ -230,4 +230,7 @@ internal static class Migrations
         $"CREATE TABLE maintenance (only_row integer PRIMARY KEY CHECK (only_row = 1), holder {d.UuidType}, expires_at bigint NOT NULL)",
         "INSERT INTO maintenance (only_row, expires_at) VALUES (1, 0)",
     ];
+
+    // Lets any server tell an operator what fails in another one, without a connection to it. Sessions of older versions report nothing.
+    private static string[] SessionFaults(SqlDialect d) => ["ALTER TABLE sessions ADD COLUMN fault text"];
 }
