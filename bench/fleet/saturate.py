@@ -35,8 +35,9 @@ def produce(partition):
         if response.status == 200:
             acknowledged[partition] += RECORDS
             continue
-        if response.status not in (421, 429, 503, 504):
+        if response.status not in (408, 421, 429, 503, 504):
             raise RuntimeError(f"{response.status} {answer[:300]}")
+        connection.close()
         if leader := json.loads(answer).get("leader"):
             connection = http.client.HTTPConnection(urlsplit(leader).netloc)
         time.sleep(0.1)

@@ -13,7 +13,7 @@ public sealed record UploadOptions
     {
         FlushBytes = 8 << 20,
         // A little longer than a usual PUT to S3 with its commit. Records then do not wait for the end of a slow upload before theirs begins.
-        FlushInterval = TimeSpan.FromMilliseconds(85),
+        FlushInterval = TimeSpan.FromMilliseconds(100),
         FlushWhenIdle = true,
         InFlightMax = 4,
         StallTimeMin = TimeSpan.FromMilliseconds(200),

@@ -208,7 +208,7 @@ public sealed class ObjectUploadTests
             Answer(world, Put);
             return test(kernel, world, node);
         },
-        options: EngineOptions.Small with { ObjectUploads = uploads });
+        options: EngineOptions.Small with { ObjectUploads = uploads, Merging = new() { Enabled = false } });
 
     private static int Segments(SimWorld world) => world.Bucket.Objects.Keys.Count(k => k.EndsWith(".seg", StringComparison.Ordinal));
 
