@@ -15,7 +15,7 @@ import time
 from pathlib import Path
 from urllib.parse import urlsplit
 
-RECORDS = 2000
+RECORDS = 500
 PERIOD_US = 100_000
 
 topic = sys.argv[1]
@@ -96,7 +96,12 @@ with contextlib.ExitStack() as held:
             hold_by_signals(server["pid"], held)
     for number in range(partitions):
         threading.Thread(target=produce, args=(number,), daemon=True).start()
-    time.sleep(3)
+    # Every partition must have found its leader first.
+    deadline = time.monotonic() + 120
+    while min(acknowledged) < 5 * RECORDS and not errors:
+        if time.monotonic() > deadline:
+            sys.exit("Some partitions accept no records.")
+        time.sleep(0.1)
     first = sample()
     time.sleep(seconds)
     elapsed, records, processor = (after - before for after, before in zip(sample(), first))
