@@ -1,11 +1,16 @@
 #!/usr/bin/env bash
 # Measures the server and, in turn with it, its peers; prints a table. Takes about two minutes a round on a quiet machine.
-#   ./bench.sh [--only native|kafka|fleet|api|telemetry|zones | --against CHECKOUT [--only reading]] [ROUNDS]
-# ROUNDS are 3 by default. The tables show median, minimum and maximum.
-# native measures with StreamHouse's client (bench/native.sh), kafka with librdkafka (bench/kafka.sh). Both files list what they need.
-# fleet measures how several servers move partitions (bench/fleet.sh), and api the way through an API server (bench/api.sh). They run only on request.
-# telemetry compares the server with and without the OTLP export (bench/telemetry.sh), also on request. Give it 10 rounds.
-# zones measures the prototype of appends by reference (bench/zones.sh), also on request.
+#   ./bench.sh [--only PART | --against CHECKOUT [--only reading]] [ROUNDS]
+# ROUNDS are 3 by default. The tables show median, minimum and maximum. Each part is a file in bench/. The first two run by default.
+#   native     with StreamHouse's client
+#   kafka      with librdkafka
+#   fleet      how several servers move partitions
+#   api        the way through an API server
+#   merging    producers and consumers with and without merging
+#   scaling    1, 2 and 4 servers
+#   puts       the latency on a slow store
+#   telemetry  the server with and without the OTLP export
+#   zones      the prototype of appends by reference
 # --against measures the server of another checkout in turn with this one and prints the ratios (bench/against.sh).
 # With --only reading it compares reads from objects (bench/reading.sh). That needs 1.5 GB of disk a round.
 set -euo pipefail
@@ -14,7 +19,13 @@ parts=(native kafka) rounds=3 other=
 usage() { sed -n '2,/^set /s/^# //p' "$0" >&2; exit 2; }
 while [ $# -gt 0 ]; do
   case $1 in
-    --only) case ${2:-} in native | kafka | fleet | api | telemetry | zones) parts=("$2"); shift ;; reading) [ -n "$other" ] || usage; parts=(reading); shift ;; *) usage ;; esac ;;
+    --only)
+      case ${2:-} in
+        native | kafka | fleet | api | merging | scaling | puts | telemetry | zones) ;;
+        reading) [ -n "$other" ] || usage ;;
+        *) usage ;;
+      esac
+      parts=("$2"); shift ;;
     --against) other=${2:-}; [ -x "$other/build.sh" ] || usage; parts=(against); shift ;;
     [1-9] | [1-9][0-9]) rounds=$1 ;;
     *) usage ;;

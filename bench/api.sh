@@ -1,34 +1,15 @@
 # Compares clients of an API server with clients of the agent behind it, over a real PostgreSQL and a real S3 server on this machine.
 # Sourced by bench.sh.
 
+. bench/fleet/lib.sh
+
 prepare_api() {
-  eng/test-tools.sh
-  unset pids
-  . demo/servers.sh
-  trap 'stop_servers; eng/s3-server.sh stop "$folder/s3" || true; eng/postgres.sh remove "$folder/postgres" || true; rm -rf "$folder" "$work"' EXIT
-  DATABASE_URL=$(eng/postgres.sh start "$folder/postgres")
-  export DATABASE_URL STREAMHOUSE_BUCKET=bench
-  eval "export $(eng/s3-server.sh start "$folder/s3" "$(free_port)" | tr '\n' ' ')"
+  start_stores
   start agent --set Mode=Distributed --create-bucket
   ready agent
   start api --set Mode=Distributed --set Role=Api
   ready api
   artifacts/streamctl topic create bench --partitions 4 -a "$(address agent grpc)" >/dev/null
-}
-
-# run SERVER ARGUMENT...: prints the result of one run of streamctl bench.
-run() {
-  local server=$1
-  shift
-  timeout -s INT 30 artifacts/streamctl bench "$@" -a "$(address "$server" grpc)" --output json 2>/dev/null
-}
-
-# keep NAME SERVER: notes a result with its latencies.
-keep() {
-  local out value
-  out=$(cat)
-  for value in p50 p95 p99; do note "$1_$2_$value" "$(field $value <<<"$out")"; done
-  note "$1_$2" "$(field recordsPerSecond <<<"$out")"
 }
 
 # The measurements whose table also shows the difference of each pair.

@@ -1,6 +1,8 @@
 # Compares an agent that merges small objects with one that does not, over a real PostgreSQL and a real S3 server on this machine.
 # Sourced by bench.sh.
 
+. bench/fleet/lib.sh
+
 prepare_merging() {
   start_stores
   start on --set Mode=Distributed --set Cluster:AgentGroup=on --create-bucket

@@ -8,6 +8,7 @@ declare -A needed=(
   [/usr/bin/strace]=strace
   [/usr/bin/socat]=socat
   [/sbin/ip]=iproute2
+  [/usr/lib/$(uname -m)-linux-gnu/faketime/libfaketime.so.1]=libfaketime
   [/usr/bin/promtool]=prometheus
   [/usr/bin/pg_lsclusters]=postgresql
   [/usr/bin/ceph-mon]=ceph-mon

@@ -10,6 +10,10 @@ if (settings is null)
 {
     return exitCode;
 }
+if (settings.Get<ServerOptions>() is { IsDistributed: true } options)
+{
+    ExhaustionGuard.Install(options.LogFormat);
+}
 using ILoggerFactory logs = Logging.Create(settings.Get<ServerOptions>());
 using IDisposable? telemetry = ExportedSignals.Read(Environment.GetEnvironmentVariable).Start(settings, logs);
 return await ServerHost.RunToEndAsync(settings, logs);

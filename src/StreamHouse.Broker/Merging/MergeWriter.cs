@@ -91,6 +91,7 @@ internal sealed class MergeWriter(MergeServices services)
         {
             await _ports.Objects.PutAsync(merged.Key, merged.Content, limit, limit.Token);
             _ports.Metrics.MergeStored(merged.Bytes);
+            _ports.Metrics.Usage.CountPut(merged.Slices.Select(s => (s.Partition.Topic, s.Length)), _ports.Objects.RequestsToPut(merged.Bytes));
         }
         catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
         {

@@ -120,6 +120,7 @@ internal sealed class SourceObject(SegmentRow first, MergeServices services) : I
             return;
         }
         services.Ports.Metrics.MergeRead();
+        services.Ports.Metrics.Usage.CountGet(first.Partition.Topic);
         int read = await services.Ports.Objects.ReadAsync(first.Key, position, destination, ct);
         if (read < destination.Length)
         {
