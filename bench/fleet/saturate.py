@@ -38,7 +38,7 @@ def produce(partition):
         if response.status not in (408, 421, 429, 503, 504):
             raise RuntimeError(f"{response.status} {answer[:300]}")
         connection.close()
-        if leader := json.loads(answer).get("leader"):
+        if leader := json.loads(answer).get("records", [{}])[0].get("leader"):
             connection = http.client.HTTPConnection(urlsplit(leader).netloc)
         time.sleep(0.1)
 
