@@ -4,13 +4,8 @@
 start_stores() {
   eng/test-tools.sh
   unset pids
-  . demo/servers.sh
-  trap 'stop_servers; eng/s3-server.sh stop "$folder/s3" || true; eng/postgres.sh remove "$folder/postgres" || true; rm -rf "$folder" "$work"' EXIT
-  DATABASE_URL=$(eng/postgres.sh start "$folder/postgres")
-  export DATABASE_URL STREAMHOUSE_BUCKET=bench
-  # In two steps, so that a failure ends the script. Otherwise the servers would turn to Amazon S3.
-  s3=$(eng/s3-server.sh start "$folder/s3" "$(free_port)")
-  export $s3
+  . bench/fleet/stores.sh
+  trap 'stop_all; rm -rf "$work"' EXIT
 }
 
 # run SERVER ARGUMENT...: prints the result of one run of streamctl bench.

@@ -21,8 +21,8 @@ internal sealed class UsageLedger
         }
     }
 
-    /// <summary>Counts one GET, or a topic's share of one.</summary>
-    public void CountGet(TopicId topic, double share = 1) => Add(topic, new TopicUsage(0, share, 0));
+    /// <summary>Counts one GET.</summary>
+    public void CountGet(TopicId topic) => Add(topic, new TopicUsage(0, 1, 0));
 
     /// <summary>Counts bytes that crossed zones.</summary>
     public void CountCrossZone(TopicId topic, long bytes) => Add(topic, new TopicUsage(0, 0, bytes));

@@ -23,6 +23,9 @@ internal sealed class Merger(LedPartitions led, MergeOptions options, MergeServi
     private int _newObjects;
     private long _newCopyBytes;
 
+    private IEnumerable<PartitionWriter> Mergeable =>
+        led.Visible.Where(w => w.Durability == Durability.Object && w.IsOpen && w.Describe().TieredEndOffset > 0);
+
     /// <summary>Starts to merge in the background.</summary>
     public void Start(BackgroundLoops loops) => _loop = loops.RunAsync(BackgroundLoop.Merging, RunAsync, _stop.Token);
 
@@ -82,22 +85,29 @@ internal sealed class Merger(LedPartitions led, MergeOptions options, MergeServi
 
     private async Task RunAsync(CancellationToken ct)
     {
+        TimeProvider clock = services.Ports.Clock;
+        long mergedAt = clock.GetTimestamp();
         bool hasMore = false;
         while (true)
         {
             // With a backlog, the pause is 100 ms by default.
-            await _due.WaitAsync(hasMore ? options.Interval / 600 : options.Interval);
+            bool isDue = await _due.WaitAsync(options.Interval / (hasMore ? 600 : 10));
             ct.ThrowIfCancellationRequested();
             services.Recent.Drop(options.Interval * IntervalsKept);
-            hasMore = await RunOnceAsync(ct);
+
+            // A new leader merges soon. Otherwise a partition that moves every minute would never be merged.
+            if (isDue || hasMore || clock.GetElapsedTime(mergedAt) >= options.Interval || !Mergeable.All(_partitions.ContainsKey))
+            {
+                mergedAt = clock.GetTimestamp();
+                hasMore = await RunOnceAsync(ct);
+            }
         }
     }
 
     // Uploads sort their slices in this order too. So a merge finds its slices next to each other in each uploaded object.
     private List<MergedPartition> ListPartitions()
     {
-        _partitions = led.Visible.Where(w => w.Durability == Durability.Object && w.IsOpen && w.Describe().TieredEndOffset > 0)
-            .ToDictionary(w => w, w => _partitions.GetValueOrDefault(w) ?? new MergedPartition(w));
+        _partitions = Mergeable.ToDictionary(w => w, w => _partitions.GetValueOrDefault(w) ?? new MergedPartition(w));
         return [.. _partitions.Values.OrderBy(p => p.Writer.Partition, TopicPartition.KeyOrder)];
     }
 }

@@ -84,6 +84,19 @@ public sealed class MergerTests
     }
 
     [Fact]
+    public async Task A_new_leader_does_not_wait_a_whole_interval()
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(ByHand);
+        TopicDescription topic = await rig.CreateTopicAsync("t", 1, Durability.Object);
+        await rig.FillAsync(topic, 10);
+        rig.NextOptions = ByHand with { Merging = ByHand.Merging with { Interval = TimeSpan.FromSeconds(40) } };
+
+        await rig.RestartAsync();
+
+        await EngineRig.UntilAsync(async () => (await rig.RowsAsync(topic)).Count == 2);
+    }
+
+    [Fact]
     public async Task A_large_run_gets_its_own_object_and_is_not_merged_again()
     {
         await using EngineRig rig = await EngineRig.StartAsync(ByHand with { Merging = ByHand.Merging with { MemoryBytesMax = 128 << 10 } });
