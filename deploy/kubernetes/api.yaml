@@ -61,7 +61,7 @@ spec:
             - { name: STREAMHOUSE_ROLE, value: Api }
             - name: NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
-            # Kafka clients keep the addresses that they are told. An upgrade changes those of all pods, but not that of the Service.
+            # Kafka clients cache the advertised addresses. An upgrade changes every pod's address, but not the Service's.
             - name: STREAMHOUSE_KAFKA__ADVERTISED_LISTENERS
               value: internal://streamhouse.$(NAMESPACE).svc:9092
           ports:
@@ -79,7 +79,7 @@ spec:
             httpGet: { path: /health/ready, port: http }
             periodSeconds: 5
             timeoutSeconds: 5
-          # The Service sends new connections for a moment after the pod has been told to stop.
+          # The Service still routes new connections to a terminating pod for a moment.
           lifecycle:
             preStop:
               exec: { command: [sleep, "5"] }

@@ -319,7 +319,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
     /// </summary>
     public Task StopAsync(CancellationToken ct) => StopAsync(uploadNodeLog: false, ct);
 
-    /// <summary>Does the same, and can upload the records of local topics too.</summary>
+    /// <summary>Stops the engine. With <paramref name="uploadNodeLog"/>, it also uploads the records of local topics.</summary>
     public async Task StopAsync(bool uploadNodeLog, CancellationToken ct)
     {
         if (Interlocked.Exchange(ref _isStopping, true))

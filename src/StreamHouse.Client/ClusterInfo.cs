@@ -16,7 +16,7 @@ public sealed record AgentInfo(string Id, int NodeId, AgentState State, int Part
     /// <summary>Whether it leads partitions or is an API server.</summary>
     public AgentRole Role => Capacity == 0 ? AgentRole.Api : AgentRole.Agent;
 
-    /// <summary>Why it gets no partitions. Null if it gets some, and for an API server that runs.</summary>
+    /// <summary>Why it gets no partitions. Null if it gets some, or if it is a running API server.</summary>
     public string? Reason { get; init; }
 
     /// <summary>What it cannot reach: a store, or other agents. Null if it reports no fault.</summary>

@@ -13,11 +13,11 @@ public sealed record CostInfo(DateTimeOffset From, DateTimeOffset To, string Cur
 
 /// <summary>What a topic has used in a period, and what that costs.</summary>
 /// <param name="Topic">The topic's name.</param>
-/// <param name="Puts">Writes to the object store. Topics in one object share them by their bytes.</param>
+/// <param name="Puts">Writes to the object store. Topics share an object's PUTs in proportion to their bytes.</param>
 /// <param name="Gets">Reads from the object store.</param>
 /// <param name="StoredBytes">The bytes that the topic has in objects now.</param>
 /// <param name="CrossZoneBytes">Bytes of appends that crossed zones.</param>
-/// <param name="Monthly">The cost of 30 days like this period.</param>
+/// <param name="Monthly">The cost of 30 days at this period's rate.</param>
 public sealed record TopicCostInfo(string Topic, double Puts, double Gets, long StoredBytes, long CrossZoneBytes, MonthlyCostInfo Monthly);
 
 /// <summary>The cost of 30 days.</summary>

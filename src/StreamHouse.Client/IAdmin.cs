@@ -91,7 +91,7 @@ public interface IAdmin
 
     /// <summary>Lists partitions with their leaders and states, by topic name and number. A filter that is null selects all.</summary>
     /// <param name="topic">Selects the partitions of this topic.</param>
-    /// <param name="agentId">Selects the partitions that this agent leads or leads next.</param>
+    /// <param name="agentId">Selects the partitions that this agent leads now or will lead next.</param>
     /// <param name="state">Selects the partitions in this state.</param>
     /// <param name="ct">Cancels the enumeration.</param>
     IAsyncEnumerable<PartitionAssignment> ListAssignmentsAsync(

@@ -5,7 +5,7 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Cluster;
 
 /// <summary>
-/// Confines a process to its agent group. The process's view of the cluster has nothing of other groups, so it cannot serve, name or call them.
+/// Confines a process to its agent group. Its view of the cluster omits other groups, so it cannot serve, name or call them.
 /// </summary>
 /// <param name="Name">The agent group. Empty for the default group.</param>
 internal sealed record AgentGroupScope(string Name)

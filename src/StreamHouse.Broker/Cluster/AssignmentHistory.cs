@@ -14,13 +14,13 @@ namespace StreamHouse.Broker.Cluster;
 internal readonly record struct AssignmentMark(
     AssignmentState State, long Epoch, ClusterNode? Next, string? LastLeader, DateTimeOffset Since, bool MayBeOlder);
 
-/// <summary>Remembers since when each partition is active, moving or offline. Thread-safe.</summary>
+/// <summary>Remembers when each partition became active, moving or offline. Thread-safe.</summary>
 internal sealed class AssignmentHistory(TimeProvider clock)
 {
     private readonly Lock _lock = new();
     private volatile ClusterState _state = new(ClusterView.Unknown, new Dictionary<TopicPartition, AssignmentMark>());
 
-    /// <summary>Returns the state of a view, or of a newer one.</summary>
+    /// <summary>Returns the state for the given view, or for a newer view if one was already observed.</summary>
     public ClusterState At(ClusterView view)
     {
         if (view.Version > _state.View.Version)
@@ -30,7 +30,7 @@ internal sealed class AssignmentHistory(TimeProvider clock)
         return _state;
     }
 
-    /// <summary>Notes a view with its assignment. Ignores a view that is not newer than the last one.</summary>
+    /// <summary>Records a view with its assignment. Ignores a view that is not newer than the last one.</summary>
     public void Observe(ClusterView view, Dictionary<TopicPartition, ClusterNode> assigned)
     {
         lock (_lock)

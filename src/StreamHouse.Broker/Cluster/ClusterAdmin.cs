@@ -16,7 +16,7 @@ internal sealed class ClusterAdmin(
 
     public async Task<ClusterReport> DescribeAsync(CancellationToken ct)
     {
-        // Read the sessions first. A process that they lack has then just joined, so the view has its newest state.
+        // Read the sessions first. A process that is missing from them has just joined, so the view has its newest state.
         IReadOnlyList<ClusterNode> sessions = await StorageFaults.TranslateAsync(() => store.ListNodesAsync(ct));
         return history.At(await ReadAsync()).Describe(sessions);
     }
@@ -78,7 +78,7 @@ internal sealed class ClusterAdmin(
 
     private static NamedPartition NameOf(ClusterView view, Lease lease) => new(view.Topics[lease.Partition.Topic].Name, lease.Partition.Partition);
 
-    // Without the metadata, this process knows no news of the others. Watchers learn of that as its fault.
+    // Without the metadata, this process cannot see changes of the others. Watchers see the outage as a fault of this process.
     private async Task<ClusterReport> DescribeForWatchersAsync()
     {
         try

@@ -39,7 +39,7 @@ internal sealed class ClusterWatch(Func<Task<ClusterReport>> describe, TimeSpan 
             }
             else if (before.State != agent.State || (before.Fault is null) != (agent.Fault is null))
             {
-                // The text of a fault does not count, because it names another object with each attempt.
+                // Ignore the text of a fault, because each attempt names a different object.
                 events.Add(new ClusterEvent(ClusterEventKind.Health, now, agent));
             }
         }

@@ -10,7 +10,7 @@ internal sealed class UsageLedger
     private readonly Dictionary<TopicId, TopicUsage> _totals = [];
     private Dictionary<TopicId, TopicUsage> _unreported = [];
 
-    /// <summary>Counts the PUTs that stored one object. The topics of its slices share them by their bytes.</summary>
+    /// <summary>Counts the PUTs that stored one object. Its topics share them in proportion to their bytes.</summary>
     public void CountPut(IEnumerable<(TopicId Topic, long Bytes)> slices, int requests = 1)
     {
         (TopicId Topic, long Bytes)[] parts = [.. slices];

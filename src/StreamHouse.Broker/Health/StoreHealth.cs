@@ -35,7 +35,7 @@ internal sealed class StoreHealth(string store, string step, TimeProvider clock,
     /// <summary>Time since the last write that succeeded. Null if there was none.</summary>
     public TimeSpan? SinceLastWrite => Interlocked.Read(ref _lastWrite) is var last and not long.MinValue ? clock.GetElapsedTime(last) : null;
 
-    /// <summary>The store's error for other processes: one short line, whatever the store has responded. Null if none is known.</summary>
+    /// <summary>The store's error as other processes see it: always one short line. Null if none is known.</summary>
     public string? RecentError
     {
         get

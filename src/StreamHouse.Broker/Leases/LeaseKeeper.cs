@@ -35,7 +35,7 @@ internal sealed class LeaseKeeper(
     /// <summary>The view that the topics and leases of this process are based on.</summary>
     public ClusterView Applied => _applied;
 
-    /// <summary>The state of each partition, and since when it has it.</summary>
+    /// <summary>The state of each partition, and when that state began.</summary>
     public AssignmentHistory History { get; } = new(clock);
 
     /// <summary>Time until the next read of the cluster. Short while partitions move to or from this process.</summary>

@@ -7,7 +7,7 @@ namespace StreamHouse.Broker.Lifecycle;
 
 /// <summary>
 /// Chooses the one process of a fleet that prunes the manifest, collects objects and stores milestones. The lease only saves work.
-/// Nothing is harmed if a former holder and its successor do this work at the same time.
+/// A former holder and its successor can safely do this work at the same time.
 /// </summary>
 internal sealed class MaintenanceLease(IClusterStore store, Leadership leadership, StoreHealth objects, LifecycleOptions options, ILogger logger)
 {

@@ -12,7 +12,7 @@ internal static class MergeRecovery
 {
     private const int PageObjects = 1000;
 
-    /// <summary>Adds those merged objects to the manifest that replace some of its rows. It is safe to repeat.</summary>
+    /// <summary>Finds the merged objects that replace rows of the manifest, and adds them. It is safe to repeat.</summary>
     public static async Task RunAsync(Guid clusterId, BrokerPorts ports, CancellationToken ct)
     {
         ILogger logger = ports.Loggers.CreateLogger<Merger>();

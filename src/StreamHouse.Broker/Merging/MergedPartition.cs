@@ -3,7 +3,7 @@ using StreamHouse.Broker.Partitions;
 
 namespace StreamHouse.Broker.Merging;
 
-/// <summary>What the merger remembers of a partition while this process leads it. It only saves queries: the manifest has the truth.</summary>
+/// <summary>What the merger remembers of a partition while this process leads it. It only saves queries: the manifest is authoritative.</summary>
 internal sealed class MergedPartition(PartitionWriter writer)
 {
     public PartitionWriter Writer => writer;

@@ -42,8 +42,8 @@ internal sealed class Merger(LedPartitions led, MergeOptions options, MergeServi
         }
     }
 
-    /// <summary>Merges what is due. One caller at a time.</summary>
-    /// <returns>True if more is due at once.</returns>
+    /// <summary>Runs the pending merges. One caller at a time.</summary>
+    /// <returns>True if more merges are pending.</returns>
     public async Task<bool> RunOnceAsync(CancellationToken ct)
     {
         List<MergedPartition> partitions = ListPartitions();

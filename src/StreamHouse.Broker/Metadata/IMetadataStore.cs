@@ -20,7 +20,7 @@ public interface IClusterStore
     /// <summary>Writes a small change, to check that the store accepts writes.</summary>
     Task CheckAsync(CancellationToken ct);
 
-    /// <summary>Takes or renews the fleet's maintenance lease. It is free when its time has passed or its holder's session has ended.</summary>
+    /// <summary>Takes or renews the fleet's maintenance lease. It is free when it has expired or its holder's session has ended.</summary>
     /// <returns>False if another process holds it, or the caller has no session.</returns>
     Task<bool> HoldMaintenanceAsync(Guid incarnation, TimeSpan timeToLive, CancellationToken ct);
 

@@ -3,7 +3,7 @@ using StreamHouse.Broker.Uploads;
 
 namespace StreamHouse.Broker.Monitoring;
 
-/// <summary>The measurements that the host repeats for metrics and cost reports. The engine works without them.</summary>
+/// <summary>Measurements that the host runs periodically for metrics and cost reports. The engine works without them.</summary>
 public sealed class EngineMonitor
 {
     private readonly TopicGauges _topics;
@@ -17,7 +17,7 @@ public sealed class EngineMonitor
     /// <summary>The used share of the memory for records that are not in objects. It can exceed 1.</summary>
     public double TailLoad => _memory.Load;
 
-    /// <summary>The used share of what the uploads can carry at once. It can exceed 1.</summary>
+    /// <summary>The used share of the upload capacity. It can exceed 1.</summary>
     public double UploadLoad => Math.Max(_uploads.Local.Load, _uploads.Objects.Load);
 
     /// <summary>Measures the lag of consumer groups. Call it every <see cref="MetricsOptions.LagInterval"/>.</summary>

@@ -36,7 +36,7 @@ internal sealed class TopicGauges(IUsageStore store, TopicCatalog catalog, LedPa
         ]);
     }
 
-    /// <summary>Measures the lag of all groups in the led partitions. After a failure there is no lag, because an old one would mislead.</summary>
+    /// <summary>Measures the lag of all groups in the led partitions. A failure removes the series, because stale values would mislead.</summary>
     public async Task MeasureLagAsync(CancellationToken ct)
     {
         List<Position> positions = [];

@@ -83,7 +83,7 @@ internal sealed class TailMemory(TailOptions options)
         }
     }
 
-    /// <summary>The used share of the fuller limit. An API server has no tails: its batches count as waiting.</summary>
+    /// <summary>The used share of the tail limit or the waiting limit, whichever is higher. An API server's batches count as waiting.</summary>
     public double Load =>
         Math.Max((double)UntieredBytes / options.UntieredBytesMax, (double)Volatile.Read(ref _waitingBytes) / options.WaitingBytesMax);
 

@@ -28,7 +28,7 @@ internal sealed class PeerBreaker(TimeProvider clock, IRandomSource random, long
     private TimeSpan _pause;
     private bool _tries;
 
-    /// <summary>Whether the process fails now. Old failures do not count, because only a request can show that they are over.</summary>
+    /// <summary>Whether the process is failing now. Old failures do not count, because without requests a recovery goes unnoticed.</summary>
     public bool IsOpen
     {
         get

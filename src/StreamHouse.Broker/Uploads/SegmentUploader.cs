@@ -45,8 +45,8 @@ internal sealed class SegmentUploader : IAsyncDisposable
     public int InFlight => Volatile.Read(ref _inFlight);
 
     /// <summary>
-    /// The bytes in flight, and those that wait for a free upload, as a share of what full uploads carry at once. Bytes that only wait for a larger
-    /// object are no load.
+    /// The bytes in flight, and those that wait for a free upload, as a share of the upload capacity. Bytes that only wait for a larger
+    /// object do not count.
     /// </summary>
     public double Load => (Interlocked.Read(ref _bytesInFlight) + (InFlight >= _options.InFlightMax ? _queue.Bytes : 0))
         / ((double)_options.InFlightMax * _options.FlushBytes);

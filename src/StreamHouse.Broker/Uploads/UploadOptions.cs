@@ -12,7 +12,7 @@ public sealed record UploadOptions
     public static UploadOptions ForObject { get; } = new()
     {
         FlushBytes = 8 << 20,
-        // A little longer than a usual PUT to S3 with its commit. Records then do not wait for the end of a slow upload before theirs begins.
+        // A little longer than a usual PUT to S3 with its commit. So a slow upload does not hold up the next one.
         FlushInterval = TimeSpan.FromMilliseconds(100),
         FlushWhenIdle = true,
         InFlightMax = 4,

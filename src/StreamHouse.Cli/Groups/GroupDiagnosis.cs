@@ -58,7 +58,7 @@ internal sealed record GroupDiagnosis(IReadOnlyList<PartitionTrend> Partitions, 
         List<PartitionTrend> moving = [.. isStuck[false]];
         (long written, long committed) = (moving.Sum(t => t.Written), moving.Sum(t => t.Committed));
 
-        // A healthy group commits in steps. But it has then committed everything that was written before the first sample.
+        // A healthy group commits in steps. But by the second sample it has committed everything written before the first.
         if (written > committed && moving.FindAll(t => t.Now.Lag > t.Written) is { Count: > 0 } behind)
         {
             yield return $"The lag grows, because the consumers are too slow: {Plural.Of(written, "record")} arrived while they committed "

@@ -27,7 +27,7 @@ internal static class ClientSpans
         Restore(caller);
         span = started is { IsAllDataRequested: true } ? started : null;
 
-        // Pass on a caller's context that is not sampled too, so that consumers follow its decision.
+        // Pass on the caller's context even if it is not sampled, so that consumers follow its decision.
         return own is null && (span ?? caller) is { IdFormat: ActivityIdFormat.W3C, Id: { } id } sender
             ? (RecordHeader[])[.. headers, .. TraceHeaders.Create(id, sender.TraceStateString)] : headers;
     }

@@ -59,7 +59,7 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
 
     private async Task RunAsync()
     {
-        // The stream serves many traces, so it does not belong to that of its first record.
+        // The stream serves many traces, so it must not join the trace of its first record.
         Activity.Current = null;
         AsyncDuplexStreamingCall<ProduceStreamRequest, ProduceStreamResponse>? call = null;
         Task writing = Task.CompletedTask;

@@ -9,7 +9,7 @@ public sealed record AssignmentPage(IReadOnlyList<PartitionAssignment> Assignmen
 
 /// <summary>Selects assignments. A filter that is null selects all.</summary>
 /// <param name="Topic">Selects the partitions of this topic.</param>
-/// <param name="Agent">Selects the partitions that this agent leads or leads next.</param>
+/// <param name="Agent">Selects the partitions that this agent leads now or will lead next.</param>
 /// <param name="State">Selects the partitions in this state.</param>
 /// <param name="PageSize">1 to 10,000. Null means 1,000.</param>
 /// <param name="PageToken">See <see cref="AssignmentPage.NextPageToken"/>. Null for the first page.</param>

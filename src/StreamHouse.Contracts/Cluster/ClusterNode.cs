@@ -38,7 +38,7 @@ public sealed record SessionReport(TimeSpan? ObjectWrittenAgo, IReadOnlyCollecti
     /// <summary>Whether <see cref="Unreachable"/> differs from the last report, so that all processes must read it.</summary>
     public bool IsNews { get; init; }
 
-    /// <summary>The error of the process's object store. Null if the store works. Only operators need it, so a change is no news.</summary>
+    /// <summary>The object store's error, or null if it works. Only operators need it, so it does not raise the cluster's version.</summary>
     public string? Fault { get; init; }
 
     /// <summary>A report without news.</summary>

@@ -26,7 +26,7 @@ public sealed record AgentReport(ClusterNode Node, AgentState State, IReadOnlyLi
     /// <summary><c>agent</c>, or <c>api</c> for an API server.</summary>
     public string Role => Node.Session.Capacity == 0 ? "api" : "agent";
 
-    /// <summary>Why it gets no partitions. Null if it gets some, and for an API server that runs.</summary>
+    /// <summary>Why it gets no partitions. Null if it gets some, or if it is a running API server.</summary>
     public string? Reason { get; init; }
 
     /// <summary>What it cannot reach: a store, or other processes. Null if it reports no fault.</summary>

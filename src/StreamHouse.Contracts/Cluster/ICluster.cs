@@ -28,7 +28,7 @@ public interface ICluster
     Task ChangeSettingsAsync(IEnumerable<KeyValuePair<string, string?>> changes, CancellationToken ct);
 }
 
-/// <summary>What a server knows of its cluster at one moment. It has nothing of other agent groups.</summary>
+/// <summary>What a server knows of its cluster at one moment. It omits other agent groups.</summary>
 public interface IClusterView
 {
     /// <summary>The registered servers, in the order of their numbers.</summary>

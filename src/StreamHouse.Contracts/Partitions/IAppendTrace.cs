@@ -13,17 +13,17 @@ public enum AppendStep
     Commit,
 }
 
-/// <summary>The trace of one sampled batch. It travels with the batch until that is in an object. Thread-safe; its methods never block.</summary>
+/// <summary>The trace of one sampled batch. It stays with the batch until the batch is in an object. Thread-safe; its methods never block.</summary>
 public interface IAppendTrace
 {
-    /// <summary>Records a step that has just ended. That may be after the answer.</summary>
+    /// <summary>Records a step that has just ended. This can happen after the response.</summary>
     /// <param name="step">The step.</param>
     /// <param name="duration">How long it took.</param>
     /// <param name="bytes">The size of the whole frame or object. 0 if it is unknown.</param>
     /// <param name="failure">Why the step failed, or null.</param>
     void AddStep(AppendStep step, TimeSpan duration, long bytes, string? failure = null);
 
-    /// <summary>Ends the batch's own span when its answer is ready.</summary>
+    /// <summary>Ends the batch's own span when its response is ready.</summary>
     void EndWith(Task<AppendResult> answer);
 }
 

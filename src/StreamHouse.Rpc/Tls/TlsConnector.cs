@@ -5,7 +5,7 @@ using System.Security.Authentication;
 
 namespace StreamHouse.Rpc.Tls;
 
-/// <summary>Opens the TLS connections of a client. It reads the files for each one, so that renewed ones need no restart. Thread-safe.</summary>
+/// <summary>Opens the TLS connections of a client. It rereads the files for each connection, so a renewal needs no restart. Thread-safe.</summary>
 /// <param name="files">The files. The constructor throws <see cref="InvalidDataException"/> if they cannot be used.</param>
 /// <param name="onUnusable">Called with the reason if changed files cannot be used. The connection then uses the earlier ones.</param>
 internal sealed class TlsConnector(TlsFiles files, Action<string>? onUnusable = null)

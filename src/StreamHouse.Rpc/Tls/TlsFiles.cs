@@ -13,7 +13,7 @@ internal sealed record TlsFiles(string Certificate, string Key, string Authority
     /// <summary>Whether no path is set.</summary>
     public bool IsEmpty => this is { Certificate: "", Key: "", Authority: "" };
 
-    /// <summary>Reads the files. Returns <paramref name="known"/> if they have not changed since that was read.</summary>
+    /// <summary>Reads the files. Returns <paramref name="known"/> if their contents have not changed.</summary>
     /// <exception cref="InvalidDataException">A file is missing, damaged or incomplete, or the key belongs to another certificate.</exception>
     public TlsCredentials Read(TlsCredentials? known = null)
     {

@@ -4,7 +4,7 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Server.Fleet;
 
-/// <summary>Chooses the partition for records that may go to any.</summary>
+/// <summary>Chooses a partition for records that have no key and name no partition.</summary>
 internal static class KeylessPlacement
 {
     /// <summary>Chooses one of the nearest partitions: those that this server leads, else those led in its zone, else those with a leader.</summary>

@@ -2,11 +2,11 @@ namespace StreamHouse.Server.Grpc;
 
 /// <summary>
 /// Owns the request of a stream between its codec and its handler. If the client resets the stream while the codec runs, the gRPC library throws
-/// and drops the request. Nobody else would release its buffer.
+/// and drops the request. This class then releases its buffer.
 /// </summary>
 internal sealed class UnclaimedRequest : IDisposable
 {
-    // All calls share one codec, and the library does not tell it the call.
+    // All calls share one codec, and the library does not say which call a message belongs to.
     private static readonly AsyncLocal<UnclaimedRequest?> OfCall = new();
 
     private IDisposable? _request;

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace StreamHouse.Server.Hosting;
 
-/// <summary>Ends a server of a fleet that gets no more memory or file descriptors. The other servers then take over within a second.</summary>
+/// <summary>Ends a server of a fleet that runs out of memory or file descriptors. The other servers then take over within a second.</summary>
 /// <remarks>
 /// Such a server cannot be trusted to recover. An allocation can fail in the middle of any change, and the runtime remembers libraries and types that
 /// it could not load. Meanwhile its ports stay open, so clients and other servers wait for it. Libraries catch these errors and retry, so the guard
@@ -42,10 +42,10 @@ internal sealed partial class ExhaustionGuard
         {
             return;
         }
-        // The runtime reports a thread that lacks a descriptor as a lack of memory.
+        // If a new thread cannot get a descriptor, the runtime reports that it is out of memory.
         if ((!HasDescriptors() ? _noDescriptors : error is OutOfMemoryException ? _noMemory : null) is { } line)
         {
-            // The log and an orderly exit would need what is missing.
+            // Logging and an orderly exit would need memory and descriptors.
             _ = Write(StandardError, line, line.Length);
             Exit(ExitCode.Exhausted);
         }

@@ -44,6 +44,6 @@ internal static class ExitCode
     /// <summary>A newer process has replaced this one. It has the same agent id, or has taken over the metadata of this unified server.</summary>
     public const int Replaced = 12;
 
-    /// <summary>A server of a fleet got no more memory, threads or file descriptors.</summary>
+    /// <summary>A server of a fleet ran out of memory, threads or file descriptors.</summary>
     public const int Exhausted = 13;
 }

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace StreamHouse.Server.Metrics;
 
-/// <summary>Finds how many cores this process may use. The runtime rounds a cgroup's limit up to whole cores, so it does not tell.</summary>
+/// <summary>Finds how many cores this process may use. The runtime rounds a cgroup's limit up to whole cores, which is too coarse.</summary>
 /// <param name="root">The root of the file system.</param>
 /// <param name="cores">The cores that the process can run on.</param>
 internal sealed class ProcessorLimit(string root, int cores)

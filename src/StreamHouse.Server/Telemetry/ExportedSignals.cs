@@ -5,7 +5,9 @@ namespace StreamHouse.Server.Telemetry;
 /// <summary>The signals that OpenTelemetry's environment variables turn on. Without any, the server does not even load its libraries.</summary>
 internal sealed record ExportedSignals(bool Traces, bool Metrics, bool Logs, IReadOnlyCollection<string> Problems)
 {
-    /// <summary>Reads the variables. A signal with a wrong one stays off, because the library would silently use its default address.</summary>
+    /// <summary>
+    /// Reads the variables. A signal with an invalid variable stays off, because the library would silently use its default address.
+    /// </summary>
     public static ExportedSignals Read(Func<string, string?> environment)
     {
         HashSet<string> problems = [];

@@ -50,7 +50,7 @@ internal sealed class OtlpExport(OpenTelemetrySdk sdk, ExportFailures failures) 
         return new OtlpExport(sdk, new ExportFailures(log));
     }
 
-    /// <summary>Sends the rest before the process ends. Disposing of the SDK would wait much longer for a collector that hangs.</summary>
+    /// <summary>Flushes pending telemetry before the process ends. Disposing of the SDK would wait much longer for a collector that hangs.</summary>
     public void Dispose()
     {
         Func<int, bool>[] signals = [sdk.TracerProvider.Shutdown, sdk.MeterProvider.Shutdown, sdk.LoggerProvider.Shutdown];

@@ -41,7 +41,7 @@ internal static class KestrelTls
         });
     }
 
-    // Load balancers and other servers watch a port with connections that send nothing. These are no failed handshakes, and must not delay a stop.
+    // Load balancers and other servers watch a port with connections that send nothing. These are not failed handshakes and must not delay a stop.
     private static async Task<bool> SpeaksAsync(ConnectionContext connection, TimeSpan idleMax)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(

@@ -71,7 +71,7 @@ internal static class ObjectSql
         return session.Scalar("SELECT 1 FROM objects WHERE id = @object AND state = 'live'", ("@object", id)) is not null;
     }
 
-    /// <summary>Marks those of some objects as pending_delete that have no slices.</summary>
+    /// <summary>Marks each of the given objects as pending_delete if it has no slices.</summary>
     public static void ReleaseUnused(SqlSession session, IEnumerable<Guid> ids)
     {
         // Two transactions may remove the last two slices of an object. The second to lock the object sees that none is left.

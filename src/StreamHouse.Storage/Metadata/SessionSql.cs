@@ -143,7 +143,7 @@ internal static class SessionSql
         return session.Execute("DELETE FROM sessions WHERE incarnation = @incarnation", ("@incarnation", incarnation)) == 1;
     }
 
-    // A process judges only its own agent group. The network of another group may have lost the database, and that is not a death.
+    // A process judges only its own agent group. The network of another group may have lost the database while its processes still run.
     public static int EndExpired(SqlSession session, Guid me, TimeSpan steadyFor)
     {
         ClusterVersion.Raise(session);

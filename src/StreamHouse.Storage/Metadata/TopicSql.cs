@@ -20,7 +20,7 @@ internal static class TopicSql
         long version = ClusterVersion.Raise(session);
         if (session.Query(GroupOfName, row => row.Text(0), ("@name", topic.Name)) is [string group])
         {
-            // Clients take "already exists" for success, but they cannot use a topic of another group.
+            // Clients treat "already exists" as success, but they cannot use a topic of another group.
             throw group == topic.AgentGroup
                 ? new BrokerException(BrokerErrorCode.TopicAlreadyExists, $"Topic '{topic.Name}' already exists.")
                 : new BrokerException(

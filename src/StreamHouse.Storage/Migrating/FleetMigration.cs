@@ -39,7 +39,7 @@ public static class FleetMigration
             return total with { ObjectsFound = await new ObjectCopy(objects, bucket, isDryRun: true).RunAsync(source.Metadata, total, report, ct) };
         }
 
-        // Write to both of the fleet's stores first. Missing rights then show while the unified server can still start.
+        // Write to both of the fleet's stores first. That reveals missing permissions while the unified server can still start.
         if (left is null)
         {
             fleet.Write(session => Claim(session, mark));

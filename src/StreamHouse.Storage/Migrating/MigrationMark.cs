@@ -3,7 +3,7 @@ using StreamHouse.Storage.Metadata.Postgres;
 
 namespace StreamHouse.Storage.Migrating;
 
-/// <summary>The part that a database has in a migration. The numbers are stored.</summary>
+/// <summary>The role of a database in a migration. The numbers are stored.</summary>
 internal enum MigrationState
 {
     /// <summary>The unified server's database. It is closed.</summary>
@@ -20,7 +20,7 @@ internal enum MigrationState
 }
 
 /// <summary>The only row of the table <c>fleet_migration</c>. The marks of both databases ensure that at most one is open to servers.</summary>
-/// <param name="State">The part of this database.</param>
+/// <param name="State">The role of this database.</param>
 /// <param name="ClusterId">The cluster that moves.</param>
 /// <param name="Id">Ties the two databases together. A migration after an undo has a new one.</param>
 /// <param name="Claim">Ties the bucket to the fleet's database. It stays after an undo, so that both can be used again.</param>

@@ -41,7 +41,7 @@ internal sealed class ObjectCopy(IObjectStore source, IObjectStore target, bool 
         "SELECT id, key, bytes FROM objects WHERE state = 'live' AND id > @after ORDER BY id LIMIT 1000",
         row => new LiveObject(row.Guid(0), row.Text(1), row.Long(2)), ("@after", after)));
 
-    // Reads one byte more than expected, so that a longer object shows. A missing object is empty.
+    // Reads one byte more than expected, to detect a longer object. Returns no bytes for a missing object.
     private static async Task<ReadOnlyMemory<byte>> LoadAsync(IObjectStore store, string key, long expectedBytes, CancellationToken ct)
     {
         byte[] bytes = GC.AllocateUninitializedArray<byte>(checked((int)expectedBytes + 1));

@@ -51,7 +51,7 @@ internal sealed record MovePartition
 /// <summary>Body of <c>POST /v1/cluster/rebalance</c>.</summary>
 internal sealed record Rebalance
 {
-    /// <summary>Returns what would move, but changes nothing. It is required, so that nothing moves by an oversight.</summary>
+    /// <summary>Returns what would move, but changes nothing. It is required, so that nothing moves by accident.</summary>
     public required bool DryRun { get; init; }
 }
 

@@ -34,7 +34,7 @@ internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options)
             List<KafkaBroker> servers = Find(view.Nodes.Where(n => n.Session.Capacity == 0 && !n.IsDraining), listener, out KafkaBroker? me);
             if (servers.Count > 0)
             {
-                // Without a zone of the client, prefer that of this server, because the client or its load balancer has chosen this server.
+                // Prefer the client's zone. Fall back to this server's zone, because the client or its load balancer has chosen this server.
                 string? zone = servers.Exists(s => s.Zone == clientZone) ? clientZone : FindOwnSession(view)?.Zone;
                 List<KafkaBroker> near = servers.FindAll(s => s.Zone == zone);
                 return new BrokerList(view, me ?? servers[0], servers) { Forwarders = near.Count > 0 ? near : servers };
