@@ -89,6 +89,19 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
     }
 
     [Fact]
+    public async Task The_cost_of_the_fleet_leaves_out_what_the_old_server_has_used()
+    {
+        await using MigrationRig rig = await MigrationRig.CreateAsync(gateway, old.Drained);
+        long earlierHour = (DateTimeOffset.UtcNow.ToUnixTimeSeconds() / 3600) - 5;
+        rig.ChangeSource($"INSERT INTO topic_usage SELECT {earlierHour}, id, 14400.25, 7, 0 FROM topics");
+
+        await rig.MigrateAsync();
+
+        await using SqlMetadataStore fleet = await rig.OpenFleetAsync();
+        (await fleet.ReadUsageAsync("", 24, Token)).Topics.Max(t => t.Usage.Puts).ShouldBe(0d);
+    }
+
+    [Fact]
     public async Task It_continues_after_a_failure_among_the_objects_and_a_kill_among_the_rows()
     {
         await using MigrationRig rig = await MigrationRig.CreateAsync(gateway, old.Drained);
