@@ -117,6 +117,7 @@ public static class FleetMigration
         return false;
     }
 
+    // A cost report begins when its database was created. It would take the usage of earlier days for that of a few minutes.
     private static void ForgetUnifiedServer(SqlSession fleet) => fleet.ExecuteOnce(
         """
         UPDATE topics SET durability = 'object';
@@ -124,6 +125,7 @@ public static class FleetMigration
         DELETE FROM deleted_groups;
         DELETE FROM sessions;
         DELETE FROM agents;
+        DELETE FROM topic_usage;
         UPDATE membership SET next_node_id = 1
         """);
 
