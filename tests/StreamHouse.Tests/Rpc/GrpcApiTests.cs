@@ -224,6 +224,33 @@ public sealed class GrpcApiTests
     }
 
     [Fact]
+    public async Task Request_that_would_decode_to_millions_of_objects_is_refused()
+    {
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(_broker);
+        ProduceRequest request = new() { Topic = "t", Records = new RecordList() };
+        request.Records.Records.Add(new StreamHouse.Rpc.V1.Record());
+        request.Records.Records[0].Headers.AddRange(Enumerable.Repeat(new Header(), 1_000_000));
+        CommitGroupOffsetsRequest commit = new();
+        commit.Offsets.AddRange(Enumerable.Repeat(new StreamHouse.Rpc.V1.GroupOffset(), 2_200_000));
+        using AsyncDuplexStreamingCall<ProduceStreamRequest, ProduceStreamResponse> stream = ProduceStream(server);
+
+        _ = stream.RequestStream.WriteAsync(new ProduceStreamRequest { Request = request }, Ct);
+        Task[] calls =
+        [
+            stream.ResponseStream.MoveNext(Ct),
+            new ProducerService.ProducerServiceClient(server.Channel).ProduceAsync(request, cancellationToken: Ct).ResponseAsync,
+            new AdminService.AdminServiceClient(server.Channel)
+                .CommitGroupOffsetsAsync(commit, new() { { "grpc-internal-encoding-request", "gzip" } }, cancellationToken: Ct).ResponseAsync,
+        ];
+
+        foreach (Task call in calls)
+        {
+            (await Should.ThrowAsync<RpcException>(call)).StatusCode.ShouldBe(StatusCode.ResourceExhausted);
+        }
+        _broker.Buffers.Bytes.ShouldBe(0);
+    }
+
+    [Fact]
     public async Task Compressed_request_cannot_exceed_the_limit()
     {
         await CreateTopicAsync();
