@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Google.Protobuf.Reflection;
 
 namespace StreamHouse.Rpc.Wire;
 
@@ -41,6 +42,37 @@ internal static class LargeField
         {
             throw new MalformedMessageException($"The message is not a valid {message.Descriptor.Name}: {e.Message}", e);
         }
+    }
+
+    /// <summary>Counts the elements of lists and the unknown fields at all depths, without decoding. The type must not contain itself.</summary>
+    /// <exception cref="MalformedMessageException">The bytes are not a message.</exception>
+    public static int CountElements(MessageDescriptor type, ReadOnlySpan<byte> encoded)
+    {
+        int count = 0;
+        for (int at = 0; at < encoded.Length;)
+        {
+            // Google.Protobuf also ignores the upper bits of a tag.
+            uint tag = (uint)(Varint(encoded, ref at) & uint.MaxValue);
+            int length = LengthOf(tag & 7, encoded, ref at);
+            if (length > encoded.Length - at)
+            {
+                throw new MalformedMessageException($"Field {tag >> 3} announces {length} bytes; {encoded.Length - at} are left.");
+            }
+            FieldDescriptor? known = type.FindFieldByNumber((int)(tag >> 3));
+
+            // A field with the wrong wire type is kept as an unknown one.
+            bool hasLength = (tag & 7) == 2;
+            if (known is null || known.IsRepeated || hasLength != (known.FieldType is FieldType.Message or FieldType.String or FieldType.Bytes))
+            {
+                count++;
+            }
+            if (hasLength && known is { FieldType: FieldType.Message })
+            {
+                count += CountElements(known.MessageType, encoded.Slice(at, length));
+            }
+            at += length;
+        }
+        return count;
     }
 
     /// <summary>Returns how many bytes of the field remain to be skipped. That is 0 for a varint, which this method consumes.</summary>

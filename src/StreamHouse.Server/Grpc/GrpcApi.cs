@@ -28,11 +28,19 @@ internal static class GrpcApi
             kestrel.ConfigureEndpointDefaults(static listen => listen.Protocols = HttpProtocols.Http2);
             Apply(options, kestrel.Limits);
         });
+
+        // Only batches need large requests. A list of empty messages takes dozens of times its size once it is decoded.
+        int smallBytesMax = Math.Min(options.RequestMessageBytesMax, 4 << 20);
         services.AddGrpc(grpc =>
         {
             grpc.MaxReceiveMessageSize = options.RequestMessageBytesMax;
             grpc.Interceptors.Add<ErrorInterceptor>();
-        });
+        })
+            .AddServiceOptions<AdminService>(grpc => grpc.MaxReceiveMessageSize = smallBytesMax)
+            .AddServiceOptions<ClusterService>(grpc => grpc.MaxReceiveMessageSize = smallBytesMax)
+            .AddServiceOptions<ConsumerService>(grpc => grpc.MaxReceiveMessageSize = smallBytesMax)
+            .AddServiceOptions<GroupService>(grpc => grpc.MaxReceiveMessageSize = smallBytesMax)
+            .AddServiceOptions<HealthService>(grpc => grpc.MaxReceiveMessageSize = smallBytesMax);
         services.AddGrpcReflection();
         services.AddSingleton(TimeProvider.System);
         services.AddSingleton<ErrorInterceptor>();

@@ -6,7 +6,7 @@ namespace StreamHouse.Server.Grpc;
 /// <summary>Limits of the gRPC listener.</summary>
 internal sealed record GrpcOptions : TlsSettings, IValidatableObject
 {
-    /// <summary>Largest request message in bytes: the largest batch a topic may allow, plus the other fields of the request.</summary>
+    /// <summary>Largest produce request in bytes: the largest batch a topic may allow, plus other fields. Other requests: at most 4 MiB.</summary>
     [Range(64 * 1024, 64 * 1024 * 1024)]
     public int RequestMessageBytesMax { get; init; } = 33 * 1024 * 1024;
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Google.Protobuf.Reflection;
 using Grpc.Core;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Rpc.V1;
@@ -12,6 +13,14 @@ namespace StreamHouse.Server.Grpc.Producing;
 /// <param name="Correlation">The id that the response of a stream repeats.</param>
 internal sealed record IncomingProduce(ProduceRequest Message, BufferSlice? Batch, ulong Correlation = 0) : IDisposable
 {
+    // An empty record takes two bytes in a request, and about a hundred once it is decoded. A server of a fleet ends if it lacks memory.
+    private const int ElementsMax = 1_000_000;
+    private const int UncountedBytesMax = 2 * ElementsMax;
+
+    /// <summary>Creates the codec for the requests of Produce.</summary>
+    public static Marshaller<ProduceRequest> UnaryCodecOf(BufferPool buffers) =>
+        new(static (_, _) => throw new NotSupportedException("Only clients send requests."), context => ReadUnary(context, buffers));
+
     /// <summary>Creates the codec for the requests of ProduceStream. It copies a received request once, to a buffer of the engine.</summary>
     public static Marshaller<IncomingProduce> CodecOf(BufferPool buffers) =>
         new(
@@ -33,6 +42,34 @@ internal sealed record IncomingProduce(ProduceRequest Message, BufferSlice? Batc
     /// <inheritdoc/>
     public void Dispose() => Batch?.Owner.Release();
 
+    private static void ThrowIfTooMany(MessageDescriptor type, ReadOnlySpan<byte> encoded)
+    {
+        if (LargeField.CountElements(type, encoded) > ElementsMax)
+        {
+            throw new RpcException(
+                new Status(StatusCode.ResourceExhausted, $"The request has more than {ElementsMax} records and headers. Send fewer at once."));
+        }
+    }
+
+    private static ProduceRequest ReadUnary(DeserializationContext context, BufferPool buffers)
+    {
+        ReadOnlySequence<byte> payload = context.PayloadAsReadOnlySequence();
+        if (context.PayloadLength > UncountedBytesMax)
+        {
+            SharedBuffer buffer = buffers.Rent(context.PayloadLength);
+            try
+            {
+                payload.CopyTo(buffer.Span);
+                ThrowIfTooMany(ProduceRequest.Descriptor, buffer.Span[..context.PayloadLength]);
+            }
+            finally
+            {
+                buffer.Release();
+            }
+        }
+        return ProduceRequest.Parser.ParseFrom(payload);
+    }
+
     private static IncomingProduce Read(DeserializationContext context, BufferPool buffers)
     {
         SharedBuffer buffer = buffers.Rent(context.PayloadLength);
@@ -41,6 +78,10 @@ internal sealed record IncomingProduce(ProduceRequest Message, BufferSlice? Batc
         {
             BufferSlice encoded = new(buffer, 0, context.PayloadLength);
             context.PayloadAsReadOnlySequence().CopyTo(encoded.Span);
+            if (encoded.Length > UncountedBytesMax)
+            {
+                ThrowIfTooMany(ProduceStreamRequest.Descriptor, encoded.Span);
+            }
             ProduceStreamRequest envelope = new();
             ProduceRequest message = new();
             if (LargeField.MergeOthers(envelope, ProduceStreamRequest.RequestFieldNumber, encoded.Span) is { } request)

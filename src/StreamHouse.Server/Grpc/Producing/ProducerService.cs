@@ -25,7 +25,9 @@ internal sealed class ProducerService(
     public void OnServiceMethodDiscovery(ServiceMethodProviderContext<ProducerService> context)
     {
         context.AddUnaryMethod(Rpc.V1.ProducerService.InitProducer, [], static (service, request, call) => service.InitProducerAsync(request, call));
-        context.AddUnaryMethod(Rpc.V1.ProducerService.Produce, [], static (service, request, call) => service.ProduceAsync(request, call));
+        context.AddUnaryMethod(
+            Rpc.V1.ProducerService.Produce.WithRequests(IncomingProduce.UnaryCodecOf(broker.Buffers)), [],
+            static (service, request, call) => service.ProduceAsync(request, call));
         context.AddDuplexStreamingMethod(
             Rpc.V1.ProducerService.ProduceStream.WithRequests(IncomingProduce.CodecOf(broker.Buffers)), [],
             static (service, requests, responses, call) => service.ProduceStreamAsync(requests, responses, call));
