@@ -72,7 +72,7 @@ public sealed record StreamHouseClientOptions
             }
             if (uri.Scheme == "http" && !TlsFiles.IsEmpty)
             {
-                throw new ArgumentException($"TLS files are set, but '{address}' means clear text. Use https://.", nameof(Addresses));
+                throw new ArgumentException($"TLS files are set, but '{address}' does not use TLS. Use https://.", nameof(Addresses));
             }
         }
         ArgumentNullException.ThrowIfNull(Zone);

@@ -51,7 +51,7 @@ internal static class MetricGauges
         ObservedMetric.Load => ("streamhouse.load.ratio", null, "The fullest of processor, tail memory and upload queue, from 0 to 1."),
         ObservedMetric.ResourceLoad => ("streamhouse.resource.load.ratio", null, "How full each resource was in the last 15 seconds, from 0 to 1."),
         ObservedMetric.TopicPuts => (
-            "streamhouse.topic.puts", null, "Writes to the object store, by topic. Topics in one object share them by their bytes."),
+            "streamhouse.topic.puts", null, "Writes to the object store, by topic. Topics in one object share them by size."),
         ObservedMetric.TopicGets => ("streamhouse.topic.gets", null, "Reads from the object store, by topic."),
         _ => throw new ArgumentOutOfRangeException(nameof(metric), metric, "Not a metric."),
     };

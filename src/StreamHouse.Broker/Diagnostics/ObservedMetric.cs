@@ -60,7 +60,7 @@ public enum ObservedMetric
     /// <summary>How full each resource was in the last 15 seconds, from 0 to 1.</summary>
     ResourceLoad,
 
-    /// <summary>Writes to the object store, by topic. Topics in one object share them by their bytes.</summary>
+    /// <summary>Writes to the object store, by topic. Topics in one object share them by size.</summary>
     TopicPuts,
 
     /// <summary>Reads from the object store, by topic.</summary>

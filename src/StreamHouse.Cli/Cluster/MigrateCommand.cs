@@ -15,7 +15,7 @@ internal sealed class MigrateCommand(Terminal terminal)
     private readonly Argument<string> _folder = new("DIR") { Description = "The data folder of the stopped unified server" };
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Run all checks, but change nothing" };
     private readonly Option<bool> _undo = new("--undo") { Description = "Go back to the unified server, unless a client has written to the fleet" };
-    private readonly Option<bool> _force = new("--force") { Description = "With --undo: do not ask or close the fleet. Its changes are lost" };
+    private readonly Option<bool> _force = new("--force") { Description = "With --undo: do not check or close the fleet. Its changes are lost" };
     private readonly Option<bool> _share = new("--allow-other-clusters") { Description = "Accept a bucket that holds other clusters" };
     private readonly Option<string?> _fromBucket = new("--from-bucket") { Description = "The unified server's bucket, if any", HelpName = "NAME" };
     private readonly Option<string?> _fromDatabase = new("--from-database")
@@ -82,7 +82,7 @@ internal sealed class MigrateCommand(Terminal terminal)
         }
     }
 
-    private MigrationOptions ReadOptions(ParseResult parse, string folder)
+    private MigrationRequest ReadOptions(ParseResult parse, string folder)
     {
         S3StoreOptions bucket = S3StoreOptions.FromEnvironment(terminal.Environment)
             ?? throw new CommandException(ExitCode.Usage, "STREAMHOUSE_BUCKET is not set.", VariablesHint);
@@ -95,7 +95,7 @@ internal sealed class MigrateCommand(Terminal terminal)
         {
             throw new CommandException(ExitCode.Usage, "--from-bucket takes only the name of a bucket, without a protocol or folder.");
         }
-        return new MigrationOptions(new ReadOnlyLogFolder(Path.Combine(folder, "wal")), Database, bucket)
+        return new MigrationRequest(new ReadOnlyLogFolder(Path.Combine(folder, "wal")), Database, bucket)
         {
             SourceBucket = sourceBucket, AllowOtherClusters = parse.GetValue(_share), IsDryRun = parse.GetValue(_dryRun),
         };

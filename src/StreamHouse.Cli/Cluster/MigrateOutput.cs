@@ -57,7 +57,7 @@ internal sealed class MigrateOutput(Terminal terminal, OutputFormat format, bool
             terminal,
             report.WasComplete ? "The migration was complete already. Nothing was changed.\n"
             : isDryRun ? "All checks passed. Nothing was changed.\n"
-            : "Everything is copied and verified. Start the fleet. Until a client writes to it, --undo goes back.\n");
+            : "Everything is copied and verified. Start the fleet. You can use --undo until a client writes to it.\n");
     }
 
     public void WriteUndo(bool wasMigrated, bool isForced)

@@ -41,7 +41,7 @@ internal static class TlsArguments
         if (!files.IsEmpty && address.StartsWith("http:", StringComparison.Ordinal))
         {
             throw new CommandException(
-                ExitCode.Usage, $"TLS files are set, but {address} means clear text.", $"Pass --addr https{address["http".Length..]}.");
+                ExitCode.Usage, $"TLS files are set, but {address} does not use TLS.", $"Pass --addr https{address["http".Length..]}.");
         }
         try
         {

@@ -21,8 +21,8 @@ internal sealed partial class ExhaustionGuard
 
     private ExhaustionGuard(LogFormat format)
     {
-        _noMemory = Line(format, "The server gets no more memory or threads, and ends. Raise its limits, or lower MemoryBytesMax.");
-        _noDescriptors = Line(format, "The server gets no more file descriptors, and ends. Raise ulimit -n, or the system's fs.file-max.");
+        _noMemory = Line(format, "The server ran out of memory or threads, and exits. Raise its limits, or lower MemoryBytesMax.");
+        _noDescriptors = Line(format, "The server ran out of file descriptors, and exits. Raise ulimit -n, or the system's fs.file-max.");
     }
 
     /// <summary>Guards the process for the rest of its life.</summary>

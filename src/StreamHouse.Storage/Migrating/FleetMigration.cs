@@ -15,7 +15,7 @@ public static class FleetMigration
     /// <exception cref="MigrationRefusedException">A check failed.</exception>
     /// <exception cref="IOException">A store did not respond.</exception>
     public static async Task<MigrationReport> RunAsync(
-        UnifiedSource source, MigrationOptions options, Action<MigrationProgress> report, CancellationToken ct)
+        UnifiedSource source, MigrationRequest options, Action<MigrationProgress> report, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(source);
         ArgumentNullException.ThrowIfNull(options);
@@ -137,7 +137,7 @@ public static class FleetMigration
         }
     }
 
-    private static IObjectStore OpenObjects(UnifiedSource source, MigrationOptions options)
+    private static IObjectStore OpenObjects(UnifiedSource source, MigrationRequest options)
     {
         if (options.SourceBucket is { } bucket)
         {

@@ -211,9 +211,13 @@ public sealed class S3ObjectStore : IObjectStore, IDisposable
             await _retrying.ExecuteAsync(async token => await _client.PutBucketAsync(request, token), ct);
             Log.BucketCreated(_logger, Location);
         }
+        catch (AmazonS3Exception e) when (e.ErrorCode == "BucketAlreadyOwnedByYou")
+        {
+            // Another server has created it at the same time.
+        }
         catch (AmazonS3Exception e) when (e.StatusCode == HttpStatusCode.Conflict)
         {
-            // Another server may have created it at the same time. Not every store says whose bucket it is, so try to use it.
+            // Not every store says whose bucket it is, so try to use it.
             await _retrying.ExecuteAsync(token => ListOnceAsync("", null, 1, token), ct);
         }
     }

@@ -30,7 +30,7 @@ public sealed class DeploymentGuideTests(S3Gateway gateway)
         }
 
         string output = await site.ShellAsync($$"""
-            unset AWS_ENDPOINT_URL AWS_ALLOW_HTTP
+            unset AWS_ENDPOINT_URL AWS_ALLOW_HTTP ${!STREAMHOUSE_TEST_*}
             trap 'set +e; kill -KILL $(jobs -p); wait; cat *.log >&2' EXIT
             sudo() { "$@"; }
             sudoedit() { cat $node >"$1"; }

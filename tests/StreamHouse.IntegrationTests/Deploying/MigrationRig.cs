@@ -55,7 +55,7 @@ internal sealed class MigrationRig(Site site) : IAsyncDisposable
     public async Task InterruptAsync()
     {
         using UnifiedSource source = UnifiedSource.Open(Data, null);
-        MigrationOptions options = new(new ReadOnlyLogFolder(Path.Combine(Data, "wal")), site.Database, site.Bucket.Options);
+        MigrationRequest options = new(new ReadOnlyLogFolder(Path.Combine(Data, "wal")), site.Database, site.Bucket.Options);
         await Should.ThrowAsync<EndOfStreamException>(FleetMigration.RunAsync(source, options, _ => throw new EndOfStreamException(), Token));
     }
 

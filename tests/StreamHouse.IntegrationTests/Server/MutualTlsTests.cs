@@ -56,7 +56,7 @@ public sealed class MutualTlsTests : IAsyncLifetime
         (await CliRun.RunAsync(_server.Grpc, all[..1])).Error.ShouldContain("Pass its authority with --tls-ca");
         (await CliRun.RunAsync(new UriBuilder(_server.Grpc) { Host = "localhost" }.Uri, all)).Error.ShouldContain("must name 'localhost'");
         (await CliRun.RunAsync(clear, all[..1])).Error.ShouldContain("This port uses TLS");
-        (await CliRun.RunAsync(clear, all)).Error.ShouldContain("means clear text");
+        (await CliRun.RunAsync(clear, all)).Error.ShouldContain("does not use TLS");
 
         ServiceCollection services = new();
         services.AddLogging().AddStreamHouse(options => Configure(options));

@@ -103,7 +103,10 @@ public sealed class ShutdownTests
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.Success, server.Log);
         await writer.WaitAsync(TimeSpan.FromSeconds(10), Token);
         answered.ShouldBeGreaterThanOrEqualTo(100UL);
-        (end is null || end.StatusCode is StatusCode.Unavailable).ShouldBeTrue($"{end?.Status}");
+
+        // This client writes until the connection closes. Its write can fail before it reads the status. .NET then reports the server's orderly GOAWAY.
+        bool isGoAway = end?.Status.DebugException?.GetBaseException() is HttpProtocolException { ErrorCode: 0 };
+        (end is null || end.StatusCode is StatusCode.Unavailable || isGoAway).ShouldBeTrue($"{end?.Status}");
     }
 
     [Fact]

@@ -13,7 +13,7 @@ public sealed class EngineAwaitTests
     private static readonly string[] Watched = ["System.Threading", "System.Threading.Tasks", "System.Threading.Tasks.Sources", "System.Threading.Channels", "System.IO", "System.IO.Pipelines"];
 
     // They only guard memory and never wait for scheduled work.
-    private static readonly string[] Ignored = ["Interlocked", "Lock", "Monitor", "Volatile"];
+    private static readonly string[] Ignored = ["Interlocked", "LazyInitializer", "Lock", "Monitor", "Volatile"];
 
     private static readonly HashSet<string> Allowed =
     [
