@@ -103,10 +103,7 @@ public sealed class ShutdownTests
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.Success, server.Log);
         await writer.WaitAsync(TimeSpan.FromSeconds(10), Token);
         answered.ShouldBeGreaterThanOrEqualTo(100UL);
-
-        // This client writes until the connection closes. Its write can fail before it reads the status. .NET then reports the server's orderly GOAWAY.
-        bool isGoAway = end?.Status.DebugException?.GetBaseException() is HttpProtocolException { ErrorCode: 0 };
-        (end is null || end.StatusCode is StatusCode.Unavailable || isGoAway).ShouldBeTrue($"{end?.Status}");
+        (end is null || IsStop(end)).ShouldBeTrue($"{end?.Status}");
     }
 
     [Fact]
@@ -188,6 +185,10 @@ public sealed class ShutdownTests
         }
     }
 
+    // These clients write until the connection closes, so a write can fail before they read a status. .NET then reports the server's orderly GOAWAY.
+    private static bool IsStop(RpcException e) =>
+        e.StatusCode == StatusCode.Unavailable || e.Status.DebugException?.GetBaseException() is HttpProtocolException { ErrorCode: 0 };
+
     private static async Task<JoinGroupResponse> JoinAsync(GrpcChannel channel)
     {
         JoinGroupRequest request = new()
@@ -218,7 +219,7 @@ public sealed class ShutdownTests
         }
         catch (RpcException e)
         {
-            e.StatusCode.ShouldBe(StatusCode.Unavailable, e.Message);
+            IsStop(e).ShouldBeTrue(e.Message);
             lock (refusals)
             {
                 refusals.Add(e.Detail()?.Code ?? ErrorCode.None);
