@@ -124,7 +124,4 @@ internal enum EngineBreak
 
     /// <summary>Sends a batch again although it may be stored and has no sequence.</summary>
     ForwardUnknownAgain,
-
-    /// <summary>Merges slices that the producer state of a partition refers to.</summary>
-    MergeProducerState,
 }

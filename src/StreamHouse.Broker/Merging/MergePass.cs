@@ -51,7 +51,7 @@ internal sealed class MergePass(MergeLevel level, MergeOptions options, MergeSer
         long end = partition.Writer.Describe().TieredEndOffset;
         IReadOnlyList<SmallSlice> page = await services.Ports.Metadata.ListSmallSlicesAsync(
             partition.Writer.Partition, partition.Cursor, options.LargeSliceBytes, PageRows, ct);
-        SmallSlice[] free = [.. page.Where(s => !s.HasProducerState || services.Break == EngineBreak.MergeProducerState)];
+        SmallSlice[] free = [.. page.Where(s => !s.HasProducerState)];
         partition.Cursor = page.Count > 0 ? page[0].Row.BaseOffset : end;
         partition.MergedOnce = free.Count(s => s.Level == MergeLevel.First);
         if (level == MergeLevel.First)

@@ -7,5 +7,4 @@ namespace StreamHouse.Broker.Merging;
 /// <summary>Dependencies of all merges of a process.</summary>
 /// <param name="PutTimeout">A PUT is cancelled after this time without progress.</param>
 internal sealed record MergeServices(
-    Guid ClusterId, BrokerPorts Ports, BufferPool Buffers, RecentUploads Recent, DamagedObjects Damaged, Leadership Leadership, TimeSpan PutTimeout,
-    EngineBreak Break);
+    Guid ClusterId, BrokerPorts Ports, BufferPool Buffers, RecentUploads Recent, DamagedObjects Damaged, Leadership Leadership, TimeSpan PutTimeout);

@@ -52,7 +52,7 @@ internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, 
                 {
                     ReadAhead(wanted.Partition, row, room);
                 }
-                SegmentReadResult read = await segments.ReadAsync(row, offset, room, first, fetch, ct);
+                SegmentReadResult read = await segments.ReadAsync(row, offset, room, first, fetch, ct, end);
                 fetch.Count(read.NextOffset - offset);
                 if (read.NextOffset < row.EndOffset && room < left)
                 {

@@ -55,11 +55,12 @@ public sealed class SegmentReader
     /// <param name="bytesMax">Most bytes to add.</param>
     /// <param name="wholeFirstBatch">Whether to add the first batch even if it is larger than the limit.</param>
     /// <param name="target">Receives the batches.</param>
+    /// <param name="end">The read stops at this offset. A merged slice can reach beyond the high watermark that the reader knows.</param>
     /// <exception cref="BrokerException">
     /// <see cref="BrokerErrorCode.DataDamaged"/> or <see cref="BrokerErrorCode.StorageFailed"/>. Nothing was added.
     /// </exception>
     public async ValueTask<SegmentReadResult> ReadAsync(
-        SegmentRow row, long offset, int bytesMax, bool wholeFirstBatch, PartitionFetch target, CancellationToken ct)
+        SegmentRow row, long offset, int bytesMax, bool wholeFirstBatch, PartitionFetch target, CancellationToken ct, long end = long.MaxValue)
     {
         ArgumentNullException.ThrowIfNull(row);
         ArgumentNullException.ThrowIfNull(target);
@@ -77,7 +78,7 @@ public sealed class SegmentReader
             bool more = true;
             while (more)
             {
-                while (!TryTake(cursor, first, bytesMax, out more))
+                while (!TryTake(cursor, first, bytesMax, end, out more))
                 {
                     await cursor.HoldAsync(first, ct);
                 }
@@ -220,7 +221,7 @@ public sealed class SegmentReader
     }
 
     // Returns true when done, with `more` false. Returns false if the caller must load a block first.
-    private static bool TryTake(SegmentCursor cursor, long first, int bytesMax, out bool more)
+    private static bool TryTake(SegmentCursor cursor, long first, int bytesMax, long end, out bool more)
     {
         more = true;
         while (!cursor.IsAtEnd)
@@ -229,7 +230,7 @@ public sealed class SegmentReader
             {
                 return false;
             }
-            if (cursor.Position > first && cursor.Position - first + cursor.Head.Size > bytesMax)
+            if (cursor.Position > first && (cursor.Offset >= end || cursor.Position - first + cursor.Head.Size > bytesMax))
             {
                 break;
             }

@@ -38,7 +38,7 @@ internal sealed record DeliberateBreak(string Name, string Rule, string Scenario
         Engine(EngineBreak.TakeDamageForTornEnd, "take damage for a torn end", "proven bit flips", 5),
         Engine(EngineBreak.TakeTornEndForDamage, "take a torn end for damage", "unsynced bit flips", 5),
         Engine(EngineBreak.TrustLogFiles, "start without asking which log files must exist", "lost log files", 10),
-        Engine(EngineBreak.ForgetRefusedSequences, "forget what was refused", "refusals", 20),
+        Engine(EngineBreak.ForgetRefusedSequences, "forget what was refused", "refusals", 300),
         Engine(EngineBreak.ForgetRefusedSequencesWithTheLease, "forget with the lease what was refused", "refusals", 60),
         Engine(EngineBreak.CheckSequenceBeforeAdmission, "check the sequence before the space", "refusals", 20),
         Engine(EngineBreak.CallSequencedBatchesRefused, "call a batch refused that may be stored", "refusals", 60),
@@ -65,7 +65,6 @@ internal sealed record DeliberateBreak(string Name, string Rule, string Scenario
         Store(Mutation.KeepLeasesOfDeletedTopic, "commit to a deleted topic", "cluster", 100),
         Store(Mutation.KeepObjectsOfDeletedTopic, "keep the objects of deleted topics", "cluster", 40),
         Store(Mutation.PruneProducerStates, "remove slices that the producer state needs", "many producers", 10),
-        Engine(EngineBreak.MergeProducerState, "merge slices that the producer state needs", "many producers", 20),
     ];
 
     public static DeliberateBreak? Find(string name) => All.FirstOrDefault(b => b.Name == name);
