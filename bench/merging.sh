@@ -3,6 +3,8 @@
 
 . bench/fleet/lib.sh
 
+backlog=3000000 rates=(10000 100000)
+
 prepare_merging() {
   start_stores
   start on --set Mode=Distributed --set Cluster:AgentGroup=on --create-bucket
@@ -12,33 +14,48 @@ prepare_merging() {
   start on-reader --set Mode=Distributed --set Cluster:AgentGroup=on --set Role=Api
   start off-reader --set Mode=Distributed --set Cluster:AgentGroup=off --set Role=Api
   ready off on-reader off-reader
+  # The rounds read this backlog. It is five times the readers' cache. Writing and reading it once lets the runtime optimize the servers' code.
+  local server
+  for server in on off; do
+    artifacts/streamctl topic create "$server-backlog" --partitions 4 -a "$(address "$server" grpc)" >/dev/null
+    for _ in 1 2 3; do run "$server" produce "$server-backlog" --count $((backlog / 3)) --rate 100000 >/dev/null; done
+    for _ in 1 2; do run "$server-reader" consume "$server-backlog" --count "$backlog" >/dev/null; done
+  done
 }
 
 # counter NAME: prints the sum of a metric of the agent that merges.
 counter() { curl -s "$(address on http)/metrics" | awk -v name="streamhouse_$1" 'index($1, name) == 1 { sum += $NF } END { printf "%.0f", sum }'; }
 
+rows() { psql "$DATABASE_URL" -Atc "SELECT count(*) / 4 FROM segments s JOIN topics t ON t.id = s.topic_id AND t.name = '$1-backlog'"; }
+
 round_merging() {
-  local server topic
+  local server rate name
   for server in $([ $(($1 % 2)) = 0 ] && echo on off || echo off on); do
-    topic=$server-$1
-    artifacts/streamctl topic create "$topic" --partitions 4 -a "$(address "$server" grpc)" >/dev/null
-    keep produce "$server" < <(run "$server" produce "$topic" --count 1000000 --warm-up 100000 --rate 100000)
-    note "read_$server" "$(run "$server-reader" consume "$topic" --count 1000000 | field recordsPerSecond)"
-    note "rows_$server" "$(psql "$DATABASE_URL" -Atc "SELECT count(*) / 4 FROM segments s JOIN topics t ON t.id = s.topic_id AND t.name = '$topic'")"
+    artifacts/streamctl topic create "$server-$1" --partitions 4 -a "$(address "$server" grpc)" >/dev/null
+    for rate in "${rates[@]}"; do
+      keep "produce$rate" "$server" < <(run "$server" produce "$server-$1" --count $((6 * rate)) --warm-up "$rate" --rate "$rate")
+    done
+    note "read_$server" "$(run "$server-reader" consume "$server-backlog" --count "$backlog" | field recordsPerSecond)"
   done
-  note p50_ratio "$(ratio produce_on_p50 produce_off_p50)"
-  note p99_ratio "$(ratio produce_on_p99 produce_off_p99)"
+  for rate in "${rates[@]}"; do
+    for name in p50 p99; do note "ratio${rate}_$name" "$(ratio "produce${rate}_on_$name" "produce${rate}_off_$name")"; done
+  done
   note read_ratio "$(ratio read_on read_off)"
 }
 
 table_merging() {
+  local rate name
+  echo "| 4 partitions | merging | no merging | ratio of each pair |"
+  echo "| --- | --- | --- | --- |"
+  for rate in "${rates[@]}"; do
+    for name in p50 p99; do
+      echo "| produce $rate records/s, $name, ms | $(summary "produce${rate}_on_$name" %.1f) | $(summary "produce${rate}_off_$name" %.1f)" \
+        "| $(summary "ratio${rate}_$name" %.2f) |"
+    done
+  done
   cat <<T
-| 1,000,000 records at 100,000/s in 4 partitions | merging | no merging | ratio |
-| --- | --- | --- | --- |
-| produce p50, ms | $(summary produce_on_p50 %.1f) | $(summary produce_off_p50 %.1f) | $(summary p50_ratio %.2f) |
-| produce p99, ms | $(summary produce_on_p99 %.1f) | $(summary produce_off_p99 %.1f) | $(summary p99_ratio %.2f) |
-| catching up, records/s | $(summary read_on) | $(summary read_off) | $(summary read_ratio %.2f) |
-| manifest rows per partition | $(summary rows_on) | $(summary rows_off) | |
+| catch up on $backlog records, records/s | $(summary read_on) | $(summary read_off) | $(summary read_ratio %.2f) |
+| manifest rows of these per partition | $(rows on) | $(rows off) | |
 
 Uploads: $(counter upload_duration_seconds_count) PUTs of $(counter upload_bytes_total) bytes.
 Merging: $(counter merge_puts_total) PUTs of $(counter merge_bytes_total) bytes, and $(counter merge_gets_total) GETs.
