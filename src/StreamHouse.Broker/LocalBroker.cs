@@ -180,11 +180,11 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         Cluster = new LocalCluster(cluster, _member, admin, _settings);
         HealthMonitor health = new(
             ports, CheckMetadataAsync, _storage, _memory, _catalog, agents, () => cluster?.View.Find(_leadership.Incarnation));
-        CostAccounts cost = new(ports.Metadata, ports.Metrics.Usage, _catalog, options.Cost, start.Incarnation, shared?.AgentGroup);
+        CostAccounts cost = new(ports.Metadata, ports.Metrics.Usage, _catalog, options.Cost, start.Incarnation, shared?.AgentGroup, ports.Clock);
         Monitor = new EngineMonitor(Observe(options.Metrics, shared ?? sole, cluster), cost, _memory, Uploads);
         Server = new LocalServer(
             options, _leadership, ports.Metadata, shared is null ? ports.Metadata : groups, health, _catalog, _led, marks, _zones, cost, Describe,
-            forwardsAll: _forwarder is not null);
+            ports.Clock, forwardsAll: _forwarder is not null);
         _nodeLog.SpaceChanged += _memory.WakeWaiters;
     }
 

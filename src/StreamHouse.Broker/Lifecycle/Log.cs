@@ -43,8 +43,15 @@ internal static partial class Log
     [LoggerMessage(
         Level = LogLevel.Error,
         Message = "Object {Key} in {Location} was committed by newer metadata, so this metadata is old. Perhaps it was restored from a "
-            + "backup. Garbage collection is paused until the server restarts. New records may replace those that only the objects still have.")]
-    public static partial void MetadataIsOld(ILogger logger, string key, string location);
+            + "backup. Garbage collection is paused until you delete the object {PauseKey}. New records may replace those that only the objects "
+            + "still have.")]
+    public static partial void MetadataIsOld(ILogger logger, string key, string location, string pauseKey);
+
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "Garbage collection is paused, because a server found objects that are newer than the metadata. To give up their records, delete "
+            + "the object {PauseKey} in {Location}.")]
+    public static partial void StillPaused(ILogger logger, string pauseKey, string location);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Keeping object {Key}: it was never committed, and no other object has replaced it yet.")]
     public static partial void UncommittedKept(ILogger logger, string key);

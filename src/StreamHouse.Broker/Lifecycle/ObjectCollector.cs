@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Metadata;
@@ -27,7 +28,9 @@ public sealed class ObjectCollector
     private readonly BrokerMetrics _metrics;
     private readonly ILogger<ObjectCollector> _logger;
     private readonly string _prefix;
+    private readonly string _pauseKey;
     private long? _scannedAt;
+    private string? _unstoredEvidence;
     private bool _tooManyUnreferenced;
     private int _failedDeletes;
 
@@ -44,15 +47,16 @@ public sealed class ObjectCollector
         _metrics = metrics;
         _logger = logger;
         _prefix = SegmentKeys.DataPrefix(clusterId);
-        _scan = new OrphanScan(_prefix, manifest, objects, options, clock, random);
+        _pauseKey = SegmentKeys.CollectionPaused(clusterId);
+        _scan = new OrphanScan(_prefix, _pauseKey, manifest, objects, options, clock, random);
     }
 
     /// <summary>Whether collection is paused until an operator has looked.</summary>
     public bool Halted => _tooManyUnreferenced || MetadataIsOld;
 
     /// <summary>
-    /// Whether an object was found that only newer metadata can have referred to. Stays true until the process ends: new records may hide the
-    /// evidence, but the objects of the lost metadata must still be kept.
+    /// Whether an object was found that only newer metadata can have referred to. New records may hide the evidence, but the objects of the
+    /// lost metadata must still be kept. So an object in the store tells all later collectors, until an operator deletes it.
     /// </summary>
     public bool MetadataIsOld { get; private set; }
 
@@ -76,6 +80,10 @@ public sealed class ObjectCollector
             await ScanAsync(ct);
             _scannedAt = _clock.GetTimestamp();
         }
+        if (_unstoredEvidence is { } evidence)
+        {
+            await StorePauseAsync(evidence, ct);
+        }
         if (!Halted)
         {
             await DeletePendingAsync(ct);
@@ -88,6 +96,12 @@ public sealed class ObjectCollector
     {
         OrphanScanResult found = await _scan.FindAsync(ct);
         UnreferencedObjects = found.Unreferenced;
+        MetadataIsOld = found.IsPaused || _unstoredEvidence is not null;
+        if (MetadataIsOld)
+        {
+            Log.StillPaused(_logger, _pauseKey, _objects.Location);
+            return;
+        }
         _tooManyUnreferenced = found.Unreferenced > _options.OrphanAlertObjects && found.Unreferenced > found.Total * _options.OrphanAlertShare;
         if (_tooManyUnreferenced)
         {
@@ -134,14 +148,27 @@ public sealed class ObjectCollector
                     Log.UnreadableKept(_logger, orphan.Key);
                     break;
                 case OrphanVerdict.Newer:
-                    MetadataIsOld = true;
-                    Log.MetadataIsOld(_logger, orphan.Key, _objects.Location);
+                    (MetadataIsOld, _unstoredEvidence) = (true, orphan.Key);
+                    Log.MetadataIsOld(_logger, orphan.Key, _objects.Location, _pauseKey);
                     return replaced;
                 case OrphanVerdict.Gone:
                     break;
             }
         }
         return replaced;
+    }
+
+    private async Task StorePauseAsync(string evidence, CancellationToken ct)
+    {
+        try
+        {
+            await _objects.PutAsync(_pauseKey, [Encoding.UTF8.GetBytes($$"""{"version":1,"evidence":"{{evidence}}"}""")], ct);
+        }
+        catch (ObjectExistsException)
+        {
+            // An earlier attempt or another collector has stored it.
+        }
+        _unstoredEvidence = null;
     }
 
     private async Task DeletePendingAsync(CancellationToken ct)

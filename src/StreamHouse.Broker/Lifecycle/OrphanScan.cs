@@ -5,7 +5,7 @@ namespace StreamHouse.Broker.Lifecycle;
 
 /// <summary>Searches a cluster's objects for unreferenced ones. Changes nothing.</summary>
 internal sealed class OrphanScan(
-    string prefix, IManifestStore manifest, IObjectStore objects, LifecycleOptions options, TimeProvider clock, IRandomSource random)
+    string prefix, string pauseKey, IManifestStore manifest, IObjectStore objects, LifecycleOptions options, TimeProvider clock, IRandomSource random)
 {
     private const int PageObjects = 1000;
 
@@ -14,6 +14,7 @@ internal sealed class OrphanScan(
         long total = 0;
         long unreferenced = 0;
         List<PendingObject> candidates = [];
+        bool isPaused = false;
         string? after = null;
         while (true)
         {
@@ -35,9 +36,10 @@ internal sealed class OrphanScan(
                 }
             }
             total += page.Count;
+            isPaused |= page.Any(o => o.Key == pauseKey);
             if (page.Count == 0)
             {
-                return new OrphanScanResult(total, unreferenced, candidates);
+                return new OrphanScanResult(total, unreferenced, candidates, isPaused);
             }
             after = page[^1].Key;
         }
@@ -64,4 +66,5 @@ internal sealed class OrphanScan(
 /// <param name="Total">Number of listed objects.</param>
 /// <param name="Unreferenced">Number of unreferenced objects above the minimum age.</param>
 /// <param name="Candidates">The unreferenced objects to examine, at most <see cref="LifecycleOptions.OrphansPerScanMax"/>.</param>
-internal sealed record OrphanScanResult(long Total, long Unreferenced, IReadOnlyList<PendingObject> Candidates);
+/// <param name="IsPaused">Whether the store has the object that pauses collection.</param>
+internal sealed record OrphanScanResult(long Total, long Unreferenced, IReadOnlyList<PendingObject> Candidates, bool IsPaused);

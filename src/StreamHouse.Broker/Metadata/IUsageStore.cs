@@ -39,5 +39,5 @@ public sealed record UsageReport(Guid Reporter, long Number, IReadOnlyDictionary
 /// <summary>The usage of topics in a period.</summary>
 /// <param name="From">The start of the period. It is not before the store began to count.</param>
 /// <param name="To">The time of the store's clock.</param>
-/// <param name="Topics">Each topic's name, its counts, and the size of its slices now.</param>
-public sealed record UsagePeriod(DateTimeOffset From, DateTimeOffset To, IReadOnlyList<(string Topic, TopicUsage Usage, long StoredBytes)> Topics);
+/// <param name="Topics">Each topic's name and counts.</param>
+public sealed record UsagePeriod(DateTimeOffset From, DateTimeOffset To, IReadOnlyList<(string Topic, TopicUsage Usage)> Topics);

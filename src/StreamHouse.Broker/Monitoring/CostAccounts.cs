@@ -15,7 +15,9 @@ namespace StreamHouse.Broker.Monitoring;
 /// <param name="prices">The prices.</param>
 /// <param name="reporter">An id that only this process has.</param>
 /// <param name="agentGroup">The agent group. Null for a unified server.</param>
-internal sealed class CostAccounts(IUsageStore store, UsageLedger ledger, TopicCatalog catalog, CostOptions prices, Guid reporter, string? agentGroup)
+/// <param name="clock">The clock.</param>
+internal sealed class CostAccounts(
+    IMetadataStore store, UsageLedger ledger, TopicCatalog catalog, CostOptions prices, Guid reporter, string? agentGroup, TimeProvider clock)
 {
     private const double Gib = 1 << 30;
     private const double Million = 1e6;
@@ -23,6 +25,7 @@ internal sealed class CostAccounts(IUsageStore store, UsageLedger ledger, TopicC
     private static readonly TimeSpan Month = TimeSpan.FromDays(30);
 
     private readonly AsyncGate _reporting = new(1);
+    private readonly SharedScan<IReadOnlyDictionary<TopicPartition, long>> _sliceBytes = new(store.ReadSliceBytesAsync, clock);
     private UsageReport? _unconfirmed;
     private long _number;
 
@@ -60,9 +63,10 @@ internal sealed class CostAccounts(IUsageStore store, UsageLedger ledger, TopicC
             await ReportAsync(ct);
         }
         UsagePeriod period = await store.ReadUsageAsync(agentGroup, hours, ct);
+        ILookup<string?, long> stored = (await _sliceBytes.ReadAsync(ct)).ToLookup(p => catalog.Find(p.Key.Topic)?.Name, p => p.Value);
         double periodsPerMonth = Month.TotalSeconds / Math.Max(1, (period.To - period.From).TotalSeconds);
         IEnumerable<TopicCost> topics = period.Topics.Where(t => !TopicName.IsHidden(t.Topic))
-            .Select(t => Price(t.Topic, t.Usage, t.StoredBytes, periodsPerMonth))
+            .Select(t => Price(t.Topic, t.Usage, stored[t.Topic].Sum(), periodsPerMonth))
             .OrderByDescending(t => t.Monthly.Total).ThenBy(t => t.Topic, StringComparer.Ordinal);
         return new CostReport(period.From, period.To, prices.Currency, [.. topics]);
     }

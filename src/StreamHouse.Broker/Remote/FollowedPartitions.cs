@@ -95,9 +95,8 @@ internal sealed class FollowedPartitions(
     /// <summary>Reads the marks of the followed partitions of a fetch, unless they are fresh.</summary>
     public async ValueTask RefreshAsync(FetchRequest request, CancellationToken ct)
     {
-        // A client that reads without waiting expects the records that it has just produced. Fetches with a budget are those of Kafka consumers,
-        // which fetch again anyway.
-        TimeSpan ageMax = request.WaitMax == TimeSpan.Zero && request.Budget is null ? TimeSpan.Zero : AgeMax;
+        // A client that reads without waiting expects the records that it has just produced.
+        TimeSpan ageMax = request.WaitMax == TimeSpan.Zero && !request.IsPolled ? TimeSpan.Zero : AgeMax;
         List<TopicPartition>? old = null;
         bool hasRecords = false;
         for (int i = 0; i < request.Partitions.Count; i++)

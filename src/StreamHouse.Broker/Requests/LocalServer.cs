@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Monitoring;
@@ -16,8 +17,11 @@ namespace StreamHouse.Broker.Requests;
 /// <summary>Reports the state of this process.</summary>
 internal sealed class LocalServer(
     BrokerOptions options, Leadership leadership, IMetadataStore metadata, IGroupStore groups, HealthMonitor health, TopicCatalog catalog,
-    LedPartitions led, PartitionMarks marks, IZoneTraffic zones, CostAccounts cost, Func<BrokerStatus> status, bool forwardsAll) : IServerInfo
+    LedPartitions led, PartitionMarks marks, IZoneTraffic zones, CostAccounts cost, Func<BrokerStatus> status, TimeProvider clock, bool forwardsAll)
+    : IServerInfo
 {
+    private readonly SharedScan<ObjectTotals> _objects = new(metadata.MeasureObjectsAsync, clock);
+
     public Guid Incarnation => leadership.Incarnation;
 
     public bool ForwardsAll => forwardsAll;
@@ -34,7 +38,7 @@ internal sealed class LocalServer(
 
     public Task<BrokerUsage> MeasureUsageAsync(CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
     {
-        ObjectTotals objects = await metadata.MeasureObjectsAsync(ct);
+        ObjectTotals objects = await _objects.ReadAsync(ct);
         List<CommittedOffset> offsets =
             [.. (await groups.ListOffsetsAsync(ct)).Select(o => o with { Group = GroupName.WithoutPrefix(o.Group) })];
         IEnumerable<PartitionStatus> known = offsets.Select(o => o.Partition).Distinct().Where(catalog.Contains).Select(led.Describe);

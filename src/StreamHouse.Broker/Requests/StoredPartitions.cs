@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Producers;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
@@ -12,6 +13,7 @@ namespace StreamHouse.Broker.Requests;
 internal abstract class StoredPartitions(Guid clusterId, string? agentGroup, BrokerPorts ports, TopicCatalog catalog)
 {
     private readonly ProducerIds _producerIds = new(ports.Metadata);
+    private readonly SharedScan<IReadOnlyDictionary<TopicPartition, long>> _sliceBytes = new(ports.Metadata.ReadSliceBytesAsync, ports.Clock);
 
     /// <summary>See <see cref="IPartitions.NewProducerIdAsync"/>.</summary>
     public Task<long> NewProducerIdAsync(CancellationToken ct) => StorageFaults.TranslateAsync(() => _producerIds.NextAsync(ct));
@@ -19,7 +21,7 @@ internal abstract class StoredPartitions(Guid clusterId, string? agentGroup, Bro
     /// <summary>See <see cref="IPartitions.ReadTieredBytesAsync"/>.</summary>
     public Task<IReadOnlyDictionary<TopicPartition, long>> ReadTieredBytesAsync(CancellationToken ct) =>
         StorageFaults.TranslateAsync<IReadOnlyDictionary<TopicPartition, long>>(
-            async () => (await ports.Metadata.ReadSliceBytesAsync(ct)).Where(p => catalog.Contains(p.Key)).ToDictionary());
+            async () => (await _sliceBytes.ReadAsync(ct)).Where(p => catalog.Contains(p.Key)).ToDictionary());
 
     /// <summary>See <see cref="IPartitions.ListSegmentsAsync"/>.</summary>
     public Task<IReadOnlyList<SegmentRow>> ListSegmentsAsync(TopicPartition partition, long fromOffset, int limit, CancellationToken ct) =>

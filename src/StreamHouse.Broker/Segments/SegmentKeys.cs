@@ -59,6 +59,9 @@ public static class SegmentKeys
     /// <summary>Key of the object that a process stores and deletes to see whether it can write.</summary>
     public static string Probe(Guid clusterId, Guid incarnation) => $"{clusterId:D}/probes/{incarnation:D}.json";
 
+    /// <summary>Key of the object that pauses garbage collection. It lies among the data objects, so the search for orphans sees it.</summary>
+    public static string CollectionPaused(Guid clusterId) => $"{DataPrefix(clusterId)}collection-paused.json";
+
     /// <summary>Returns true if a key can be that of a segment of the cluster.</summary>
     public static bool IsSegment(Guid clusterId, string key)
     {

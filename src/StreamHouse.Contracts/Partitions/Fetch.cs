@@ -20,6 +20,9 @@ public sealed record FetchRequest(IReadOnlyList<FetchPartition> Partitions, int 
     /// <summary>The memory budget for the answer. Null for no limit.</summary>
     public IFetchBudget? Budget { get; init; }
 
+    /// <summary>Whether the client fetches again by itself, like a Kafka consumer. Then a fetch that does not wait may miss new records.</summary>
+    public bool IsPolled { get; init; }
+
     /// <summary>How fresh the answer must be.</summary>
     public ReadConsistency Consistency { get; init; }
 

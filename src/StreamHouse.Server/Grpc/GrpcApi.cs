@@ -1,12 +1,15 @@
 using Grpc.AspNetCore.Server.Model;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Grpc.Admin;
 using StreamHouse.Server.Grpc.Cluster;
 using StreamHouse.Server.Grpc.Consuming;
 using StreamHouse.Server.Grpc.Errors;
 using StreamHouse.Server.Grpc.Groups;
 using StreamHouse.Server.Grpc.Health;
+using StreamHouse.Server.Grpc.Limits;
 using StreamHouse.Server.Grpc.Producing;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Http;
@@ -15,7 +18,7 @@ namespace StreamHouse.Server.Grpc;
 
 /// <summary>
 /// The gRPC API. Its host also registers an <see cref="StreamHouse.Contracts.IBroker"/>, <see cref="StreamHouse.Server.Metrics.FrontEndMetrics"/>,
-/// <see cref="ServerIdentity"/>, <see cref="ProduceOptions"/> and <see cref="ConsumeOptions"/>.
+/// <see cref="ServerIdentity"/>, <see cref="FetchMemory"/>, <see cref="ProduceOptions"/> and <see cref="ConsumeOptions"/>.
 /// </summary>
 internal static class GrpcApi
 {
@@ -24,8 +27,12 @@ internal static class GrpcApi
     {
         services.Configure<KestrelServerOptions>(kestrel =>
         {
-            // In clear text, clients use HTTP/2 with prior knowledge.
-            kestrel.ConfigureEndpointDefaults(static listen => listen.Protocols = HttpProtocols.Http2);
+            kestrel.ConfigureEndpointDefaults(static listen =>
+            {
+                // In clear text, clients use HTTP/2 with prior knowledge.
+                listen.Protocols = HttpProtocols.Http2;
+                listen.Use(listen.ApplicationServices.GetRequiredService<ConnectionBuffers>().ServeAsync);
+            });
             Apply(options, kestrel.Limits);
         });
 
@@ -35,6 +42,7 @@ internal static class GrpcApi
         {
             grpc.MaxReceiveMessageSize = options.RequestMessageBytesMax;
             grpc.Interceptors.Add<ErrorInterceptor>();
+            grpc.Interceptors.Add<DecodedRequests>();
         })
             .AddServiceOptions<AdminService>(grpc => grpc.MaxReceiveMessageSize = smallBytesMax)
             .AddServiceOptions<ClusterService>(grpc => grpc.MaxReceiveMessageSize = smallBytesMax)
@@ -43,6 +51,11 @@ internal static class GrpcApi
             .AddServiceOptions<HealthService>(grpc => grpc.MaxReceiveMessageSize = smallBytesMax);
         services.AddGrpcReflection();
         services.AddSingleton(TimeProvider.System);
+        services.AddSingleton(options);
+        services.AddSingleton<ConnectionBuffers>();
+        services.AddSingleton<IStartupFilter, CallCounting>();
+        services.AddSingleton<DecodedRequests>();
+        services.AddSingleton<ResponseMemory>();
         services.AddSingleton<ErrorInterceptor>();
         // The health service checks readiness as /health/ready does, with the same settings.
         services.TryAddSingleton(new HttpApiOptions());

@@ -26,6 +26,17 @@ internal sealed record GrpcOptions : TlsSettings, IValidatableObject
     [Range(16 * 1024, 64 * 1024 * 1024)]
     public int ResponseBufferBytesMax { get; init; } = 1024 * 1024;
 
+    /// <summary>
+    /// Bytes of all connections together: arriving and unread requests, unsent responses, and 8 KiB for each call. Above it the server closes the
+    /// connection that holds the most.
+    /// </summary>
+    [Range(typeof(long), "50331648", "68719476736")]
+    public long BuffersBytesMax { get; init; } = 256L << 20;
+
+    /// <summary>Estimated bytes of all decoded requests that wait. Above it large requests are refused with a retriable error.</summary>
+    [Range(typeof(long), "1048576", "68719476736")]
+    public long RequestsBytesMax { get; init; } = 64L << 20;
+
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {

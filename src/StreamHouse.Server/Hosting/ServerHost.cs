@@ -5,6 +5,7 @@ using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Configuration;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Fleet.Peers;
@@ -94,20 +95,21 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
         Task<int> failed = ExitWhenFailedAsync(engine.Broker);
         ConnectionLimits connections = FitConnections();
         FrontEndMetrics metrics = new(engine.Metrics.Meter);
+        FetchMemory fetches = new(settings.Get<KafkaOptions>().FetchesBytesMax, TimeProvider.System);
         // Reserve connections for the other servers, which open a few each.
         int peerConnections = _tls is null ? 0 : Math.Max(1, connections.Grpc / 10);
         await using WebListener grpc = new(
             new("gRPC", "--grpc-port", new(_options.BindAddress, _options.GrpcPort), connections.Grpc - peerConnections) { Tls = tls.Grpc }, logs,
-            api => RegisterGrpc(api, engine, metrics, identity), MapGrpc);
+            api => RegisterGrpc(api.AddSingleton(fetches), engine, metrics, identity), MapGrpc);
         await using KafkaListener kafka = KafkaFrontEnd.Create(
             engine.Broker, metrics, new BackgroundLoops(engine.Metrics.BackgroundLoopFailed, TimeProvider.System, logs.CreateLogger<BackgroundLoops>()),
-            TimeProvider.System, KafkaOptionsFor(engine, connections), kafkaEndpoints, logs);
+            TimeProvider.System, KafkaOptionsFor(engine, connections), kafkaEndpoints, logs, fetches);
         await using WebListener http = new(
             new("HTTP", "--http-port", new(_options.BindAddress, _options.HttpPort), connections.Http) { Tls = tls.Http }, logs,
-            api => RegisterHttp(api, engine, metrics, identity), static app => app.MapHttpApi());
+            api => RegisterHttp(api.AddSingleton(fetches), engine, metrics, identity), static app => app.MapHttpApi());
         await using WebListener? peers = _tls is null ? null : new WebListener(
             new("peer", "--set Peers:Port", PeerAddress, peerConnections) { Tls = tls.Peers }, logs,
-            api => RegisterGrpc(api, engine, metrics, identity), static app => app.MapGrpcService<PeerService>());
+            api => RegisterGrpc(api.AddSingleton(fetches), engine, metrics, identity), static app => app.MapGrpcService<PeerService>());
         BoundListener grpcListener = new(BoundListener.Grpc, "gRPC", await grpc.StartAsync(CancellationToken.None), () => grpc.Connections, tls.Grpc);
         BoundListener httpListener = new(BoundListener.Http, "HTTP", await http.StartAsync(CancellationToken.None), () => http.Connections, tls.Http);
         identity.Listeners =

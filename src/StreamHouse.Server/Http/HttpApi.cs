@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Http.Cluster;
 using StreamHouse.Server.Http.Consume;
@@ -19,8 +20,8 @@ using StreamHouse.Server.Metrics;
 namespace StreamHouse.Server.Http;
 
 /// <summary>
-/// The HTTP API. Its host also registers an <see cref="StreamHouse.Contracts.IBroker"/>, <see cref="FrontEndMetrics"/> and
-/// <see cref="ServerIdentity"/>.
+/// The HTTP API. Its host also registers an <see cref="StreamHouse.Contracts.IBroker"/>, <see cref="FrontEndMetrics"/>,
+/// <see cref="FetchMemory"/> and <see cref="ServerIdentity"/>.
 /// </summary>
 internal static class HttpApi
 {
@@ -32,6 +33,7 @@ internal static class HttpApi
         services.TryAddSingleton<MetricsCollector>();
         services.AddSingleton<ReadinessProbe>();
         services.AddSingleton<RequestBodies>();
+        services.AddSingleton<ResponseMemory>();
         services.AddSingleton<RecordPlacement>();
         services.AddSingleton<ProduceEndpoint>();
         services.AddSingleton<ConsumeEndpoint>();

@@ -10,7 +10,7 @@ public sealed record HttpApiOptions : TlsSettings
     [Range(1024, 64 * 1024 * 1024)]
     public int BodyBytesMax { get; init; } = 16 * 1024 * 1024;
 
-    /// <summary>Maximum size of all produce bodies in memory, in bytes. Further requests get status 429.</summary>
+    /// <summary>Maximum size of all request bodies in memory, in bytes. Further requests get status 429.</summary>
     [Range(1024, 16L * 1024 * 1024 * 1024)]
     public long BodiesBytesMax { get; init; } = 128L * 1024 * 1024;
 

@@ -1,6 +1,7 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Kafka;
+using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Kafka.ApiVersions;
 using StreamHouse.Server.Kafka.Cluster;
 using StreamHouse.Server.Kafka.Configs;
@@ -25,17 +26,18 @@ namespace StreamHouse.Server.Kafka;
 internal static class KafkaFrontEnd
 {
     /// <summary>Creates the listener. <see cref="KafkaListener.Start"/> binds it.</summary>
+    /// <remarks>Without <paramref name="fetchMemory"/>, the listener must be the only front end of its broker.</remarks>
     public static KafkaListener Create(
         IBroker broker, FrontEndMetrics metrics, BackgroundLoops loops, TimeProvider clock, KafkaOptions options, IReadOnlyList<KafkaEndpoint> endpoints,
-        ILoggerFactory logs)
+        ILoggerFactory logs, FetchMemory? fetchMemory = null)
     {
         ILogger log = logs.CreateLogger("StreamHouse.Kafka");
         KafkaMetrics kafkaMetrics = new(metrics, clock);
         KafkaHandlers handlers = new(kafkaMetrics, log);
         handlers.Add(ApiKey.Produce, new ProduceApi(broker, metrics, kafkaMetrics, clock));
         BrokerDirectory directory = new(broker.Cluster, options);
-        FetchApi fetches = new(broker, directory, metrics, kafkaMetrics, clock, options);
-        handlers.Add(ApiKey.Fetch, fetches);
+        fetchMemory ??= new FetchMemory(options.FetchesBytesMax, clock);
+        handlers.Add(ApiKey.Fetch, new FetchApi(broker, directory, fetchMemory, metrics, kafkaMetrics, clock, options));
         handlers.Add(new ApiVersionsHandler(handlers));
         handlers.Add(new MetadataHandler(broker, options, directory));
         handlers.Add(new ListOffsetsHandler(broker));
@@ -49,7 +51,7 @@ internal static class KafkaFrontEnd
         KafkaServices services = new(options, handlers, broker.Buffers, memory, kafkaMetrics, clock, log)
         {
             WaitingMemory = new RequestMemory(options.RequestsBytesMax / 2, FrameAssembler.WholeBytesMax),
-            AreFetchesWaiting = () => fetches.IsContested,
+            AreFetchesWaiting = () => fetchMemory.IsContested,
         };
         return new KafkaListener(endpoints, services, loops);
     }

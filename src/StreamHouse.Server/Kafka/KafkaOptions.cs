@@ -88,7 +88,7 @@ internal sealed record KafkaOptions : TlsSettings, IValidatableObject
     /// <summary>
     /// Maximum memory of the records in all fetch responses that are being read or sent, in bytes. Shared buffers and blocks count once. Each fetch
     /// may exceed its share by the buffers of one batch or by two blocks. Fetches read less as the limit comes nearer and wait at the limit. A fetch
-    /// that waits longer than its client allows returns no records.
+    /// that waits longer than its client allows returns no records. Reads by gRPC and HTTP share this limit.
     /// </summary>
     [Range(typeof(long), "1048576", "68719476736")]
     public long FetchesBytesMax { get; init; } = 128L << 20;

@@ -47,18 +47,16 @@ internal static class UsageSql
         long now = Now(session);
         long first = (now / HourMs) - hours;
         long began = session.Scalar("SELECT applied_at FROM schema_version WHERE version = @version", ("@version", Migrations.WithUsage)) ?? 0;
-        List<(string, TopicUsage, long)> topics = session.Query(
+        List<(string, TopicUsage)> topics = session.Query(
             """
-            SELECT t.name, coalesce(sum(u.puts), 0), coalesce(sum(u.gets), 0), CAST(coalesce(sum(u.crossed), 0) AS bigint),
-                   CAST(coalesce(sum(s.bytes), 0) AS bigint)
+            SELECT t.name, coalesce(sum(u.puts), 0), coalesce(sum(u.gets), 0), CAST(coalesce(sum(u.crossed), 0) AS bigint)
               FROM topics t
               LEFT JOIN (SELECT topic_id, sum(puts) AS puts, sum(gets) AS gets, sum(cross_zone_bytes) AS crossed
                            FROM topic_usage WHERE hour >= @first GROUP BY topic_id) AS u ON u.topic_id = t.id
-              LEFT JOIN (SELECT topic_id, sum(length) AS bytes FROM segments GROUP BY topic_id) AS s ON s.topic_id = t.id AND t.deleted_at IS NULL
              WHERE (@all = 1 OR coalesce(t.agent_group, '') = @group) AND (t.deleted_at IS NULL OR u.topic_id IS NOT NULL)
              GROUP BY t.name ORDER BY t.name
             """,
-            static row => (row.Text(0), new TopicUsage(row.Double(1), row.Double(2), row.Long(3)), row.Long(4)),
+            static row => (row.Text(0), new TopicUsage(row.Double(1), row.Double(2), row.Long(3))),
             ("@first", first), ("@all", agentGroup is null ? 1 : 0), ("@group", agentGroup ?? ""));
         long from = Math.Clamp(began, first * HourMs, now);
         return new UsagePeriod(DateTimeOffset.FromUnixTimeMilliseconds(from), DateTimeOffset.FromUnixTimeMilliseconds(now), topics);

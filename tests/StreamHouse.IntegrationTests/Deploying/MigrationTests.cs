@@ -136,6 +136,30 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
     }
 
     [Fact]
+    public async Task A_failure_between_the_two_databases_never_leaves_both_open()
+    {
+        await using MigrationRig rig = await MigrationRig.CreateAsync(gateway, old.Drained);
+        await FailAtAsync("INSERT");
+        await rig.ShouldBeOpenAsync(source: true, fleet: false);
+        await rig.MigrateAsync();
+        await rig.ShouldBeOpenAsync(source: false, fleet: true);
+
+        await FailAtAsync("DELETE", "--undo");
+        await rig.ShouldBeOpenAsync(source: false, fleet: false);
+        await rig.RefusedAsync("has begun to undo it");
+        await rig.MigrateAsync("--undo");
+        await rig.ShouldBeOpenAsync(source: true, fleet: false);
+
+        // A row in this table closes the server's database.
+        async Task FailAtAsync(string statement, params string[] options)
+        {
+            rig.ChangeSource($"CREATE TRIGGER fault BEFORE {statement} ON schema_version BEGIN SELECT raise(ABORT, 'says the test'); END");
+            await rig.RefusedAsync("says the test", options);
+            rig.ChangeSource("DROP TRIGGER fault");
+        }
+    }
+
+    [Fact]
     public async Task Wrong_copies_are_found_and_an_incomplete_migration_can_be_undone()
     {
         await using MigrationRig rig = await MigrationRig.CreateAsync(gateway, old.Drained);

@@ -5,6 +5,7 @@ using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
@@ -31,6 +32,11 @@ internal sealed class ClusterRig : IAsyncDisposable
 
     public LifecycleOptions Lifecycle { get; init; } = new();
 
+    public TailOptions Tail { get; init; } = new();
+
+    /// <summary>The metrics of all processes together.</summary>
+    public BrokerMetrics Metrics => _metrics;
+
     public static async Task<ClusterRig> StartAsync() =>
         new() { Store = await SqlMetadataStore.OpenInMemoryAsync(TimeProvider.System, CancellationToken.None) };
 
@@ -55,7 +61,7 @@ internal sealed class ClusterRig : IAsyncDisposable
         };
         LocalBroker broker = await LocalBroker.StartSharedAsync(
             ports,
-            EngineRig.Options with { Groups = new GroupOptions { InitialRebalanceDelay = TimeSpan.Zero }, Lifecycle = Lifecycle },
+            EngineRig.Options with { Groups = new GroupOptions { InitialRebalanceDelay = TimeSpan.Zero }, Lifecycle = Lifecycle, Tail = Tail },
             new ClusterMembership
             {
                 AgentId = agent,

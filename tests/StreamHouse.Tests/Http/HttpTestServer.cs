@@ -6,8 +6,10 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts;
+using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Http;
+using StreamHouse.Server.Kafka;
 using StreamHouse.Server.Metrics;
 
 namespace StreamHouse.Tests.Http;
@@ -17,13 +19,18 @@ internal sealed class HttpTestServer : IAsyncDisposable
 {
     private readonly WebListener _listener;
 
-    private HttpTestServer(IBroker broker, HttpApiOptions options)
+    private HttpTestServer(IBroker broker, HttpApiOptions options, Action<IServiceCollection>? register)
     {
         Metrics = new BrokerMetrics();
         _listener = new WebListener(
             new("HTTP", "--http-port", new(IPAddress.Loopback, 0), 1000),
             NullLoggerFactory.Instance,
-            services => services.AddSingleton(broker).AddSingleton(Metrics).AddSingleton(new FrontEndMetrics(Metrics.Meter)).AddSingleton(Identity).AddHttpApi(options),
+            services =>
+            {
+                services.AddSingleton(broker).AddSingleton(Metrics).AddSingleton(new FrontEndMetrics(Metrics.Meter)).AddSingleton(Identity);
+                services.AddSingleton(new FetchMemory(new KafkaOptions().FetchesBytesMax, TimeProvider.System)).AddHttpApi(options);
+                register?.Invoke(services);
+            },
             static app => app.MapHttpApi());
     }
 
@@ -45,9 +52,9 @@ internal sealed class HttpTestServer : IAsyncDisposable
     public T Service<T>()
         where T : notnull => _listener.Services.GetRequiredService<T>();
 
-    public static async Task<HttpTestServer> StartAsync(IBroker broker, HttpApiOptions? options = null)
+    public static async Task<HttpTestServer> StartAsync(IBroker broker, HttpApiOptions? options = null, Action<IServiceCollection>? register = null)
     {
-        var server = new HttpTestServer(broker, options ?? new HttpApiOptions());
+        var server = new HttpTestServer(broker, options ?? new HttpApiOptions(), register);
         IPEndPoint endpoint = await server._listener.StartAsync(CancellationToken.None);
         server.Client.BaseAddress = new Uri($"http://{endpoint}");
         return server;

@@ -1,7 +1,7 @@
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka.Messages;
+using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Kafka;
-using StreamHouse.Server.Kafka.Fetching;
 using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.KafkaListening;
@@ -12,7 +12,7 @@ public sealed class FetchMemoryTests
     private const int LimitBytes = 16 << 20;
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(1);
 
-    private readonly FetchMemory _memory = new(new KafkaOptions { FetchesBytesMax = LimitBytes }, TimeProvider.System);
+    private readonly FetchMemory _memory = new(LimitBytes, TimeProvider.System);
 
     [Fact]
     public async Task Fetches_at_once_never_hold_more_than_the_limit_and_all_are_served()

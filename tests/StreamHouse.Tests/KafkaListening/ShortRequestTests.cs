@@ -5,6 +5,7 @@ using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
+using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Kafka;
 using StreamHouse.Server.Kafka.Connections;
 using StreamHouse.Server.Kafka.Dispatch;
@@ -47,7 +48,8 @@ public sealed class ShortRequestTests : IAsyncLifetime
         _handlers = new KafkaHandlers(kafkaMetrics, NullLogger.Instance);
         _handlers.Add(ApiKey.Produce, new ProduceApi(_engine.Broker, metrics, kafkaMetrics, TimeProvider.System));
         _handlers.Add(ApiKey.Fetch, new FetchApi(
-            _engine.Broker, new BrokerDirectory(_engine.Broker.Cluster, options), metrics, kafkaMetrics, TimeProvider.System, options));
+            _engine.Broker, new BrokerDirectory(_engine.Broker.Cluster, options), new FetchMemory(options.FetchesBytesMax, TimeProvider.System),
+            metrics, kafkaMetrics, TimeProvider.System, options));
         _handlers.Add(new HeartbeatHandler(_engine.Broker.Groups));
         IPEndPoint address = new(IPAddress.Loopback, 9092);
         _client = new KafkaClient(ListenerRig.Loopback("internal"), address, address);

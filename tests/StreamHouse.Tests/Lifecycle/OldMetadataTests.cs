@@ -1,6 +1,8 @@
+using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Segments;
 
 namespace StreamHouse.Tests.Lifecycle;
 
@@ -10,6 +12,7 @@ namespace StreamHouse.Tests.Lifecycle;
 public class OldMetadataTests
 {
     private static readonly TimeSpan Later = TimeSpan.FromHours(2);
+    private static readonly string PauseKey = SegmentKeys.CollectionPaused(SegmentWorld.Cluster);
 
     [Fact]
     public async Task Object_of_an_unknown_topic_stops_everything()
@@ -115,6 +118,33 @@ public class OldMetadataTests
     }
 
     [Fact]
+    public async Task Stop_passes_to_the_next_collector_until_an_operator_ends_it()
+    {
+        await using LifecycleRig rig = await LifecycleRig.StartAsync();
+        Lease lease = await rig.LedAsync();
+        SegmentObject newer = await rig.UploadAsync((lease.Partition, lease.Epoch + 1, 0, 10));
+        await rig.PassAfterAsync(Later);
+        await rig.CommitAsync(await rig.NextEpochAsync(lease), 0, 10);
+        ObjectCollector next = rig.NewCollector();
+
+        await TwoPassesAsync();
+        (next.Halted, rig.Stored(newer)).ShouldBe((true, true));
+        rig.Log.Errors.Last().ShouldContain($"delete the object {PauseKey}");
+
+        await rig.Objects.DeleteAsync(PauseKey, LifecycleRig.Ct);
+        await TwoPassesAsync();
+        (next.Halted, rig.Stored(newer)).ShouldBe((false, false));
+
+        async Task TwoPassesAsync()
+        {
+            await next.RunOnceAsync(LifecycleRig.Ct);
+            rig.Clock.Advance(Later);
+            await next.RunOnceAsync(LifecycleRig.Ct);
+            rig.Clock.Advance(Later);
+        }
+    }
+
+    [Fact]
     public async Task Unreadable_object_is_kept_and_named()
     {
         await using LifecycleRig rig = await LifecycleRig.StartAsync();
@@ -153,13 +183,13 @@ public class OldMetadataTests
 
     private static async Task AssertKeepsAllAsync(LifecycleRig rig, SegmentObject newer, SegmentObject? orphan = null)
     {
-        int stored = rig.Objects.Keys.Count();
+        string[] stored = [.. rig.Objects.Keys.Union([PauseKey])];
         await rig.PassAfterAsync(Later);
         await rig.PassAfterAsync(Later);
 
         rig.Collector.Halted.ShouldBeTrue();
         rig.Collector.MetadataIsOld.ShouldBeTrue();
-        rig.Objects.Keys.Count().ShouldBe(stored);
+        rig.Objects.Keys.ShouldBe(stored, ignoreOrder: true);
         rig.Stored(newer).ShouldBeTrue();
         rig.Log.Errors.ShouldContain(e => e.Contains("this metadata is old", StringComparison.Ordinal));
         if (orphan is not null)

@@ -12,14 +12,13 @@ public abstract class UsageStoreContract : MetadataStoreContract
     public async Task Reports_of_all_processes_add_up_and_repeated_ones_count_once()
     {
         Lease lease = await LedPartitionAsync();
-        await CommitRunAsync(lease, 0, 10, 20);
 
         foreach ((int reporter, int number) in new[] { (1, 1), (1, 1), (2, 1), (1, 2), (1, 1) })
         {
             await ReportAsync(lease.Partition.Topic, reporter, number);
         }
 
-        (await Store.ReadUsageAsync("", 1, Ct)).Topics.ShouldBe([("led", new TopicUsage(3.0 / (1 << 20), 6, 3L << 40), 1000)]);
+        (await Store.ReadUsageAsync("", 1, Ct)).Topics.ShouldBe([("led", new TopicUsage(3.0 / (1 << 20), 6, 3L << 40))]);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Monitoring;
 using StreamHouse.Contracts;
@@ -57,6 +58,55 @@ public sealed class CostTests
         cost.Monthly.CrossZone.ShouldBe(720 * 5, 1e-6);
         cost.Monthly.Storage.ShouldBe(cost.StoredBytes / 2.0, 1e-6);
         (await Should.ThrowAsync<BrokerException>(rig.Broker.Server.MeasureCostAsync(745, Ct))).Message.ShouldContain("from 1 to 744");
+    }
+
+    [Fact]
+    public async Task Clients_cannot_repeat_a_slow_scan_of_the_manifest()
+    {
+        ManualTimeProvider clock = new();
+        await using EngineRig rig = await EngineRig.StartAsync(clock: clock);
+        int scans = 0;
+        rig.Metadata.OnCall = call =>
+        {
+            if (call is nameof(IManifestStore.ReadSliceBytesAsync) or nameof(IManifestStore.MeasureObjectsAsync))
+            {
+                scans++;
+                clock.Advance(TimeSpan.FromSeconds(1));
+            }
+        };
+
+        await AskAsync(hours: 1);
+        await AskAsync(hours: 2);
+        scans.ShouldBe(3);
+
+        clock.Advance(TimeSpan.FromSeconds(10));
+        await AskAsync(hours: 1);
+        scans.ShouldBe(6);
+
+        async Task AskAsync(int hours)
+        {
+            await rig.Broker.Server.MeasureCostAsync(hours, Ct);
+            await rig.Broker.Server.MeasureUsageAsync(Ct);
+            await rig.Broker.Partitions.ReadTieredBytesAsync(Ct);
+        }
+    }
+
+    [Fact]
+    public async Task Concurrent_callers_share_a_scan_but_a_fast_or_failed_one_is_not_reused()
+    {
+        List<TaskCompletionSource<int>> runs = [];
+        SharedScan<int> scan = new(_ => { runs.Add(new()); return runs[^1].Task; }, new ManualTimeProvider());
+
+        Task<int>[] both = [scan.ReadAsync(Ct), scan.ReadAsync(Ct)];
+        runs.ShouldHaveSingleItem().SetResult(7);
+        (await Task.WhenAll(both)).ShouldBe([7, 7]);
+
+        Task<int> failing = scan.ReadAsync(Ct);
+        runs[1].SetException(new IOException());
+        await Should.ThrowAsync<IOException>(failing);
+        Task<int> next = scan.ReadAsync(Ct);
+        runs[2].SetResult(8);
+        (await next).ShouldBe(8);
     }
 
     [Theory]

@@ -7,10 +7,12 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts;
+using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Grpc;
 using StreamHouse.Server.Grpc.Consuming;
 using StreamHouse.Server.Grpc.Producing;
 using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Kafka;
 using StreamHouse.Server.Metrics;
 
 namespace StreamHouse.Tests.Rpc;
@@ -43,6 +45,7 @@ internal sealed class GrpcTestServer : IAsyncDisposable
         {
             services.AddSingleton(broker).AddSingleton(new FrontEndMetrics(new BrokerMetrics().Meter)).AddSingleton(new ServerIdentity("data"))
             .AddSingleton(new ProduceOptions()).AddSingleton(new ConsumeOptions()).AddGrpcApi(options ?? new GrpcOptions());
+            services.AddSingleton(new FetchMemory(new KafkaOptions().FetchesBytesMax, TimeProvider.System));
             register?.Invoke(services);
         },
         app =>

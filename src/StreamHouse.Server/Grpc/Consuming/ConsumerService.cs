@@ -6,6 +6,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Rpc.Wire;
+using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Grpc.Errors;
 using StreamHouse.Server.Metrics;
 using FetchRequest = StreamHouse.Rpc.V1.FetchRequest;
@@ -18,7 +19,7 @@ namespace StreamHouse.Server.Grpc.Consuming;
 /// </summary>
 [BindServiceMethod(typeof(Rpc.V1.ConsumerService), "")]
 internal sealed class ConsumerService(
-    IBroker broker, FrontEndMetrics metrics, TimeProvider clock, ConsumeOptions options, IHostApplicationLifetime lifetime)
+    IBroker broker, FrontEndMetrics metrics, TimeProvider clock, ConsumeOptions options, ResponseMemory memory, IHostApplicationLifetime lifetime)
     : IServiceMethodProvider<ConsumerService>
 {
     /// <inheritdoc/>
@@ -46,12 +47,15 @@ internal sealed class ConsumerService(
             new StreamHouse.Contracts.Partitions.FetchRequest([partition], Math.Min(request.MinBytes, bytesMax), bytesMax,
                 wait < options.WaitMax ? wait : options.WaitMax)
             {
+                Budget = memory,
                 Consistency = ConsistencyLevels.FromWire(request.Consistency),
             },
             context);
         // The answer is written after this method returns, so release the buffers at the end of the request.
-        context.GetHttpContext().Response.RegisterForDispose(result);
+        HttpContext http = context.GetHttpContext();
+        http.Response.RegisterForDispose(result);
         PartitionFetch fetched = result.Partitions[0];
+        http.Response.RegisterForDispose(memory.Hold(fetched.Bytes, http));
         metrics.FetchAnswered(FrontEnd.Grpc, fetched.Error, clock.GetElapsedTime(arrived));
         if (fetched.Error != BrokerErrorCode.None)
         {
@@ -81,7 +85,8 @@ internal sealed class ConsumerService(
         {
             // The headers tell the client that the subscription is accepted. The first message may take until the first heartbeat.
             await context.WriteResponseHeadersAsync(Metadata.Empty);
-            Subscription subscription = new(broker, metrics, clock, topic, BytesMax(request.MaxBytes), heartbeat, new(responses, context));
+            Subscription subscription = new(
+                broker, metrics, clock, memory, context.GetHttpContext(), topic, BytesMax(request.MaxBytes), heartbeat, new(responses, context));
             await subscription.RunAsync(request, end.Token);
         }
         catch (OperationCanceledException) when (EndedByServer(context))

@@ -3,6 +3,7 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Grpc.Errors;
 using StreamHouse.Server.Metrics;
 using FetchRequest = StreamHouse.Contracts.Partitions.FetchRequest;
@@ -15,8 +16,8 @@ namespace StreamHouse.Server.Grpc.Consuming;
 /// loop while the client does not read; nothing is read ahead.
 /// </summary>
 internal sealed class Subscription(
-    IBroker broker, FrontEndMetrics metrics, TimeProvider clock, TopicDescription topic, int bytesMax, TimeSpan heartbeat,
-    ResponseBuffer<WithBatches<SubscribeResponse>> responses)
+    IBroker broker, FrontEndMetrics metrics, TimeProvider clock, ResponseMemory memory, HttpContext call, TopicDescription topic, int bytesMax,
+    TimeSpan heartbeat, ResponseBuffer<WithBatches<SubscribeResponse>> responses)
 {
     private const int FlushBytes = 256 * 1024;
 
@@ -39,13 +40,16 @@ internal sealed class Subscription(
             }
             long began = clock.GetTimestamp();
             TimeSpan wait = _errors.Count > 0 ? TimeSpan.Zero : heartbeat;
-            using FetchResult result = await broker.Partitions.FetchAsync(new FetchRequest([.. _followed], BytesMin: 1, bytesMax, wait), ct);
+            FetchRequest next = new([.. _followed], BytesMin: 1, bytesMax, wait) { Budget = memory };
+            using FetchResult result = await broker.Partitions.FetchAsync(next, ct);
+            using IDisposable copy = memory.Hold(result.Partitions.Sum(static p => (long)p.Bytes), call);
             bool sent = await SendAsync(result, began);
             if (!sent)
             {
                 await responses.AddAsync(new(new SubscribeResponse { Heartbeat = true }, []));
                 FollowNewPartitions();
             }
+            result.ReleaseBuffers();
             await responses.FlushAsync();
             ct.ThrowIfCancellationRequested();
         }

@@ -3,6 +3,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Server.Grpc.Errors;
+using StreamHouse.Server.Grpc.Limits;
 using StreamHouse.Server.Metrics;
 
 namespace StreamHouse.Server.Grpc.Producing;
@@ -12,7 +13,7 @@ namespace StreamHouse.Server.Grpc.Producing;
 /// available answers together.
 /// </summary>
 internal sealed class ProduceStream(
-    IBroker broker, FrontEndMetrics metrics, TimeProvider clock, ProduceOptions options, string clientZone,
+    IBroker broker, FrontEndMetrics metrics, TimeProvider clock, ProduceOptions options, DecodedRequests decoded, string clientZone,
     IAsyncStreamReader<IncomingProduce> requests, ResponseBuffer<ProduceStreamResponse> responses)
 {
     private const int FlushBytes = 32 * 1024;
@@ -53,23 +54,27 @@ internal sealed class ProduceStream(
             using IncomingProduce request = unclaimed.Claim(requests.Current);
             long arrived = clock.GetTimestamp();
             ProduceRequest message = request.Message;
-            await LearnAsync(message.Topic, TopicLookup.IdOf(message.TopicId));
+            await LearnAsync(request);
             Task<AppendResult> append = appender.Append(request, out int bytes);
             _pending.Add(new PendingAnswer(request.Correlation, append, bytes, arrived, message.Topic, message.Partition, message.Acks));
+
+            // The gRPC library keeps the request until the next one arrives.
+            message.ClearPayload();
         }
     }
 
     // A topic that does not exist must not hold up the other topics of the stream each time.
-    private async ValueTask LearnAsync(string name, Guid id)
+    private async ValueTask LearnAsync(IncomingProduce request)
     {
-        (string, Guid) topic = (name, id);
+        (string Name, Guid Id) topic = (request.Message.Topic, TopicLookup.IdOf(request.Message.TopicId));
         if (topic == _unknown && clock.GetElapsedTime(_unknownSince) < UnknownFor)
         {
             return;
         }
-        ValueTask learning = broker.LearnAsync(name, id);
+        ValueTask learning = broker.LearnAsync(topic.Name, topic.Id);
         if (!learning.IsCompletedSuccessfully)
         {
+            using DecodedRequests.Held held = decoded.Hold(request.Message, request.Batch?.Length ?? 0);
             await learning;
             (_unknown, _unknownSince) = (topic, clock.GetTimestamp());
         }

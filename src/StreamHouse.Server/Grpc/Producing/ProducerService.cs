@@ -7,6 +7,7 @@ using StreamHouse.Rpc.V1;
 using StreamHouse.Rpc.Wire;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Grpc.Errors;
+using StreamHouse.Server.Grpc.Limits;
 using StreamHouse.Server.Metrics;
 using StreamHouse.Server.Telemetry;
 
@@ -18,7 +19,7 @@ namespace StreamHouse.Server.Grpc.Producing;
 /// </summary>
 [BindServiceMethod(typeof(Rpc.V1.ProducerService), "")]
 internal sealed class ProducerService(
-    IBroker broker, FrontEndMetrics metrics, TimeProvider clock, ProduceOptions options, IHostApplicationLifetime lifetime)
+    IBroker broker, FrontEndMetrics metrics, TimeProvider clock, ProduceOptions options, DecodedRequests decoded, IHostApplicationLifetime lifetime)
     : IServiceMethodProvider<ProducerService>
 {
     /// <inheritdoc/>
@@ -46,7 +47,11 @@ internal sealed class ProducerService(
     private async Task<ProduceResponse> ProduceAsync(ProduceRequest request, ServerCallContext context)
     {
         long arrived = clock.GetTimestamp();
-        await broker.LearnAsync(request.Topic, TopicLookup.IdOf(request.TopicId));
+        ValueTask learning = broker.LearnAsync(request.Topic, TopicLookup.IdOf(request.TopicId));
+        using (learning.IsCompleted ? default : decoded.Hold(request))
+        {
+            await learning;
+        }
         Task<AppendResult> append;
         using (IncomingProduce incoming = IncomingProduce.Copy(request, broker.Buffers))
         {
@@ -54,6 +59,9 @@ internal sealed class ProducerService(
             using Appender appender = new(broker, clock, zone) { TraceContext = RequestTraces.HeadersOfCaller() };
             append = appender.Append(incoming, out _);
         }
+
+        // The engine has its own copy of the records, and counts it.
+        request.ClearPayload();
         AppendResult result = append.IsCompleted ? await append : await append.WaitAsync(context.CancellationToken);
         metrics.ProduceAnswered(FrontEnd.Grpc, result.Error, clock.GetElapsedTime(arrived));
         return result.Error == BrokerErrorCode.None
@@ -70,7 +78,7 @@ internal sealed class ProducerService(
             // A client may wait for the headers before it sends its first request.
             await context.WriteResponseHeadersAsync(Metadata.Empty);
             string zone = ClientZone.Of(context.GetHttpContext().Request);
-            await new ProduceStream(broker, metrics, clock, options, zone, requests, new ResponseBuffer<ProduceStreamResponse>(responses, context))
+            await new ProduceStream(broker, metrics, clock, options, decoded, zone, requests, new(responses, context))
                 .RunAsync(lifetime.ApplicationStopping);
         }
         finally

@@ -6,6 +6,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
+using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Http.Requests;
 using StreamHouse.Server.Metrics;
 
@@ -13,7 +14,7 @@ namespace StreamHouse.Server.Http.Consume;
 
 /// <summary><c>GET /v1/topics/{topic}/partitions/{partition}/records</c>.</summary>
 internal sealed class ConsumeEndpoint(
-    IBroker broker, HttpApiOptions options, FrontEndMetrics metrics, TimeProvider clock, IHostApplicationLifetime lifetime)
+    IBroker broker, HttpApiOptions options, ResponseMemory memory, FrontEndMetrics metrics, TimeProvider clock, IHostApplicationLifetime lifetime)
 {
     private const int LimitDefault = 100;
     private const int BytesDefault = 1024 * 1024;
@@ -53,24 +54,25 @@ internal sealed class ConsumeEndpoint(
             using var answer = new PooledWriter();
             bool raw = WantsRaw(context.Request);
             RawSink rawSink = new(context.Response, answer);
-            using (FetchResult result = await FetchAsync(partition, offset, bytesMax, wait, start.Consistency, ending.Token))
+            using FetchResult result = await FetchAsync(partition, offset, bytesMax, wait, start.Consistency, ending.Token);
+            PartitionFetch fetch = result.Partitions[0];
+            if (fetch.Error != BrokerErrorCode.None)
             {
-                PartitionFetch fetch = result.Partitions[0];
-                if (fetch.Error != BrokerErrorCode.None)
-                {
-                    throw new BrokerException(fetch.Error, fetch.Message ?? $"Partition {partitionNumber} of '{topic}' cannot be read.") { Partition = partition };
-                }
-                if (raw)
-                {
-                    using var reader = new RecordBatchReader(broker.Server.Limits.DecompressedBatchBytesMax);
-                    FetchedRecords.ReadInto(fetch, offset, reader, rawSink);
-                }
-                else
-                {
-                    WriteJson(answer, topic, fetch, offset, limit, encodings);
-                }
+                throw new BrokerException(fetch.Error, fetch.Message ?? $"Partition {partitionNumber} of '{topic}' cannot be read.") { Partition = partition };
             }
+            if (raw)
+            {
+                using var reader = new RecordBatchReader(broker.Server.Limits.DecompressedBatchBytesMax);
+                FetchedRecords.ReadInto(fetch, offset, reader, rawSink);
+            }
+            else
+            {
+                WriteJson(answer, topic, fetch, offset, limit, encodings);
+            }
+
             // The broker's buffers are released before the response is sent, so that a slow client does not hold them.
+            using IDisposable copies = memory.Hold(answer.BytesWhileSent, context);
+            result.Dispose();
             code = BrokerErrorCode.None;
             await SendAsync(context, answer, raw, rawSink.Found);
         }
@@ -88,7 +90,11 @@ internal sealed class ConsumeEndpoint(
     private async Task<FetchResult> FetchAsync(
         TopicPartition partition, long offset, int bytesMax, TimeSpan wait, ReadConsistency consistency, CancellationToken ct)
     {
-        FetchRequest request = new([new FetchPartition(partition, offset, bytesMax)], 1, bytesMax, wait) { Consistency = consistency };
+        FetchRequest request = new([new FetchPartition(partition, offset, bytesMax)], 1, bytesMax, wait)
+        {
+            Consistency = consistency,
+            Budget = memory,
+        };
         try
         {
             return await broker.Partitions.FetchAsync(request, ct);
@@ -107,7 +113,7 @@ internal sealed class ConsumeEndpoint(
         json.WriteString("topic"u8, topic);
         json.WriteNumber("partition"u8, fetch.Partition.Partition);
         json.WriteStartArray("records"u8);
-        long next = FetchedRecords.ReadInto(fetch, offset, reader, new JsonSink(json, limit, encodings));
+        long next = FetchedRecords.ReadInto(fetch, offset, reader, new JsonSink(json, limit, options.FetchBytesMax, encodings));
         json.WriteEndArray();
         json.WriteNumber("nextOffset"u8, next);
         json.WriteNumber("highWatermark"u8, fetch.HighWatermark);
@@ -130,14 +136,16 @@ internal sealed class ConsumeEndpoint(
     private static bool WantsRaw(HttpRequest request) =>
         request.Headers.Accept.Any(a => a?.Contains(MediaTypeNames.Application.Octet, StringComparison.OrdinalIgnoreCase) == true);
 
-    private sealed class JsonSink(Utf8JsonWriter json, int limit, FieldEncodings encodings) : IRecordSink
+    private sealed class JsonSink(Utf8JsonWriter json, int limit, int bytesMax, FieldEncodings encodings) : IRecordSink
     {
         private int _taken;
 
         public bool Take(in Record record)
         {
             RecordJson.Write(json, record, encodings);
-            return ++_taken < limit;
+
+            // Compressed batches can be a thousand times smaller than their records.
+            return ++_taken < limit && json.BytesCommitted + json.BytesPending < bytesMax;
         }
     }
 

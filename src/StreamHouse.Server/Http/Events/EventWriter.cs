@@ -9,6 +9,9 @@ namespace StreamHouse.Server.Http.Events;
 /// <summary>Writes server-sent events: one for each record, and events of the stream itself such as gaps and errors.</summary>
 internal sealed class EventWriter(EventPositions positions, FieldEncodings encodings) : IRecordSink, IDisposable
 {
+    // Compressed batches can be a thousand times smaller than their records.
+    private const int FullBytes = 1 << 20;
+
     private readonly PooledWriter _output = new(64 * 1024);
     private readonly PooledWriter _line = new();
     private readonly Utf8JsonWriter _json = new(Stream.Null, RecordJson.Options);
@@ -16,6 +19,12 @@ internal sealed class EventWriter(EventPositions positions, FieldEncodings encod
 
     /// <summary>Bytes to send.</summary>
     public ReadOnlyMemory<byte> Pending => _output.Written;
+
+    /// <summary>Whether the pending events must be sent before more records are written.</summary>
+    public bool IsFull => _output.Length >= FullBytes;
+
+    /// <inheritdoc cref="PooledWriter.BytesWhileSent"/>
+    public long BytesWhileSent => _output.BytesWhileSent;
 
     public void Sent() => _output.Clear();
 
@@ -35,7 +44,7 @@ internal sealed class EventWriter(EventPositions positions, FieldEncodings encod
         line.Replace((byte)'\n', (byte)' ');
         line.Replace((byte)'\r', (byte)' ');
         WriteEvent(null, line);
-        return true;
+        return !IsFull;
     }
 
     /// <summary>Writes an event with the current positions as its id. Events of records have no kind.</summary>

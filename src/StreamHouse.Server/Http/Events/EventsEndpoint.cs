@@ -3,6 +3,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
+using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Http.Consume;
@@ -23,7 +24,8 @@ internal sealed record EventElsewhere(IReadOnlyList<PartitionElsewhere> Partitio
 internal sealed record PartitionElsewhere(int Partition, string Leader);
 
 /// <summary><c>GET /v1/topics/{topic}/events</c>: follows a topic with server-sent events.</summary>
-internal sealed class EventsEndpoint(IBroker broker, HttpApiOptions options, EventStreams streams, IHostApplicationLifetime lifetime)
+internal sealed class EventsEndpoint(
+    IBroker broker, HttpApiOptions options, EventStreams streams, ResponseMemory memory, IHostApplicationLifetime lifetime)
 {
     public static void Map(RouteGroupBuilder api) =>
         api.MapGet("/topics/{topic}/events", HandleAsync)
@@ -108,17 +110,30 @@ internal sealed class EventsEndpoint(IBroker broker, HttpApiOptions options, Eve
         bool goesOn = positions.Followed.Count > 0;
         while (goesOn)
         {
-            using (FetchResult result = await broker.Partitions.FetchAsync(RequestFor(topic, positions), ct))
-            {
-                goesOn = Write(context, result, positions, events, reader);
-            }
-
-            // Release the broker's buffers before sending, so that a slow client does not hold them.
+            using FetchResult? result = await TryFetchAsync(RequestFor(topic, positions), ct);
+            goesOn = result is null || Write(context, result, positions, events, reader);
             if (events.Pending.IsEmpty)
             {
                 events.WriteHeartbeat();
             }
+
+            // Release the broker's buffers before sending, so that a slow client does not hold them.
+            using IDisposable copies = memory.Hold(events.BytesWhileSent, context);
+            result?.Dispose();
             await SendAsync(context, events, ct);
+        }
+    }
+
+    // Returns null if no memory became free. The stream then sends a heartbeat, and waits again.
+    private async Task<FetchResult?> TryFetchAsync(FetchRequest request, CancellationToken ct)
+    {
+        try
+        {
+            return await broker.Partitions.FetchAsync(request, ct);
+        }
+        catch (BrokerException e) when (e.Code == BrokerErrorCode.Overloaded)
+        {
+            return null;
         }
     }
 
@@ -130,7 +145,7 @@ internal sealed class EventsEndpoint(IBroker broker, HttpApiOptions options, Eve
             int index = positions.Followed[i];
             wanted[i] = new FetchPartition(new TopicPartition(topic.Id, positions.Partition(index)), positions[index], options.EventFetchBytesMax);
         }
-        return new FetchRequest(wanted, 1, options.EventFetchBytesMax, options.EventHeartbeatInterval);
+        return new FetchRequest(wanted, 1, options.EventFetchBytesMax, options.EventHeartbeatInterval) { Budget = memory };
     }
 
     // Returns false when the stream must end.
@@ -155,6 +170,10 @@ internal sealed class EventsEndpoint(IBroker broker, HttpApiOptions options, Eve
             {
                 WriteError(context, fetch.Error, fetch.Message ?? $"Partition {positions.Partition(index)} cannot be read.", fetch.Partition, events);
                 return false;
+            }
+            if (events.IsFull)
+            {
+                continue;
             }
             try
             {

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using StreamHouse.Contracts;
@@ -17,9 +18,14 @@ internal static class JsonBody
         {
             throw new BadHttpRequestException(ProblemMiddleware.UnsupportedType, StatusCodes.Status415UnsupportedMediaType);
         }
+
+        // The body counts until the request ends, in place of the objects that are made from it.
+        RequestBody body = await context.RequestServices.GetRequiredService<RequestBodies>().ReadAsync(context);
+        context.Response.RegisterForDispose(body);
+        ReadOnlyMemory<byte> json = body.Bytes.Span.StartsWith(Encoding.UTF8.Preamble) ? body.Bytes[Encoding.UTF8.Preamble.Length..] : body.Bytes;
         try
         {
-            return await JsonSerializer.DeserializeAsync(context.Request.Body, type, context.RequestAborted)
+            return JsonSerializer.Deserialize(json.Span, type)
                 ?? throw new BrokerException(BrokerErrorCode.InvalidRequest, "The body is null. It must be a JSON object.");
         }
         catch (JsonException e)

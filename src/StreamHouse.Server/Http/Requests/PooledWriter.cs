@@ -15,6 +15,9 @@ internal sealed class PooledWriter(int initialBytes = 4096) : IBufferWriter<byte
 
     public int Length => _length;
 
+    /// <summary>The memory of the buffer, and of the copy that Kestrel makes to send it.</summary>
+    public long BytesWhileSent => (long)_array.Length + _length;
+
     public void Clear() => _length = 0;
 
     public void Advance(int count) => _length += count;

@@ -18,7 +18,7 @@ internal sealed class RequestBodies(HttpApiOptions options)
     public async Task<RequestBody> ReadAsync(HttpContext context)
     {
         PipeReader reader = context.Request.BodyReader;
-        var body = new RequestBody(this, (int)Math.Clamp(context.Request.ContentLength ?? 0, 1024, options.BodyBytesMax));
+        var body = new RequestBody(this, ReserveDeclared(context.Request));
         try
         {
             while (true)
@@ -48,6 +48,23 @@ internal sealed class RequestBodies(HttpApiOptions options)
 
     internal void Return(int bytes) => Interlocked.Add(ref _bytes, -bytes);
 
+    // A buffer of the declared size saves copies. But headers cost a client nothing, so they can claim only half of the memory.
+    private int ReserveDeclared(HttpRequest request)
+    {
+        int declared = (int)Math.Min(request.ContentLength ?? 0, options.BodyBytesMax);
+        return TryReserve(declared, options.BodiesBytesMax / 2) ? declared : 0;
+    }
+
+    private bool TryReserve(long bytes, long bytesMax)
+    {
+        if (Interlocked.Add(ref _bytes, bytes) <= bytesMax)
+        {
+            return true;
+        }
+        Interlocked.Add(ref _bytes, -bytes);
+        return false;
+    }
+
     private void Take(RequestBody body, in ReadOnlySequence<byte> bytes)
     {
         // Kestrel enforces the same limit. This check also covers other hosts, such as tests.
@@ -55,9 +72,8 @@ internal sealed class RequestBodies(HttpApiOptions options)
         {
             throw new BadHttpRequestException("The request body is too large.", StatusCodes.Status413PayloadTooLarge);
         }
-        if (Interlocked.Add(ref _bytes, bytes.Length) > options.BodiesBytesMax)
+        if (body.Length + bytes.Length - body.CountedBytes is > 0 and var more && !TryReserve(more, options.BodiesBytesMax))
         {
-            Interlocked.Add(ref _bytes, -bytes.Length);
             throw new BrokerException(BrokerErrorCode.Overloaded, "Other request bodies use up the memory (Http:BodiesBytesMax). Try again shortly.");
         }
         body.Append(bytes);
@@ -65,13 +81,16 @@ internal sealed class RequestBodies(HttpApiOptions options)
 }
 
 /// <summary>One request's body.</summary>
-internal sealed class RequestBody(RequestBodies owner, int expectedBytes) : IDisposable
+internal sealed class RequestBody(RequestBodies owner, int reservedBytes) : IDisposable
 {
-    private readonly PooledWriter _bytes = new(expectedBytes);
+    private readonly PooledWriter _bytes = new(Math.Max(reservedBytes, 1024));
 
     public ReadOnlyMemory<byte> Bytes => _bytes.Written;
 
     public int Length => _bytes.Length;
+
+    /// <summary>The bytes that count towards the limit of all bodies.</summary>
+    public int CountedBytes => Math.Max(reservedBytes, Length);
 
     public void Append(in ReadOnlySequence<byte> bytes)
     {
@@ -83,7 +102,7 @@ internal sealed class RequestBody(RequestBodies owner, int expectedBytes) : IDis
 
     public void Dispose()
     {
-        owner.Return(_bytes.Length);
+        owner.Return(CountedBytes);
         _bytes.Dispose();
     }
 }

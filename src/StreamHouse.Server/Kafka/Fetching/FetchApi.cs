@@ -4,6 +4,7 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Fetch;
+using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Kafka.Connections;
 using StreamHouse.Server.Kafka.Dispatch;
@@ -15,7 +16,8 @@ namespace StreamHouse.Server.Kafka.Fetching;
 
 /// <summary>Serves Fetch. The broker reads and waits; the records are sent from its buffers without a copy.</summary>
 internal sealed class FetchApi(
-    IBroker broker, BrokerDirectory directory, FrontEndMetrics frontEndMetrics, KafkaMetrics metrics, TimeProvider clock, KafkaOptions options) : KafkaApi
+    IBroker broker, BrokerDirectory directory, FetchMemory memory, FrontEndMetrics frontEndMetrics, KafkaMetrics metrics, TimeProvider clock,
+    KafkaOptions options) : KafkaApi
 {
     private const short TopicIdVersionMin = 13;
 
@@ -23,11 +25,7 @@ internal sealed class FetchApi(
     private const int ShortPartitionsMax = 32;
 
     private readonly ConcurrentBag<FetchRequestView> _views = [];
-    private readonly FetchServices _services = new(
-        new FetchSessions(options, clock), new FetchMemory(options, clock), new FetchFrames(), frontEndMetrics, metrics, clock);
-
-    /// <summary>Whether a fetch waits for memory.</summary>
-    public bool IsContested => _services.Memory.IsContested;
+    private readonly FetchServices _services = new(new FetchSessions(options, clock), memory, new FetchFrames(), frontEndMetrics, metrics, clock);
 
     public override PendingReply Begin(in RequestFrame frame) => Begin(frame, mustBeShort: false)!;
 
@@ -91,6 +89,7 @@ internal sealed class FetchApi(
         {
             Budget = _services.Memory,
             ReadsAsFollower = isFromThisZone,
+            IsPolled = true,
         };
         if (EventLoop.IsCurrent)
         {

@@ -1,12 +1,12 @@
 using StreamHouse.Contracts.Partitions;
 
-namespace StreamHouse.Server.Kafka.Fetching;
+namespace StreamHouse.Server.Budgets;
 
 /// <summary>
-/// Limits the memory of all fetch answers that are being read or sent. The closer it is to the limit, the less a fetch may read. At the limit fetches
-/// wait in a queue. If no memory is free by the end of a client's wait, its answer has no records.
+/// Limits the memory of the fetch answers of all front ends that are being read or sent. The closer it is to the limit, the less a fetch may read. At
+/// the limit fetches wait in a queue. If no memory is free by the end of a client's wait, its answer has no records.
 /// </summary>
-internal sealed class FetchMemory(KafkaOptions options, TimeProvider clock) : IFetchBudget
+internal sealed class FetchMemory(long limitBytes, TimeProvider clock) : IFetchBudget
 {
     // A fetch may reserve at most this fraction of the free memory, so that others find some, too.
     private const int Share = 8;
@@ -19,7 +19,7 @@ internal sealed class FetchMemory(KafkaOptions options, TimeProvider clock) : IF
 
     private readonly Lock _gate = new();
     private readonly LinkedList<Claim> _waiting = [];
-    private readonly int _reservedMin = (int)Math.Min(options.FetchesBytesMax, BatchBytes);
+    private readonly int _reservedMin = (int)Math.Min(limitBytes, BatchBytes);
     private long _held;
 
     /// <summary>Bytes reserved or held.</summary>
@@ -67,12 +67,12 @@ internal sealed class FetchMemory(KafkaOptions options, TimeProvider clock) : IF
     }
 
     // A single fetch may always read.
-    private bool HasRoom => _held <= 0 || _held + _reservedMin <= options.FetchesBytesMax;
+    private bool HasRoom => _held <= 0 || _held + _reservedMin <= limitBytes;
 
     private int Grant(int bytesMax)
     {
-        long share = Math.Min(bytesMax, (options.FetchesBytesMax - _held) / Share);
-        int granted = (int)Math.Max(_reservedMin, Math.Min(share, options.FetchBytesMax));
+        long share = Math.Min(bytesMax, (limitBytes - _held) / Share);
+        int granted = (int)Math.Max(_reservedMin, share);
         _held += granted;
         return granted;
     }
