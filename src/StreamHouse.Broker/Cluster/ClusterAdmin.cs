@@ -48,7 +48,9 @@ internal sealed class ClusterAdmin(
         {
             throw new BrokerException(BrokerErrorCode.UnknownPartition, $"The topic has no partition {partition.Partition}.");
         }
-        if (agentId is not null)
+
+        // A client repeats a move that has timed out. That move stays in force, so a refusal would now be wrong.
+        if (agentId is not null && view.FindLease(partition)?.PreferredAgent != agentId)
         {
             ThrowIfCannotLead(view, agentId);
         }
@@ -101,8 +103,9 @@ internal sealed class ClusterAdmin(
         }
         if (node.IsDraining || Assignment.IsCutOff(view, node))
         {
-            AgentState state = node.IsDraining ? AgentState.Draining : AgentState.Unreachable;
-            throw new BrokerException(BrokerErrorCode.InvalidRequest, $"Agent '{agentId}' cannot take partitions. Its state is: {state}.");
+            string reason = node.IsDraining
+                ? "it is draining. Undo the drain or mend its fault" : "the other servers cannot reach it. Check the network";
+            throw new BrokerException(BrokerErrorCode.InvalidRequest, $"Agent '{agentId}' cannot take partitions, because {reason}.");
         }
     }
 
@@ -122,8 +125,8 @@ internal sealed class ClusterAdmin(
             {
                 throw new BrokerException(
                     BrokerErrorCode.TimedOut,
-                    $"{topic.Name}/{partition.Partition} has not moved to agent '{wanted}' yet. It moves as soon as {leader?.Describe() ?? "its last leader"} has "
-                    + "stored its last records.");
+                    $"{topic.Name}/{partition.Partition} has not moved to agent '{wanted}' yet. The move stays in force. It happens when that agent can "
+                    + $"take partitions, and {leader?.Describe() ?? "the last leader"} has stored its last records.");
             }
             await Task.Delay(LookInterval, clock, ct);
         }

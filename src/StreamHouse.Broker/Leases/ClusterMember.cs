@@ -202,10 +202,14 @@ internal sealed class ClusterMember : IAsyncDisposable
     {
         ClusterChanges changes = await _cluster.ReadAsync();
         Guid me = _leadership.Incarnation;
-        if (changes.HasExpiredSessions && await _ports.Metadata.EndExpiredSessionsAsync(me, _options.SessionTimeToLive, ct) is > 0 and int ended)
+        ClusterView before = _cluster.View;
+        if (changes.HasExpiredSessions && await _ports.Metadata.EndExpiredSessionsAsync(me, _options.SessionTimeToLive, ct) > 0)
         {
-            Log.ExpiredEnded(_logger, ended);
             await _cluster.ReadAsync();
+            foreach (ClusterNode ended in before.Nodes.Where(node => _cluster.View.Nodes.All(n => n.AgentId != node.AgentId)))
+            {
+                Log.ExpiredEnded(_logger, ended.Describe());
+            }
         }
         _peers?.Follow(_cluster.View, me);
         await _admin.ExclusivelyAsync(() => _leases.TakeAsync(ct));

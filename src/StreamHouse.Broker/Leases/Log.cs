@@ -25,6 +25,6 @@ internal static partial class Log
         Message = "Agent {Agent} has not taken {Partitions} partitions in time, so they come back. Check whether that server responds")]
     public static partial void NotTaken(ILogger logger, int partitions, string agent);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Ended {Sessions} expired sessions. Other servers take over their partitions")]
-    public static partial void ExpiredEnded(ILogger logger, int sessions);
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The session of {Process} has expired and is ended. Other servers take over its partitions")]
+    public static partial void ExpiredEnded(ILogger logger, string process);
 }

@@ -174,6 +174,11 @@ internal static class ClusterOutput
             Output.Text(terminal, "The partitions are spread evenly. None moves.\n");
             return;
         }
+        if (moves.All(static move => string.IsNullOrEmpty(move.To)))
+        {
+            Output.Text(terminal, "No agent can take partitions, so none moves. Start an agent, or undo a drain.\n");
+            return;
+        }
         Output.Table(terminal, ["TOPIC", ">PARTITION", "FROM", "TO"], moves.Select(move => new[]
         {
             move.Partition.Topic, Text(move.Partition.Partition), move.From ?? "none", move.To ?? "none",

@@ -145,6 +145,10 @@ internal sealed class ListenerTls
         {
             throw new InvalidDataException($"The certificate '{_files.Certificate}' is valid from {from:u} to {until:u}, not now. Renew it.");
         }
+        if (CertificateFitness.FindFault(certificate, isClientToo: _section == PeersSection) is { } fault)
+        {
+            throw new InvalidDataException($"The certificate '{_files.Certificate}' {fault}.");
+        }
         if (_section != PeersSection)
         {
             return read;

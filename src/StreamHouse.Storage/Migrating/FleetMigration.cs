@@ -1,3 +1,4 @@
+using Amazon.S3;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Storage.Metadata;
@@ -33,6 +34,7 @@ public static class FleetMigration
         using var closing = (IDisposable)objects;
         using S3ObjectStore bucket = Open(options.Bucket);
         await source.CheckObjectsAsync(objects, total.ClusterId, ct);
+        await ThrowIfMissingAsync(bucket, ct);
         bool isClaimed = await CheckBucketAsync(bucket, mark, options.AllowOtherClusters, ct);
         if (options.IsDryRun)
         {
@@ -92,6 +94,21 @@ public static class FleetMigration
         if (!isAbandoned && fleet.Scalar("SELECT 1 FROM cluster") is not null)
         {
             throw DatabaseInUse(fleet);
+        }
+    }
+
+    // The store's own message advises to start a server, which would create a new cluster in the fleet's database.
+    private static async Task ThrowIfMissingAsync(S3ObjectStore bucket, CancellationToken ct)
+    {
+        try
+        {
+            await bucket.ListAsync("", null, 1, ct);
+        }
+        catch (ObjectStoreException e) when (e.InnerException is AmazonS3Exception { ErrorCode: "NoSuchBucket" })
+        {
+            throw new MigrationRefusedException(
+                $"The {bucket.Location} does not exist.",
+                "Create it with your provider's tools, or correct STREAMHOUSE_BUCKET. Do not start a server of the fleet yet.");
         }
     }
 

@@ -217,7 +217,7 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
         [
             ("DATABASE_URL", first.Site.Database, "it holds a cluster"), ("STREAMHOUSE_BUCKET", first.Site.Bucket.Bucket, "another database"),
             ("DATABASE_URL", "", "is not set"), ("DATABASE_URL", "mysql://db", "is invalid"),
-            ("DATABASE_URL", first.Site.Database + "x", "does not exist"), ("STREAMHOUSE_BUCKET", "no-such-bucket", "no-such-bucket"),
+            ("DATABASE_URL", first.Site.Database + "x", "does not exist"), ("STREAMHOUSE_BUCKET", "no-such-bucket", "Do not start a server"),
         ])
         {
             backup.Variables[name] = value;

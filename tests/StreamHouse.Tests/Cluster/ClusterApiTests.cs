@@ -158,7 +158,9 @@ public sealed class ClusterApiTests : IAsyncLifetime
             ("GET", "agents/z", null, "Running: a, api"), ("PUT", "agents/z/drain", null, "Running: a, api"),
             ("GET", "assignments?agent=z", null, "Running: a, api"), ("GET", "assignments?state=down", null, "active, moving or offline"),
             ("GET", "assignments?limit=0", null, "from 1 to"), ("GET", "assignments?page=x", null, "page token"),
-            ("PUT", "assignments/t/0/pin", """{"agent":"api"}""", "API server"), ("PUT", "assignments/t/0/pin", """{"agent":null}""", "invalid"),
+            ("PUT", "assignments/t/0/pin", """{"agent":"api"}""", "API server"), ("PUT", "assignments/t/0/pin", """{"agent":null}""", "not be null"),
+            ("PUT", "assignments/t/0/pin", """{"agent":1}""", "$.agent has the wrong type"),
+            ("GET", "assignments?limit=x", null, "'x' is not a valid value for 'limit'"),
             ("POST", "rebalance", "{}", "dryRun"), ("POST", "rebalance", """{"dry_run":true}""", "dryRun"),
         ];
 
@@ -168,6 +170,21 @@ public sealed class ClusterApiTests : IAsyncLifetime
                 .ShouldBeProblem(HttpStatusCode.BadRequest, BrokerErrorCode.InvalidRequest, words);
         }
         (await _http.GetAsync("/v1/cluster/assignments?topic=z")).Status.ShouldBe(HttpStatusCode.NotFound);
+    }
+
+    [Fact]
+    public async Task A_repeated_move_keeps_waiting_for_an_agent_that_is_away()
+    {
+        await _http.CreateTopicAsync("t");
+        Contracts.Topics.TopicPartition partition = new(_api.Broker.Topics.List().Single().Id, 0);
+        await _rig.Store.PreferAgentAsync(partition, "b", Ct);
+
+        Task repeated = _api.Broker.Cluster.Admin.MoveAsync(partition, "b", Ct);
+        (await Should.ThrowAsync<BrokerException>(_api.Broker.Cluster.Admin.MoveAsync(partition, "c", Ct))).Message.ShouldContain("no running agent");
+        await _rig.AddAsync("b");
+
+        await repeated;
+        _api.Broker.Cluster.View!.LeaderOf(partition).Node!.AgentId.ShouldBe("b");
     }
 
     [Fact]

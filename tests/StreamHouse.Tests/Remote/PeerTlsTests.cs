@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
@@ -126,6 +127,26 @@ public sealed class PeerTlsTests : IDisposable
         third.ShouldBe(second);
         await ShouldLogAsync("Using the renewed certificate");
         await ShouldLogAsync("so the old one stays in use");
+    }
+
+    [Theory]
+    [InlineData("1.3.6.1.5.5.7.3.2", "nistP384", "is not for servers")]
+    [InlineData("1.3.6.1.5.5.7.3.1", "nistP384", "is not for clients")]
+    [InlineData(null, "1024", "RSA key of 1024 bits")]
+    [InlineData(null, "secp256k1", "a curve that clients refuse")]
+    [InlineData(null, "2048", null)]
+    [InlineData(null, "nistP384", null)]
+    public void Renewed_certificate_is_used_only_if_the_other_end_can_accept_it(string? usage, string key, string? fault)
+    {
+        ListenerTls certificates = Open(OptionsOf(_fleet, "a"));
+        string first = SerialOf(certificates);
+        _fleet.Usage = usage;
+        _fleet.CreateKey = () => int.TryParse(key, out int bits) ? RSA.Create(bits) : ECDsa.Create(ECCurve.CreateFromFriendlyName(key));
+
+        _fleet.Issue("a");
+
+        (SerialOf(certificates) == first).ShouldBe(fault is not null);
+        _log.All.ShouldHaveSingleItem().ShouldContain(fault ?? "Using the renewed certificate");
     }
 
     /// <summary>The clock of the authority may be ahead of this server's.</summary>

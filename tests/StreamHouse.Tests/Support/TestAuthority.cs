@@ -31,6 +31,12 @@ internal sealed class TestAuthority : IDisposable
     /// <summary>The address that new certificates name. No test listens at the default.</summary>
     public IPAddress Address { get; set; } = IPAddress.Broadcast;
 
+    /// <summary>The only extended key usage of new certificates, as an OID. Null allows all.</summary>
+    public string? Usage { get; set; }
+
+    /// <summary>Creates the key of each new certificate.</summary>
+    public Func<AsymmetricAlgorithm> CreateKey { get; set; } = static () => ECDsa.Create(ECCurve.NamedCurves.nistP256);
+
     /// <summary>Issues a certificate.</summary>
     /// <param name="name">The name of its files, without their endings.</param>
     /// <param name="validFrom">When it becomes valid, relative to now.</param>
@@ -38,8 +44,12 @@ internal sealed class TestAuthority : IDisposable
     /// <returns>The files with the certificate and its key.</returns>
     public (string Certificate, string Key) Issue(string name, TimeSpan? validFrom = null, TimeSpan? validUntil = null)
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        CertificateRequest request = new($"CN={name}", key, HashAlgorithmName.SHA256);
+        using AsymmetricAlgorithm key = CreateKey();
+        CertificateRequest request = new(new X500DistinguishedName($"CN={name}"), new PublicKey(key), HashAlgorithmName.SHA256);
+        if (Usage is not null)
+        {
+            request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(Usage)], critical: false));
+        }
         SubjectAlternativeNameBuilder names = new();
         names.AddIpAddress(Address);
         request.CertificateExtensions.Add(names.Build());
@@ -48,8 +58,8 @@ internal sealed class TestAuthority : IDisposable
             request.CertificateExtensions.Add(new X509AuthorityInformationAccessExtension(null, [Url]));
         }
         using X509Certificate2 certificate = request.Create(
-            _certificate, DateTimeOffset.UtcNow + (validFrom ?? TimeSpan.FromDays(-1)), DateTimeOffset.UtcNow + (validUntil ?? TimeSpan.FromDays(1)),
-            RandomNumberGenerator.GetBytes(8));
+            _certificate.SubjectName, X509SignatureGenerator.CreateForECDsa(_key), DateTimeOffset.UtcNow + (validFrom ?? TimeSpan.FromDays(-1)),
+            DateTimeOffset.UtcNow + (validUntil ?? TimeSpan.FromDays(1)), RandomNumberGenerator.GetBytes(8));
         (string, string) paths = (System.IO.Path.Combine(_folder, $"{name}.pem"), System.IO.Path.Combine(_folder, $"{name}.key"));
         File.WriteAllText(paths.Item1, certificate.ExportCertificatePem());
         File.WriteAllText(paths.Item2, key.ExportPkcs8PrivateKeyPem());

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using StreamHouse.Contracts;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Hosting;
@@ -5,13 +6,14 @@ using StreamHouse.Server.Hosting;
 namespace StreamHouse.Server.Http.Problems;
 
 /// <summary>Turns exceptions and the error statuses of routing into problem documents.</summary>
-internal sealed class ProblemMiddleware(RequestDelegate next, ILogger<ProblemMiddleware> log)
+internal sealed partial class ProblemMiddleware(RequestDelegate next, ILogger<ProblemMiddleware> log)
 {
     /// <summary>Detail of a response with status 415, from routing or from an endpoint.</summary>
     public const string UnsupportedType =
         "Set the header Content-Type: application/json. Records can also be application/x-ndjson or application/octet-stream.";
 
     private const int ClientClosedRequest = 499;
+    private const string Unbound = "'${value}' is not a valid value for '${name}'. See /openapi/v1.json.";
 
     public async Task InvokeAsync(HttpContext context)
     {
@@ -54,12 +56,16 @@ internal sealed class ProblemMiddleware(RequestDelegate next, ILogger<ProblemMid
                 return Problem.Of(
                     context, bad.StatusCode, BrokerErrorCode.InvalidRequest, "The request body is larger than Http:BodyBytesMax allows.");
             case BadHttpRequestException bad:
-                return Problem.Of(context, bad.StatusCode, BrokerErrorCode.InvalidRequest, bad.Message);
+                return Problem.Of(context, bad.StatusCode, BrokerErrorCode.InvalidRequest, UnboundParameter().Replace(bad.Message, Unbound));
             default:
                 log.RequestFailed(context.Request.Method, context.Request.Path, BrokerErrorCode.Internal, exception);
                 return Problem.Of(context, BrokerErrorCode.Internal, "The server failed unexpectedly. See its log for the cause.");
         }
     }
+
+    // The framework's message names a .NET type.
+    [GeneratedRegex("""^Failed to bind parameter "\S+ (?<name>\w+)" from "(?<value>.*)"\.$""", RegexOptions.Singleline)]
+    private static partial Regex UnboundParameter();
 
     private static Problem? OfStatus(HttpContext context)
     {

@@ -30,9 +30,15 @@ internal static class JsonBody
         }
         catch (JsonException e)
         {
-            throw new BrokerException(BrokerErrorCode.InvalidRequest, UnknownField(e, type) ?? $"The body is invalid: {e.Message}", e);
+            throw new BrokerException(BrokerErrorCode.InvalidRequest, UnknownField(e, type) ?? $"The body is invalid: {Explain(e)}", e);
         }
     }
+
+    // For these errors, the serializer's message names .NET types and gives advice to the server's programmer.
+    private static string Explain(JsonException error) =>
+        error.Message.Contains("nullability annotation", StringComparison.Ordinal) ? $"{error.Path} must not be null."
+        : error.Message.Contains("could not be converted", StringComparison.Ordinal) ? $"{error.Path} has the wrong type, or is out of range."
+        : error.Message;
 
     private static string? UnknownField(JsonException error, JsonTypeInfo type)
     {
