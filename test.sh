@@ -12,17 +12,37 @@ while [ $# -gt 0 ]; do
   shift
 done
 
-eng/test-tools.sh
-dotnet build StreamHouse.slnx --nologo --verbosity quiet
-export STREAMHOUSE_TEST_ARTIFACTS="$PWD/artifacts"
+# The processes of a test run are short-lived, and share few cores. Profiling their code, remapping it for each patch and spinning for work would
+# take more processor time than the tests. The long run keeps the defaults of the runtime, as a server in production does.
+if [ -z "${STREAMHOUSE_TEST_LONG:-}" ]; then
+  export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
+fi
 
-# A suite that exceeds the limit fails. It is killed, because the servers in its process would handle SIGTERM as their own stop signal.
-seconds=1800
+# A suite that hangs is killed after this time. SIGTERM is not enough, because the servers in its process take it for their own stop signal.
+seconds=3600
 [ -z "${STREAMHOUSE_TEST_LONG:-}" ] || seconds=14400
 
-results=$(mktemp -d)
+# timed NAME COMMAND...: runs the command, and notes its duration for the summary.
+timed() {
+  local began=$SECONDS status=0
+  "${@:2}" || status=$?
+  printf '%5d s  %s\n' $((SECONDS - began)) "$1" >>"$results/durations.txt"
+  return $status
+}
+
+# The reports stay, with the duration and the output of each test.
+results=$PWD/artifacts/test-results
+rm -rf "$results"
+mkdir -p "$results"
+
+timed "tools, beside the build" eng/test-tools.sh &
+tools=$!
+timed build dotnet build StreamHouse.slnx --nologo --verbosity quiet || { wait "$tools"; exit 1; }
+wait "$tools"
+export STREAMHOUSE_TEST_ARTIFACTS="$PWD/artifacts"
+
 simulation=
-trap '[ -z "$simulation" ] || kill -- "-$simulation" 2>/dev/null; rm -rf "$results"' EXIT
+trap '[ -z "$simulation" ] || kill -- "-$simulation" 2>/dev/null' EXIT
 passed=0 failed=0 skipped=0 broken=0
 
 # count SUITE: adds the counts from the suite's report. The exit status only says whether a test failed.
@@ -40,28 +60,38 @@ count() {
   skipped=$((skipped + $(number skipped) + $(number not-run)))
 }
 
+# run SUITE [OPTION] SECONDS PROGRAM...: runs the tests of a suite under "timeout".
+run() { timed "$1" timeout --kill-after=10 "${@:2}" -noLogo -longRunning 60 -xml "$results/$1.xml"; }
+
+# Does nothing if the programs are built, and waits if they are being built.
+build_programs() { ./build.sh && ./simulate.sh --scenario single --seeds 1; }
+
 # The programs are built beside the unit tests, which do not need them. Then the simulation runs beside the other suites: it has a clock of its own
 # and takes the processor time that they leave. With "set -m" all of this is one process group, which the trap can end.
 set -m
 {
-  ./build.sh
-  ./simulate.sh --seeds 1
-  DOTNET_EnableWriteXorExecute=0 exec nice -n 19 timeout --kill-after=10 "$seconds" artifacts/simulation/StreamHouse.Simulation \
-    -noLogo -longRunning 60 -xml "$results/StreamHouse.Simulation.xml"
+  timed "programs, beside StreamHouse.Tests" build_programs
+  run StreamHouse.Simulation --foreground "$seconds" nice -n 19 artifacts/simulation/StreamHouse.Simulation
 } >"$results/simulation.txt" 2>&1 &
 simulation=$!
 set +m
 
-for suite in StreamHouse.Tests StreamHouse.IntegrationTests; do
-  # The real servers of the second suite are those programs. This waits for their build, and tells why if it failed.
-  [ "$suite" = StreamHouse.Tests ] || ./build.sh
-  timeout --kill-after=10 "$seconds" "tests/$suite/bin/Debug/net10.0/$suite" -noLogo -longRunning 60 -xml "$results/$suite.xml" || broken=1
-  count "$suite"
-done
+run StreamHouse.Tests "$seconds" tests/StreamHouse.Tests/bin/Debug/net10.0/StreamHouse.Tests || broken=1
+count StreamHouse.Tests
+
+# The integration tests run those programs. Hundreds of servers start, so only methods with 10,000 calls (0x2710) are compiled a second time.
+build_programs
+[ -n "${STREAMHOUSE_TEST_LONG:-}" ] || export DOTNET_TC_CallCountThreshold=0x2710
+# These tests often wait, so three of them share two cores.
+run StreamHouse.IntegrationTests "$seconds" tests/StreamHouse.IntegrationTests/bin/Debug/net10.0/StreamHouse.IntegrationTests -maxThreads 1.5x \
+  || broken=1
+count StreamHouse.IntegrationTests
+
 wait "$simulation" || broken=1
 simulation=
 cat "$results/simulation.txt"
 count StreamHouse.Simulation
+printf '%5d s  %s\n' $SECONDS "in all" | cat "$results/durations.txt" -
 # Repeat the failures, because a CI system may keep only the end of the output.
 eng/failed-tests.py "$results"/*.xml || true
 [ "$broken" = 0 ] || [ "$failed" -gt 0 ] || failed=1

@@ -36,10 +36,14 @@ internal static class ServerProbe
 
     /// <summary>Probes an address. Takes at most five seconds.</summary>
     /// <exception cref="OperationCanceledException"><paramref name="ct"/> was cancelled.</exception>
-    public static async Task<ProbeResult> RunAsync(Uri address, TlsFiles tls, CancellationToken ct)
+    public static Task<ProbeResult> RunAsync(Uri address, TlsFiles tls, CancellationToken ct) => RunAsync(address, tls, TimeLimit, ct);
+
+    /// <summary>Probes an address. Takes at most <paramref name="timeout"/>.</summary>
+    /// <exception cref="OperationCanceledException"><paramref name="ct"/> was cancelled.</exception>
+    public static async Task<ProbeResult> RunAsync(Uri address, TlsFiles tls, TimeSpan timeout, CancellationToken ct)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(TimeLimit);
+        limit.CancelAfter(timeout);
         using SocketsHttpHandler handler = new() { UseProxy = false, AllowAutoRedirect = false };
         bool isUntrusted = false;
         if (address.Scheme == Uri.UriSchemeHttps)

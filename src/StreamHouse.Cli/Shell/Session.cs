@@ -7,6 +7,9 @@ namespace StreamHouse.Cli.Shell;
 /// <summary>Creates the client of a command after checking that a server answers.</summary>
 internal static class Session
 {
+    /// <summary>The first request of a process is slow. A short timeout must not make the address look wrong.</summary>
+    private static readonly TimeSpan ProbeTimeMin = TimeSpan.FromSeconds(5);
+
     /// <summary>
     /// Connects to the server. Checks the address first, because the client alone would retry until its timeout before reporting an error.
     /// </summary>
@@ -21,7 +24,8 @@ internal static class Session
         Uri server = new(address);
         TlsFiles tls = TlsArguments.FilesOf(parse);
         StreamHouseClientOptions options = TlsArguments.ClientOptionsOf(address, tls);
-        ProbeResult found = await ServerProbe.RunAsync(server, tls, ct);
+        TimeSpan timeout = parse.GetValue(globals.Timeout) ?? GlobalOptions.DefaultTimeout;
+        ProbeResult found = await ServerProbe.RunAsync(server, tls, timeout > ProbeTimeMin ? timeout : ProbeTimeMin, ct);
         if (found != ProbeResult.Grpc)
         {
             Uri clear = new UriBuilder(server) { Scheme = Uri.UriSchemeHttp }.Uri;
@@ -35,7 +39,7 @@ internal static class Session
         return new StreamHouseClient(options with
         {
             ConnectionsPerAddress = connections,
-            CallTimeout = parse.GetValue(globals.Timeout) ?? GlobalOptions.DefaultTimeout,
+            CallTimeout = timeout,
         }, new OutageLog(parse.InvocationConfiguration.Error));
     }
 
@@ -88,7 +92,7 @@ internal static class Session
         return found switch
         {
             ProbeResult.SomethingElse => $"Pass the gRPC port of the server with --addr. It is the server's --grpc-port, {usual.Port} by default.",
-            ProbeResult.Silent => "Check the address, and that no firewall blocks the port.",
+            ProbeResult.Silent => "Check the address, and that no firewall blocks the port. For a busy server, raise --timeout.",
             _ => FailureReport.StartHint,
         };
     }

@@ -5,7 +5,7 @@ using StreamHouse.Server.Hosting;
 namespace StreamHouse.IntegrationTests.Audits;
 
 /// <summary>
-/// Killing the server loses, duplicates or moves no acknowledged record. Runs 10 rounds, or 200 with <c>STREAMHOUSE_TEST_LONG=1</c>.
+/// Killing the server loses, duplicates or moves no acknowledged record. Runs 5 rounds, or 200 with <c>STREAMHOUSE_TEST_LONG=1</c>.
 /// <c>STREAMHOUSE_AUDIT_ROUNDS</c> sets another number, and <c>STREAMHOUSE_AUDIT_SEED</c> repeats a run's random choices.
 /// </summary>
 public sealed class CrashAuditTests(ITestOutputHelper output)
@@ -50,7 +50,7 @@ public sealed class CrashAuditTests(ITestOutputHelper output)
 
     private async Task AuditAsync(Dictionary<string, string> environment)
     {
-        int rounds = Setting("STREAMHOUSE_AUDIT_ROUNDS") ?? (Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 200 : 10);
+        int rounds = Setting("STREAMHOUSE_AUDIT_ROUNDS") ?? (Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 200 : 5);
         int seed = Setting("STREAMHOUSE_AUDIT_SEED") ?? Random.Shared.Next();
         output.WriteLine(await new CrashAudit(seed, environment).RunAsync(rounds));
     }

@@ -5,7 +5,7 @@ using StreamHouse.IntegrationTests.Support;
 namespace StreamHouse.IntegrationTests.Audits;
 
 /// <summary>
-/// 10,000 partitions on one server: memory and object count stay within bounds, and a kill loses nothing. Times are printed, not asserted.
+/// 10,000 partitions on one server: memory, object count and the times to create them and to restart stay within bounds. A kill loses nothing.
 /// </summary>
 [Collection(AuditSuite.Name)]
 public sealed class ManyPartitionsTests(ITestOutputHelper output)

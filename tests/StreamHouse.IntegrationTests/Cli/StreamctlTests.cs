@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
 using StreamHouse.Cli.Shell;
@@ -168,6 +169,18 @@ public sealed class StreamctlTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_slow_server_gets_the_whole_timeout()
+    {
+        _server.Signal(19);
+        Task<CliRun> listing = RunAsync("topic", "list", "--timeout", "1m");
+        await Task.Delay(TimeSpan.FromSeconds(6), TestContext.Current.CancellationToken);
+        _server.Signal(18);
+
+        CliRun run = await listing;
+        run.ExitCode.ShouldBe(ExitCode.Success, run.Error);
+    }
+
+    [Fact]
     public async Task Unreachable_server_is_told_at_once_with_what_to_do()
     {
         CliRun run = await CliRun.RunAsync(new Uri("http://127.0.0.1:1"), "topic", "list");
@@ -249,23 +262,30 @@ public sealed class StreamctlTests : IAsyncLifetime
     [Fact]
     public async Task Following_shows_what_comes_and_ends_cleanly_when_interrupted()
     {
-        await RunAsync("topic", "create", "t");
+        await RunAsync("topic", "create", "t", "--partitions", "1");
         await RunAsync("produce", "t", "before");
         using CancellationTokenSource interrupt = new();
-        Task<CliRun> following = CliRun.RunAsync(_server.Grpc, [], ["consume", "t", "--from-end", "--output", "raw"], interrupt.Token);
-        Task<CliRun> limited = CliRun.RunAsync(_server.Grpc, [], ["consume", "t", "--follow", "--limit", "2", "--output", "raw"], interrupt.Token);
-        await Task.Delay(1000, TestContext.Current.CancellationToken);
+        Pipe output = new();
+        using StreamReader lines = new(output.Reader.AsStream());
+        await using StringWriter error = new();
+        Terminal terminal = new() { Input = Stream.Null, Output = output.Writer.AsStream(), Error = error };
+        string[] fromEnd = ["consume", "t", "--from-end", "--output", "raw", "--addr", _server.Grpc.Authority];
+        Task<int> following = Streamctl.RunAsync(fromEnd, terminal, interrupt.Token);
+        Task<CliRun> limited = RunAsync("consume", "t", "--follow", "--limit", "2", "--output", "raw");
 
-        await RunAsync("produce", "t", "after");
-        CliRun ofLimited = await limited.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
-        await Task.Delay(300, TestContext.Current.CancellationToken);
+        // Nothing shows when the command has found the end, so records come until it prints one.
+        Task<string?> first = lines.ReadLineAsync();
+        while (!first.IsCompleted && !following.IsCompleted)
+        {
+            await RunAsync("produce", "t", "after");
+        }
         await interrupt.CancelAsync();
-        CliRun followed = await following;
 
+        (await following).ShouldBe(ExitCode.Success, error.ToString());
+        (await first).ShouldBe("after");
+        CliRun ofLimited = await limited.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
         ofLimited.Lines.ShouldBe(["before", "after"]);
         ofLimited.ExitCode.ShouldBe(ExitCode.Success);
-        followed.Lines.ShouldBe(["after"]);
-        followed.ExitCode.ShouldBe(ExitCode.Success, followed.Error);
     }
 
     [Theory]

@@ -17,8 +17,6 @@ internal sealed partial class Site(S3Server bucket, string database) : IAsyncDis
     public const string Deployment = "docs/deployment.md";
     public const string Migration = "docs/migration.md";
 
-    private const string Silent = "does not answer.";
-
     private readonly string _network = $"127.{Random.Shared.Next(100, 250)}.{Random.Shared.Next(250)}";
     private readonly List<string> _hosts = [];
     private readonly List<ServerProcess> _servers = [];
@@ -66,11 +64,7 @@ internal sealed partial class Site(S3Server bucket, string database) : IAsyncDis
     /// <summary>Runs streamctl, which must succeed. Returns its output.</summary>
     public static async Task<string> StreamctlAsync(ServerProcess server, string arguments)
     {
-        // On a busy machine, a new server can miss streamctl's short probe. The command has not been sent then.
-        CliRun run = null!;
-        await UntilAsync(
-            async () => !(run = await CliRun.RunAsync(server.Grpc, arguments.Split(' '))).Error.Contains(Silent, StringComparison.Ordinal),
-            arguments);
+        CliRun run = await CliRun.RunAsync(server.Grpc, [.. arguments.Split(' '), "--timeout", "1m"]);
         run.ExitCode.ShouldBe(0, $"{arguments}: {run.Error}\n{server.Log}");
         return run.Output;
     }
@@ -110,7 +104,7 @@ internal sealed partial class Site(S3Server bucket, string database) : IAsyncDis
         }
         string prelude = $$"""
             streamhouse() { sh artifacts/streamhouse "$@"; }
-            streamctl() { until sh artifacts/streamctl "$@" 2>error; do cat error >&2; grep -q '{{Silent}}' error || return 1; done; }
+            streamctl() { sh artifacts/streamctl "$@"; }
             export AWS_ENDPOINT_URL={{bucket.Endpoint}} AWS_ALLOW_HTTP=true no_proxy='*'
             """;
         ToolRun run = await Tool.RunAsync("bash", ["-euc", $"{prelude}\n{Fill(commands)}"], "", Folder, TimeSpan.FromMinutes(5));

@@ -59,7 +59,7 @@ public sealed class AgentGroupNetworkTests(S3Server s3) : IClassFixture<S3Server
     private static async Task TrespassAsync(Pool pool, Pool other)
     {
         List<string> lists = [await pool.SucceedAsync(pool.Streamctl("agent", "list", "--output", "json"))];
-        (await pool.RunAsync(pool.Streamctl("topic", "trim", other.Topic, "--all"))).Error.ShouldContain(other.Topic);
+        (await pool.Network.RunAsync(pool.Streamctl("topic", "trim", other.Topic, "--all"))).Error.ShouldContain(other.Topic);
         foreach (ServerProcess server in new[] { pool.Agent, pool.Api })
         {
             string[] curl = ["curl", "-s", "--noproxy", "*"];
@@ -112,22 +112,9 @@ public sealed class AgentGroupNetworkTests(S3Server s3) : IClassFixture<S3Server
         public string[] Streamctl(params string[] arguments) =>
             [CliRun.Executable, .. arguments, "--timeout", "90s", "-a", Api.Grpc.GetLeftPart(UriPartial.Authority)];
 
-        // streamctl waits only 5 s for a first sign of life, which a busy machine can miss. It has done nothing then.
-        public async Task<ToolRun> RunAsync(string[] command, string input = "")
-        {
-            for (int attempt = 1; ; attempt++)
-            {
-                ToolRun run = await Network.RunAsync(command, input);
-                if (attempt == 5 || !run.Error.Contains("no firewall blocks the port", StringComparison.Ordinal))
-                {
-                    return run;
-                }
-            }
-        }
-
         public async Task<string> SucceedAsync(string[] command, string input = "")
         {
-            ToolRun run = await RunAsync(command[0] == "kcat" ? [.. command, "-m", "60"] : command, input);
+            ToolRun run = await Network.RunAsync(command[0] == "kcat" ? [.. command, "-m", "60"] : command, input);
             run.ExitCode.ShouldBe(0, $"{string.Join(' ', command)}\n{run.Error}\n{Agent.Log}\n{Api.Log}");
             return run.Output;
         }

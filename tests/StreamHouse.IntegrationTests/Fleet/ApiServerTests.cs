@@ -21,6 +21,10 @@ public sealed class ApiServerTests(S3Server s3, ITestOutputHelper output) : ICla
         {
             fleet.Balancer = haproxy;
             output.WriteLine(await new FleetAudit(fleet, seed: 1).RunAsync(DisturbAsync));
+
+            // The HTTP calls below do not retry.
+            await fleet.UntilSettledAsync();
+            await haproxy.UntilAllPassChecksAsync();
             await CheckAllProtocolsAsync(haproxy);
         }
         await using LoadBalancer nginx = await LoadBalancer.StartNginxAsync(fleet);

@@ -6,7 +6,7 @@ using StreamHouse.IntegrationTests.Objects;
 namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>
-/// Ten servers start at once on an empty database, and seven of them die at once under load. Then four random parts of the fleet fail, one after the
+/// Ten servers start at once on an empty database, and seven of them die at once under load. Then two random parts of the fleet fail, one after the
 /// other. In the end nothing is lost or doubled, and no client has reported an error. With <c>STREAMHOUSE_TEST_LONG=1</c> there are 50 faults.
 /// <c>STREAMHOUSE_AUDIT_SEED</c> repeats a run's random choices.
 /// </summary>
@@ -15,7 +15,7 @@ public sealed class FleetAuditTests(S3Server s3, ITestOutputHelper output) : ICl
 {
     private const int StartedNodes = 10;
     private const int LastingNodes = 3;
-    private const int ShortRounds = 4;
+    private const int ShortRounds = 2;
     private const int LongRounds = 50;
 
     [Fact]

@@ -10,7 +10,7 @@ namespace StreamHouse.IntegrationTests.Fleet;
 /// <summary>A real load balancer in front of a fleet's API servers. Its configuration is that of the guide, with the addresses of the test.</summary>
 internal sealed partial class LoadBalancer : IAsyncDisposable
 {
-    private const string Page = "docs/load-balancing.md";
+    public const string Page = "docs/load-balancing.md";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-balancer-").FullName;
     private readonly Process _process;
@@ -34,7 +34,7 @@ internal sealed partial class LoadBalancer : IAsyncDisposable
         text = text.Replace("\nhttp {", "\nhttp {\n  access_log off;", StringComparison.Ordinal);
         text = OwnPort().Replace(text, m => $"{m.Groups[1]} 127.0.0.1:{m.Groups[2].Value switch { "50051" => grpc, "8080" => http, _ => kafka }}");
         string file = Path.Combine(_folder, "balancer.conf");
-        File.WriteAllText(file, text);
+        File.WriteAllText(file, language == "haproxy" ? $"global\n  stats socket {StatisticsSocket}\n{text}" : text);
         _process = Process.Start(program, [.. args, file]);
     }
 
@@ -47,10 +47,29 @@ internal sealed partial class LoadBalancer : IAsyncDisposable
     /// <summary>Its address for Kafka clients.</summary>
     public string Kafka { get; }
 
-    public static Task<LoadBalancer> StartHaProxyAsync(TestFleet fleet) => ReadyAsync(new LoadBalancer(fleet, "haproxy", "/usr/sbin/haproxy", "-db", "-f"));
+    private string StatisticsSocket => Path.Combine(_folder, "statistics");
 
-    public static Task<LoadBalancer> StartNginxAsync(TestFleet fleet) =>
-        ReadyAsync(new LoadBalancer(fleet, "nginx", "/usr/sbin/nginx", "-e", "stderr", "-g", "daemon off; pid /dev/null;", "-c"));
+    public static Task<LoadBalancer> StartHaProxyAsync(TestFleet fleet) =>
+        ReadyAsync(new LoadBalancer(fleet, "haproxy", "/usr/sbin/haproxy", "-db", "-f"), balancer => balancer.UntilAllPassChecksAsync());
+
+    public static Task<LoadBalancer> StartNginxAsync(TestFleet fleet) => ReadyAsync(
+        new LoadBalancer(fleet, "nginx", "/usr/sbin/nginx", "-e", "stderr", "-g", "daemon off; pid /dev/null;", "-c"),
+        balancer => balancer.UntilListeningAsync());
+
+    /// <summary>
+    /// Waits until HAProxy has seen every server ready. A request that succeeds does not show that: a new HAProxy uses all servers, and drops
+    /// each one that fails its first check.
+    /// </summary>
+    public Task UntilAllPassChecksAsync() => UntilAsync(async () =>
+    {
+        using Socket socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        await socket.ConnectAsync(new UnixDomainSocketEndPoint(StatisticsSocket));
+        await socket.SendAsync("show stat\n"u8.ToArray());
+        using StreamReader reader = new(new NetworkStream(socket));
+        string[] servers = [.. (await reader.ReadToEndAsync()).Split('\n').Where(line => line.Contains(",api-", StringComparison.Ordinal))];
+        servers.ShouldNotBeEmpty();
+        return servers.FirstOrDefault(line => !Regex.IsMatch(line, ",UP,.*L7OK"));
+    });
 
     public async ValueTask DisposeAsync()
     {
@@ -60,22 +79,47 @@ internal sealed partial class LoadBalancer : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private static async Task<LoadBalancer> ReadyAsync(LoadBalancer balancer)
+    private static async Task<LoadBalancer> ReadyAsync(LoadBalancer balancer, Func<LoadBalancer, Task> untilReady)
     {
-        for (int i = 0; ; i++)
+        try
         {
-            try
-            {
-                using TcpClient client = new();
-                await client.ConnectAsync(balancer.Http.Host, balancer.Http.Port);
-                return balancer;
-            }
-            catch (SocketException) when (i < 200)
-            {
-                await Task.Delay(50);
-            }
+            await untilReady(balancer);
+            return balancer;
+        }
+        catch
+        {
+            await balancer.DisposeAsync();
+            throw;
         }
     }
+
+    private static async Task UntilAsync(Func<Task<string?>> findFault)
+    {
+        for (long began = Stopwatch.GetTimestamp(); ; await Task.Delay(50))
+        {
+            string? fault;
+            try
+            {
+                fault = await findFault();
+            }
+            catch (SocketException e)
+            {
+                fault = e.Message;
+            }
+            if (fault is null)
+            {
+                return;
+            }
+            Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromMinutes(1), fault);
+        }
+    }
+
+    private Task UntilListeningAsync() => UntilAsync(async () =>
+    {
+        using TcpClient client = new();
+        await client.ConnectAsync(Http.Host, Http.Port);
+        return null;
+    });
 
     [GeneratedRegex(@"(bind|listen) :?(50051|8080|9092)\b")]
     private static partial Regex OwnPort();

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using StreamHouse.Client;
+using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.Tests.Support;
 
@@ -76,6 +77,13 @@ internal sealed class TestFleet : IAsyncDisposable
                 fleet.Nodes.Add(node);
             }
             await Task.WhenAll(fleet.Nodes.Select(n => n.StartAsync()));
+
+            // An API server listens before it knows an agent.
+            foreach (FleetNode api in fleet.Nodes.Where(n => n.IsApi))
+            {
+                using HttpCalls http = new(api.Http);
+                await http.UntilFailingAsync([]);
+            }
             return fleet;
         }
         catch

@@ -4,9 +4,9 @@ using StreamHouse.IntegrationTests.Objects;
 namespace StreamHouse.IntegrationTests.Kafka;
 
 /// <summary>
-/// Killing the server while its object store fails loses, duplicates or moves no record acknowledged to a Kafka client. Runs 10 rounds, or 200 with
-/// <c>STREAMHOUSE_TEST_LONG=1</c>. <c>STREAMHOUSE_AUDIT_ROUNDS</c> sets another number, and <c>STREAMHOUSE_AUDIT_SEED</c> repeats a run's random
-/// choices.
+/// Killing the server while its object store fails loses, duplicates or moves no record acknowledged to a Kafka client. Runs one round for each
+/// fault of the store, or 200 with <c>STREAMHOUSE_TEST_LONG=1</c>. <c>STREAMHOUSE_AUDIT_ROUNDS</c> sets another number, and
+/// <c>STREAMHOUSE_AUDIT_SEED</c> repeats a run's random choices.
 /// </summary>
 public sealed class KafkaCrashAuditTests(S3Server s3, ITestOutputHelper output) : IClassFixture<S3Server>
 {
@@ -14,7 +14,8 @@ public sealed class KafkaCrashAuditTests(S3Server s3, ITestOutputHelper output) 
     public async Task Killed_server_keeps_all_that_Kafka_clients_were_told()
     {
         await KafkaTools.RequireAsync();
-        int rounds = Setting("STREAMHOUSE_AUDIT_ROUNDS") ?? (Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 200 : 10);
+        int rounds = Setting("STREAMHOUSE_AUDIT_ROUNDS")
+            ?? (Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 200 : Enum.GetValues<StoreFault>().Length);
         output.WriteLine(await new KafkaCrashAudit(s3, Setting("STREAMHOUSE_AUDIT_SEED") ?? Random.Shared.Next()).RunAsync(rounds));
     }
 

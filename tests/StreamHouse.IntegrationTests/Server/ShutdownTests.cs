@@ -135,9 +135,11 @@ public sealed class ShutdownTests
         await using ServerProcess server = await ServerProcess.StartAsync(args: ["--set", "ShutdownTimeout=00:01:00"]);
         using System.Net.Sockets.TcpClient client = new();
         await client.ConnectAsync(server.Http.Host, server.Http.Port, Token);
-        // A request without its body delays the shutdown.
-        await client.GetStream().WriteAsync("POST /v1/topics HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 10\r\n\r\n{"u8.ToArray(), Token);
-        await Task.Delay(200, Token);
+        // A request without its body delays the shutdown. The status 100 shows that the server waits for the body.
+        await client.GetStream().WriteAsync(
+            "POST /v1/topics HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 10\r\nExpect: 100-continue\r\n\r\n"u8.ToArray());
+        using StreamReader response = new(client.GetStream());
+        (await response.ReadLineAsync(Token)).ShouldBe("HTTP/1.1 100 Continue");
         server.Signal(Terminate);
         await UntilAsync(() => server.Log.Contains("SIGTERM", StringComparison.Ordinal));
         await Task.Delay(300, Token);

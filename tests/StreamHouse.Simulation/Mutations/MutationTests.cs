@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using StreamHouse.Broker;
 using StreamHouse.Simulation.Runner;
 using StreamHouse.Simulation.Scenarios;
@@ -7,6 +8,22 @@ namespace StreamHouse.Simulation.Mutations;
 /// <summary>Breaks engine and world on purpose. A simulation that misses these faults would miss real ones too.</summary>
 public sealed class MutationTests
 {
+    /// <summary>Late seeds that have caught a break. They run first. A change of the simulation can outdate them, which only costs time.</summary>
+    private static readonly Dictionary<string, int> KnownSeeds = new()
+    {
+        [nameof(EngineBreak.AcknowledgeBeforeSync)] = 9,
+        [nameof(EngineBreak.AdvanceSequenceBeforeDurability)] = 14,
+        [nameof(EngineBreak.DropFailedUpload)] = 9,
+        [nameof(EngineBreak.LoseGroupCommit)] = 22,
+        [nameof(EngineBreak.SnapshotWithPendingState)] = 11,
+        [nameof(EngineBreak.ForgetRefusedSequences)] = 23,
+        [nameof(EngineBreak.ForgetRefusedSequencesWithTheLease)] = 18,
+        [nameof(Mutation.KeepLeasesOfDeletedTopic)] = 15,
+    };
+
+    /// <summary>Many breaks are caught by the same seed. It runs only once without them.</summary>
+    private static readonly ConcurrentDictionary<(string Scenario, ulong Seed), Exception?> Unbroken = new();
+
     /// <summary>For each break: its name, what it does wrong, and the number of seeds within which a check must fail.</summary>
     public static TheoryData<string, string, int> Breaks
     {
@@ -38,13 +55,15 @@ public sealed class MutationTests
     private static void AssertCaught(string name, string rule, Scenario scenario, int seedsMax)
     {
         DeliberateBreak broken = DeliberateBreak.Find(name)!;
-        for (ulong seed = 1; seed <= (ulong)seedsMax; seed++)
+        int known = KnownSeeds.GetValueOrDefault(name);
+        foreach (ulong seed in Enumerable.Range(1, seedsMax).OrderBy(s => s != known).Select(s => (ulong)s))
         {
             SeedResult result = SeedRun.Run(scenario, seed, breakIt: broken.Apply);
             if (result.Failure is not null)
             {
                 TestContext.Current.TestOutputHelper?.WriteLine($"{name}: seed {seed} of at most {seedsMax}, {result.Failure.Message}");
-                SeedRun.Run(scenario, seed).Failure.ShouldBeNull($"Seed {seed} fails without the break, too.");
+                Unbroken.GetOrAdd((scenario.Name, seed), key => SeedRun.Run(scenario, key.Seed).Failure)
+                    .ShouldBeNull($"Seed {seed} fails without the break, too.");
                 return;
             }
         }

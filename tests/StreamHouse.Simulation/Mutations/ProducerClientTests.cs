@@ -17,7 +17,7 @@ public sealed class ProducerClientTests
     [InlineData(ProducerClient.KafkaJs)]
     public void Refused_batches_of_every_client_are_stored_once(object client)
     {
-        for (ulong seed = 1; seed <= Seeds; seed++)
+        for (ulong seed = 1; seed <= TestSeeds.Count; seed++)
         {
             SeedResult result = SeedRun.Run(new Refusals((ProducerClient)client), seed);
             result.Failure.ShouldBeNull($"{client}, seed {seed}:\n{string.Join('\n', result.Last)}");

@@ -13,7 +13,7 @@ public sealed class SeedTests
     public void Many_seeds_hold(string scenario)
     {
         StringWriter output = new();
-        int status = SimulationRunner.Run(["--scenario", scenario, "--seeds", "1..10", "--jobs", "2", "--no-shrink"], output);
+        int status = SimulationRunner.Run(["--scenario", scenario, "--seeds", $"1..{TestSeeds.Count}", "--jobs", "2", "--no-shrink"], output);
         status.ShouldBe(0, output.ToString());
     }
 

@@ -193,7 +193,7 @@ public class SpaceTests
             longest = took > longest ? took : longest;
         }
 
-        longest.ShouldBeLessThan(TimeSpan.FromSeconds(1));
+        longest.ShouldBeLessThan(new TailOptions().WaitTimeout, "A stall lasts until the next regular upload, which is even later.");
     }
 
     [Fact]

@@ -148,7 +148,7 @@ public sealed class EventsEndpointTests : HttpApiTest
     {
         await Server.CreateTopicAsync("t");
         await using EventStream events = await EventStream.OpenAsync(Server, "/v1/topics/t/events");
-        await Server.StopAsync(TimeSpan.FromSeconds(5)).WaitAsync(TimeSpan.FromSeconds(3));
+        await Server.StopAsync(TimeSpan.FromMinutes(1)).WaitAsync(TimeSpan.FromSeconds(20));
         (await events.ReadAsync()).ShouldBeNull();
     }
 

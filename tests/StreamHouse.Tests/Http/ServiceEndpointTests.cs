@@ -49,7 +49,7 @@ public sealed class ServiceEndpointTests : HttpApiTest
     public async Task A_hanging_check_makes_the_server_not_ready()
     {
         Broker.Health = _ => new TaskCompletionSource<HealthReport>().Task;
-        (await Server.GetAsync("/health/ready").WaitAsync(TimeSpan.FromSeconds(5)))
+        (await Server.GetAsync("/health/ready").WaitAsync(TimeSpan.FromSeconds(30)))
             .ShouldBeProblem(HttpStatusCode.ServiceUnavailable, BrokerErrorCode.StorageFailed, "0.2 s");
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using StreamHouse.Contracts.Cluster;
@@ -12,22 +13,26 @@ public sealed class TcpPeerWatchTests
     {
         using TcpListener proxy = new(IPAddress.Loopback, 0);
         proxy.Start();
-        using CancellationTokenSource stop = new(TimeSpan.FromSeconds(1));
+        using CancellationTokenSource stop = new();
         int connections = 0;
         Task accepting = Task.Run(async () =>
         {
             while (true)
             {
                 using Socket connection = await proxy.AcceptSocketAsync(stop.Token);
-                connections++;
+                if (++connections == 3)
+                {
+                    await stop.CancelAsync();
+                }
             }
         });
         Dictionary<string, string> endpoints = new() { ["grpc"] = $"http://{proxy.LocalEndpoint}" };
         ClusterNode peer = new(new Session(Guid.NewGuid(), "b", endpoints), 1, IsDraining: false, HasExpired: false, SessionReport.None);
+        long began = Stopwatch.GetTimestamp();
 
         await Should.ThrowAsync<OperationCanceledException>(() => new TcpPeerWatch().WatchAsync(peer, static _ => { }, stop.Token));
 
         await Should.ThrowAsync<OperationCanceledException>(() => accepting);
-        connections.ShouldBeInRange(1, 3);
+        Stopwatch.GetElapsedTime(began).ShouldBeGreaterThan(TimeSpan.FromMilliseconds(900), "three connections have two pauses between them");
     }
 }

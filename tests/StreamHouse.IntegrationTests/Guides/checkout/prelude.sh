@@ -5,6 +5,8 @@ export STREAMHOUSE_ADDR=http://127.0.0.1:$GUIDE_GRPC_PORT PATH=$PWD/artifacts:$P
 export NUGET_PACKAGES=$GUIDE_FOLDER/nuget DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 # Builds leave no processes behind.
 export MSBUILDDISABLENODEREUSE=1 UseSharedCompilation=false
+# The build of the tests has analyzed the same sources.
+export RunAnalyzers=false
 unset STREAMHOUSE_BUCKET AWS_ENDPOINT_URL
 
 checkout=$PWD line=0

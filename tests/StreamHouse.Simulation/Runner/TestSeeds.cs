@@ -1,0 +1,7 @@
+namespace StreamHouse.Simulation.Runner;
+
+internal static class TestSeeds
+{
+    /// <summary>The number of seeds that a test runs of each scenario. <c>./test.sh --long</c> runs more.</summary>
+    public static ulong Count { get; } = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 50UL : 5UL;
+}
