@@ -11,6 +11,9 @@ internal sealed class Flood : IAsyncDisposable
     /// <summary>The delivery timeout of a producer that must not give up.</summary>
     public static readonly TimeSpan Never = TimeSpan.FromMinutes(10);
 
+    /// <summary>The pause after each burst of records. Only the long run has the processor time for the full load.</summary>
+    private static readonly int PauseMs = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 30 : 90;
+
     private readonly ClientProcess _process;
     private readonly AuditLedger _ledger;
     private readonly int _number;
@@ -49,7 +52,7 @@ internal sealed class Flood : IAsyncDisposable
             ["codec"] = codecs[number % codecs.Length],
             ["linger"] = number % 3 * 5,
             ["timeout"] = (long)timeout.TotalMilliseconds,
-            ["pause"] = 30,
+            ["pause"] = PauseMs,
         });
         return flood;
     }

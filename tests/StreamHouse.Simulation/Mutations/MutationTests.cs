@@ -11,14 +11,10 @@ public sealed class MutationTests
     /// <summary>Late seeds that have caught a break. They run first. A change of the simulation can outdate them, which only costs time.</summary>
     private static readonly Dictionary<string, int> KnownSeeds = new()
     {
-        [nameof(EngineBreak.AcknowledgeBeforeSync)] = 9,
         [nameof(EngineBreak.AdvanceSequenceBeforeDurability)] = 14,
         [nameof(EngineBreak.DropFailedUpload)] = 9,
-        [nameof(EngineBreak.LoseGroupCommit)] = 22,
         [nameof(EngineBreak.SnapshotWithPendingState)] = 11,
         [nameof(EngineBreak.ForgetRefusedSequences)] = 23,
-        [nameof(EngineBreak.ForgetRefusedSequencesWithTheLease)] = 18,
-        [nameof(Mutation.KeepLeasesOfDeletedTopic)] = 15,
     };
 
     /// <summary>Many breaks are caught by the same seed. It runs only once without them.</summary>
