@@ -10,7 +10,7 @@
 #   scaling    1, 2 and 4 servers
 #   puts       the latency on a slow store
 #   telemetry  the server with and without the OTLP export
-#   zones      the prototype of appends by reference
+#   zones      appends by reference and forwarding, over three zones
 # --against measures the server of another checkout in turn with this one and prints the ratios (bench/against.sh).
 # With --only reading it compares reads from objects (bench/reading.sh). That needs 1.5 GB of disk a round.
 set -euo pipefail

@@ -124,4 +124,13 @@ internal enum EngineBreak
 
     /// <summary>Sends a batch again although it may be stored and has no sequence.</summary>
     ForwardUnknownAgain,
+
+    /// <summary>Appends referenced batches without checking their sequences.</summary>
+    TrustReferences,
+
+    /// <summary>Commits a referenced slice without the state of the partition's producers.</summary>
+    CommitReferencesWithoutProducers,
+
+    /// <summary>Forwards a batch while earlier ones wait for their shared object.</summary>
+    OvertakeReferences,
 }

@@ -92,7 +92,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             timeouts, intake, ports.Metrics, new StoredProducers(ports.Metadata, segments, _damagedObjects), producers,
             () => _member is not { IsSure: false } && _sole is not { IsSure: false }, shared is null ? null : barrier, options.Break,
             ports.Loggers.CreateLogger<PartitionWriter>());
-        _led = new LedPartitions(services, (partition, bytes) => Uploads.Of(partition).NoteReady(partition, bytes));
+        _led = new LedPartitions(services, (partition, bytes) => Uploads.Of(partition).NoteReady(partition, bytes), Uploads.Objects.Commit);
         _catalog = new TopicCatalog(ports.Clock);
         _leadership = new Leadership(start.Incarnation);
         if (options.Merging.Enabled && shared is not { Capacity: 0 })
@@ -113,7 +113,10 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         {
             _forwarder = new Forwarder(
                 ports.PeerCalls ?? throw new ArgumentException("A process that leads no partitions needs PeerCalls.", nameof(ports)),
-                cluster, _catalog, _memory, _zones, ports.Random, ports.Clock, options.Break);
+                cluster, _catalog, _memory, _zones, ports.Random, ports.Clock, options.Break)
+            {
+                Shared = shared.AppendsByReference ? new SharedUploader(options.ObjectUploads, uploads, buffers, cluster, _catalog, start.Incarnation) : null,
+            };
             agents = new AgentCheck(ports.PeerCalls, cluster);
         }
         AgentGroupStore groups = new(ports.Metadata, shared?.AgentGroup ?? "");
@@ -176,7 +179,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             start.ClusterId, shared?.AgentGroup, ports, _catalog, _led, fetches, followerReads, linearizable, offsets, _epochs, marks, Uploads.Of);
         Partitions = _forwarder is null || followed is null || followerReads is null ? _requests : new RemotePartitions(
             start.ClusterId, shared?.AgentGroup, ports, _catalog, _forwarder, followed, followerReads, linearizable, offsets, _epochs, marks);
-        Peer = new PeerRequests(_requests.Append, _led, slices, ports.Clock, options.Break);
+        Peer = new PeerRequests(_requests.AppendForPeer, _led, slices, ports.Clock, options.Break);
         Cluster = new LocalCluster(cluster, _member, admin, _settings);
         HealthMonitor health = new(
             ports, CheckMetadataAsync, _storage, _memory, _catalog, agents, () => cluster?.View.Find(_leadership.Incarnation));
@@ -287,6 +290,10 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         _ = broker.WatchAsync(broker._nodeLog.Failed);
         _ = broker.WatchAsync(ports.Metadata.Failed);
         broker.Uploads.Start();
+        if (broker._forwarder?.Shared is { } uploader)
+        {
+            _ = broker._loops.RunOrFailAsync(BackgroundLoop.Uploads, uploader.RunAsync, broker.OnFault);
+        }
         broker.Merger?.Start(broker._loops);
         if (broker._forwarder is null)
         {

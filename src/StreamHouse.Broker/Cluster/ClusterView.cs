@@ -18,6 +18,7 @@ public sealed class ClusterView : IClusterView
         Settings = settings;
         Version = version;
         Nodes = nodes;
+        AllReadReferences = nodes.All(static n => n.Session.ReadsReferences);
         Topics = topics;
         _leases = leases;
     }
@@ -31,6 +32,9 @@ public sealed class ClusterView : IClusterView
 
     /// <summary>The registered processes, in the order of their numbers.</summary>
     public IReadOnlyList<ClusterNode> Nodes { get; }
+
+    /// <summary>Whether no process has a version that cannot read slices appended by reference.</summary>
+    public bool AllReadReferences { get; }
 
     /// <summary>The live topics.</summary>
     public ImmutableDictionary<TopicId, TopicDescription> Topics { get; }

@@ -42,17 +42,20 @@ internal sealed class OrphanJudge(IManifestStore manifest, IObjectStore objects)
         OrphanVerdict worst = OrphanVerdict.Replaced;
         for (int i = 0; i < known.Count; i++)
         {
-            OrphanVerdict verdict = Judge(table.Slices[i], known[i]);
+            OrphanVerdict verdict = Judge(table.Slices[i], known[i], SegmentKeys.IsShared(orphan.Key));
             worst = verdict > worst ? verdict : worst;
         }
         return worst;
     }
 
-    private OrphanVerdict Judge(SegmentSlice slice, PartitionKnowledge known) => known.Presence switch
+    private OrphanVerdict Judge(SegmentSlice slice, PartitionKnowledge known, bool isShared) => known.Presence switch
     {
         PartitionPresence.Unknown => OrphanVerdict.Newer,
         PartitionPresence.Deleted => OrphanVerdict.Replaced,
         _ when slice.Epoch > known.Epoch => OrphanVerdict.Newer,
+
+        // A shared object has no offsets. In place of the log start, it has an end that the API server knew to be committed.
+        _ when isShared => slice.LogStartOffset > known.EndOffset ? OrphanVerdict.Newer : OrphanVerdict.Replaced,
         _ when slice.EndOffset <= known.EndOffset => OrphanVerdict.Replaced,
         _ => CountUncommitted(slice) > UncommittedUploadsMax ? OrphanVerdict.Newer : OrphanVerdict.Uncommitted,
     };

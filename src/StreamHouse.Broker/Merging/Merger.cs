@@ -30,9 +30,10 @@ internal sealed class Merger(LedPartitions led, MergeOptions options, MergeServi
     public void Start(BackgroundLoops loops) => _loop = loops.RunAsync(BackgroundLoop.Merging, RunAsync, _stop.Token);
 
     /// <summary>Notes an uploaded object of object topics. Thread-safe.</summary>
-    public void NoteUpload(SegmentObject stored)
+    /// <param name="stored">The object, or null if an API server has stored it.</param>
+    public void NoteUpload(SegmentObject? stored)
     {
-        long copied = Interlocked.Add(ref _newCopyBytes, services.Recent.Add(stored));
+        long copied = Interlocked.Add(ref _newCopyBytes, stored is null ? 0 : services.Recent.Add(stored));
         int objects = Interlocked.Increment(ref _newObjects);
 
         // Merge before new copies displace those that the merge needs.

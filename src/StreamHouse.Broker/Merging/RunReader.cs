@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
+using StreamHouse.Broker.Producers;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Partitions;
 
@@ -9,6 +10,7 @@ namespace StreamHouse.Broker.Merging;
 internal sealed class RunReader(MergeServices services)
 {
     private const int ObjectsAtOnce = 8;
+    private const int SnapshotsAtOnce = 32;
 
     /// <summary>If the store refuses more objects than this, the whole store counts as failing.</summary>
     private const int RefusedObjectsMax = 8;
@@ -21,12 +23,14 @@ internal sealed class RunReader(MergeServices services)
     /// <exception cref="ObjectStoreException">The store failed.</exception>
     public async Task ReadAsync(IReadOnlyList<SliceRun> runs, CancellationToken ct)
     {
-        await ReadObjectsAsync(runs.SelectMany(PartsOf), ct);
+        await ReadPartsAsync([.. runs.SelectMany(PartsOf)], ct);
 
         // Usually the last snapshot of a run has all producers. If it has only changes, the other snapshots are needed too.
-        await ReadObjectsAsync(
-            runs.Where(run => !run.HasAllProducers && run.IsReadable)
-                .SelectMany(run => run.Rows.SkipLast(1).Select(row => new Part(run, row, Batches: default, NeedsProducers: true))),
+        await ReadPartsAsync(
+            [
+                .. runs.Where(run => !run.HasAllProducers && run.IsReadable)
+                    .SelectMany(run => run.Rows.SkipLast(1).Select(row => new Part(run, row, Batches: default, NeedsProducers: true))),
+            ],
             ct);
     }
 
@@ -37,6 +41,28 @@ internal sealed class RunReader(MergeServices services)
         {
             yield return new Part(run, row, run.Batches.Memory.Slice(at, (int)row.Length), NeedsProducers: row.EndOffset == run.Rows[^1].EndOffset);
             at += (int)row.Length;
+        }
+    }
+
+    private async Task ReadPartsAsync(Part[] parts, CancellationToken ct)
+    {
+        await ReadObjectsAsync(parts, ct);
+        foreach (Part[] some in parts.Where(p => p.NeedsProducers && p.Row.ByReference).Chunk(SnapshotsAtOnce))
+        {
+            IReadOnlyList<byte[]?> snapshots = await services.Ports.Metadata.ReadSnapshotsAsync(Array.ConvertAll(some, p => p.Row), ct);
+            foreach ((Part part, byte[]? bytes) in some.Zip(snapshots))
+            {
+                if (bytes is not null && ProducerSnapshot.TryDecode(bytes) is { } snapshot)
+                {
+                    part.Run.AddProducers(snapshot);
+                    continue;
+                }
+                if (bytes is not null)
+                {
+                    services.Damaged.Report(part.Row, "Its manifest row has a malformed producer snapshot.");
+                }
+                part.Run.NoteUnreadable(part.Row, isDamaged: bytes is not null);
+            }
         }
     }
 
@@ -73,7 +99,7 @@ internal sealed class RunReader(MergeServices services)
                 current = part.Row;
                 await source.ReadBatchesAsync(current, end, part.Batches, ct);
             }
-            foreach (Part part in parts.Where(p => p.NeedsProducers))
+            foreach (Part part in parts.Where(p => p.NeedsProducers && !p.Row.ByReference))
             {
                 current = part.Row;
                 part.Run.AddProducers(await source.ReadProducersAsync(current, ct));

@@ -39,6 +39,10 @@ internal sealed class SourceObject(SegmentRow first, MergeServices services) : I
         {
             (await ReadAsync(row.Position, (int)row.Length, row.ObjectBytes <= TrailerBytes ? row.ObjectBytes : neededUntil, ct)).CopyTo(destination);
         }
+        if (row.ByReference)
+        {
+            Shift(row, destination.Span);
+        }
         Verify(row, destination.Span);
     }
 
@@ -59,6 +63,16 @@ internal sealed class SourceObject(SegmentRow first, MergeServices services) : I
     {
         _window?.Release();
         (_window, _start, _end) = (null, 0, 0);
+    }
+
+    // It keeps a wrong offset wrong, so that Verify finds it.
+    private static void Shift(SegmentRow row, Span<byte> batches)
+    {
+        RecordBatchWalker walker = new(batches);
+        while (walker.Read())
+        {
+            RecordBatchStamp.SetOffset(batches[walker.Position..], walker.Current.BaseOffset + row.BaseOffset, (int)row.Epoch);
+        }
     }
 
     // The merged object gets new checksums, and the old object is deleted. So damage must be found now.

@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
@@ -25,6 +26,9 @@ public interface IManifestStore
     /// <summary>The slices that store the producer state of each given partition, in the same order. Null for partitions without slices.</summary>
     Task<IReadOnlyList<ProducerStateSlices?>> FindProducerStatesAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken ct);
 
+    /// <summary>The encoded producer snapshots of slices that were appended by reference, in the same order. Null for a slice that is gone.</summary>
+    Task<IReadOnlyList<byte[]?>> ReadSnapshotsAsync(IReadOnlyCollection<SegmentRow> slices, CancellationToken ct);
+
     /// <summary>A partition's leader epochs with their start offsets, oldest first.</summary>
     Task<IReadOnlyList<LeaderEpochRow>> ListLeaderEpochsAsync(TopicPartition partition, CancellationToken ct);
 
@@ -37,7 +41,8 @@ public interface IManifestStore
     /// <summary>
     /// Removes up to <paramref name="limit"/> manifest rows that are entirely below their partition's log start or belong to a deleted topic. Each
     /// live partition keeps its newest row, and the rows that complete its producer state. Marks objects that become unreferenced as pending_delete.
-    /// When a deleted topic has no rows left, also removes its lease rows, epochs and group offsets.
+    /// When a deleted topic has no rows left, also removes its lease rows, epochs and group offsets. A shared object stays live for a minute after
+    /// its first commit, because other leaders may still commit slices of it.
     /// </summary>
     /// <returns>The number of removed rows.</returns>
     Task<int> PruneAsync(int limit, CancellationToken ct);
@@ -86,7 +91,11 @@ public readonly record struct ObjectTotals(long Objects, long Bytes);
 /// <param name="Bytes">The object's size in bytes.</param>
 /// <param name="Holder">The committing incarnation.</param>
 /// <param name="Slices">Its slices.</param>
-public sealed record ObjectCommit(Guid ObjectId, string Key, long Bytes, Guid Holder, IReadOnlyList<SliceCommit> Slices);
+public sealed record ObjectCommit(Guid ObjectId, string Key, long Bytes, Guid Holder, IReadOnlyList<SliceCommit> Slices)
+{
+    /// <summary>Whether an API server stored the object. Other commits, also of other processes, may then add further slices of it.</summary>
+    public bool IsShared => Slices is [{ ByReference: true }, ..];
+}
 
 /// <summary>One slice of an <see cref="ObjectCommit"/>.</summary>
 /// <param name="Partition">Its partition.</param>
@@ -110,6 +119,12 @@ public sealed record SliceCommit(
     /// state of the slice before it, and to all that this one needs.
     /// </summary>
     public IReadOnlyList<long>? StateSlices { get; init; } = [];
+
+    /// <summary>The producer state of a slice that is appended by reference. Null for other slices, whose objects contain it.</summary>
+    public ProducerSnapshot? Producers { get; init; }
+
+    /// <summary>See <see cref="SegmentRow.ByReference"/>.</summary>
+    public bool ByReference => Producers is not null;
 }
 
 /// <summary>The outcome of committing a slice.</summary>

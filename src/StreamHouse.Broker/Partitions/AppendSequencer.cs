@@ -18,6 +18,9 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
     // Limits the memory of traces while uploads fail. Further traces lack the spans of upload and commit.
     private const int UnsealedTracesMax = 256;
 
+    // The memory that a referenced batch takes until its commit, with its share of the slice and the request.
+    private const int ReferencedBatchBytes = 2048;
+
     private readonly Queue<PendingAppend> _inFlight = new();
     private Queue<(long Offset, IAppendTrace Trace)>? _unsealedTraces;
 
@@ -58,6 +61,41 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
                 answer = Sequence(request, view.RecordCount, idempotent ? stamp : null);
                 return true;
         }
+    }
+
+    /// <summary>Sequences all batches of a referenced slice, if each is the next one of its producer and there is space. Otherwise changes nothing.</summary>
+    /// <returns>The answer for the first batch, or null.</returns>
+    public Task<AppendResult>? TryAppend(ReferencedSlice slice)
+    {
+        bool isInOrder = producers.AreNext(slice.Batches, allowsUnknown: partition.Refused.IsEmpty) || services.Break == EngineBreak.TrustReferences;
+        if (!isInOrder || services.Admission.Admit(Durability.Object, slice.Batches.Count * ReferencedBatchBytes, out _) != AdmissionOutcome.Admitted)
+        {
+            return null;
+        }
+        slice.BaseOffset = log.End;
+        (long now, long sequencedAt) = (NowMs, services.Clock.GetTimestamp());
+        Task<AppendResult>? first = null;
+        foreach (ReferencedBatch batch in slice.Batches)
+        {
+            if (batch.Stamp is { } stamp)
+            {
+                // If this batch was refused before, it is back now.
+                _ = partition.Refused.Find(stamp);
+                producers.NotePending(stamp, log.End, now);
+            }
+            PendingAppend append = new(partition)
+            {
+                Group = partition.Group, Epoch = partition.Epoch, BaseOffset = log.End, Count = batch.Count, Stamp = batch.Stamp,
+                Batch = default, ReferencedBytes = batch.Bytes,
+                Acknowledgement = Acknowledge(log.End, batch.Count, -1), SequencedAt = sequencedAt, SequencedMs = now,
+            };
+            _inFlight.Enqueue(append);
+            log.AddReferenced(batch.Count);
+            services.Metrics.BatchSequenced(batch.Count, batch.Bytes);
+            first ??= append.Answer;
+        }
+        partition.Watch(sequencedAt);
+        return first;
     }
 
     /// <summary>Completes a batch that has become durable. Batches become durable in the order of their offsets.</summary>
@@ -142,6 +180,7 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
     public List<PendingAppend> GiveUp()
     {
         List<PendingAppend> failed = [.. _inFlight];
+        failed.ForEach(EndReservation);
         _inFlight.Clear();
         producers.FallBack();
         return failed;
@@ -307,6 +346,16 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
             producers.NoteDurable(stamp, append.BaseOffset, append.SequencedMs);
         }
         services.Metrics.BatchAcknowledged(append.Acknowledgement.Durability, services.Clock.GetElapsedTime(append.SequencedAt));
-        log.Show(append.EndOffset, append.Batch.Length);
+        EndReservation(append);
+        log.Show(append.EndOffset, append.Batch.Length + append.ReferencedBytes);
+    }
+
+    // A referenced batch keeps its reservation until it is durable or given up, because no tail counts its memory.
+    private void EndReservation(PendingAppend append)
+    {
+        if (append.ReferencedBytes > 0)
+        {
+            services.Memory.Entered(ReferencedBatchBytes);
+        }
     }
 }

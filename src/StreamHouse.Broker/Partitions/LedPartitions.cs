@@ -12,7 +12,8 @@ namespace StreamHouse.Broker.Partitions;
 /// <summary>The partitions that this process leads, with their writers. Safe for concurrent use.</summary>
 /// <param name="services">The services that all partitions share.</param>
 /// <param name="readyForUpload">See <see cref="PartitionWriter.ReadyForUpload"/>.</param>
-internal sealed class LedPartitions(PartitionServices services, Action<PartitionWriter, int> readyForUpload)
+/// <param name="readyForCommit">See <see cref="PartitionWriter.ReadyForCommit"/>.</param>
+internal sealed class LedPartitions(PartitionServices services, Action<PartitionWriter, int> readyForUpload, Action<SealedSlice> readyForCommit)
 {
     private readonly ConcurrentDictionary<TopicPartition, PartitionWriter> _writers = new();
 
@@ -129,6 +130,7 @@ internal sealed class LedPartitions(PartitionServices services, Action<Partition
         PartitionWriter partition = new(topic, lease, recovered, RefusedOf(lease.Partition), services)
         {
             ReadyForUpload = readyForUpload,
+            ReadyForCommit = readyForCommit,
             NoLongerLed = w =>
             {
                 BeforeLeaving(w);

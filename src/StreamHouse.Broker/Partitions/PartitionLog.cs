@@ -52,6 +52,16 @@ internal sealed class PartitionLog(TopicPartition partition, long epoch, long st
         CheckMarks();
     }
 
+    /// <summary>Adds records at <see cref="End"/> that an API server has stored. They leave a gap in the tail.</summary>
+    public void AddReferenced(int count) => End += count;
+
+    /// <summary>Moves <see cref="SealedEnd"/> past records that an API server has stored.</summary>
+    public void SealReferenced(long end)
+    {
+        SealedEnd = end;
+        CheckMarks();
+    }
+
     /// <summary>Makes all records below <paramref name="end"/> visible to readers.</summary>
     /// <param name="end">The new high watermark.</param>
     /// <param name="bytes">The bytes that became visible.</param>

@@ -133,6 +133,30 @@ internal sealed class PartitionProducers
     /// <param name="originalOffset">For a duplicate, the base offset of the original batch; otherwise -1.</param>
     public SequenceCheck Check(in ProducerStamp stamp, out long originalOffset) => _pending.Check(stamp, out originalOffset);
 
+    /// <summary>Whether each of these batches is the next one of its producer, once those before it are appended.</summary>
+    /// <param name="batches">The batches in order.</param>
+    /// <param name="allowsUnknown">Whether the first batch of an unknown producer counts as its next one.</param>
+    public bool AreNext(IReadOnlyList<ReferencedBatch> batches, bool allowsUnknown)
+    {
+        Dictionary<long, ProducerStamp>? latest = null;
+        for (int i = 0; i < batches.Count; i++)
+        {
+            if (batches[i].Stamp is not { } stamp)
+            {
+                continue;
+            }
+            bool isNext = latest is not null && latest.TryGetValue(stamp.ProducerId, out ProducerStamp before)
+                ? stamp.Epoch == before.Epoch && stamp.FirstSequence == ((before.LastSequence + 1) & int.MaxValue)
+                : Check(stamp, out _) is var check && (check == SequenceCheck.Next || (check == SequenceCheck.Unknown && allowsUnknown));
+            if (!isNext)
+            {
+                return false;
+            }
+            (latest ??= [])[stamp.ProducerId] = stamp;
+        }
+        return true;
+    }
+
     public void NotePending(in ProducerStamp stamp, long baseOffset, long nowMs) => _pending.Note(stamp, baseOffset, nowMs);
 
     public void NoteDurable(in ProducerStamp stamp, long baseOffset, long nowMs) => _durable.Note(stamp, baseOffset, nowMs);

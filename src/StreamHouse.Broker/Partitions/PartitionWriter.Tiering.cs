@@ -37,13 +37,12 @@ internal sealed partial class PartitionWriter
         lock (_lock)
         {
             long start = _log.SealedEnd;
-            long end = ReadyEnd;
+            long end = SealableEnd;
             if (_closed is not null || start == end || !_producers.CanSnapshot)
             {
                 return null;
             }
             List<BufferSlice> batches = _log.Seal(end, bytesMax, out long bytes, out long? uncompressedBytes);
-            hasMore = _log.SealedEnd < end;
             long expiredBeforeMs = _services.ProducerExpiry.BeforeMs;
             SealedState state = _sealedProducers.Advance(
                 batches, (start, _log.SealedEnd), _log.Start, isPartial: !_producers.Loaded, NowMs, expiredBeforeMs);
@@ -54,12 +53,15 @@ internal sealed partial class PartitionWriter
             }
             Task earlier = _lastUpload;
             _lastUpload = upload;
-            return new SealedSlice(this, Epoch, start, _log.SealedEnd, _log.Start, batches, bytes, state)
+            SealedSlice slice = new(this, Epoch, start, _log.SealedEnd, _log.Start, batches, bytes, state)
             {
                 UncompressedBytes = uncompressedBytes,
                 Earlier = earlier,
                 Traces = _sequencer.TakeTraces(_log.SealedEnd),
             };
+            SealReferences();
+            hasMore = _log.SealedEnd < ReadyEnd;
+            return slice;
         }
     }
 
@@ -177,7 +179,15 @@ internal sealed partial class PartitionWriter
             }
             _log.MarkTiered(slice.EndOffset);
             _tieredWaiters.OnReached(slice.EndOffset);
-            _log.Tail.NoteRetained(_services.Memory.Retain(this, slice.EndOffset));
+            if (slice.Referenced is null)
+            {
+                _log.Tail.NoteRetained(_services.Memory.Retain(this, slice.EndOffset));
+            }
+            else
+            {
+                // The visible part of the tail must have no gap.
+                _log.Tail.Evict(slice.EndOffset);
+            }
         }
         foreach (PendingAppend append in durable)
         {

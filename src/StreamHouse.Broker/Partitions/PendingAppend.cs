@@ -13,6 +13,9 @@ internal sealed class PendingAppend(PartitionWriter partition) : NodeLogEntry
     /// <summary>The producer's stamp, if the producer is idempotent.</summary>
     public ProducerStamp? Stamp { get; init; }
 
+    /// <summary>The size of a batch that an API server has stored. Its <see cref="NodeLogEntry.Batch"/> is empty. 0 for other batches.</summary>
+    public int ReferencedBytes { get; init; }
+
     /// <summary>The answer to send once the batch is durable.</summary>
     public required AppendResult Acknowledgement { get; init; }
 

@@ -21,6 +21,9 @@ internal sealed class SealedProducers(TailOptions options)
     // A slice with more than this share of an older slice's producers replaces that slice in the chain.
     private const int SharesPerLink = 4;
 
+    // The state of a referenced slice goes into its manifest row, which must stay small.
+    private const int ProducersAlwaysInManifest = 4;
+
     private readonly List<Link> _chain = [];
     private ProducerTable _table = new(options.ProducersPerPartitionMax);
 
@@ -53,12 +56,36 @@ internal sealed class SealedProducers(TailOptions options)
                 _table.Note(stamp, view.BaseOffset, nowMs);
             }
         }
-        if (isPartial)
+        return isPartial
+            ? new SealedState(_table.Snapshot(expiredBeforeMs, isPartial), null)
+            : AddLink(range, logStart, expiredBeforeMs, options.ProducersAlwaysStored);
+    }
+
+    /// <summary>Does the same for a slice that an API server has stored. The state before it must be loaded.</summary>
+    public SealedState Advance(ReferencedSlice slice, long logStart, long nowMs, long expiredBeforeMs)
+    {
+        long offset = slice.BaseOffset;
+        foreach (ReferencedBatch batch in slice.Batches)
         {
-            return new SealedState(_table.Snapshot(expiredBeforeMs, isPartial), null);
+            if (batch.Stamp is { } stamp)
+            {
+                _table.Note(stamp, offset, nowMs);
+            }
+            offset += batch.Count;
         }
+        return AddLink((slice.BaseOffset, offset), logStart, expiredBeforeMs, Math.Min(options.ProducersAlwaysStored, ProducersAlwaysInManifest));
+    }
+
+    /// <summary>Forgets the producers that have been idle since <paramref name="beforeMs"/>, in milliseconds since 1970.</summary>
+    public void ForgetIdle(long beforeMs) => _table.ForgetIdle(beforeMs);
+
+    /// <summary>Forgets the producers that have been idle longest, until <paramref name="count"/> are left.</summary>
+    public void KeepNewest(int count) => _table.KeepNewest(count);
+
+    private SealedState AddLink((long Base, long End) range, long logStart, long expiredBeforeMs, int alwaysStored)
+    {
         _table.ForgetIdle(expiredBeforeMs);
-        int links = CountLinksToKeep(logStart);
+        int links = CountLinksToKeep(logStart, alwaysStored);
         _chain.RemoveRange(links, _chain.Count - links);
         ProducerSnapshot snapshot = links > 0 ? _table.SnapshotSince(_chain[^1].EndOffset) : _table.Snapshot(expiredBeforeMs);
         long[] olderSlices = new long[links];
@@ -70,16 +97,10 @@ internal sealed class SealedProducers(TailOptions options)
         return new SealedState(snapshot, olderSlices);
     }
 
-    /// <summary>Forgets the producers that have been idle since <paramref name="beforeMs"/>, in milliseconds since 1970.</summary>
-    public void ForgetIdle(long beforeMs) => _table.ForgetIdle(beforeMs);
-
-    /// <summary>Forgets the producers that have been idle longest, until <paramref name="count"/> are left.</summary>
-    public void KeepNewest(int count) => _table.KeepNewest(count);
-
     // Returns how many links of the chain the next slice builds on. 0 means that it stores the whole state.
-    private int CountLinksToKeep(long logStart)
+    private int CountLinksToKeep(long logStart, int alwaysStored)
     {
-        bool mustStoreAll = _table.Count <= options.ProducersAlwaysStored
+        bool mustStoreAll = _table.Count <= alwaysStored
             || _chain.Count == 0 || _chain[0].EndOffset <= logStart || _chain[0].Producers > 2 * _table.Count;
         int links = mustStoreAll ? 0 : Math.Min(_chain.Count, LinksMax - 1);
         while (links > 0 && _table.HasChangedSince(_chain[links - 1].EndOffset, (_chain[links - 1].Producers + SharesPerLink - 1) / SharesPerLink))

@@ -38,6 +38,9 @@ internal sealed class SealedSlice(
     /// <summary>Completes when the upload of the partition's previous slice has ended. This slice must not be committed earlier.</summary>
     public required Task Earlier { get; init; }
 
+    /// <summary>Set if an API server has stored the batches. Then <see cref="Batches"/> is empty, and the slice only needs its commit.</summary>
+    public ReferencedSlice? Referenced { get; init; }
+
     /// <summary>The traces of the sampled batches. Null if there are none.</summary>
     public IReadOnlyList<IAppendTrace>? Traces { get; init; }
 

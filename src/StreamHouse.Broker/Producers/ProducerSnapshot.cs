@@ -46,8 +46,16 @@ public sealed class ProducerSnapshot
     /// </summary>
     public bool IsPartial { get; }
 
-    /// <summary>Size of <see cref="Encode"/>'s output.</summary>
+    /// <summary>Size of the encoding.</summary>
     public int EncodedBytes { get; }
+
+    /// <summary>Returns the encoding in an array of its own.</summary>
+    public byte[] Encode()
+    {
+        byte[] bytes = new byte[EncodedBytes];
+        Encode(bytes);
+        return bytes;
+    }
 
     /// <summary>Writes <see cref="EncodedBytes"/> bytes.</summary>
     public void Encode(Span<byte> destination)
@@ -76,7 +84,7 @@ public sealed class ProducerSnapshot
         }
     }
 
-    /// <summary>Decodes the output of <see cref="Encode"/>.</summary>
+    /// <summary>Decodes the output of <see cref="Encode()"/>.</summary>
     /// <returns>Null if the bytes are not exactly one snapshot.</returns>
     public static ProducerSnapshot? TryDecode(ReadOnlySpan<byte> source)
     {

@@ -12,7 +12,7 @@ namespace StreamHouse.Broker.Remote;
 /// Sends the appends of one partition to its leader, in order of arrival. If the partition has moved and the leader refuses a batch, the lane sends
 /// nothing more until no batch is in flight. Then it finds the new leader and resends the refused batches in order. So no batch overtakes another.
 /// </summary>
-internal sealed class ForwardLane(Forwarder forwarder)
+internal sealed partial class ForwardLane(Forwarder forwarder)
 {
     /// <summary>The first retry is immediate, and three more follow after pauses. Then the clients get the refusal.</summary>
     private const int RetriesMax = 4;
@@ -29,7 +29,9 @@ internal sealed class ForwardLane(Forwarder forwarder)
     private bool _isStopped;
 
     /// <summary>Sends a batch, or queues it behind refused ones, before the method returns.</summary>
-    public Task<AppendResult> Append(in AppendRequest request)
+    /// <param name="request">The batch.</param>
+    /// <param name="byReference">Whether the batch is checked, and may go into a shared object.</param>
+    public Task<AppendResult> Append(in AppendRequest request, bool byReference)
     {
         if (!forwarder.Memory.TryWait(request.Batch.Length))
         {
@@ -40,16 +42,29 @@ internal sealed class ForwardLane(Forwarder forwarder)
         }
         request.Batch.Owner.Retain();
         Forwarded append = new(request);
+        List<Forwarded>? sent = null;
         lock (_lock)
         {
             _open.AddLast(append.Place);
-            if (_isStopped && forwarder.Break != EngineBreak.OvertakeInLanes)
+            if ((_isStopped && forwarder.Break != EngineBreak.OvertakeInLanes) || (byReference && TryGather(append)))
             {
                 return append.Answer.Task;
             }
-            Send(append);
+            if (_backlog is { IsEmpty: false } && forwarder.Break != EngineBreak.OvertakeReferences)
+            {
+                _backlog.AddForwarded(append);
+                sent = SendBacklog();
+            }
+            else
+            {
+                Send(append);
+            }
         }
-        _ = FinishAsync(append);
+        if (sent is null)
+        {
+            _ = FinishAsync(append);
+        }
+        sent?.ForEach(a => _ = FinishAsync(a));
         return append.Answer.Task;
     }
 
@@ -59,7 +74,7 @@ internal sealed class ForwardLane(Forwarder forwarder)
         RecordBatchView batch = new(append.Request.Batch.Span);
         RefusedBatch? missing = ProducerStamp.TryRead(batch, out ProducerStamp stamp) ? _refused.Find(stamp) : null;
         _unanswered++;
-        append.Sent = forwarder.SendAsync(new PeerAppend(append.Request, _attempt, _position++, missing));
+        append.Sent = forwarder.SendAsync(new PeerAppend(append.Request, _attempt, _position++, missing), append.Request.Batch.Length);
     }
 
     private async Task FinishAsync(Forwarded append)
@@ -86,6 +101,7 @@ internal sealed class ForwardLane(Forwarder forwarder)
             {
                 (append.Refusal, _isStopped) = (result, true);
             }
+            NoteOutcome(result);
             isLast = _isStopped && _unanswered == 0;
         }
         if (isOver)
@@ -156,30 +172,5 @@ internal sealed class ForwardLane(Forwarder forwarder)
         forwarder.Memory.EndWait(append.Request.Batch.Length);
         append.Request.Batch.Owner.Release();
         append.Answer.TrySetResult(result);
-    }
-
-    private sealed class Forwarded
-    {
-        public Forwarded(in AppendRequest request)
-        {
-            Request = request;
-            Place = new LinkedListNode<Forwarded>(this);
-        }
-
-        public AppendRequest Request { get; }
-
-        public LinkedListNode<Forwarded> Place { get; }
-
-        public Task<PeerAnswer> Sent { get; set; } = null!;
-
-        public AppendResult? Refusal { get; set; }
-
-        /// <summary>The result of an attempt whose response was lost. If it is set, the batch may be stored.</summary>
-        public AppendResult? Unknown { get; set; }
-
-        public TaskCompletionSource<AppendResult> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        /// <summary>Prefers an earlier unknown outcome to a retriable refusal, because the earlier attempt may have stored the batch.</summary>
-        public AppendResult Outcome(in AppendResult result) => Unknown is { } unknown && result.Error.IsRetriable() ? unknown : result;
     }
 }

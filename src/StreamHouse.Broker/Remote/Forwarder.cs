@@ -26,6 +26,9 @@ internal sealed class Forwarder(
 
     public EngineBreak Break => broken;
 
+    /// <summary>Stores batches for appends by reference. Null if this process forwards all batches.</summary>
+    public SharedUploader? Shared { get; init; }
+
     /// <summary>See <see cref="IPartitions.Append"/>.</summary>
     public Task<AppendResult> Append(in AppendRequest request)
     {
@@ -45,11 +48,14 @@ internal sealed class Forwarder(
                 BrokerErrorCode.BatchTooLarge,
                 $"An API server forwards batches up to {memory.Options.WaitingBytesMax} bytes. Send less, or raise Tail:WaitingBytesMax."));
         }
-        return _lanes.GetOrAdd(request.Partition, static (_, f) => new ForwardLane(f), this).Append(request);
+        ForwardLane lane = _lanes.GetOrAdd(request.Partition, static (_, f) => new ForwardLane(f), this);
+        return Shared?.Prepare(request, topic) is { } prepared ? lane.Append(prepared, byReference: true) : lane.Append(request, byReference: false);
     }
 
     /// <summary>Sends a batch to the process that leads its partition now.</summary>
-    public Task<PeerAnswer> SendAsync(in PeerAppend append)
+    /// <param name="append">The batch, or a reference.</param>
+    /// <param name="bytes">The size of the batches that wait for the answer.</param>
+    public Task<PeerAnswer> SendAsync(in PeerAppend append, int bytes)
     {
         PartitionLeader lead = cluster.View.LeaderOf(append.Request.Partition);
         if (lead.Node is not { } leader)
@@ -58,9 +64,9 @@ internal sealed class Forwarder(
         }
         PeerBreaker breaker = _breakers.GetOrAdd(
             leader.Incarnation, static (_, f) => new PeerBreaker(f.Clock, f.Random, f.Memory.Options.WaitingBytesMax / 2), this);
-        int bytes = append.Request.Batch.Length;
+        int sentBytes = append.Request.Batch.Length + (append.Reference is null ? 0 : SliceReference.Bytes);
         return breaker.TryPass(bytes)
-            ? WatchAsync(peers.AppendAsync(leader, append with { Epoch = lead.Epoch }), breaker, append.Request.Partition.Topic, leader, bytes)
+            ? WatchAsync(peers.AppendAsync(leader, append with { Epoch = lead.Epoch }), breaker, append.Request.Partition.Topic, leader, bytes, sentBytes)
             : NotSent($"{leader.Describe()} does not answer. Retry.");
     }
 
@@ -124,12 +130,12 @@ internal sealed class Forwarder(
         }
     }
 
-    private async Task<PeerAnswer> WatchAsync(Task<PeerAnswer> call, PeerBreaker breaker, TopicId topic, ClusterNode leader, int bytes)
+    private async Task<PeerAnswer> WatchAsync(Task<PeerAnswer> call, PeerBreaker breaker, TopicId topic, ClusterNode leader, int bytes, int sentBytes)
     {
         PeerAnswer answer = await call;
         if (answer.Arrival != PeerArrival.NotSent)
         {
-            zones.Forwarded(topic, leader.Session.Zone, bytes);
+            zones.Forwarded(topic, leader.Session.Zone, sentBytes);
         }
         if (answer.Arrival == PeerArrival.Answered)
         {

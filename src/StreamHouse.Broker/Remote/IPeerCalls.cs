@@ -59,6 +59,12 @@ public readonly record struct PeerAppend(AppendRequest Request, int Attempt, int
     /// </summary>
     public long Epoch { get; init; }
 
+    /// <summary>
+    /// Set if the sender has stored consecutive batches itself. <see cref="Request"/> then has only their headers, and the answer is that of the first
+    /// batch. A reference is sent once: any retry has the batches themselves.
+    /// </summary>
+    public SliceReference? Reference { get; init; }
+
     /// <summary>Whether an error says that the batch was not stored and that the sender must look for the leader.</summary>
     internal static bool EndsAttempt(BrokerErrorCode error) =>
         error is BrokerErrorCode.NotLeader or BrokerErrorCode.Fenced or BrokerErrorCode.ShuttingDown;

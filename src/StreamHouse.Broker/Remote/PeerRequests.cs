@@ -12,7 +12,7 @@ public sealed class PeerRequests
 {
     private static readonly TimeSpan IdleMax = TimeSpan.FromMinutes(10);
 
-    private readonly Func<AppendRequest, PartitionWriter?, Task<AppendResult>> _append;
+    private readonly Func<PeerAppend, PartitionWriter?, Task<AppendResult>> _append;
     private readonly TimeProvider _clock;
     private readonly LedPartitions _led;
     private readonly WaitTimeouts _timeouts;
@@ -21,7 +21,7 @@ public sealed class PeerRequests
     private readonly ConcurrentDictionary<(Guid Sender, TopicPartition Partition), Lane> _lanes = new();
 
     internal PeerRequests(
-        Func<AppendRequest, PartitionWriter?, Task<AppendResult>> append, LedPartitions led, NewSlices slices, TimeProvider clock, EngineBreak broken)
+        Func<PeerAppend, PartitionWriter?, Task<AppendResult>> append, LedPartitions led, NewSlices slices, TimeProvider clock, EngineBreak broken)
     {
         (_append, _led, _slices, _clock, _timeouts, _broken) = (append, led, slices, clock, new WaitTimeouts(clock), broken);
     }
@@ -51,7 +51,7 @@ public sealed class PeerRequests
             {
                 _led.NoteRefused(append.Request, missing);
             }
-            Task<AppendResult> answer = _append(append.Request, writer);
+            Task<AppendResult> answer = _append(append, writer);
             if (answer.IsCompletedSuccessfully)
             {
                 lane.Note(append.Attempt, answer.Result);

@@ -27,7 +27,7 @@ internal sealed class LocalPartitions(
     public Task<AppendResult> Append(in AppendRequest request) => Append(request, led.Find(request.Partition));
 
     /// <summary>Appends to a writer that the caller has checked. Refuses the batch if there is no writer.</summary>
-    public Task<AppendResult> Append(AppendRequest request, PartitionWriter? writer)
+    private Task<AppendResult> Append(AppendRequest request, PartitionWriter? writer)
     {
         if (Volatile.Read(ref _stopping))
         {
@@ -41,6 +41,12 @@ internal sealed class LocalPartitions(
         AppendResult refusal = AppendResult.Refused(code, message);
         return code == BrokerErrorCode.NotLeader ? led.Refuse(request, refusal) : Task.FromResult(refusal);
     }
+
+    /// <summary>Appends a batch or a reference that another process has sent.</summary>
+    public Task<AppendResult> AppendForPeer(PeerAppend append, PartitionWriter? writer) =>
+        append.Reference is not { } reference ? Append(append.Request, writer)
+        : writer is null || Volatile.Read(ref _stopping) ? Task.FromResult(PartitionWriter.Declined)
+        : writer.AppendReference(reference, append.Request.Batch.Span);
 
     public bool Withdraw(TopicPartition partition, Task<AppendResult> append) => led.Find(partition)?.Withdraw(append) ?? false;
 

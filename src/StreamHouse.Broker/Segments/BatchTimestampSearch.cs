@@ -18,7 +18,7 @@ internal static class BatchTimestampSearch
         {
             using var reader = new RecordBatchReader(decompressedBytesMax);
             RecordBatchError error = reader.TryOpen(cursor.Read(pool, ref scratch), out RecordReader records);
-            OffsetResult? found = error == RecordBatchError.None ? Find(ref records, timestampMs, offsetMin, cursor.Head.LeaderEpoch) : null;
+            OffsetResult? found = error == RecordBatchError.None ? Find(ref records, timestampMs, offsetMin, cursor) : null;
             error = error == RecordBatchError.None ? records.Error : error;
             return error == RecordBatchError.None
                 ? found
@@ -31,17 +31,18 @@ internal static class BatchTimestampSearch
         }
     }
 
-    private static OffsetResult? Find(ref RecordReader records, long? timestampMs, long offsetMin, int leaderEpoch)
+    private static OffsetResult? Find(ref RecordReader records, long? timestampMs, long offsetMin, SegmentCursor cursor)
     {
         OffsetResult? best = null;
         while (records.Read())
         {
             ref readonly Record record = ref records.Current;
-            if (record.Offset < offsetMin || record.Timestamp < timestampMs || (best is { } known && record.Timestamp <= known.TimestampMs))
+            long offset = record.Offset + cursor.Shift;
+            if (offset < offsetMin || record.Timestamp < timestampMs || (best is { } known && record.Timestamp <= known.TimestampMs))
             {
                 continue;
             }
-            best = new OffsetResult(record.Offset, record.Timestamp, leaderEpoch);
+            best = new OffsetResult(offset, record.Timestamp, cursor.Head.LeaderEpoch);
             if (timestampMs is not null)
             {
                 break;

@@ -15,6 +15,7 @@ internal sealed class SegmentCursor : IDisposable
     private readonly SegmentRow _row;
     private readonly SegmentSource _source;
     private readonly List<SegmentBlock> _held = [];
+    private readonly ReferencedBatches? _referenced;
     private readonly long _end;
     private long _needTo;
     private long _verifiedTo;
@@ -26,6 +27,7 @@ internal sealed class SegmentCursor : IDisposable
         _cache = cache;
         _row = row;
         _source = SegmentSource.Of(row);
+        _referenced = row.ByReference ? new ReferencedBatches(row) : null;
         _end = row.Position + row.Length;
         Position = row.Position;
         Offset = row.BaseOffset;
@@ -47,6 +49,9 @@ internal sealed class SegmentCursor : IDisposable
     /// <summary>Header of the current batch, valid after <see cref="TryReadHead"/>.</summary>
     public BatchHead Head => _head;
 
+    /// <summary>The difference between the offsets of the log and those in the stored batches.</summary>
+    public long Shift => _row.ByReference ? _row.BaseOffset : 0;
+
     /// <summary>Moves to a batch whose position is known, forwards or backwards.</summary>
     public void MoveTo(SegmentIndexEntry entry)
     {
@@ -64,6 +69,13 @@ internal sealed class SegmentCursor : IDisposable
         Position += _head.Size;
         Offset = _head.NextOffset;
         _hasHead = false;
+    }
+
+    /// <summary>Moves past the current batch, which <see cref="Emit"/> will add to a response.</summary>
+    public void Take()
+    {
+        _referenced?.Add(Position, _head);
+        MoveNext();
     }
 
     /// <summary>Loads the blocks that the last call needed. Releases blocks that end at or before <paramref name="keepFrom"/>.</summary>
@@ -106,6 +118,10 @@ internal sealed class SegmentCursor : IDisposable
         {
             throw Damaged(RecordBatchLayout.Records, "there is no batch header");
         }
+        if (_referenced is not null)
+        {
+            _head = _referenced.Shift(_head);
+        }
         if (_head.BaseOffset != Offset || _head.NextOffset > _row.EndOffset || _head.Size > _end - Position || _head.LeaderEpoch > _row.Epoch)
         {
             throw Damaged(RecordBatchLayout.Records, $"the header of the batch at offset {Offset} does not match the manifest");
@@ -133,18 +149,23 @@ internal sealed class SegmentCursor : IDisposable
     /// Adds the batches from a position up to the current batch to a response. All of them are held and verified. Their blocks remember the
     /// verification.
     /// </summary>
-    public void Emit(long from, PartitionFetch target)
+    public void Emit(long from, PartitionFetch target, BufferPool pool)
     {
         foreach (SegmentBlock block in _held)
         {
             long start = Math.Max(from, block.Start);
             long end = Math.Min(Position, block.End);
-            if (start < end)
+            if (start >= end)
             {
-                block.MarkVerified(start, end);
-                block.Buffer!.Retain();
-                target.Add(new BufferSlice(block.Buffer, (int)(start - block.Start), (int)(end - start)));
+                continue;
             }
+            block.MarkVerified(start, end);
+            BufferSlice stored = new(block.Buffer!, (int)(start - block.Start), (int)(end - start));
+            if (_referenced is null)
+            {
+                stored.Owner.Retain();
+            }
+            target.Add(_referenced?.Copy(stored.Span, start, pool) ?? stored);
         }
     }
 

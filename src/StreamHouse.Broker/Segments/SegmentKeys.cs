@@ -8,6 +8,7 @@ public static class SegmentKeys
 {
     private const string Extension = ".seg";
     private const string MilestoneExtension = ".json";
+    private const string SharedFolder = "/data/shared/";
     private const int IdChars = 36;
     private const int NumberDigits = 20;
 
@@ -55,6 +56,16 @@ public static class SegmentKeys
     /// <summary>Key of an object that replaces slices of other objects.</summary>
     public static string Merged(Guid clusterId, DateTimeOffset created, Guid objectId) => string.Create(
         CultureInfo.InvariantCulture, $"{MergedPrefix(clusterId)}{created.UtcDateTime:yyyy'/'MM'/'dd}/{objectId:D}{Extension}");
+
+    /// <summary>Key of an object that an API server stores for appends by reference. A leader derives it from the id.</summary>
+    public static string Shared(Guid clusterId, Guid objectId) => $"{clusterId:D}{SharedFolder}{objectId:D}{Extension}";
+
+    /// <summary>Whether a key is one of <see cref="Shared"/>. The offsets in such an object count from 0.</summary>
+    public static bool IsShared(string key)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        return key.Contains(SharedFolder, StringComparison.Ordinal);
+    }
 
     /// <summary>Key of the object that a process stores and deletes to see whether it can write.</summary>
     public static string Probe(Guid clusterId, Guid incarnation) => $"{clusterId:D}/probes/{incarnation:D}.json";

@@ -46,9 +46,9 @@ public sealed class SegmentReader
         row.Position >= 0 && row.Position < row.ObjectBytes && _cache.TryReadAhead(SegmentSource.Of(row), row.Position);
 
     /// <summary>
-    /// Adds complete batches to a response, beginning with the one that contains <paramref name="offset"/>. It copies nothing: each piece refers to
-    /// a cache block. It stops at the slice's end; the caller then reads the next row. If an error occurs after the first batch, it returns the
-    /// batches before the error, and the next read reports it.
+    /// Adds complete batches to a response, beginning with the one that contains <paramref name="offset"/>. Each piece refers to a cache block. Only
+    /// batches that were appended by reference are copied. It stops at the slice's end; the caller then reads the next row. If an error occurs after
+    /// the first batch, it returns the batches before the error, and the next read reports it.
     /// </summary>
     /// <param name="row">The slice.</param>
     /// <param name="offset">The first offset wanted, within the row's range.</param>
@@ -88,7 +88,7 @@ public sealed class SegmentReader
         {
             // Return the good batches. The next read begins at the damaged one and reports it.
         }
-        cursor.Emit(first, target);
+        cursor.Emit(first, target, _pool);
         NextBlocks next = new(_cache, row, first, cursor.Position, cursor.Offset);
         target.Next = next;
         if (!_cache.IsLocal)
@@ -177,7 +177,7 @@ public sealed class SegmentReader
         return await SearchAsync(cursor, null, offsetMin, ct);
     }
 
-    /// <summary>Reads the producer state at exactly the slice's end.</summary>
+    /// <summary>Reads the producer state at exactly the slice's end. That of a slice appended by reference is in the metadata instead.</summary>
     /// <exception cref="BrokerException">As in <see cref="ReadAsync"/>.</exception>
     public async ValueTask<ProducerSnapshot> ReadProducerSnapshotAsync(SegmentRow row, CancellationToken ct)
     {
@@ -238,7 +238,7 @@ public sealed class SegmentReader
             {
                 return false;
             }
-            cursor.MoveNext();
+            cursor.Take();
         }
         more = false;
         return true;
@@ -266,8 +266,9 @@ public sealed class SegmentReader
         SegmentSource source = SegmentSource.Of(row);
         SegmentTable table = await _tables.GetAsync(source, ct);
         SegmentSlice? slice = table.Find(row.Partition);
+        long shift = row.ByReference ? row.BaseOffset : 0;
         if (slice is null || slice.Position != row.Position || slice.Length != row.Length
-            || slice.BaseOffset != row.BaseOffset || slice.EndOffset != row.EndOffset)
+            || slice.BaseOffset + shift != row.BaseOffset || slice.EndOffset + shift != row.EndOffset)
         {
             throw source.Damaged(
                 $"Its table does not match the manifest for partition {row.Partition}, offsets {row.BaseOffset} to {row.EndOffset}.");

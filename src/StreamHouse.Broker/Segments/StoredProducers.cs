@@ -134,7 +134,7 @@ internal sealed class StoredProducers(IManifestStore manifest, SegmentReader seg
         {
             try
             {
-                return await segments.ReadProducerSnapshotAsync(row, ct);
+                return row.ByReference ? await ReadFromManifestAsync(row, ct) : await segments.ReadProducerSnapshotAsync(row, ct);
             }
             catch (BrokerException e) when (e.Code == BrokerErrorCode.DataDamaged && again)
             {
@@ -152,6 +152,12 @@ internal sealed class StoredProducers(IManifestStore manifest, SegmentReader seg
             }
         }
     }
+
+    private async Task<ProducerSnapshot> ReadFromManifestAsync(SegmentRow row, CancellationToken ct) =>
+        (await manifest.ReadSnapshotsAsync([row], ct))[0] is not { } bytes
+            ? throw new IOException($"The slice at offset {row.BaseOffset} was replaced during the read.")
+            : ProducerSnapshot.TryDecode(bytes) ?? throw new BrokerException(
+                BrokerErrorCode.DataDamaged, $"The manifest row of the slice at offset {row.BaseOffset} has a malformed producer snapshot.");
 
     private sealed class Request(TopicPartition partition, long logStart, CancellationToken cancelled)
     {

@@ -14,11 +14,12 @@ internal sealed class SegmentUploader : IAsyncDisposable
 {
     private readonly UploadOptions _options;
     private readonly UploadServices _services;
-    private readonly UploadQueue _queue;
+    private readonly UploadQueue<PartitionWriter> _queue;
     private readonly ProducerLoads _loads;
     private readonly AsyncSignal _wake;
     private readonly RunningTasks _running = new();
     private readonly SliceUpload _upload;
+    private readonly ReferenceCommits _references;
     private readonly Action<Exception> _onFault;
     private readonly CancellationTokenSource _stopped = new();
     private Task _loop = Task.CompletedTask;
@@ -36,7 +37,9 @@ internal sealed class SegmentUploader : IAsyncDisposable
         _services = services;
         PutTimes times = new(options.StallTimeMin);
         _upload = new SliceUpload(options, times, services, _running);
-        _queue = new UploadQueue(options, times, services.Clock);
+        CancellationToken stopped = _stopped.Token;
+        _references = new ReferenceCommits(slices => RunOrFailAsync(() => _upload.CommitReferencedAsync(slices, stopped)), _running, services.Clock);
+        _queue = new UploadQueue<PartitionWriter>(options, times, services.Clock);
         _wake = new AsyncSignal(services.Clock);
         _loads = new ProducerLoads(OnLoaded, _wake.Set, RunOrFailAsync, options.RetryDelayMax, services.Clock, services.Logger);
     }
@@ -62,6 +65,9 @@ internal sealed class SegmentUploader : IAsyncDisposable
             _wake.Set();
         }
     }
+
+    /// <summary>Commits a slice that an API server has stored, after the slice before it.</summary>
+    public void Commit(SealedSlice slice) => _references.Add(slice);
 
     /// <summary>Uploads all data as soon as another upload may begin.</summary>
     public void Flush()
@@ -139,7 +145,7 @@ internal sealed class SegmentUploader : IAsyncDisposable
         }
     }
 
-    private List<SealedSlice> Seal(DueData due, Task ended)
+    private List<SealedSlice> Seal(DueData<PartitionWriter> due, Task ended)
     {
         List<SealedSlice> slices = new(due.Partitions.Count);
         List<PartitionWriter> left = [];

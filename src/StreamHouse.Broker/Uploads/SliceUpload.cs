@@ -52,6 +52,36 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
         }
     }
 
+    /// <summary>Commits slices of one object that an API server has stored. The slices before them must have ended.</summary>
+    public async Task CommitReferencedAsync(IReadOnlyList<SealedSlice> slices, CancellationToken stopped)
+    {
+        SliceReference stored = slices[0].Referenced!.Reference;
+        ObjectCommit commit = new(
+            stored.ObjectId, SegmentKeys.Shared(services.ClusterId, stored.ObjectId), stored.ObjectBytes, slices[0].Partition.Holder,
+            [.. slices.Select(static s => s.Referenced!.ToCommit(s.Partition.Partition, s.Epoch, s.Producers))]);
+        try
+        {
+            stopped.ThrowIfCancellationRequested();
+            if (await CommitAsync(commit, slices, stopped))
+            {
+                services.Stored?.Invoke(null);
+                return;
+            }
+        }
+        catch (OperationCanceledException) when (stopped.IsCancellationRequested)
+        {
+            return;
+        }
+
+        // This process cannot store the batches again, and their offsets are taken. So the partitions need new epochs.
+        foreach (SealedSlice slice in slices)
+        {
+            UploadLog.ReferenceCollected(services.Logger, slice.Partition.Topic, slice.Partition.Partition.Partition, commit.Key);
+            slice.Partition.Close(BrokerErrorCode.Fenced, "An object was collected before its commit. Resend unacknowledged records.");
+        }
+        services.Memory.WakeWaiters();
+    }
+
     // A failed PUT may still store its object later. Each PUT has its own object id, so that two of them cannot be confused.
     private async Task<ObjectCommit> StoreAsync(IReadOnlyList<SealedSlice> slices, CancellationToken stopped)
     {
@@ -190,7 +220,7 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
 
     private SegmentRow RowOf(ObjectCommit commit, SliceCommit slice) => new(
         slice.Partition, slice.BaseOffset, slice.EndOffset, slice.Epoch, commit.ObjectId, commit.Key, commit.Bytes, slice.Position, slice.Length,
-        slice.MaxTimestamp, slice.Records, services.Clock.GetUtcNow());
+        slice.MaxTimestamp, slice.Records, services.Clock.GetUtcNow()) { ByReference = slice.ByReference };
 
     private void Trace(IReadOnlyList<SealedSlice> slices, AppendStep step, long started, long objectBytes, string? failure)
     {

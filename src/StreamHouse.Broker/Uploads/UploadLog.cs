@@ -27,6 +27,19 @@ internal static partial class UploadLog
         Message = "Cannot upload {Topic}/{Partition} yet, because its producer state is unreadable. Loading retries. Reason: {Reason}")]
     public static partial void ProducerStateUnreadable(ILogger logger, string topic, int partition, string reason);
 
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "Object {Key} was collected before its commit. {Topic}/{Partition} starts a new epoch; producers resend unacknowledged records")]
+    public static partial void ReferenceCollected(ILogger logger, string topic, int partition, string key);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "This server cannot store appends, so it forwards them to their leaders for {Seconds} s. Check the object store. Reason: {Reason}")]
+    public static partial void SharedUploadFailed(ILogger logger, double seconds, string reason);
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "No leader took a slice of {Key}. The collector will find it. Reason: {Reason}")]
+    public static partial void SharedObjectLeft(ILogger logger, string key, string reason);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "Stopped before {Topic}/{Partition} was uploaded completely")]
     public static partial void StoppedWithDataLeft(ILogger logger, string topic, int partition);
 

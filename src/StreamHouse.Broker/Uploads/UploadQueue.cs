@@ -1,18 +1,16 @@
-using StreamHouse.Broker.Partitions;
-
 namespace StreamHouse.Broker.Uploads;
 
 /// <summary>Partitions with data to upload, and the time of the next upload. Thread-safe.</summary>
-internal sealed class UploadQueue(UploadOptions options, PutTimes times, TimeProvider clock)
+internal sealed class UploadQueue<TPartition>(UploadOptions options, PutTimes times, TimeProvider clock)
 {
     // Number of uploads for Hurry that may begin although InFlightMax others are in flight.
     private const int HurriedMax = 4;
 
     private readonly Lock _lock = new();
     private readonly TimeSpan _startInterval = options.PerSecondMax == 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(1) / options.PerSecondMax;
-    private List<PartitionWriter> _hurried = [];
-    private List<PartitionWriter> _ready = [];
-    private HashSet<PartitionWriter> _known = [];
+    private List<TPartition> _hurried = [];
+    private List<TPartition> _ready = [];
+    private HashSet<TPartition> _known = [];
     private long _bytes;
     private long _oldest;
     private long? _lastTaken;
@@ -36,7 +34,7 @@ internal sealed class UploadQueue(UploadOptions options, PutTimes times, TimePro
 
     /// <summary>Notes that a partition has new data.</summary>
     /// <returns>Whether the uploader must check again when the next upload is due.</returns>
-    public bool Add(PartitionWriter partition, int bytes)
+    public bool Add(TPartition partition, int bytes)
     {
         lock (_lock)
         {
@@ -65,7 +63,7 @@ internal sealed class UploadQueue(UploadOptions options, PutTimes times, TimePro
     }
 
     /// <summary>Makes the data of some partitions due immediately, in an upload of its own.</summary>
-    public void Hurry(IEnumerable<PartitionWriter> partitions)
+    public void Hurry(IEnumerable<TPartition> partitions)
     {
         lock (_lock)
         {
@@ -113,19 +111,19 @@ internal sealed class UploadQueue(UploadOptions options, PutTimes times, TimePro
     }
 
     /// <summary>Removes and returns the partitions of the next upload.</summary>
-    public DueData Take()
+    public DueData<TPartition> Take()
     {
         lock (_lock)
         {
-            DueData taken;
+            DueData<TPartition> taken;
             if (_hurried.Count > 0)
             {
                 // They may also be in _ready. The next upload then finds no new data in them.
-                taken = new DueData(_hurried, 0, 0, IsFlush: true, IsHurried: true);
+                taken = new DueData<TPartition>(_hurried, 0, 0, IsFlush: true, IsHurried: true);
                 _hurried = [];
                 return taken;
             }
-            taken = new DueData(_ready, _bytes, _oldest, _flush, IsHurried: false);
+            taken = new DueData<TPartition>(_ready, _bytes, _oldest, _flush, IsHurried: false);
             _lastTaken = clock.GetTimestamp();
             _ready = [];
             _known = [];
@@ -139,7 +137,7 @@ internal sealed class UploadQueue(UploadOptions options, PutTimes times, TimePro
     /// <param name="taken">What <see cref="Take"/> returned.</param>
     /// <param name="left">Partitions of it with data left.</param>
     /// <param name="bytesUploaded">The bytes that did fit.</param>
-    public void PutBack(in DueData taken, List<PartitionWriter> left, long bytesUploaded)
+    public void PutBack(in DueData<TPartition> taken, List<TPartition> left, long bytesUploaded)
     {
         lock (_lock)
         {
@@ -149,7 +147,7 @@ internal sealed class UploadQueue(UploadOptions options, PutTimes times, TimePro
                 return;
             }
             _known = [.. left];
-            foreach (PartitionWriter partition in _ready)
+            foreach (TPartition partition in _ready)
             {
                 if (_known.Add(partition))
                 {
@@ -169,5 +167,6 @@ internal sealed class UploadQueue(UploadOptions options, PutTimes times, TimePro
 /// <param name="Bytes">Their data in bytes.</param>
 /// <param name="Oldest">When the oldest data was noted, as a timestamp of the clock.</param>
 /// <param name="IsFlush">Whether all of it is due, whatever its size and age.</param>
-/// <param name="IsHurried">Whether they are here because of <see cref="UploadQueue.Hurry"/>.</param>
-internal readonly record struct DueData(IReadOnlyList<PartitionWriter> Partitions, long Bytes, long Oldest, bool IsFlush, bool IsHurried);
+/// <param name="IsHurried">Whether they are here because of <see cref="UploadQueue{TPartition}.Hurry"/>.</param>
+internal readonly record struct DueData<TPartition>(
+    IReadOnlyList<TPartition> Partitions, long Bytes, long Oldest, bool IsFlush, bool IsHurried);

@@ -29,6 +29,6 @@ internal sealed record UploadServices(
     /// <summary>Called for each committed slice. Null if no other process can ask for it.</summary>
     public Action<SegmentRow>? Committed { get; init; }
 
-    /// <summary>Called for each stored object of object topics, while its content is valid.</summary>
-    public Action<SegmentObject>? Stored { get; init; }
+    /// <summary>Called for each stored object of object topics, while its content is valid. Gets null for an object of an API server.</summary>
+    public Action<SegmentObject?>? Stored { get; init; }
 }

@@ -20,6 +20,9 @@ public sealed record Session(Guid Incarnation, string AgentId, IReadOnlyDictiona
     /// <summary>The version of the program.</summary>
     public string Version { get; init; } = "";
 
+    /// <summary>Whether the program can read slices that were appended by reference. False for older versions.</summary>
+    public bool ReadsReferences { get; init; } = true;
+
     /// <summary>Settings in which all processes must agree, by name.</summary>
     public IReadOnlyDictionary<string, string> SharedSettings { get; init; } = ImmutableDictionary<string, string>.Empty;
 

@@ -11,4 +11,10 @@ public sealed record SegmentRow(
 {
     /// <summary>How the records are compressed; null if unknown, as for slices of older versions.</summary>
     public SliceCompression? Compression { get; init; }
+
+    /// <summary>
+    /// Whether an API server stored the slice before it had offsets. Its batches then count from 0, and readers fill in offsets and epoch from this
+    /// row. The producer state is in the metadata instead of the object.
+    /// </summary>
+    public bool ByReference { get; init; }
 }

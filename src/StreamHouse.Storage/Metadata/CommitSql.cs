@@ -35,7 +35,9 @@ internal static class CommitSql
     {
         SliceCommit[] ordered = InLockOrder(commit);
         session.Dialect.LockLeases(session, ordered);
-        bool isClaimed = ObjectSql.TryClaim(session, commit.ObjectId, commit.Key, commit.Bytes);
+        bool isClaimed = commit.IsShared
+            ? ObjectSql.TryShare(session, commit.ObjectId, commit.Key, commit.Bytes)
+            : ObjectSql.TryClaim(session, commit.ObjectId, commit.Key, commit.Bytes);
         HashSet<TopicPartition> committed = isClaimed ? CommitSlices(session, commit, ordered) : [];
         committed.UnionWith(
             ordered.Where(slice => !committed.Contains(slice.Partition) && IsCommittedBefore(session, commit.Holder, slice)).Select(s => s.Partition)
@@ -49,16 +51,18 @@ internal static class CommitSql
 
     private static HashSet<TopicPartition> CommitSlices(SqlSession session, ObjectCommit commit, SliceCommit[] ordered)
     {
-        // Slices found here were committed by an earlier attempt of the same commit.
-        HashSet<TopicPartition> committed = [.. session.Query(
+        // Slices found here were committed by an earlier attempt of the same commit. But in a shared object, a faulty API server may have referred to
+        // a slice twice, at other offsets. So IsCommittedBefore decides there.
+        HashSet<TopicPartition> found = [.. session.Query(
             "SELECT topic_id, partition FROM segments WHERE object_id = @object",
             row => new TopicPartition(new TopicId(row.Guid(0)), row.Int(1)), ("@object", commit.ObjectId))];
-        SliceCommit[] absent = Array.FindAll(ordered, slice => !committed.Contains(slice.Partition));
+        HashSet<TopicPartition> committed = commit.IsShared ? [] : found;
+        SliceCommit[] absent = Array.FindAll(ordered, slice => !found.Contains(slice.Partition));
         List<SliceCommit> advanced = AdvanceEnds(session, commit.Holder, absent);
         ManifestSql.Insert(session, commit.ObjectId, MergeLevel.Uploaded, advanced.ConvertAll(slice => (slice, (long?)null)));
         InsertEpochs(session, advanced);
         committed.UnionWith(advanced.Select(slice => slice.Partition));
-        if (committed.Count == 0)
+        if (committed.Count == 0 && !commit.IsShared)
         {
             // Remove the row of an unreferenced object, because it would hide the object from the orphan collector.
             session.Execute("DELETE FROM objects WHERE id = @object", ("@object", commit.ObjectId));

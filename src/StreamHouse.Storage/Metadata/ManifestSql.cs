@@ -11,7 +11,7 @@ internal static class ManifestSql
     public const string Columns =
         """
         s.topic_id, s.partition, s.base_offset, s.end_offset, s.epoch, s.object_id, o.key, o.bytes, s.position, s.length, s.max_timestamp,
-        s.records, coalesce(s.committed_at, o.changed_at), s.codecs, s.uncompressed_length
+        s.records, coalesce(s.committed_at, o.changed_at), s.codecs, s.uncompressed_length, CASE WHEN s.producers IS NULL THEN 0 ELSE 1 END
         """;
 
     private const string SegmentQuery =
@@ -54,6 +54,11 @@ internal static class ManifestSql
             session.Query($"{SegmentQuery} AND s.base_offset = @base", Map, topic, number, ("@base", baseOffset)).FirstOrDefault();
     }
 
+    public static byte[]? ReadSnapshot(SqlSession session, SegmentRow slice) => session.Query(
+        "SELECT producers FROM segments WHERE object_id = @object AND topic_id = @topic AND partition = @partition AND producers IS NOT NULL",
+        static row => row.Bytes(0), ("@object", slice.ObjectId), ("@topic", slice.Partition.Topic.Value), ("@partition", slice.Partition.Partition))
+        .FirstOrDefault();
+
     public static List<LeaderEpochRow> ListEpochs(SqlSession session, TopicPartition partition) =>
         session.Query(
             "SELECT epoch, start_offset FROM leader_epochs WHERE topic_id = @topic AND partition = @partition ORDER BY epoch",
@@ -75,14 +80,15 @@ internal static class ManifestSql
             """
             INSERT INTO segments (
                 topic_id, partition, base_offset, end_offset, epoch, object_id, position, length, max_timestamp, records, codecs, uncompressed_length,
-                level, committed_at)
+                level, committed_at, producers)
             VALUES (
-                @topic, @partition, @base, @end, @epoch, @object, @position, @length, @maxTimestamp, @records, @codecs, @uncompressed, @level, @at)
+                @topic, @partition, @base, @end, @epoch, @object, @position, @length, @maxTimestamp, @records, @codecs, @uncompressed, @level, @at,
+                @producers)
             """,
             rows,
             [
                 "@topic", "@partition", "@base", "@end", "@epoch", "@object", "@position", "@length", "@maxTimestamp", "@records", "@codecs",
-                "@uncompressed", "@level", "@at",
+                "@uncompressed", "@level", "@at", "@producers",
             ],
             (row, values) =>
             {
@@ -101,6 +107,7 @@ internal static class ManifestSql
                 values[11] = slice.Compression?.UncompressedLength;
                 values[12] = (int)level;
                 values[13] = row.CommittedAt;
+                values[14] = slice.Producers?.Encode();
             });
 
     public static SegmentRow Map(SqlRow row) => new(
@@ -108,5 +115,6 @@ internal static class ManifestSql
         row.Long(8), row.Long(9), row.Long(10), row.Long(11), DateTimeOffset.FromUnixTimeMilliseconds(row.Long(12)))
     {
         Compression = row.IsNull(13) ? null : new SliceCompression(row.Int(13), row.Long(14)),
+        ByReference = row.Int(15) == 1,
     };
 }

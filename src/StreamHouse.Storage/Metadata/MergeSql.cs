@@ -18,7 +18,7 @@ internal static class MergeSql
                AND s.end_offset > l.log_start_offset AND s.level < @last AND s.length > 0 AND s.length < @large
              ORDER BY s.base_offset LIMIT @limit
             """,
-            static row => new SmallSlice(ManifestSql.Map(row), (MergeLevel)row.Int(15), row.Int(16) == 1),
+            static row => new SmallSlice(ManifestSql.Map(row), (MergeLevel)row.Int(16), row.Int(17) == 1),
             ("@topic", partition.Topic.Value), ("@partition", partition.Partition), ("@from", fromOffset), ("@last", (int)MergeLevel.Last),
             ("@large", largeBytes), ("@limit", limit));
 

@@ -12,7 +12,7 @@ internal static class Migrations
     private static readonly Func<SqlDialect, string[]>[] Steps =
     [
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
-        DeletedObjects, Merging, SessionFaults, Usage,
+        DeletedObjects, Merging, SessionFaults, Usage, References,
     ];
 
     /// <summary>The schema version of this program.</summary>
@@ -258,5 +258,14 @@ internal static class Migrations
             PRIMARY KEY (hour, topic_id)){d.HotTable}
         """,
         $"CREATE TABLE usage_reports (reporter {d.UuidType} PRIMARY KEY, number bigint NOT NULL, hour bigint NOT NULL){d.HotTable}",
+    ];
+
+    // Appends by reference, see ADR 0013. "producers" is null for other slices. API servers use it only when all sessions can read it.
+    private static string[] References(SqlDialect d) =>
+    [
+        $"ALTER TABLE segments ADD COLUMN producers {d.BytesType}",
+        "ALTER TABLE objects ADD COLUMN shared_until bigint",
+        "CREATE INDEX objects_shared ON objects (shared_until) WHERE shared_until IS NOT NULL",
+        "ALTER TABLE sessions ADD COLUMN reads_references integer NOT NULL DEFAULT 0",
     ];
 }

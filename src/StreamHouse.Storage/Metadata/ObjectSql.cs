@@ -6,6 +6,14 @@ namespace StreamHouse.Storage.Metadata;
 /// <summary>Transactions on <c>objects</c>: pruning, tombstones and deletions.</summary>
 internal static class ObjectSql
 {
+    /// <summary>
+    /// A shared object stays live for this time after its first commit, even without slices. One leader may merge its slices away while another one
+    /// has yet to commit. A commit after the tombstone fails, so safety does not depend on this time.
+    /// </summary>
+    public const long SharedForMs = 60_000;
+
+    private const int UnsharedMax = 20_000;
+
     // SQLite only uses the keys if CROSS JOIN fixes the order of the tables and the UNION is not itself the operand of IN. Otherwise it reads
     // the whole table several times, even if there is nothing to remove.
     private const string PruneSegments =
@@ -33,7 +41,10 @@ internal static class ObjectSql
     public static int Prune(SqlSession session, int limit)
     {
         Guid[] removed = [.. session.Query(PruneSegments, row => row.Guid(0), ("@limit", limit))];
-        ReleaseUnused(session, removed);
+        Guid[] unshared = [.. session.Query(
+            "SELECT id FROM objects WHERE shared_until < @now LIMIT @limit", row => row.Guid(0), ("@now", Now(session)), ("@limit", UnsharedMax))];
+        ReleaseUnused(session, [.. removed, .. unshared]);
+        session.ExecuteMany("UPDATE objects SET shared_until = NULL WHERE id = @id", unshared, ["@id"], BindId);
 
         // Record the groups, so that a later start can drop their node-log entries. Leases without a node log have no such entries.
         foreach (Guid topic in session.Query(FinishedTopics, row => row.Guid(0)))
@@ -71,7 +82,18 @@ internal static class ObjectSql
         return session.Scalar("SELECT 1 FROM objects WHERE id = @object AND state = 'live'", ("@object", id)) is not null;
     }
 
-    /// <summary>Marks each of the given objects as pending_delete if it has no slices.</summary>
+    /// <summary>Adds a shared object, unless an earlier commit has. Returns false if the collector has claimed it, or if the id is another object's.</summary>
+    public static bool TryShare(SqlSession session, Guid id, string key, long bytes) =>
+        // The update changes nothing, but locks the row. Otherwise another transaction could release the object without seeing the new slices.
+        session.Execute(
+            $"""
+            INSERT INTO objects (id, key, bytes, state, changed_at, shared_until)
+            VALUES (@object, @key, @bytes, 'live', {session.Dialect.Now}, {session.Dialect.Now} + @shared)
+            ON CONFLICT (id) DO UPDATE SET bytes = objects.bytes WHERE objects.state = 'live' AND objects.key = @key AND objects.bytes = @bytes
+            """,
+            ("@object", id), ("@key", key), ("@bytes", bytes), ("@shared", SharedForMs)) == 1;
+
+    /// <summary>Marks each of the given objects as pending_delete if it has no slices, and expects no more.</summary>
     public static void ReleaseUnused(SqlSession session, IEnumerable<Guid> ids)
     {
         // Two transactions may remove the last two slices of an object. The second to lock the object sees that none is left.
@@ -81,6 +103,7 @@ internal static class ObjectSql
             $"""
             UPDATE objects SET state = 'pending_delete', changed_at = {session.Dialect.Now}
              WHERE id = @id AND state = 'live' AND NOT EXISTS (SELECT 1 FROM segments s WHERE s.object_id = objects.id)
+               AND (shared_until IS NULL OR shared_until < {session.Dialect.Now})
             """,
             objects, ["@id"], BindId);
     }
@@ -154,13 +177,11 @@ internal static class ObjectSql
         return true;
     }
 
-    public static int Forget(SqlSession session, TimeSpan age)
-    {
-        // PostgreSQL cannot use an index to compare with its clock, because the clock moves during the statement.
-        long now = session.Scalar($"SELECT {session.Dialect.Now}")!.Value;
-        return session.Execute(
-            "DELETE FROM objects WHERE state = 'pending_delete' AND deleted_at < @before", ("@before", now - (long)age.TotalMilliseconds));
-    }
+    public static int Forget(SqlSession session, TimeSpan age) => session.Execute(
+        "DELETE FROM objects WHERE state = 'pending_delete' AND deleted_at < @before", ("@before", Now(session) - (long)age.TotalMilliseconds));
+
+    // PostgreSQL cannot use an index to compare with its clock, because the clock moves during the statement.
+    private static long Now(SqlSession session) => session.Scalar($"SELECT {session.Dialect.Now}")!.Value;
 
     private static PartitionKnowledge Knowledge(SqlRow row) =>
         !row.IsNull(0) ? new PartitionKnowledge(PartitionPresence.Deleted, default, 0, 0)

@@ -270,6 +270,10 @@ public sealed class SqlMetadataStore : IMetadataStore, IAsyncDisposable
         await _sql.ReadAsync(s => partitions.Select(p => ManifestSql.FindProducerState(s, p)).ToArray(), ct);
 
     /// <inheritdoc/>
+    public async Task<IReadOnlyList<byte[]?>> ReadSnapshotsAsync(IReadOnlyCollection<SegmentRow> slices, CancellationToken ct) =>
+        await _sql.ReadAsync(s => slices.Select(slice => ManifestSql.ReadSnapshot(s, slice)).ToArray(), ct);
+
+    /// <inheritdoc/>
     public async Task<IReadOnlyList<LeaderEpochRow>> ListLeaderEpochsAsync(TopicPartition partition, CancellationToken ct) =>
         await _sql.ReadAsync(s => ManifestSql.ListEpochs(s, partition), ct);
 

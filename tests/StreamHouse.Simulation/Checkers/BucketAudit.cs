@@ -51,7 +51,7 @@ internal static class BucketAudit
             if (SegmentKeys.TryParseObjectId(key, out Guid id) && !needed.Contains(id))
             {
                 ends ??= (await world.Database.Store.ListLeasesAsync(CancellationToken.None)).Where(l => !l.TopicDeleted).ToDictionary(l => l.Partition, l => l.EndOffset);
-                if (!IsUncommitted(stored.Bytes, ends))
+                if (SegmentKeys.IsShared(key) || !IsUncommitted(stored.Bytes, ends))
                 {
                     return key;
                 }

@@ -79,7 +79,8 @@ internal sealed class ManifestWatch(SimWorld world, LogModel model)
             return;
         }
         // A process judges an orphan's age by its own clock, which only saves work. Readers and late commits rely on the delay before deletion.
-        if (!_committedKeys.Contains(key) && age < DeleteDelay + (world.ClocksAgree ? OrphanAge : TimeSpan.Zero))
+        // An API server gives up its own object at once if no leader took a slice of it.
+        if (!_committedKeys.Contains(key) && age < DeleteDelay + (world.ClocksAgree && !SegmentKeys.IsShared(key) ? OrphanAge : TimeSpan.Zero))
         {
             world.Kernel.Fail(new InvariantException($"{key} was deleted as an orphan at an age of {age}."));
         }
@@ -146,8 +147,9 @@ internal sealed class ManifestWatch(SimWorld world, LogModel model)
         }
         long offset = slice.BaseOffset;
         PartitionModel log = model[slice.Partition];
-        foreach ((long at, ulong hash) in RecordMaker.Read(stored.Bytes.AsSpan((int)slice.Position, (int)slice.Length)))
+        foreach ((long stamped, ulong hash) in RecordMaker.Read(stored.Bytes.AsSpan((int)slice.Position, (int)slice.Length)))
         {
+            long at = stamped + (slice.ByReference ? slice.BaseOffset : 0);
             if (at != offset++)
             {
                 throw new InvariantException($"{slice.Partition}: {key} goes from {offset - 2} to {at}.");

@@ -46,13 +46,15 @@ internal sealed class SharedCluster : Scenario
     /// <param name="run">The run.</param>
     /// <param name="nodes">The number of processes that lead partitions.</param>
     /// <param name="others">The number of processes that lead none.</param>
-    public static async Task StartAsync(SimRun run, int nodes, int others = 0)
+    /// <param name="byReference">See <see cref="ClusterMembership.AppendsByReference"/>.</param>
+    public static async Task StartAsync(SimRun run, int nodes, int others = 0, bool byReference = false)
     {
         run.Watch();
         for (int i = 0; i < nodes + others; i++)
         {
             int capacity = i < nodes ? 1 : 0;
-            run.World.AddNode(EngineOptions.Small, name => new ClusterMembership { AgentId = name, Capacity = capacity }).Start();
+            run.World.AddNode(
+                EngineOptions.Small, name => new ClusterMembership { AgentId = name, Capacity = capacity, AppendsByReference = byReference }).Start();
         }
         run.Supervise();
         await run.UntilAsync(() => run.World.Nodes.All(n => n.Broker is not null), "the first start");

@@ -6,6 +6,7 @@ using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Remote;
+using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
@@ -31,6 +32,9 @@ internal sealed class ClusterRig : IAsyncDisposable
 
     public LifecycleOptions Lifecycle { get; init; } = new();
 
+    /// <summary>The options of processes that start from now on.</summary>
+    public BrokerOptions Options { get; set; } = EngineRig.Options;
+
     public static async Task<ClusterRig> StartAsync() =>
         new() { Store = await SqlMetadataStore.OpenInMemoryAsync(TimeProvider.System, CancellationToken.None) };
 
@@ -42,26 +46,29 @@ internal sealed class ClusterRig : IAsyncDisposable
     /// <param name="peers">Calls the other processes. Null calls them without a network.</param>
     /// <param name="listen">Opens the gRPC port and returns its address. Null opens none.</param>
     /// <param name="group">See <see cref="ClusterMembership.AgentGroup"/>.</param>
+    /// <param name="objects">Its way to <see cref="Objects"/>. Null for one without faults.</param>
+    /// <param name="byReference">See <see cref="ClusterMembership.AppendsByReference"/>.</param>
     public async Task<ClusterProcess> AddAsync(
         string agent, bool joins = true, int capacity = 1, string zone = "", IPeerCalls? peers = null, Func<LocalBroker, Task<Uri>>? listen = null,
-        string group = "")
+        string group = "", IObjectStore? objects = null, bool byReference = false)
     {
         FaultyMetadata metadata = FaultyMetadata.Over(Store);
         BrokerPorts ports = new(
-            (IMetadataStore)(object)metadata, Objects, new NoLogDevice(), TimeProvider.System, new SystemRandomSource(), _metrics,
+            (IMetadataStore)(object)metadata, objects ?? Objects, new NoLogDevice(), TimeProvider.System, new SystemRandomSource(), _metrics,
             NullLoggerFactory.Instance)
         {
             PeerCalls = peers ?? new DirectPeerCalls(leader => _processes.Find(p => p.Agent == leader.AgentId && !p.Metadata.Unavailable)?.Broker),
         };
         LocalBroker broker = await LocalBroker.StartSharedAsync(
             ports,
-            EngineRig.Options with { Groups = new GroupOptions { InitialRebalanceDelay = TimeSpan.Zero }, Lifecycle = Lifecycle },
+            Options with { Groups = new GroupOptions { InitialRebalanceDelay = TimeSpan.Zero }, Lifecycle = Lifecycle },
             new ClusterMembership
             {
                 AgentId = agent,
                 Capacity = capacity,
                 Zone = zone,
                 AgentGroup = group,
+                AppendsByReference = byReference,
                 SessionTimeToLive = TimeSpan.FromMinutes(5),
                 RenewInterval = TimeSpan.FromMinutes(1),
                 ScanInterval = TimeSpan.FromMilliseconds(20),

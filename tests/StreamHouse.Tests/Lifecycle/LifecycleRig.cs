@@ -100,6 +100,17 @@ internal sealed class LifecycleRig : IAsyncDisposable
 
     public Task<SegmentObject> UploadAsync(Lease lease, long from, long to) => UploadAsync((lease.Partition, lease.Epoch, from, to));
 
+    /// <summary>Stores an object as an API server does, which knows that the log is committed up to an offset.</summary>
+    public async Task<SegmentObject> UploadSharedAsync(Lease lease, int records, long committedEnd)
+    {
+        using SegmentWorld world = new();
+        SliceInput slice = world.Slice(0, lease.Epoch, null, SegmentWorld.Batch(0, records, 1000, epoch: 0));
+        SegmentObject built = SegmentWorld.Build(++_objects, slice with { Partition = lease.Partition, LogStartOffset = committedEnd });
+        built = built with { Key = SegmentKeys.Shared(SegmentWorld.Cluster, built.Id) };
+        await Objects.PutAsync(built.Key, built.Content, Ct);
+        return built;
+    }
+
     /// <summary>Stores an object and commits it.</summary>
     public async Task<SegmentObject> CommitAsync(Lease lease, long from, long to)
     {

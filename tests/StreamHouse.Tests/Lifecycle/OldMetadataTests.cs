@@ -47,6 +47,20 @@ public class OldMetadataTests
     }
 
     [Fact]
+    public async Task Shared_object_is_judged_by_the_end_that_its_API_server_knew()
+    {
+        await using LifecycleRig rig = await LifecycleRig.StartAsync();
+        Lease lease = await rig.LedAsync();
+        await rig.CommitAsync(lease, 0, 10);
+        SegmentObject orphan = await rig.UploadSharedAsync(lease, records: 20, committedEnd: 10);
+        await rig.PassAfterAsync(Later);
+        await rig.PassAfterAsync(Later);
+        rig.Stored(orphan).ShouldBeFalse();
+
+        await AssertKeepsAllAsync(rig, await rig.UploadSharedAsync(lease, records: 1, committedEnd: 11));
+    }
+
+    [Fact]
     public async Task Single_slice_of_many_suffices()
     {
         await using LifecycleRig rig = await LifecycleRig.StartAsync();

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
@@ -97,7 +98,8 @@ public sealed class InterleavingTests
     {
         ConcurrentQueue<(Writer, Writer)> pairs = new(Writers.SelectMany((a, i) => Writers.Skip(i).Where(b => a.Lane is null || a.Lane != b.Lane).Select(b => (a, b)))
             .Append((new Writer("commit offsets as the coordinator", CommitAsCoordinator), new Writer("take over from the coordinator", TakeOverCoordinator)))
-            .Append((Report(Alive, Orders, Deleted), Report(Successor, Deleted, Orders))).Append((Report(Alive, Orders), Report(Alive, Orders))));
+            .Append((Report(Alive, Orders, Deleted), Report(Successor, Deleted, Orders))).Append((Report(Alive, Orders), Report(Alive, Orders)))
+            .Concat(SharedPairs(CommitSql.Commit)).Concat(SharedPairs(CommitAtOnce)));
         ConcurrentQueue<string> wrong = [];
         string[] databases = await Task.WhenAll(Enumerable.Range(0, Workers).Select(_ => CreateAsync()));
         await Task.WhenAll(databases.Select(database => Task.Factory.StartNew(
@@ -111,6 +113,24 @@ public sealed class InterleavingTests
             },
             CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
         wrong.ShouldBeEmpty();
+    }
+
+    // Several leaders commit slices of a shared object, while others remove its slices or claim it.
+    private static (Writer, Writer)[] SharedPairs(Func<SqlSession, ObjectCommit, SliceOutcome[]> commit)
+    {
+        Writer Share(Guid id, int partition) => new(
+            $"commit partition {partition} of a shared object", s => commit(s, Commit(id, Slice(partition, 20, 30) with { Producers = ProducerSnapshot.Empty })));
+
+        Writer remove = new("remove the last slice of the object", s =>
+        {
+            ObjectSql.ReleaseUnused(s, s.Query("DELETE FROM segments WHERE object_id = @id RETURNING object_id", row => row.Guid(0), ("@id", Id(21))));
+            return true;
+        });
+        return
+        [
+            (Share(New, 0), Share(New, 2)), (Share(New, 0), Share(New, 0)), (Share(Id(21), 2), remove),
+            (Share(New, 0), new Writer("claim the object", s => ObjectSql.Tombstone(s, New, $"{New:D}", 100))),
+        ];
     }
 
     // No other transaction writes the tables of usage.

@@ -36,6 +36,11 @@ public sealed class PostgresMergeTests : MergeStoreContract
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
 
+public sealed class PostgresSharedObjectTests : SharedObjectContract
+{
+    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
+}
+
 public sealed class PostgresManifestTests : ManifestStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);

@@ -138,3 +138,8 @@ public sealed class SqliteMemoryMergeTests : MergeStoreContract
 {
     protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
 }
+
+public sealed class SqliteMemorySharedObjectTests : SharedObjectContract
+{
+    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
+}

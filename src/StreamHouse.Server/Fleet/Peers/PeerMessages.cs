@@ -40,6 +40,14 @@ internal static class PeerMessages
             Tracestate = append.Request.Hop?.TraceState ?? "",
             Batch = UnsafeByteOperations.UnsafeWrap(append.Request.Batch.Memory),
         };
+        if (append.Reference is { } stored)
+        {
+            request.Reference = new AppendRequest.Types.Reference
+            {
+                ObjectId = Bytes(stored.ObjectId), ObjectBytes = stored.ObjectBytes, Position = stored.Position,
+                UncompressedBytes = stored.UncompressedBytes,
+            };
+        }
         if (append.Missing is { } missing)
         {
             request.MissingSequence = missing.Sequence;
@@ -62,6 +70,8 @@ internal static class PeerMessages
             : null)
     {
         Epoch = append.Message.LeaderEpoch,
+        Reference = append.Message.Reference is { } stored
+            ? new SliceReference(IdOf(stored.ObjectId), stored.ObjectBytes, stored.Position, stored.UncompressedBytes) : null,
     };
 
     public static AppendResponse Of(in AppendResult result, ulong correlation)
@@ -106,7 +116,7 @@ internal static class PeerMessages
             BaseOffset = s.BaseOffset, EndOffset = s.EndOffset, LeaderEpoch = s.Epoch,
             ObjectId = Bytes(s.ObjectId), ObjectKey = s.Key, ObjectBytes = s.ObjectBytes,
             Position = s.Position, Length = s.Length, MaxTimestampMs = s.MaxTimestamp, Records = s.Records,
-            CommittedAtMs = s.CommittedAt.ToUnixTimeMilliseconds(),
+            CommittedAtMs = s.CommittedAt.ToUnixTimeMilliseconds(), ByReference = s.ByReference,
         }));
         return marks;
     }
@@ -122,7 +132,7 @@ internal static class PeerMessages
                 .. marks.Slices.Select(s => new SegmentRow(
                     partition, s.BaseOffset, s.EndOffset, s.LeaderEpoch, IdOf(s.ObjectId), s.ObjectKey, s.ObjectBytes,
                     s.Position, s.Length, s.MaxTimestampMs,
-                    s.Records, DateTimeOffset.FromUnixTimeMilliseconds(s.CommittedAtMs))),
+                    s.Records, DateTimeOffset.FromUnixTimeMilliseconds(s.CommittedAtMs)) { ByReference = s.ByReference }),
             ]);
     }
 

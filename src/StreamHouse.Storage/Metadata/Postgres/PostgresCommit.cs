@@ -10,11 +10,14 @@ internal static class PostgresCommit
 {
     // "held" locks the lease rows in key order, and sees their newest versions. But it sees the segments as they were when the statement began. A slice
     // with a null state adds to the producer state of the previous slice, so the previous slice must be among these segments.
+    // "claimed" locks the row of a shared object that is known already, as ObjectSql.TryShare does.
     private const string Sql =
         """
         WITH given AS (
-            SELECT * FROM unnest(@topics, @partitions, @epochs, @bases, @ends, @states, @positions, @lengths, @maxTimestamps, @records, @codecs, @sizes)
-                AS g (topic_id, partition, epoch, base_offset, end_offset, state, position, length, max_timestamp, records, codecs, uncompressed_length)),
+            SELECT * FROM unnest(
+                @topics, @partitions, @epochs, @bases, @ends, @states, @positions, @lengths, @maxTimestamps, @records, @codecs, @sizes, @producers)
+                AS g (topic_id, partition, epoch, base_offset, end_offset, state, position, length, max_timestamp, records, codecs,
+                      uncompressed_length, producers)),
         held AS MATERIALIZED (
             SELECT g.*, coalesce(g.state, l.state_slices || before.base_offset || ',') AS state_slices
               FROM given g JOIN partition_leases l ON l.topic_id = g.topic_id AND l.partition = g.partition
@@ -22,19 +25,23 @@ internal static class PostgresCommit
                   SELECT s.base_offset, s.end_offset FROM segments s WHERE s.topic_id = g.topic_id AND s.partition = g.partition
                    ORDER BY s.base_offset DESC LIMIT 1) before ON g.state IS NULL
              WHERE l.epoch = g.epoch AND l.holder = @me AND l.end_offset = g.base_offset AND (g.state IS NOT NULL OR before.end_offset = g.base_offset)
+               AND (g.producers IS NULL OR (
+                   SELECT 1 FROM segments s WHERE s.object_id = @object AND s.topic_id = g.topic_id AND s.partition = g.partition) IS NULL)
              ORDER BY l.topic_id, l.partition FOR NO KEY UPDATE OF l),
         claimed AS (
-            INSERT INTO objects (id, key, bytes, state, changed_at)
-            SELECT @object, @key, @bytes, 'live', {0} WHERE (SELECT count(*) FROM held) = cardinality(@topics)
-            ON CONFLICT (id) DO NOTHING RETURNING id),
+            INSERT INTO objects (id, key, bytes, state, changed_at, shared_until)
+            SELECT @object, @key, @bytes, 'live', {0}, {0} + nullif(@shared, 0) WHERE (SELECT count(*) FROM held) = cardinality(@topics)
+            ON CONFLICT (id) DO UPDATE SET bytes = objects.bytes
+             WHERE @shared > 0 AND objects.state = 'live' AND objects.key = excluded.key AND objects.bytes = excluded.bytes RETURNING id),
         advanced AS (
             UPDATE partition_leases l SET end_offset = h.end_offset, state_slices = h.state_slices
               FROM held h, claimed WHERE l.topic_id = h.topic_id AND l.partition = h.partition),
         stored AS (
             INSERT INTO segments (
-                topic_id, partition, base_offset, end_offset, epoch, object_id, position, length, max_timestamp, records, codecs, uncompressed_length)
+                topic_id, partition, base_offset, end_offset, epoch, object_id, position, length, max_timestamp, records, codecs, uncompressed_length,
+                producers)
             SELECT h.topic_id, h.partition, h.base_offset, h.end_offset, h.epoch, claimed.id, h.position, h.length, h.max_timestamp, h.records, h.codecs,
-                   h.uncompressed_length FROM held h, claimed),
+                   h.uncompressed_length, h.producers FROM held h, claimed),
         begun AS (
             INSERT INTO leader_epochs (topic_id, partition, epoch, start_offset)
             SELECT e.* FROM unnest(@epochTopics, @epochPartitions, @batchEpochs, @starts) e, claimed
@@ -56,6 +63,7 @@ internal static class PostgresCommit
             ("@positions", Column(s => s.Position)), ("@lengths", Column(s => s.Length)), ("@maxTimestamps", Column(s => s.MaxTimestamp)),
             ("@records", Column(s => s.Records)), ("@codecs", Column(s => s.Compression?.CodecBits)),
             ("@sizes", Column(s => s.Compression?.UncompressedLength)),
+            ("@producers", Column(s => s.Producers?.Encode())), ("@shared", commit.IsShared ? ObjectSql.SharedForMs : 0),
             ("@epochTopics", Array.ConvertAll(epochs, e => e.Slice.Partition.Topic.Value)),
             ("@epochPartitions", Array.ConvertAll(epochs, e => e.Slice.Partition.Partition)),
             ("@batchEpochs", Array.ConvertAll(epochs, e => e.Epoch.Epoch)), ("@starts", Array.ConvertAll(epochs, e => e.Epoch.StartOffset))) == 1;

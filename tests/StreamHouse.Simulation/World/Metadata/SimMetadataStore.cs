@@ -148,6 +148,9 @@ internal sealed class SimMetadataStore(SimDatabase database, SimProcess process,
     public Task<IReadOnlyList<ProducerStateSlices?>> FindProducerStatesAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken ct) =>
         CallAsync(nameof(FindProducerStatesAsync), _ => database.Mutated.FindProducersAsync(partitions), ct);
 
+    public Task<IReadOnlyList<byte[]?>> ReadSnapshotsAsync(IReadOnlyCollection<SegmentRow> slices, CancellationToken ct) =>
+        CallAsync(nameof(ReadSnapshotsAsync), s => s.ReadSnapshotsAsync(slices, ct), ct);
+
     public Task<IReadOnlyList<LeaderEpochRow>> ListLeaderEpochsAsync(TopicPartition partition, CancellationToken ct) =>
         CallAsync(nameof(ListLeaderEpochsAsync), s => s.ListLeaderEpochsAsync(partition, ct), ct);
 
