@@ -5,7 +5,6 @@ using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
 using StreamHouse.Tests.Rpc;
@@ -28,7 +27,8 @@ public sealed class OverloadTests
     [Fact]
     public async Task The_others_refuse_what_they_cannot_take_and_recover_without_a_failed_call()
     {
-        await using ClusterRig rig = new() { Store = await SqlMetadataStore.OpenInMemoryAsync(TimeProvider.System, Ct), Tail = Tail };
+        await using ClusterRig rig = await ClusterRig.StartAsync();
+        rig.Options = EngineRig.Options with { Tail = Tail };
         TaskCompletionSource store = new(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
