@@ -115,7 +115,8 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
                 ports.PeerCalls ?? throw new ArgumentException("A process that leads no partitions needs PeerCalls.", nameof(ports)),
                 cluster, _catalog, _memory, _zones, ports.Random, ports.Clock, options.Break)
             {
-                Shared = shared.AppendsByReference ? new SharedUploader(options.ObjectUploads, uploads, buffers, cluster, _catalog, start.Incarnation) : null,
+                Shared = shared.AppendsByReference
+                    ? new SharedUploader(options.ObjectUploads, uploads, buffers, cluster, _catalog, start.Incarnation) : null,
             };
             agents = new AgentCheck(ports.PeerCalls, cluster);
         }

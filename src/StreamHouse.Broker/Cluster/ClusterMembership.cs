@@ -23,7 +23,7 @@ public sealed record ClusterMembership
     [Range(0, 1000)]
     public int Capacity { get; init; } = 1;
 
-    /// <summary>Whether an API server stores batches with acks=all itself, and sends their leaders only the headers. Other servers ignore it.</summary>
+    /// <summary>Whether an API server stores batches with acks=all itself, and sends their leaders only the headers. Agents ignore it.</summary>
     public bool AppendsByReference { get; init; }
 
     /// <summary>The version of the program.</summary>

@@ -1,4 +1,3 @@
-using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
@@ -120,8 +119,8 @@ public sealed record SliceCommit(
     /// </summary>
     public IReadOnlyList<long>? StateSlices { get; init; } = [];
 
-    /// <summary>The producer state of a slice that is appended by reference. Null for other slices, whose objects contain it.</summary>
-    public ProducerSnapshot? Producers { get; init; }
+    /// <summary>The encoded producer snapshot of a slice that is appended by reference. Null for other slices, whose objects contain it.</summary>
+    public byte[]? Producers { get; init; }
 
     /// <summary>See <see cref="SegmentRow.ByReference"/>.</summary>
     public bool ByReference => Producers is not null;

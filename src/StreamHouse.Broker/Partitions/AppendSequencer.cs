@@ -63,7 +63,7 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         }
     }
 
-    /// <summary>Sequences all batches of a referenced slice, if each is the next one of its producer and there is space. Otherwise changes nothing.</summary>
+    /// <summary>Sequences all batches of a referenced slice if each is the next one of its producer and there is space, or none.</summary>
     /// <returns>The answer for the first batch, or null.</returns>
     public Task<AppendResult>? TryAppend(ReferencedSlice slice)
     {

@@ -10,7 +10,7 @@ namespace StreamHouse.Broker.Partitions;
 /// <summary>What a leader knows of batches that an API server has stored.</summary>
 internal sealed class ReferencedSlice(SliceReference reference, ReferencedBatch[] batches)
 {
-    // Bounds the memory of a reader, who takes the size from the manifest.
+    // No API server writes a larger object.
     private const long ObjectBytesMax = 1L << 30;
 
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -33,7 +33,7 @@ internal sealed class ReferencedSlice(SliceReference reference, ReferencedBatch[
 
     private int CodecBits { get; init; }
 
-    /// <summary>Reads the batch headers that come with a reference. Returns null if they are malformed, or do not fit the object or the topic.</summary>
+    /// <summary>Reads the batch headers of a reference. Returns null if they are malformed, or do not fit the object or the topic.</summary>
     public static ReferencedSlice? TryRead(SliceReference reference, ReadOnlySpan<byte> headers, TopicConfig config)
     {
         (int count, int rest) = Math.DivRem(headers.Length, RecordBatchLayout.Records);
@@ -50,7 +50,8 @@ internal sealed class ReferencedSlice(SliceReference reference, ReferencedBatch[
             {
                 return null;
             }
-            batches[i] = new ReferencedBatch(header.RecordCount, (int)header.SizeBytes, ProducerStamp.TryRead(header, out ProducerStamp s) ? s : null);
+            bool isIdempotent = ProducerStamp.TryRead(header, out ProducerStamp stamp);
+            batches[i] = new ReferencedBatch(header.RecordCount, (int)header.SizeBytes, isIdempotent ? stamp : null);
             bytes += header.SizeBytes;
             records += header.RecordCount;
             maxTimestamp = Math.Max(maxTimestamp, header.MaxTimestamp);
@@ -59,7 +60,8 @@ internal sealed class ReferencedSlice(SliceReference reference, ReferencedBatch[
         bool fits = reference.ObjectBytes is > 0 and <= ObjectBytesMax && records <= int.MaxValue
             && reference.UncompressedBytes is > 0 and <= (long)SliceReference.BatchesMax * int.MaxValue
             && reference.Position >= SegmentLayout.HeaderBytes && reference.Position <= reference.ObjectBytes - SegmentLayout.FooterBytes - bytes;
-        return fits ? new ReferencedSlice(reference, batches) { Bytes = bytes, Records = records, MaxTimestamp = maxTimestamp, CodecBits = codecBits } : null;
+        return !fits ? null
+            : new ReferencedSlice(reference, batches) { Bytes = bytes, Records = records, MaxTimestamp = maxTimestamp, CodecBits = codecBits };
     }
 
     /// <summary>Creates the manifest entry.</summary>
@@ -68,7 +70,7 @@ internal sealed class ReferencedSlice(SliceReference reference, ReferencedBatch[
     {
         Compression = new SliceCompression(CodecBits, reference.UncompressedBytes),
         StateSlices = producers.OlderSlices,
-        Producers = producers.Snapshot,
+        Producers = producers.Snapshot.Encode(),
     };
 
     /// <summary>Completes <see cref="Ended"/>.</summary>

@@ -65,8 +65,9 @@ internal sealed class Forwarder(
         PeerBreaker breaker = _breakers.GetOrAdd(
             leader.Incarnation, static (_, f) => new PeerBreaker(f.Clock, f.Random, f.Memory.Options.WaitingBytesMax / 2), this);
         int sentBytes = append.Request.Batch.Length + (append.Reference is null ? 0 : SliceReference.Bytes);
+        TopicId topic = append.Request.Partition.Topic;
         return breaker.TryPass(bytes)
-            ? WatchAsync(peers.AppendAsync(leader, append with { Epoch = lead.Epoch }), breaker, append.Request.Partition.Topic, leader, bytes, sentBytes)
+            ? WatchAsync(peers.AppendAsync(leader, append with { Epoch = lead.Epoch }), breaker, topic, leader, bytes, sentBytes)
             : NotSent($"{leader.Describe()} does not answer. Retry.");
     }
 

@@ -60,8 +60,8 @@ public readonly record struct PeerAppend(AppendRequest Request, int Attempt, int
     public long Epoch { get; init; }
 
     /// <summary>
-    /// Set if the sender has stored consecutive batches itself. <see cref="Request"/> then has only their headers, and the answer is that of the first
-    /// batch. A reference is sent once: any retry has the batches themselves.
+    /// Set if the sender has stored consecutive batches itself. <see cref="Request"/> then has only their headers, and the answer is that of the
+    /// first batch. A reference is sent once: any retry has the batches themselves.
     /// </summary>
     public SliceReference? Reference { get; init; }
 

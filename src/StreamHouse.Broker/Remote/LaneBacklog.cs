@@ -4,15 +4,15 @@ using StreamHouse.Records;
 namespace StreamHouse.Broker.Remote;
 
 /// <summary>
-/// The batches of a lane that are not sent yet, because they wait for a shared object or behind such batches. They leave in order of arrival. Not safe
-/// for concurrent use: the lane's lock guards it.
+/// The batches of a lane that are not sent yet, because they wait for a shared object or behind such batches. They leave in order of arrival. Not
+/// safe for concurrent use: the lane's lock guards it.
 /// </summary>
 internal sealed class LaneBacklog(ForwardLane lane, TimeProvider clock)
 {
     /// <summary>Most slices of a lane without an answer. A leader commits them one by one, so a slow one gets fewer and larger slices.</summary>
     private const int OpenSlicesMax = 4;
 
-    /// <summary>If a batch waits longer for an upload to begin, the lane forwards it. Then the leader's breaker limits the memory that it holds.</summary>
+    /// <summary>The lane forwards batches that wait longer for an upload to begin. Then the leader's breaker limits their memory.</summary>
     private static readonly TimeSpan GatheringMax = TimeSpan.FromSeconds(1);
 
     // Each step is a slice, or a batch to forward. The gathered batches come after all steps.
@@ -51,7 +51,7 @@ internal sealed class LaneBacklog(ForwardLane lane, TimeProvider clock)
         _steps.Enqueue((null, batch));
     }
 
-    /// <summary>Makes a slice of the oldest gathered batches: at least one, and more while they fit. Call <see cref="SliceEnded"/> for it later.</summary>
+    /// <summary>Makes a slice of the oldest gathered batches that fit, at least one. Call <see cref="SliceEnded"/> for it later.</summary>
     public LaneSlice? TakeSlice(int bytesMax, long committedEnd)
     {
         if (!HasSlice)

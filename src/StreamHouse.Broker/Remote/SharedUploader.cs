@@ -57,7 +57,7 @@ internal sealed class SharedUploader
 
     private bool IsPaused => Interlocked.Read(ref _failedAt) is var at and not long.MinValue && _services.Clock.GetElapsedTime(at) < Pause;
 
-    /// <summary>Checks a batch as its leader would. Returns null if it must be forwarded: also if it is invalid, so that the leader refuses it.</summary>
+    /// <summary>Checks a batch as its leader would. Returns null if it must be forwarded, also for the leader to refuse it.</summary>
     public AppendRequest? Prepare(in AppendRequest request, TopicDescription topic)
     {
         // The other acks are answered before the PUT. The append time and the codec lie inside the batch's checksum.
@@ -188,7 +188,8 @@ internal sealed class SharedUploader
     {
         using ProgressLimit limit = new(PutTimeout, _services.Clock, next: null, CancellationToken.None);
         await _services.Objects.PutAsync(segment.Key, segment.Content, limit, limit.Token);
-        _services.Metrics.Usage.CountPut(segment.Slices.Select(static s => (s.Partition.Topic, s.Length)), _services.Objects.RequestsToPut(segment.Bytes));
+        _services.Metrics.Usage.CountPut(
+            segment.Slices.Select(static s => (s.Partition.Topic, s.Length)), _services.Objects.RequestsToPut(segment.Bytes));
     }
 
     // The collector would find the object too, but it pauses if it finds many. A tombstone is always safe, because it fails after a commit.

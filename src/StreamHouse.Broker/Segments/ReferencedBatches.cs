@@ -17,8 +17,10 @@ internal sealed class ReferencedBatches(SegmentRow row)
     private readonly Queue<(long Position, BatchHead Head)> _batches = new();
 
     /// <summary>Returns a stored header as readers see it.</summary>
-    public BatchHead Shift(in BatchHead stored) =>
-        stored with { BaseOffset = stored.BaseOffset + row.BaseOffset, NextOffset = stored.NextOffset + row.BaseOffset, LeaderEpoch = (int)row.Epoch };
+    public BatchHead Shift(in BatchHead stored) => stored with
+    {
+        BaseOffset = stored.BaseOffset + row.BaseOffset, NextOffset = stored.NextOffset + row.BaseOffset, LeaderEpoch = (int)row.Epoch,
+    };
 
     /// <summary>Notes the next batch of the read, with its shifted header.</summary>
     public void Add(long position, in BatchHead head) => _batches.Enqueue((position, head));

@@ -60,7 +60,7 @@ internal sealed class ReferenceCommits(Func<IReadOnlyList<SealedSlice>, Task> co
         await Task.Delay(Gathering, clock).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.ForceYielding);
         while (TakeReady() is { Count: > 0 } ready)
         {
-            foreach (var objects in ready.GroupBy(static s => (s.Referenced!.Reference.ObjectId, s.Referenced.Reference.ObjectBytes)).Chunk(CommitsAtOnce))
+            foreach (IGrouping<(Guid, long), SealedSlice>[] objects in ready.GroupBy(ObjectOf).Chunk(CommitsAtOnce))
             {
                 foreach (Task one in Array.ConvertAll(objects, slices => CommitAsync([.. slices])))
                 {
@@ -69,6 +69,8 @@ internal sealed class ReferenceCommits(Func<IReadOnlyList<SealedSlice>, Task> co
             }
         }
     }
+
+    private static (Guid, long) ObjectOf(SealedSlice slice) => (slice.Referenced!.Reference.ObjectId, slice.Referenced.Reference.ObjectBytes);
 
     private List<SealedSlice> TakeReady()
     {

@@ -107,7 +107,7 @@ internal static class ManifestSql
                 values[11] = slice.Compression?.UncompressedLength;
                 values[12] = (int)level;
                 values[13] = row.CommittedAt;
-                values[14] = slice.Producers?.Encode();
+                values[14] = slice.Producers;
             });
 
     public static SegmentRow Map(SqlRow row) => new(

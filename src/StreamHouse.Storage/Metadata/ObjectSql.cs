@@ -82,7 +82,7 @@ internal static class ObjectSql
         return session.Scalar("SELECT 1 FROM objects WHERE id = @object AND state = 'live'", ("@object", id)) is not null;
     }
 
-    /// <summary>Adds a shared object, unless an earlier commit has. Returns false if the collector has claimed it, or if the id is another object's.</summary>
+    /// <summary>Adds a shared object if it is new. Returns false if the collector has claimed it, or if the id is another object's.</summary>
     public static bool TryShare(SqlSession session, Guid id, string key, long bytes) =>
         // The update changes nothing, but locks the row. Otherwise another transaction could release the object without seeing the new slices.
         session.Execute(

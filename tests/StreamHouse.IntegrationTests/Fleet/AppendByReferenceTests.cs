@@ -22,7 +22,8 @@ public sealed class AppendByReferenceTests(S3Server s3, ITestOutputHelper output
     [Fact]
     public async Task Few_bytes_cross_zones_and_killed_servers_lose_and_double_nothing()
     {
-        await using TestFleet fleet = await TestFleet.StartWithAsync(["Cluster:AppendsByReference=true"], s3, nodes: 2, apiServers: 2, "a", "b", "c", "c");
+        await using TestFleet fleet = await TestFleet.StartWithAsync(
+            ["Cluster:AppendsByReference=true"], s3, nodes: 2, apiServers: 2, "a", "b", "c", "c");
         await using (StreamHouseClient client = new(fleet.Addresses[0]))
         {
             await client.Admin.CreateTopicAsync(new NewTopic(Topic) { Partitions = Partitions }, Ct);
@@ -86,14 +87,18 @@ public sealed class AppendByReferenceTests(S3Server s3, ITestOutputHelper output
         Task<DeliveryResult<int, byte[]>>[] sent =
         [
             .. Enumerable.Range(_acknowledged.Count, records).Select(key => producer.ProduceAsync(
-                new Confluent.Kafka.TopicPartition(Topic, key % Partitions), new Message<int, byte[]> { Key = key, Value = new byte[ValueBytes] }, Ct)),
+                new Confluent.Kafka.TopicPartition(Topic, key % Partitions),
+                new Message<int, byte[]> { Key = key, Value = new byte[ValueBytes] }, Ct)),
         ];
         _acknowledged.AddRange((await Task.WhenAll(sent).WaitAsync(Patience, Ct)).Select(r => r.TopicPartitionOffset));
     }
 
     private static List<(int Key, TopicPartitionOffset At)> ReadAll(FleetNode server)
     {
-        ConsumerConfig config = new() { BootstrapServers = server.Kafka, GroupId = "none", EnableAutoCommit = false, EnablePartitionEof = true, CheckCrcs = true };
+        ConsumerConfig config = new()
+        {
+            BootstrapServers = server.Kafka, GroupId = "none", EnableAutoCommit = false, EnablePartitionEof = true, CheckCrcs = true,
+        };
         using IConsumer<int, byte[]> consumer = new ConsumerBuilder<int, byte[]>(config).SetLogHandler((_, _) => { }).Build();
         consumer.Assign(Enumerable.Range(0, Partitions).Select(p => new TopicPartitionOffset(Topic, p, 0)));
         List<(int Key, TopicPartitionOffset At)> all = [];

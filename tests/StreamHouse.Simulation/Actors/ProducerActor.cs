@@ -18,6 +18,9 @@ internal sealed record ProducerPlan
     /// </summary>
     public Acks Acks { get; init; } = Acks.All;
 
+    /// <summary>Whether it sends half of its batches with acks=all instead of <see cref="Acks"/>. All of them must stay in order.</summary>
+    public bool MixesAcks { get; init; }
+
     /// <summary>The client that an idempotent producer behaves like. Null for a random one.</summary>
     public ProducerClient? Client { get; init; }
 
@@ -121,7 +124,7 @@ internal sealed class ProducerActor(SimWorld world, LogModel model, string name,
             _identity.Id, _identity.NextSequence, _identity.Epoch);
         _identity.NextSequence += count;
         model.Made.UnionWith(batch.Hashes);
-        _open.Add(new Sent(_nextBatch++, batch, World.Kernel.Now));
+        _open.Add(new Sent(_nextBatch++, batch, World.Kernel.Now, plan.MixesAcks && Random.Chance(0.5) ? Acks.All : plan.Acks));
     }
 
     // Sends all batches, then handles the responses in order. After an error, real clients send no more until nothing is in flight. Then they send
@@ -145,7 +148,7 @@ internal sealed class ProducerActor(SimWorld world, LogModel model, string name,
                 }
             }
             byte[] batch = sent.Batch.Bytes;
-            waiting.Add((sent, connection.CallAsync(b => Requests.AppendAsync(b, partition, batch, plan.Acks), plan.Timeout, repeatable: plan.Idempotent)));
+            waiting.Add((sent, connection.CallAsync(b => Requests.AppendAsync(b, partition, batch, sent.Acks), plan.Timeout, repeatable: plan.Idempotent)));
         }
         if (plan.Acks == Acks.None)
         {
@@ -221,7 +224,7 @@ internal sealed class ProducerActor(SimWorld world, LogModel model, string name,
         _epoch = result.LeaderEpoch;
         World.Kernel.Trace.Add(Name, $"batch {sent.Batch.Sequence} acknowledged at {result.BaseOffset}, epoch {result.LeaderEpoch}");
         PartitionModel log = model[partition];
-        if (plan.Acks != Acks.All)
+        if (sent.Acks != Acks.All)
         {
             // The batch has only been sequenced. It may still be lost, and readers see it later.
             log.Weak.Add(new WeakAppend(sent.Batch.Hashes, result.LeaderEpoch, result.BaseOffset));
@@ -280,9 +283,11 @@ internal sealed class ProducerActor(SimWorld world, LogModel model, string name,
         _open.Clear();
     }
 
-    private sealed class Sent(int number, MadeBatch batch, TimeSpan began)
+    private sealed class Sent(int number, MadeBatch batch, TimeSpan began, Acks acks)
     {
         public int Number => number;
+
+        public Acks Acks => acks;
 
         public MadeBatch Batch { get; set; } = batch;
 

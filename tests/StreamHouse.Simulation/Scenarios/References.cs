@@ -54,7 +54,8 @@ internal sealed class References : Scenario
         run.Add(new ProducerActor(run.World, run.Model, $"{p}.plain", partition, new ProducerPlan { Idempotent = false }));
         if (p == 0)
         {
-            run.Add(new ProducerActor(run.World, run.Model, $"{p}.weak", partition, new ProducerPlan { Idempotent = false, Acks = Acks.Leader }));
+            ProducerPlan mixed = new() { Idempotent = false, Acks = Acks.Leader, MixesAcks = true, Spread = TimeSpan.FromMilliseconds(20) };
+            run.Add(new ProducerActor(run.World, run.Model, $"{p}.mixed", partition, mixed));
         }
         run.Add(new ReaderActor(run.World, run.Model, $"{p}.r", partition));
         run.Add(new EndActor(run.World, run.Model, $"{p}.e", partition, ReadConsistency.Strong));

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Metadata;
-using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
@@ -119,11 +118,13 @@ public sealed class InterleavingTests
     private static (Writer, Writer)[] SharedPairs(Func<SqlSession, ObjectCommit, SliceOutcome[]> commit)
     {
         Writer Share(Guid id, int partition) => new(
-            $"commit partition {partition} of a shared object", s => commit(s, Commit(id, Slice(partition, 20, 30) with { Producers = ProducerSnapshot.Empty })));
+            $"commit partition {partition} of a shared object",
+            s => commit(s, Commit(id, Slice(partition, 20, 30) with { Producers = [] })));
 
         Writer remove = new("remove the last slice of the object", s =>
         {
-            ObjectSql.ReleaseUnused(s, s.Query("DELETE FROM segments WHERE object_id = @id RETURNING object_id", row => row.Guid(0), ("@id", Id(21))));
+            ObjectSql.ReleaseUnused(
+                s, s.Query("DELETE FROM segments WHERE object_id = @id RETURNING object_id", row => row.Guid(0), ("@id", Id(21))));
             return true;
         });
         return

@@ -10,7 +10,7 @@ public abstract class SharedObjectContract : MetadataStoreContract
 {
     private static readonly Guid Shared = Id(77);
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
-    private static readonly ProducerSnapshot Producers = new([new ProducerEntry(7, 0, [new ProducedBatch(0, 9, 0, 1000)])]);
+    private static readonly byte[] Producers = new ProducerSnapshot([new ProducerEntry(7, 0, [new ProducedBatch(0, 9, 0, 1000)])]).Encode();
 
     [Fact]
     public async Task Two_leaders_commit_slices_of_one_object_with_their_producer_state()
@@ -19,14 +19,14 @@ public abstract class SharedObjectContract : MetadataStoreContract
         Lease other = await TakeAsync(leases[1].Partition, Id(2));
 
         (await CommitAsync(leases[0], 0, 10)).ShouldBe(SliceOutcome.Committed);
-        (await CommitAsync(other, 0, 5, ProducerSnapshot.Empty)).ShouldBe(SliceOutcome.Committed);
+        (await CommitAsync(other, 0, 5, producers: [])).ShouldBe(SliceOutcome.Committed);
         (await CommitAsync(leases[0], 0, 10)).ShouldBe(SliceOutcome.Committed, "a commit of unknown outcome is repeated");
         await CommitRunAsync(leases[0], 10, 20);
 
         SegmentRow[] rows = [.. await ListAsync(leases[0]), .. await ListAsync(other)];
         rows.Select(r => (r.EndOffset, r.ByReference)).ShouldBe([(10, true), (20, false), (5, true)]);
         (await Store.ReadSnapshotsAsync(rows, Ct)).Select(bytes => bytes is null ? null : Convert.ToHexString(bytes))
-            .ShouldBe([Convert.ToHexString(Producers.Encode()), null, ""]);
+            .ShouldBe([Convert.ToHexString(Producers), null, ""]);
     }
 
     [Fact]
@@ -109,7 +109,7 @@ public abstract class SharedObjectContract : MetadataStoreContract
 
     private Task<IReadOnlyList<SegmentRow>> ListAsync(Lease lease) => Store.ListSegmentsAsync(lease.Partition, 0, 9, Ct);
 
-    private async Task<SliceOutcome> CommitAsync(Lease lease, long from, long to, ProducerSnapshot? producers = null) =>
+    private async Task<SliceOutcome> CommitAsync(Lease lease, long from, long to, byte[]? producers = null) =>
         (await Store.CommitAsync(
             Commit(Shared, lease.Holder!.Value, [Slice(lease.Partition, lease.Epoch, from, to) with { Producers = producers ?? Producers }]), Ct))[0];
 }

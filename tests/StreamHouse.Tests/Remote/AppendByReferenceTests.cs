@@ -265,7 +265,8 @@ public sealed class AppendByReferenceTests : ReferenceRig
         (await SlicesAsync()).ShouldBe([(3, false), (4, true)]);
         SegmentRow merged = (await Rig.Store.ListSegmentsAsync(Partition, 0, 1, Ct))[0];
         using Segments.SegmentWorld world = new(store: Rig.Objects);
-        (await world.Reader.ReadProducerSnapshotAsync(merged, Ct)).Producers.ShouldHaveSingleItem().Batches.Select(b => b.BaseOffset).ShouldBe([0, 1, 2]);
+        (await world.Reader.ReadProducerSnapshotAsync(merged, Ct)).Producers.ShouldHaveSingleItem()
+            .Batches.Select(b => b.BaseOffset).ShouldBe([0, 1, 2]);
         (await ReadAsync(Api)).ShouldBe(["0:0", "1:1", "2:2", "3:3"]);
     }
 

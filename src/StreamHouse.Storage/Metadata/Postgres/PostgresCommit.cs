@@ -63,7 +63,7 @@ internal static class PostgresCommit
             ("@positions", Column(s => s.Position)), ("@lengths", Column(s => s.Length)), ("@maxTimestamps", Column(s => s.MaxTimestamp)),
             ("@records", Column(s => s.Records)), ("@codecs", Column(s => s.Compression?.CodecBits)),
             ("@sizes", Column(s => s.Compression?.UncompressedLength)),
-            ("@producers", Column(s => s.Producers?.Encode())), ("@shared", commit.IsShared ? ObjectSql.SharedForMs : 0),
+            ("@producers", Column(s => s.Producers)), ("@shared", commit.IsShared ? ObjectSql.SharedForMs : 0),
             ("@epochTopics", Array.ConvertAll(epochs, e => e.Slice.Partition.Topic.Value)),
             ("@epochPartitions", Array.ConvertAll(epochs, e => e.Slice.Partition.Partition)),
             ("@batchEpochs", Array.ConvertAll(epochs, e => e.Epoch.Epoch)), ("@starts", Array.ConvertAll(epochs, e => e.Epoch.StartOffset))) == 1;
