@@ -2,7 +2,6 @@ using StreamHouse.Broker;
 using StreamHouse.Broker.Merging;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Segments;
-using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;

@@ -7,7 +7,7 @@ namespace StreamHouse.Server.Grpc.Limits;
 
 /// <summary>
 /// Limits the memory of all connections together: requests that are arriving or unread, responses that wait for the network, and the calls
-/// themselves. Above the limit, it closes the connection that holds the most. See docs/adr/0020.
+/// themselves. Above the limit, it closes the connection that holds the most. See docs/adr/0019.
 /// </summary>
 internal sealed class ConnectionBuffers(GrpcOptions options, ILogger<ConnectionBuffers> log)
 {
