@@ -88,9 +88,14 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
 
     private async Task CollectAsync(CancellationToken ct)
     {
-        if (await TryHoldAsync(ct))
+        if (!await TryHoldAsync(ct))
         {
-            await _collector.RunOnceAsync(ct);
+            return;
         }
+        if (_lease?.TakeLoss() == true)
+        {
+            _collector.ForgetSearch();
+        }
+        await _collector.RunOnceAsync(ct);
     }
 }

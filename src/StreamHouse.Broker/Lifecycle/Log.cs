@@ -49,7 +49,7 @@ internal static partial class Log
 
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "Garbage collection is paused, because a server found objects that are newer than the metadata. To give up their records, delete "
+        Message = "Garbage collection is paused, because a server found objects that are newer than the metadata. Save those that you need. Then delete "
             + "the object {PauseKey} in {Location}.")]
     public static partial void StillPaused(ILogger logger, string pauseKey, string location);
 

@@ -12,9 +12,13 @@ namespace StreamHouse.Broker.Lifecycle;
 internal sealed class MaintenanceLease(IClusterStore store, Leadership leadership, StoreHealth objects, LifecycleOptions options, ILogger logger)
 {
     private int _isHeld;
+    private int _wasLost;
 
     /// <summary>Whether this process held the lease at its last attempt.</summary>
     public bool IsHeld => Volatile.Read(ref _isHeld) == 1;
+
+    /// <summary>Returns true if another process has held the lease since the last call.</summary>
+    public bool TakeLoss() => Interlocked.Exchange(ref _wasLost, 0) == 1;
 
     /// <summary>Takes or renews the lease.</summary>
     /// <returns>True if this process holds it.</returns>
@@ -29,6 +33,10 @@ internal sealed class MaintenanceLease(IClusterStore store, Leadership leadershi
         if (Interlocked.Exchange(ref _isHeld, isHeld ? 1 : 0) == 0 && isHeld)
         {
             Log.MaintenanceTaken(logger);
+        }
+        if (!isHeld)
+        {
+            Volatile.Write(ref _wasLost, 1);
         }
         return isHeld;
     }

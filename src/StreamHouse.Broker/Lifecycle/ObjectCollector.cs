@@ -56,7 +56,7 @@ public sealed class ObjectCollector
 
     /// <summary>
     /// Whether an object was found that only newer metadata can have referred to. New records may hide the evidence, but the objects of the
-    /// lost metadata must still be kept. So an object in the store tells all later collectors, until an operator deletes it.
+    /// lost metadata must still be kept. So the collector stores a marker that pauses all later ones, until an operator deletes it.
     /// </summary>
     public bool MetadataIsOld { get; private set; }
 
@@ -91,6 +91,9 @@ public sealed class ObjectCollector
         }
         PendingObjects = await _manifest.CountPendingDeletesAsync(ct);
     }
+
+    /// <summary>Makes the next pass search first, because another process may have paused collection meanwhile.</summary>
+    public void ForgetSearch() => _scannedAt = null;
 
     private async Task ScanAsync(CancellationToken ct)
     {

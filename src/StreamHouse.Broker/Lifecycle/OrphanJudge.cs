@@ -54,7 +54,7 @@ internal sealed class OrphanJudge(IManifestStore manifest, IObjectStore objects)
         PartitionPresence.Deleted => OrphanVerdict.Replaced,
         _ when slice.Epoch > known.Epoch => OrphanVerdict.Newer,
 
-        // A shared object has no offsets. In place of the log start, it has an end that the API server knew to be committed.
+        // A shared object has no offsets. Its LogStartOffset is the committed end that the API server last saw.
         _ when isShared => slice.LogStartOffset > known.EndOffset ? OrphanVerdict.Newer : OrphanVerdict.Replaced,
         _ when slice.EndOffset <= known.EndOffset => OrphanVerdict.Replaced,
         _ => CountUncommitted(slice) > UncommittedUploadsMax ? OrphanVerdict.Newer : OrphanVerdict.Uncommitted,

@@ -65,7 +65,7 @@ internal sealed class SourceObject(SegmentRow first, MergeServices services) : I
         (_window, _start, _end) = (null, 0, 0);
     }
 
-    // It keeps a wrong offset wrong, so that Verify finds it.
+    // It adds to the stored offsets, so that Verify still detects a wrong one.
     private static void Shift(SegmentRow row, Span<byte> batches)
     {
         RecordBatchWalker walker = new(batches);

@@ -79,7 +79,7 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         {
             if (batch.Stamp is { } stamp)
             {
-                // If this batch was refused before, it is back now.
+                // The producer has resent this batch, so clear any earlier refusal.
                 _ = partition.Refused.Find(stamp);
                 producers.NotePending(stamp, log.End, now);
             }

@@ -46,7 +46,7 @@ internal sealed partial class PartitionWriter
         return Task.FromResult(Declined);
     }
 
-    // Slices are sealed in offset order, whoever stores them. So each has the producer state of its end, and commits after the one before it.
+    // The leader seals all slices in offset order. So each has the producer state of its end, and commits after the one before it.
     private void SealReferences()
     {
         while (_unsealedReferences is { Count: > 0 } waiting && waiting.Peek().BaseOffset == _log.SealedEnd)

@@ -28,7 +28,7 @@ internal sealed class SharedUploader
     /// <summary>After a failed PUT, all batches are forwarded for this time.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
 
-    // It says that the producer state is elsewhere. So a program that does not look into the manifest never takes it for an empty state.
+    // Marked as partial, so that no reader mistakes it for an empty state. The real state is in the manifest.
     private static readonly ProducerSnapshot NoProducers = new([], isPartial: true);
 
     private readonly UploadServices _services;

@@ -51,13 +51,17 @@ internal sealed class ReferenceCommits(Func<IReadOnlyList<SealedSlice>, Task> co
             }
             _isCommitting = true;
         }
-        running.Add(RunAsync());
+
+        // The caller may hold the lock of a partition, so the commits must not begin on its thread.
+        TaskCompletionSource started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        running.Add(RunAsync(started.Task));
+        started.SetResult();
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(Task started)
     {
-        // The caller may hold the lock of a partition, so this must never continue on its thread.
-        await Task.Delay(Gathering, clock).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.ForceYielding);
+        await started;
+        await Task.Delay(Gathering, clock);
         while (TakeReady() is { Count: > 0 } ready)
         {
             foreach (IGrouping<(Guid, long), SealedSlice>[] objects in ready.GroupBy(ObjectOf).Chunk(CommitsAtOnce))

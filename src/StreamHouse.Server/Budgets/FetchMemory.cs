@@ -20,6 +20,7 @@ internal sealed class FetchMemory(long limitBytes, TimeProvider clock) : IFetchB
     private readonly Lock _gate = new();
     private readonly LinkedList<Claim> _waiting = [];
     private readonly int _reservedMin = (int)Math.Min(limitBytes, BatchBytes);
+    private readonly long _createdAt = clock.GetTimestamp();
     private long _held;
 
     /// <summary>Bytes reserved or held.</summary>
@@ -40,6 +41,7 @@ internal sealed class FetchMemory(long limitBytes, TimeProvider clock) : IFetchB
     /// <inheritdoc/>
     public ValueTask<int> ReserveAsync(int bytesMax, TimeSpan wait, CancellationToken ct)
     {
+        wait = wait < WaitMin ? WaitMin : wait;
         LinkedListNode<Claim> claim;
         lock (_gate)
         {
@@ -47,9 +49,9 @@ internal sealed class FetchMemory(long limitBytes, TimeProvider clock) : IFetchB
             {
                 return ValueTask.FromResult(Grant(bytesMax));
             }
-            claim = _waiting.AddLast(new Claim(bytesMax));
+            claim = Enqueue(new Claim(bytesMax, clock.GetElapsedTime(_createdAt) + wait));
         }
-        return WaitAsync(claim, wait < WaitMin ? WaitMin : wait, ct);
+        return WaitAsync(claim, wait, ct);
     }
 
     /// <inheritdoc/>
@@ -68,6 +70,17 @@ internal sealed class FetchMemory(long limitBytes, TimeProvider clock) : IFetchB
 
     // A single fetch may always read.
     private bool HasRoom => _held <= 0 || _held + _reservedMin <= limitBytes;
+
+    // The earliest deadline comes first. Otherwise a fetch with a short wait would leave the queue before its turn, every time.
+    private LinkedListNode<Claim> Enqueue(Claim claim)
+    {
+        LinkedListNode<Claim>? before = _waiting.Last;
+        while (before is not null && before.Value.Deadline > claim.Deadline)
+        {
+            before = before.Previous;
+        }
+        return before is null ? _waiting.AddFirst(claim) : _waiting.AddAfter(before, claim);
+    }
 
     private int Grant(int bytesMax)
     {
@@ -99,9 +112,11 @@ internal sealed class FetchMemory(long limitBytes, TimeProvider clock) : IFetchB
         }
     }
 
-    private sealed class Claim(int bytesMax)
+    private sealed class Claim(int bytesMax, TimeSpan deadline)
     {
         public int BytesMax => bytesMax;
+
+        public TimeSpan Deadline => deadline;
 
         public TaskCompletionSource<int> Granted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

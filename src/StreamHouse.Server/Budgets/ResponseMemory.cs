@@ -12,10 +12,10 @@ internal sealed class ResponseMemory(FetchMemory memory, TimeProvider clock) : I
     /// <summary>How long a client may take to receive a response while reads wait for memory.</summary>
     public static readonly TimeSpan SendTimeMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a read waits for memory. Stalled responses are aborted in this time.</summary>
-    public static readonly TimeSpan WaitMax = 3 * SendTimeMax;
+    /// <summary>How long a read waits for memory: long enough to abort stalled responses, and shorter than the timeouts of clients.</summary>
+    public static readonly TimeSpan WaitMax = SendTimeMax + TimeSpan.FromSeconds(3);
 
-    // Buffers count whole. A smaller reservation would shorten reads of small batches although memory is free.
+    // A read is charged for whole buffers. With a smaller reservation, reads of small batches would end early.
     private const int ReservedBytesMin = 4 << 20;
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);

@@ -4,11 +4,13 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using StreamHouse.Client;
 using StreamHouse.Client.Transport;
+using StreamHouse.Server.Grpc.Limits;
 using StreamHouse.Tests.Http;
 using StreamHouse.Tests.Rpc;
 
@@ -66,6 +68,7 @@ public sealed class ConnectionErrorTests
             new MemoryBroker(), register: services => services.Configure<KestrelServerOptions>(kestrel => kestrel.ConfigureEndpointDefaults(listen =>
             {
                 listen.Protocols = HttpProtocols.Http2;
+                listen.Use(listen.ApplicationServices.GetRequiredService<ConnectionBuffers>().ServeAsync);
                 listen.UseHttps(certificate);
             })));
         string address = $"https://localhost:{server.Address.Port}";

@@ -74,6 +74,18 @@ public sealed class FetchMemoryTests
     }
 
     [Fact]
+    public async Task Fetch_with_a_short_wait_goes_before_those_that_can_wait_longer()
+    {
+        await FillAsync();
+        Task<int> patient = _memory.ReserveAsync(10, 10 * Long, CancellationToken.None).AsTask();
+        Task<int> brief = _memory.ReserveAsync(10, Long, CancellationToken.None).AsTask();
+
+        _memory.Release(Batch);
+
+        (await Task.WhenAny(patient, brief)).ShouldBe(brief);
+    }
+
+    [Fact]
     public async Task First_come_is_first_served()
     {
         await FillAsync();

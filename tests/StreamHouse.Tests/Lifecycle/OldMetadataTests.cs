@@ -159,6 +159,19 @@ public class OldMetadataTests
     }
 
     [Fact]
+    public async Task Collector_that_returns_sees_the_pause_of_another_one_at_once()
+    {
+        await using LifecycleRig rig = await LifecycleRig.StartAsync();
+        await rig.PassAfterAsync(Later);
+        await rig.Objects.PutAsync(PauseKey, [new byte[1]], LifecycleRig.Ct);
+
+        rig.Collector.ForgetSearch();
+        await rig.PassAfterAsync(TimeSpan.Zero);
+
+        rig.Collector.Halted.ShouldBeTrue();
+    }
+
+    [Fact]
     public async Task Unreadable_object_is_kept_and_named()
     {
         await using LifecycleRig rig = await LifecycleRig.StartAsync();

@@ -123,8 +123,8 @@ public sealed class InterleavingTests
 
         Writer remove = new("remove the last slice of the object", s =>
         {
-            ObjectSql.ReleaseUnused(
-                s, s.Query("DELETE FROM segments WHERE object_id = @id RETURNING object_id", row => row.Guid(0), ("@id", Id(21))));
+            s.Execute("DELETE FROM segments WHERE object_id = @id AND partition = 0", ("@id", Id(21)));
+            ObjectSql.ReleaseUnused(s, [Id(21)]);
             return true;
         });
         return

@@ -82,6 +82,28 @@ public sealed class ResponseMemoryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_stalled_subscription_holds_only_the_copy_of_its_records()
+    {
+        await _rig.AppendAsync(_topic, new string('x', RecordBytes));
+
+        using HttpResponseMessage stalled = await StallAsync("Subscribe");
+
+        await EngineRig.UntilAsync(() => _memory.Held < 2L * RecordBytes);
+    }
+
+    [Fact]
+    public async Task Small_responses_of_a_subscription_are_never_cut_off()
+    {
+        await _rig.AppendAsync(_topic, "a");
+        using HttpRequestMessage request = CallOf("Subscribe");
+
+        using HttpResponseMessage response = await _stalling.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Ct);
+        await (await response.Content.ReadAsStreamAsync(Ct)).ReadExactlyAsync(new byte[5], Ct);
+
+        _sendClock.PendingTimers.ShouldBe(0, "nothing watches the response");
+    }
+
+    [Fact]
     public async Task A_read_that_gets_no_memory_is_refused_and_does_not_look_like_the_end_of_the_log()
     {
         await _rig.AppendAsync(_topic, "a");

@@ -19,7 +19,8 @@ internal sealed class Subscription(
     IBroker broker, FrontEndMetrics metrics, TimeProvider clock, ResponseMemory memory, HttpContext call, TopicDescription topic, int bytesMax,
     TimeSpan heartbeat, ResponseBuffer<WithBatches<SubscribeResponse>> responses)
 {
-    private const int FlushBytes = 256 * 1024;
+    // Grpc:BuffersBytesMax counts smaller responses. Aborting their streams would free too little.
+    private const int HeldBytesMin = 64 * 1024;
 
     private readonly List<FetchPartition> _followed = [];
     private readonly List<SubscribeResponse> _errors = [];
@@ -42,7 +43,8 @@ internal sealed class Subscription(
             TimeSpan wait = _errors.Count > 0 ? TimeSpan.Zero : heartbeat;
             FetchRequest next = new([.. _followed], BytesMin: 1, bytesMax, wait) { Budget = memory };
             using FetchResult result = await broker.Partitions.FetchAsync(next, ct);
-            using IDisposable copy = memory.Hold(result.Partitions.Sum(static p => (long)p.Bytes), call);
+            long bytes = result.Partitions.Sum(static p => (long)p.Bytes);
+            using IDisposable? copy = bytes < HeldBytesMin ? null : memory.Hold(bytes, call);
             bool sent = await SendAsync(result, began);
             if (!sent)
             {
@@ -81,10 +83,6 @@ internal sealed class Subscription(
                 await responses.AddAsync(new(delivery, fetched.Slices));
                 _followed[i] = _followed[i] with { Offset = next };
                 sent = true;
-            }
-            if (responses.PendingBytes > FlushBytes)
-            {
-                await responses.FlushAsync();
             }
         }
         if (sent && _followed.Count > 1)

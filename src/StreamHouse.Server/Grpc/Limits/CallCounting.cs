@@ -21,7 +21,7 @@ internal sealed class CallCounting : IStartupFilter
         {
             await next(context);
 
-            // The gRPC library does not wait for the response of a unary call. Its memory would count as free while the client stalls.
+            // The gRPC library ends a unary call before its response is sent. Wait here, so that the response stays in the budget.
             PipeWriter response = context.Response.BodyWriter;
             if (response.CanGetUnflushedBytes && response.UnflushedBytes > UnsentBytesMax)
             {

@@ -6,7 +6,7 @@ namespace StreamHouse.Server.Grpc.Limits;
 /// <summary>Counts the buffers that one connection takes from Kestrel's pool. Thread-safe.</summary>
 internal sealed class ConnectionPool(ConnectionBuffers all, MemoryPool<byte> kestrel) : MemoryPool<byte>, IMemoryPoolFeature
 {
-    // Buffers that come or go after the end leave the count far below zero.
+    // The count stays negative, even if buffers are rented or returned after Close.
     private const long Closed = long.MinValue / 2;
 
     private long _bytes;

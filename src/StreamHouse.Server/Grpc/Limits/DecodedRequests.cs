@@ -37,7 +37,7 @@ internal sealed class DecodedRequests(GrpcOptions options) : Interceptor
         return await continuation(request, context);
     }
 
-    // A short request is small even if it has only empty elements.
+    // Short requests are not counted, because they cannot decode to more than SmallBytes.
     private static long Estimate(object request) =>
         request is IMessage message && message.CalculateSize() is > SmallBytes / ElementBytes and var bytes
             ? bytes + ((long)ElementBytes * LargeField.CountElements(message.Descriptor, message.ToByteArray()))
@@ -50,7 +50,7 @@ internal sealed class DecodedRequests(GrpcOptions options) : Interceptor
             return default;
         }
 
-        // A request that is alone may have any size.
+        // Admit a request of any size if no other request is counted.
         long after = Interlocked.Add(ref _bytes, bytes);
         if (after > options.RequestsBytesMax && after > bytes)
         {

@@ -19,7 +19,7 @@ internal static class JsonBody
             throw new BadHttpRequestException(ProblemMiddleware.UnsupportedType, StatusCodes.Status415UnsupportedMediaType);
         }
 
-        // The body counts until the request ends, in place of the objects that are made from it.
+        // Count the body until the request ends, as an estimate of the decoded objects.
         RequestBody body = await context.RequestServices.GetRequiredService<RequestBodies>().ReadAsync(context);
         context.Response.RegisterForDispose(body);
         ReadOnlyMemory<byte> json = body.Bytes.Span.StartsWith(Encoding.UTF8.Preamble) ? body.Bytes[Encoding.UTF8.Preamble.Length..] : body.Bytes;

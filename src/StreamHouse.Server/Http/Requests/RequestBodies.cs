@@ -48,7 +48,7 @@ internal sealed class RequestBodies(HttpApiOptions options)
 
     internal void Return(int bytes) => Interlocked.Add(ref _bytes, -bytes);
 
-    // A buffer of the declared size saves copies. But headers cost a client nothing, so they can claim only half of the memory.
+    // A buffer of the declared size saves copies. But a client may send nothing, so declared sizes get only half of the limit.
     private int ReserveDeclared(HttpRequest request)
     {
         int declared = (int)Math.Min(request.ContentLength ?? 0, options.BodyBytesMax);
