@@ -49,8 +49,8 @@ internal static partial class Log
 
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "Garbage collection is paused, because a server found objects that are newer than the metadata. Save those that you need. Then delete "
-            + "the object {PauseKey} in {Location}.")]
+        Message = "Garbage collection is paused, because a server found objects that are newer than the metadata. Save those that you need. "
+            + "Then delete the object {PauseKey} in {Location}.")]
     public static partial void StillPaused(ILogger logger, string pauseKey, string location);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Keeping object {Key}: it was never committed, and no other object has replaced it yet.")]
