@@ -3,7 +3,7 @@
 # BENCH_SECONDS is the time of each measurement, BENCH_RATE the records a second of each producer, BENCH_SIZE their bytes, BENCH_PARTITIONS the
 # partitions of the topic.
 
-seconds=${BENCH_SECONDS:-12} rate=${BENCH_RATE:-100} size=${BENCH_SIZE:-4000} partitions=${BENCH_PARTITIONS:-12}
+seconds=${BENCH_SECONDS:-12} rate=${BENCH_RATE:-50} size=${BENCH_SIZE:-4000} partitions=${BENCH_PARTITIONS:-12}
 warm_up=4
 zones=(a b c)
 
@@ -13,6 +13,9 @@ zones=(a b c)
 prepare_zones() {
   local way zone port
   start_stores
+
+  # Optimizing the code of twelve servers in the background would fill a small machine for minutes. So the precompiled code stays.
+  export DOTNET_TieredCompilation=0
   port=$(free_port)
   node bench/fleet/slow-store.cjs "$port" "$AWS_ENDPOINT_URL" &
   pids[store]=$!
@@ -28,7 +31,7 @@ prepare_zones() {
     artifacts/streamctl topic create "$way" --partitions "$partitions" -a "$(address "$way-api-a" grpc)" >/dev/null
 
     # The runtime compiles the code of appends meanwhile.
-    produce_zones "$way" 15
+    produce_zones "$way" 6
     await_zones
   done
 }
