@@ -79,7 +79,7 @@ internal sealed class ManifestWatch(SimWorld world, LogModel model)
             return;
         }
         // A process judges an orphan's age by its own clock, which only saves work. Readers and late commits rely on the delay before deletion.
-        // An API server gives up its own object at once if no leader took a slice of it.
+        // An API server tombstones its own object at once if no leader took a slice of it.
         if (!_committedKeys.Contains(key) && age < DeleteDelay + (world.ClocksAgree && !SegmentKeys.IsShared(key) ? OrphanAge : TimeSpan.Zero))
         {
             world.Kernel.Fail(new InvariantException($"{key} was deleted as an orphan at an age of {age}."));
