@@ -16,6 +16,7 @@ internal static class ObjectSql
 
     // SQLite only uses the keys if CROSS JOIN fixes the order of the tables and the UNION is not itself the operand of IN. Otherwise it reads
     // the whole table several times, even if there is nothing to remove.
+    // UNION ALL stops at the limit. A plain UNION would first read all rows of a deleted topic, and return them in an order that depends on the plan.
     private const string PruneSegments =
         """
         DELETE FROM segments WHERE (topic_id, partition, base_offset) IN (SELECT topic_id, partition, base_offset FROM (
@@ -24,7 +25,8 @@ internal static class ObjectSql
              WHERE s.topic_id = l.topic_id AND s.partition = l.partition AND s.base_offset < l.log_start_offset
                AND l.log_start_offset > 0 AND s.end_offset <= l.log_start_offset AND s.end_offset < l.end_offset
                AND (l.state_slices IS NULL OR l.state_slices NOT LIKE '%,' || s.base_offset || ',%')
-            UNION
+               AND l.topic_id NOT IN (SELECT id FROM topics WHERE deleted_at IS NOT NULL)
+            UNION ALL
             SELECT s.topic_id, s.partition, s.base_offset
               FROM topics t CROSS JOIN segments s WHERE s.topic_id = t.id AND t.deleted_at IS NOT NULL
              LIMIT @limit) AS unneeded)
