@@ -15,6 +15,13 @@ public sealed class MutationTests
         [nameof(EngineBreak.DropFailedUpload)] = 9,
         [nameof(EngineBreak.SnapshotWithPendingState)] = 11,
         [nameof(EngineBreak.ForgetRefusedSequences)] = 23,
+        [nameof(EngineBreak.LoseGroupCommit)] = 38,
+        [nameof(EngineBreak.CommitNewestCopy)] = 14,
+        [nameof(EngineBreak.TakeAfterRefusal)] = 9,
+        [nameof(EngineBreak.CallSequencedBatchesRefused)] = 7,
+        [nameof(EngineBreak.TrimBeforeCommit)] = 6,
+        [nameof(Mutation.JudgeDeathWithoutSteadyTime)] = 6,
+        [nameof(EngineBreak.ReuseObjectKey)] = 4,
     };
 
     /// <summary>Many breaks are caught by the same seed. It runs only once without them.</summary>

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Replaces simulate.sh: checks the arguments with the real program, but runs one seed instead of thousands.
+# Replaces simulate.sh: checks the arguments with the real program, but runs one seed of one scenario. SeedTests run the others.
 set -euo pipefail
 cd "$(dirname "$0")"
 arguments=()
@@ -12,6 +12,7 @@ while [ $# -gt 0 ]; do
   shift
 done
 [ ${#arguments[@]} -gt 0 ] || arguments=(--seeds 1)
+[[ " ${arguments[*]} " = *' --scenario '* ]] || arguments+=(--scenario single)
 code=0
 repository/artifacts/simulation/StreamHouse.Simulation simulate "${arguments[@]}" || code=$?
 # With a rule broken on purpose, the simulation finds an error.
