@@ -99,7 +99,8 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         {
             RecentUploads recent = new(buffers, options.Merging.ObjectBytesMax, ports.Clock);
             Merger = new Merger(_led, options.Merging, new MergeServices(
-                start.ClusterId, ports, buffers, recent, _damagedObjects, _leadership, options.ObjectUploads.UploadTimeout));
+                start.ClusterId, ports, buffers, recent, _damagedObjects, _leadership, options.ObjectUploads.UploadTimeout,
+                Uploads.Objects.NoteExtraPuts));
         }
         ClusterFollower? cluster = shared is null ? null : new ClusterFollower(ports.Metadata, ports.Clock, shared.AgentGroup);
         _gauges = new EngineGauges(_memory, _nodeLog, _cache, _damagedObjects, Uploads, _catalog, _led, cluster);

@@ -29,6 +29,7 @@ internal sealed class PutTimes(TimeSpan stallTimeMin)
     private readonly TimeSpan[] _recent = [.. Enumerable.Repeat(Usual, Remembered)];
     private TimeSpan _median = Usual;
     private int _next;
+    private int _repeats;
     private int _credit = RepeatsMax * PutsPerRepeat;
 
     /// <summary>Time without progress after which a PUT has stalled. Infinite if PUTs are never sent again.</summary>
@@ -82,7 +83,19 @@ internal sealed class PutTimes(TimeSpan stallTimeMin)
                 return false;
             }
             _credit -= PutsPerRepeat;
+            _repeats++;
             return true;
+        }
+    }
+
+    /// <summary>Returns the number of PUTs that were sent again since the last call.</summary>
+    public int TakeRepeats()
+    {
+        lock (_lock)
+        {
+            int repeats = _repeats;
+            _repeats = 0;
+            return repeats;
         }
     }
 }

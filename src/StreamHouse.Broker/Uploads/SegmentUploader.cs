@@ -66,6 +66,9 @@ internal sealed class SegmentUploader : IAsyncDisposable
         }
     }
 
+    /// <summary>Counts the PUTs of a merge towards <see cref="UploadOptions.PerSecondMax"/>.</summary>
+    public void NoteExtraPuts(int count) => _queue.NoteExtraPuts(count);
+
     /// <summary>Commits a slice that an API server has stored, after the slice before it.</summary>
     public void Commit(SealedSlice slice) => _references.Add(slice);
 

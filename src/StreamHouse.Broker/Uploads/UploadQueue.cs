@@ -6,6 +6,10 @@ internal sealed class UploadQueue<TPartition>(UploadOptions options, PutTimes ti
     // Number of uploads for Hurry that may begin although InFlightMax others are in flight.
     private const int HurriedMax = 4;
 
+    // A PUT that is not an upload makes this many intervals between uploads a little longer. One long interval would raise the latency's p99.
+    private const int IntervalsPerExtraPut = 10;
+    private const int LongIntervalsMax = 1000;
+
     private readonly Lock _lock = new();
     private readonly TimeSpan _startInterval = options.PerSecondMax == 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(1) / options.PerSecondMax;
     private List<TPartition> _hurried = [];
@@ -16,6 +20,7 @@ internal sealed class UploadQueue<TPartition>(UploadOptions options, PutTimes ti
     private long? _lastTaken;
     private long? _lastEnd;
     private bool _flush;
+    private int _longIntervals;
 
     /// <summary>Whether no partition waits for an upload.</summary>
     public bool IsEmpty
@@ -90,7 +95,7 @@ internal sealed class UploadQueue<TPartition>(UploadOptions options, PutTimes ti
                 return TimeSpan.Zero;
             }
             TimeSpan left = inFlight == 0 && options.FlushWhenIdle ? LeftOf(times.ReactionTime, _lastEnd) : LeftOf(options.FlushInterval, _oldest);
-            TimeSpan pause = LeftOf(_startInterval, _lastTaken);
+            TimeSpan pause = LeftOf(_longIntervals > 0 ? _startInterval + (_startInterval / IntervalsPerExtraPut) : _startInterval, _lastTaken);
             return left > pause ? left : pause;
         }
     }
@@ -110,6 +115,17 @@ internal sealed class UploadQueue<TPartition>(UploadOptions options, PutTimes ti
         }
     }
 
+    /// <summary>Counts PUTs that are not uploads towards <see cref="UploadOptions.PerSecondMax"/>.</summary>
+    public void NoteExtraPuts(int count)
+    {
+        lock (_lock)
+        {
+            AddLongIntervals(count);
+        }
+    }
+
+    private void AddLongIntervals(int puts) => _longIntervals = Math.Min(LongIntervalsMax, _longIntervals + (puts * IntervalsPerExtraPut));
+
     /// <summary>Removes and returns the partitions of the next upload.</summary>
     public DueData<TPartition> Take()
     {
@@ -125,6 +141,8 @@ internal sealed class UploadQueue<TPartition>(UploadOptions options, PutTimes ti
             }
             taken = new DueData<TPartition>(_ready, _bytes, _oldest, _flush, IsHurried: false);
             _lastTaken = clock.GetTimestamp();
+            _longIntervals = Math.Max(0, _longIntervals - 1);
+            AddLongIntervals(times.TakeRepeats());
             _ready = [];
             _known = [];
             _bytes = 0;

@@ -139,10 +139,33 @@ public sealed class ObjectUploadTests
             (Segments(world) - before).ShouldBe(uploads, "An idle process sends nothing.");
         });
 
+    [Fact]
+    public void The_puts_of_merges_count_towards_the_limit() => BrokenNode.Run(
+        EngineBreak.None,
+        async (kernel, world, node) =>
+        {
+            Answer(world, Put);
+            TopicPartition partition = await BrokenNode.CreateAsync(node, Durability.Object);
+            for (int i = 0; i < 1200; i++)
+            {
+                _ = BrokenNode.AppendAsync(node, partition, i);
+                await kernel.DelayAsync(TimeSpan.FromMilliseconds(50));
+            }
+
+            world.Bucket.Objects.Keys.Count(k => k.Contains("/merged/", StringComparison.Ordinal)).ShouldBeGreaterThan(8);
+            Segments(world).ShouldBeInRange(235, 244);
+        },
+        options: EngineOptions.Small with
+        {
+            ObjectUploads = UploadOptions.ForObject with { PerSecondMax = 4 },
+            Merging = new() { ObjectsMin = 20, ObjectsMax = 20 },
+            Lifecycle = new(),
+        });
+
     /// <summary>The targets of docs/scaling.md, in virtual time. <c>bench.sh --only puts</c> adds real processes and 1,000 partitions.</summary>
     [Theory]
     [InlineData(0, 130, 380, 16)]
-    [InlineData(4, 220, 450, 4.1)] // The limit does not count the second copies of stalled PUTs.
+    [InlineData(4, 220, 450, 4)]
     public void Puts_of_60_ms_with_a_long_tail_meet_the_targets(int perSecondMax, double p50Max, double p99Max, double putsMax) =>
         Run(UploadOptions.ForObject with { PerSecondMax = perSecondMax }, async (kernel, world, node) =>
         {

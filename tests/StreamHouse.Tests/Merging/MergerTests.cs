@@ -34,6 +34,21 @@ public sealed class MergerTests
     }
 
     [Fact]
+    public async Task Only_the_last_object_of_a_pass_is_sent_slowly()
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(ByHand with { Merging = ByHand.Merging with { MemoryBytesMax = 4 << 20 } });
+        TopicDescription topic = await rig.CreateTopicAsync("t", 4, Durability.Object);
+        await rig.FillAsync(topic, 16, new string('v', 50_000));
+
+        await rig.MergeAsync();
+
+        (long Bytes, long BytesPerSecond)[] puts = [.. rig.Objects.SlowPuts];
+        puts.Length.ShouldBe(2);
+        puts[0].BytesPerSecond.ShouldBe(ByHand.Merging.BytesPerSecondMax);
+        ((double)puts[1].Bytes / puts[1].BytesPerSecond).ShouldBe(0.5, tolerance: 0.01);
+    }
+
+    [Fact]
     public async Task A_record_is_written_at_most_three_times()
     {
         await using EngineRig rig = await EngineRig.StartAsync(ByHand);

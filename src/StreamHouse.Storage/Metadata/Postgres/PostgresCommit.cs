@@ -22,8 +22,8 @@ internal static class PostgresCommit
             SELECT g.*, coalesce(g.state, l.state_slices || before.base_offset || ',') AS state_slices
               FROM given g JOIN partition_leases l ON l.topic_id = g.topic_id AND l.partition = g.partition
               LEFT JOIN LATERAL (
-                  SELECT s.base_offset, s.end_offset FROM segments s WHERE s.topic_id = g.topic_id AND s.partition = g.partition
-                   ORDER BY s.base_offset DESC LIMIT 1) before ON g.state IS NULL
+                  SELECT s.base_offset, s.end_offset FROM segments s WHERE g.state IS NULL AND s.topic_id = g.topic_id AND s.partition = g.partition
+                   ORDER BY s.base_offset DESC LIMIT 1) before ON true
              WHERE l.epoch = g.epoch AND l.holder = @me AND l.end_offset = g.base_offset AND (g.state IS NOT NULL OR before.end_offset = g.base_offset)
                AND (g.producers IS NULL OR (
                    SELECT 1 FROM segments s WHERE s.object_id = @object AND s.topic_id = g.topic_id AND s.partition = g.partition) IS NULL)
