@@ -3,7 +3,7 @@
 
 . bench/fleet/lib.sh
 
-backlog=3000000 rates=(10000 100000)
+backlog=3000000 rates=(10000 50000 100000)
 
 prepare_merging() {
   start_stores
@@ -14,12 +14,13 @@ prepare_merging() {
   start on-reader --set Mode=Distributed --set Cluster:AgentGroup=on --set Role=Api
   start off-reader --set Mode=Distributed --set Cluster:AgentGroup=off --set Role=Api
   ready off on-reader off-reader
-  # The rounds read this backlog. It is five times the readers' cache. Writing and reading it once lets the runtime optimize the servers' code.
+  # The rounds read this backlog. It is five times the readers' cache. The runtime optimizes the servers' code meanwhile: that takes a
+  # reader about 15 s of processor time, five times as much as reading the backlog once.
   local server
   for server in on off; do
     artifacts/streamctl topic create "$server-backlog" --partitions 4 -a "$(address "$server" grpc)" >/dev/null
     for _ in 1 2 3; do run "$server" produce "$server-backlog" --count $((backlog / 3)) --rate 100000 >/dev/null; done
-    for _ in 1 2; do run "$server-reader" consume "$server-backlog" --count "$backlog" >/dev/null; done
+    for _ in $(seq 8); do run "$server-reader" consume "$server-backlog" --count "$backlog" >/dev/null; done
   done
 }
 

@@ -1,13 +1,45 @@
 # Measures how throughput grows with the number of agents, and of API servers. Sourced by bench.sh. BENCH_SECONDS is the time of each measurement.
 # Each server gets 15 % of a core, so that four of them fit on a small machine beside PostgreSQL, the S3 server and the client.
+# Each role and number of servers is an agent group of its own. The groups take turns, because the speed of a machine changes.
 
-prepare_scaling() { eng/test-tools.sh; }
+. bench/fleet/lib.sh
+
+prepare_scaling() {
+  start_stores
+  # In a container with this share, the runtime would see one processor too. It optimizes hot code in the background, which would take most of the
+  # share for minutes. So the precompiled code stays.
+  local -x DOTNET_PROCESSOR_COUNT=1 DOTNET_TieredCompilation=0
+  local role count number group
+  for role in Agent Api; do
+    for count in 1 2 4; do
+      group=${role,}-$count
+      # API servers forward to one agent without a limit. It uploads less often, so that it leaves the processor to them.
+      [ $role = Agent ] || scaling_server "$group-leader" --set ObjectUploads:PerSecondMax=10
+      for number in $(seq $count); do scaling_server "$group-$number" --set Role=$role; done
+      curl -fsS "$(address "$group-1" http)/v1/topics" --json "{\"name\": \"$group\", \"partitions\": $((16 * count))}" >/dev/null
+      sleep 2 # until all servers know the topic
+      saturate $role $count 1 100 >/dev/null
+    done
+  done
+}
+
+# scaling_server NAME ARGUMENT...: starts a server of the group in $group.
+scaling_server() {
+  start "$@" --set Mode=Distributed --set "Cluster:AgentGroup=$group" --create-bucket
+  ready "$1"
+}
+
+# saturate ROLE COUNT SECONDS PERCENT: each server has 16 partitions, and each partition one request at a time.
+saturate() { bench/fleet/saturate.py "${1,}-$2" $((16 * $2)) "$3" "$4" "$folder/${1,}-$2"-[1-4].json; }
 
 round_scaling() {
-  local role name value count
+  local role count result
   for role in Agent Api; do
-    bench/fleet/scaling.sh "$role" >"$work/scaling"
-    while read -r name value; do note "$name" "$value"; done <"$work/scaling"
+    for count in $([ $(($1 % 2)) = 0 ] && echo 2 1 4 || echo 4 1 2); do
+      result=$(saturate $role "$count" "${BENCH_SECONDS:-12}" 15)
+      note "${role}_$count" "${result% *}"
+      note "${role}_${count}_used" "${result#* }"
+    done
     for count in 1 2 4; do note "${role}_${count}_times" "$(ratio "${role}_$count" "${role}_1")"; done
   done
 }

@@ -3,7 +3,8 @@
 set -euo pipefail
 . bench/fleet/stores.sh
 rate=$1 seconds=${BENCH_SECONDS:-40}
-warm_up=$((seconds / 3))
+# The runtime optimizes a method after 60 calls. At four uploads a second, that takes this long.
+warm_up=25
 
 port=$(free_port)
 node bench/fleet/slow-store.cjs "$port" "$AWS_ENDPOINT_URL" &
