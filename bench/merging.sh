@@ -3,7 +3,9 @@
 
 . bench/fleet/lib.sh
 
-backlog=3000000 rates=(10000 50000 100000)
+backlog=6000000
+# The store and the records a second. The local store shares the processors with the servers. The slow one takes as long for a PUT as Amazon S3.
+loads=(local-10000 local-100000 slow-50000)
 
 prepare_merging() {
   start_stores
@@ -14,44 +16,61 @@ prepare_merging() {
   start on-reader --set Mode=Distributed --set Cluster:AgentGroup=on --set Role=Api
   start off-reader --set Mode=Distributed --set Cluster:AgentGroup=off --set Role=Api
   ready off on-reader off-reader
-  # The rounds read this backlog. It is five times the readers' cache. The runtime optimizes the servers' code meanwhile: that takes a
+  # The rounds read this backlog. It is ten times the readers' cache. The runtime optimizes the servers' code meanwhile: that takes a
   # reader about 15 s of processor time, five times as much as reading the backlog once.
   local server
   for server in on off; do
     artifacts/streamctl topic create "$server-backlog" --partitions 4 -a "$(address "$server" grpc)" >/dev/null
     for _ in 1 2 3; do run "$server" produce "$server-backlog" --count $((backlog / 3)) --rate 100000 >/dev/null; done
-    for _ in $(seq 8); do run "$server-reader" consume "$server-backlog" --count "$backlog" >/dev/null; done
+    for _ in 1 2 3 4; do run "$server-reader" consume "$server-backlog" --count "$backlog" >/dev/null; done
+  done
+
+  # These servers upload so rarely that the runtime would optimize their code during all rounds. So their precompiled code stays.
+  local port
+  port=$(free_port)
+  node bench/fleet/slow-store.cjs "$port" "$AWS_ENDPOINT_URL" &
+  pids[store]=$!
+  local -x AWS_ENDPOINT_URL=http://127.0.0.1:$port DOTNET_TieredCompilation=0
+  start on-slow --set Mode=Distributed --set Cluster:AgentGroup=on-slow
+  start off-slow --set Mode=Distributed --set Cluster:AgentGroup=off-slow --set Merging:Enabled=false
+  ready on-slow off-slow
+  for server in on off on-slow off-slow; do
+    artifacts/streamctl topic create "$server" --partitions 4 -a "$(address "$server" grpc)" >/dev/null
   done
 }
 
-# counter NAME: prints the sum of a metric of the agent that merges.
-counter() { curl -s "$(address on http)/metrics" | awk -v name="streamhouse_$1" 'index($1, name) == 1 { sum += $NF } END { printf "%.0f", sum }'; }
+# counter NAME [SERVER]: prints the sum of a metric of an agent that merges.
+counter() {
+  curl -s "$(address "${2:-on}" http)/metrics" | awk -v name="streamhouse_$1" 'index($1, name) == 1 { sum += $NF } END { printf "%.0f", sum }'
+}
 
 rows() { psql "$DATABASE_URL" -Atc "SELECT count(*) / 4 FROM segments s JOIN topics t ON t.id = s.topic_id AND t.name = '$1-backlog'"; }
 
 round_merging() {
-  local server rate name
-  for server in $([ $(($1 % 2)) = 0 ] && echo on off || echo off on); do
-    artifacts/streamctl topic create "$server-$1" --partitions 4 -a "$(address "$server" grpc)" >/dev/null
-    for rate in "${rates[@]}"; do
-      keep "produce$rate" "$server" < <(run "$server" produce "$server-$1" --count $((6 * rate)) --warm-up "$rate" --rate "$rate")
+  local side server load rate name
+  for side in $([ $(($1 % 2)) = 0 ] && echo on off || echo off on); do
+    for load in "${loads[@]}"; do
+      server=$side rate=${load#*-}
+      [ "${load%-*}" = local ] || server=$side-slow
+      keep "$load" "$side" < <(run "$server" produce "$server" --count $((7 * rate)) --warm-up "$rate" --rate "$rate")
+      sleep 1 # until the last merge has ended
     done
-    note "read_$server" "$(run "$server-reader" consume "$server-backlog" --count "$backlog" | field recordsPerSecond)"
+    note "read_$side" "$(run "$side-reader" consume "$side-backlog" --count "$backlog" | field recordsPerSecond)"
   done
-  for rate in "${rates[@]}"; do
-    for name in p50 p99; do note "ratio${rate}_$name" "$(ratio "produce${rate}_on_$name" "produce${rate}_off_$name")"; done
+  for load in "${loads[@]}"; do
+    for name in p50 p99; do note "${load}_ratio_$name" "$(ratio "${load}_on_$name" "${load}_off_$name")"; done
   done
   note read_ratio "$(ratio read_on read_off)"
 }
 
 table_merging() {
-  local rate name
+  local load name
   echo "| 4 partitions | merging | no merging | ratio of each pair |"
   echo "| --- | --- | --- | --- |"
-  for rate in "${rates[@]}"; do
+  for load in "${loads[@]}"; do
     for name in p50 p99; do
-      echo "| produce $rate records/s, $name, ms | $(summary "produce${rate}_on_$name" %.1f) | $(summary "produce${rate}_off_$name" %.1f)" \
-        "| $(summary "ratio${rate}_$name" %.2f) |"
+      echo "| ${load%-*} store, produce ${load#*-} records/s, $name, ms | $(summary "${load}_on_$name" %.1f) | $(summary "${load}_off_$name" %.1f)" \
+        "| $(summary "${load}_ratio_$name" %.2f) |"
     done
   done
   cat <<T
@@ -60,5 +79,6 @@ table_merging() {
 
 Uploads: $(counter upload_duration_seconds_count) PUTs of $(counter upload_bytes_total) bytes.
 Merging: $(counter merge_puts_total) PUTs of $(counter merge_bytes_total) bytes, and $(counter merge_gets_total) GETs.
+Merging on the slow store: $(counter merge_puts_total on-slow) PUTs.
 T
 }
