@@ -6,16 +6,16 @@
 
 prepare_scaling() {
   start_stores
-  # In a container with this share, the runtime would see one processor too. It optimizes hot code in the background, which would take most of the
-  # share for minutes. So the precompiled code stays.
-  local -x DOTNET_PROCESSOR_COUNT=1 DOTNET_TieredCompilation=0
+  # The optimizing compiler would use up such a small share for minutes. So the precompiled code stays.
+  local -x DOTNET_TieredCompilation=0
   local role count number group
   for role in Agent Api; do
     for count in 1 2 4; do
       group=${role,}-$count
       # API servers forward to one agent without a limit. It uploads less often, so that it leaves the processor to them.
       [ $role = Agent ] || scaling_server "$group-leader" --set ObjectUploads:PerSecondMax=10
-      for number in $(seq $count); do scaling_server "$group-$number" --set Role=$role; done
+      # In a container with this share, the runtime would see one processor too.
+      for number in $(seq $count); do DOTNET_PROCESSOR_COUNT=1 scaling_server "$group-$number" --set Role=$role; done
       curl -fsS "$(address "$group-1" http)/v1/topics" --json "{\"name\": \"$group\", \"partitions\": $((16 * count))}" >/dev/null
       sleep 2 # until all servers know the topic
       saturate $role $count 1 100 >/dev/null
@@ -23,9 +23,9 @@ prepare_scaling() {
   done
 }
 
-# scaling_server NAME ARGUMENT...: starts a server of the group in $group.
+# scaling_server NAME ARGUMENT...: starts a server of the group in $group. It does not merge, because it would do that during the turn of another group.
 scaling_server() {
-  start "$@" --set Mode=Distributed --set "Cluster:AgentGroup=$group" --create-bucket
+  start "$@" --set Mode=Distributed --set "Cluster:AgentGroup=$group" --set Merging:Enabled=false --create-bucket
   ready "$1"
 }
 

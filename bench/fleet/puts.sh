@@ -3,7 +3,7 @@
 set -euo pipefail
 . bench/fleet/stores.sh
 rate=$1 seconds=${BENCH_SECONDS:-40}
-# The runtime optimizes a method after 60 calls. At four uploads a second, that takes this long.
+# The runtime optimizes a method after 60 calls. At four uploads a second that takes 15 s, and compiling takes some more.
 warm_up=25
 
 port=$(free_port)
