@@ -102,7 +102,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
                 start.ClusterId, ports, buffers, recent, _damagedObjects, _leadership, options.ObjectUploads.UploadTimeout,
                 Uploads.Objects.NoteExtraPuts));
         }
-        ClusterFollower? cluster = shared is null ? null : new ClusterFollower(ports.Metadata, ports.Clock, shared.AgentGroup);
+        ClusterFollower? cluster = shared is null ? null : new ClusterFollower(ports.Metadata, ports.Clock, shared.AgentGroup, shared.ViewWaitMax);
         _gauges = new EngineGauges(_memory, _nodeLog, _cache, _damagedObjects, Uploads, _catalog, _led, cluster);
         _settings = new SettingsKeeper(ports.Metadata, cluster, options.Topics.PartitionsPerTopicMax);
         _topics = new TopicAdmin(

@@ -4,15 +4,14 @@ using StreamHouse.Contracts;
 namespace StreamHouse.Broker.Cluster;
 
 /// <summary>Keeps a view of one agent group of the cluster up to date. Concurrent callers share one read of the metadata.</summary>
-internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, string agentGroup = "")
+internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, string agentGroup = "", TimeSpan? waitMax = null)
 {
     private static readonly TimeSpan AgeMax = TimeSpan.FromMilliseconds(100);
-
-    private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(500);
 
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(10);
 
     private readonly Lock _lock = new();
+    private readonly TimeSpan _waitMax = waitMax ?? TimeSpan.FromMilliseconds(500);
     private volatile ClusterView _view = ClusterView.Unknown;
     private bool _isReading;
     private TaskCompletionSource<ClusterChanges>? _next;
@@ -69,7 +68,7 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, s
         {
             TaskCompletionSource enough = new(TaskCreationOptions.RunContinuationsAsynchronously);
             _ = TryReadAsync(apply, enough);
-            await using (clock.CreateTimer(static e => ((TaskCompletionSource)e!).TrySetResult(), enough, WaitMax, Timeout.InfiniteTimeSpan))
+            await using (clock.CreateTimer(static e => ((TaskCompletionSource)e!).TrySetResult(), enough, _waitMax, Timeout.InfiniteTimeSpan))
             {
                 await enough.Task;
             }

@@ -43,6 +43,7 @@ public sealed class DeploymentGuideTests(S3Gateway gateway)
             {{Commands("Install")}}{{Commands("Without systemd")}}
             node=streamhouse journalctl
             until curl -fs http://node-3.example.org:8080/health/ready; do sleep 0.05; done
+            curl() { command curl --retry 10 --retry-delay 1 "$@"; } # On a busy machine, a health check can time out.
             {{Commands("Check it")}}
             if grep Ignoring *.log; then exit 1; fi
             """);

@@ -29,13 +29,15 @@ public sealed class PeerTlsTests(S3Server s3) : IClassFixture<S3Server>, IDispos
         agent.Log.ShouldContain("The port for other servers listens on https://127.0.0.1:");
 
         string topic = await trusted.CreateTopicAsync();
+        using HttpCalls trustedHttp = new(api.Http);
+        await trustedHttp.UntilLedAsync();
         await trusted.ProduceAsync(topic, 0, "a", "b");
         (await trusted.FetchAsync(topic, 0, 0)).ShouldBe([(0L, "a"), (1L, "b")]);
 
         RpcException error = await Should.ThrowAsync<RpcException>(() => refused.ProduceAsync(topic, 0, "c"));
         error.Status.Detail.ShouldContain("accepts other servers only with a certificate");
-        stranger.Log.ShouldContain("This server accepts other servers only with a certificate. Set Peers:TlsCertificatePath on both");
-        agent.Log.ShouldContain("as a server of this fleet: it uses the gRPC port, without a certificate");
+        await stranger.WaitForLogAsync("This server accepts other servers only with a certificate. Set Peers:TlsCertificatePath on both");
+        await agent.WaitForLogAsync("as a server of this fleet: it uses the gRPC port, without a certificate");
         using HttpCalls http = new(stranger.Http);
         await http.UntilFailingAsync(["agents"]);
         (await api.StopAsync()).ShouldBe(ExitCode.Success, api.Log);

@@ -20,6 +20,7 @@ public sealed class TwoApiServersTests(S3Server s3) : IClassFixture<S3Server>
         {
             (await first.SendAsync(HttpMethod.Delete, "/v1/topics/t")).Status.ShouldBe(HttpStatusCode.NoContent);
             await first.CreateTopicAsync("t", durability: "object");
+            await first.UntilLedAsync();
 
             await second.ProduceAsync("t", $$"""{"records":[{"value":"{{round}}"}]}""");
 

@@ -23,7 +23,8 @@ public sealed class ZoneWriteTests(S3Server s3) : IClassFixture<S3Server>
     [Fact]
     public async Task Records_without_a_key_stay_in_their_zone_and_the_others_are_counted()
     {
-        await using TestFleet fleet = await TestFleet.StartAsync(s3, nodes: 2, apiServers: 1, "a", "b", "a");
+        // The leaders must stay the same, even if an agent stalls.
+        await using TestFleet fleet = await TestFleet.StartWithAsync(["Cluster:SessionTimeToLive=20s"], s3, nodes: 2, apiServers: 1, "a", "b", "a");
         await fleet.UntilSettledAsync();
         _api = fleet.Nodes[2];
         using GrpcChannel channel = GrpcChannel.ForAddress(_api.Grpc);

@@ -39,6 +39,11 @@ internal sealed class HttpCalls(Uri server) : IDisposable
         status.ShouldBe(HttpStatusCode.Created, answer?.ToJsonString());
     }
 
+    /// <summary>Waits until every partition has a leader. The creation of a topic waits only two seconds for that.</summary>
+    public Task UntilLedAsync() => Deploying.Site.UntilAsync(
+        async () => JsonNode.Parse(await TextAsync("/v1/cluster/assignments?state=offline"))!["assignments"]!.AsArray().Count == 0,
+        "Every partition has a leader");
+
     public async Task ProduceAsync(string topic, string body)
     {
         (HttpStatusCode status, JsonNode? answer) = await SendAsync(HttpMethod.Post, $"/v1/topics/{topic}/records", body);

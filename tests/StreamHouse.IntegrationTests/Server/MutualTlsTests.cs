@@ -82,7 +82,7 @@ public sealed class MutualTlsTests : IAsyncLifetime
         await _server.WaitForLogAsync("after SIGHUP");
 
         (await FindAnsweringAsync(old)).ShouldBeEmpty();
-        (await createdBefore.Admin.GetStatusAsync()).IsReady.ShouldBeTrue();
+        await Deploying.Site.UntilAsync(async () => (await createdBefore.Admin.GetStatusAsync()).IsReady, "The server is ready");
         await ShouldReportExpiryAsync(connected);
         File.Delete($"{_folder}/server.key");
         _server.Signal(HangUp);

@@ -35,7 +35,7 @@ public sealed class OtlpExportTests
         (await http.PostAsJsonAsync($"/v1/topics/{topic}/records", new { records = new[] { new { value = "c" } } })).EnsureSuccessStatusCode();
         await grpc.ProduceAsync(topic, 0, "d");
         await http.GetStringAsync($"/v1/topics/{topic}/partitions/0/records?offset=0");
-        ToolRun read = await Tool.RunAsync("kcat", ["-b", server.Kafka, "-C", "-t", topic, "-c", "4", "-q", "-f", "%s:%h "], "");
+        ToolRun read = await Tool.RunAsync("kcat", ["-b", server.Kafka, "-m", "60", "-C", "-t", topic, "-c", "4", "-q", "-f", "%s:%h "], "");
 
         read.Output.ShouldBe($"a:traceparent={Context(1)} b:traceparent={Context(2)} c:traceparent={Context(3)} d: ");
         ReceivedSpan sync = await collector.FollowAsync(Context(1), $"produce {topic}", "log sync");

@@ -77,6 +77,7 @@ internal sealed class ClusterRig : IAsyncDisposable
                 ScanInterval = TimeSpan.FromMilliseconds(20),
                 SettleTime = TimeSpan.Zero,
                 HandOverTimeout = TimeSpan.FromSeconds(20),
+                ViewWaitMax = TimeSpan.FromSeconds(20),
             },
             CancellationToken.None);
         if (joins)

@@ -38,7 +38,9 @@ public sealed class MergerTests
     {
         await using EngineRig rig = await EngineRig.StartAsync(ByHand with { Merging = ByHand.Merging with { MemoryBytesMax = 4 << 20 } });
         TopicDescription topic = await rig.CreateTopicAsync("t", 4, Durability.Object);
-        await rig.FillAsync(topic, 16, new string('v', 50_000));
+
+        // These objects are too large for copies in memory, so they start no merge by themselves.
+        await rig.FillAsync(topic, 12, new string('v', 66_000));
 
         await rig.MergeAsync();
 

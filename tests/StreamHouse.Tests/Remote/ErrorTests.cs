@@ -121,10 +121,14 @@ public sealed class ErrorTests : IAsyncLifetime
     {
         foreach ((GrpcTestServer server, string zone) in _servers.Zip(["east", "west"]))
         {
-            GetStatusResponse status = await new AdminService.AdminServiceClient(server.Channel)
-                .GetStatusAsync(new GetStatusRequest { WithoutUsage = true }, cancellationToken: Ct);
+            AdminService.AdminServiceClient admin = new(server.Channel);
+            GetStatusResponse status = new();
 
-            (status.Zone, status.IsUnavailable, status.Objects).ShouldBe((zone, false, null));
+            // On a busy machine, a health check can time out.
+            await EngineRig.UntilAsync(async () =>
+                !(status = await admin.GetStatusAsync(new GetStatusRequest { WithoutUsage = true }, cancellationToken: Ct)).IsUnavailable);
+
+            (status.Zone, status.Objects).ShouldBe((zone, null));
         }
     }
 

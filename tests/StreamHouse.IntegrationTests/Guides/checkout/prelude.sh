@@ -46,5 +46,5 @@ until_first_line() {
 
 # A member of a group reads until it is stopped.
 kcat() {
-  if [[ " $* " = *' -G '* ]]; then until_first_line kcat -u "$@"; else command kcat "$@"; fi
+  if [[ " $* " = *' -G '* ]]; then until_first_line kcat -m 60 -u "$@"; else command kcat -m 60 "$@"; fi
 }
