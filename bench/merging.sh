@@ -16,8 +16,7 @@ prepare_merging() {
   start on-reader --set Mode=Distributed --set Cluster:AgentGroup=on --set Role=Api
   start off-reader --set Mode=Distributed --set Cluster:AgentGroup=off --set Role=Api
   ready off on-reader off-reader
-  # The rounds read this backlog. It is ten times the readers' cache. The runtime optimizes the servers' code meanwhile: that takes a
-  # reader about 15 s of processor time, five times as much as reading the backlog once.
+  # The rounds read this backlog. It is ten times the readers' cache. Reading it four times lets the runtime finish optimizing.
   local server
   for server in on off; do
     artifacts/streamctl topic create "$server-backlog" --partitions 4 -a "$(address "$server" grpc)" >/dev/null
@@ -25,7 +24,7 @@ prepare_merging() {
     for _ in 1 2 3 4; do run "$server-reader" consume "$server-backlog" --count "$backlog" >/dev/null; done
   done
 
-  # These servers upload so rarely that the runtime would optimize their code during all rounds. So their precompiled code stays.
+  # These servers upload rarely, so the runtime would go on optimizing through all rounds. Their precompiled code stays.
   local port
   port=$(free_port)
   node bench/fleet/slow-store.cjs "$port" "$AWS_ENDPOINT_URL" &

@@ -62,7 +62,7 @@ public sealed record ClusterMembership
     /// <summary>Whether the process is a unified server, which must be the only one of its cluster.</summary>
     internal bool IsAlone { get; init; }
 
-    /// <summary>How long a request waits for a fresh view of the cluster; null for the default. Tests on the real clock raise it.</summary>
+    /// <summary>Longest wait of a request for a fresh view of the cluster; null means 500 ms. Only tests set it.</summary>
     internal TimeSpan? ViewWaitMax { get; init; }
 
     /// <summary>The longest time between two reads, including jitter.</summary>

@@ -14,9 +14,11 @@ public interface ILogDirectory
 
 /// <summary>A partition that this process leads.</summary>
 /// <param name="Partition">The partition.</param>
+/// <param name="Topic">Its topic's name.</param>
 /// <param name="Config">Its topic's settings.</param>
 /// <param name="Holder">The incarnation that holds the lease.</param>
 /// <param name="Epoch">The lease's epoch.</param>
 /// <param name="HighWatermark">Readers see offsets below it.</param>
 /// <param name="LogStart">First readable offset.</param>
-public sealed record LedPartition(TopicPartition Partition, TopicConfig Config, Guid Holder, long Epoch, long HighWatermark, long LogStart);
+public sealed record LedPartition(
+    TopicPartition Partition, string Topic, TopicConfig Config, Guid Holder, long Epoch, long HighWatermark, long LogStart);

@@ -11,7 +11,8 @@ internal sealed class LocalLogDirectory(LedPartitions partitions) : ILogDirector
     [
         .. partitions.Visible.Select(p => (Writer: p, Status: p.Describe())).Where(p => p.Status.Online)
             .Select(p => new LedPartition(
-                p.Status.Partition, p.Writer.Config, p.Writer.Holder, p.Status.LeaderEpoch, p.Status.HighWatermark, p.Status.LogStartOffset)),
+                p.Status.Partition, p.Writer.Topic, p.Writer.Config, p.Writer.Holder, p.Status.LeaderEpoch, p.Status.HighWatermark,
+                p.Status.LogStartOffset)),
     ];
 
     /// <inheritdoc/>

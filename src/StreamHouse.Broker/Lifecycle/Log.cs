@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Lifecycle;
 
@@ -8,8 +7,8 @@ internal static partial class Log
     [LoggerMessage(Level = LogLevel.Information, Message = "This server now prunes, collects and stores milestones for the fleet.")]
     public static partial void MaintenanceTaken(ILogger logger);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Retention moved the log start of {Partition} from {From} to {To}.")]
-    public static partial void LogStartAdvanced(ILogger logger, TopicPartition partition, long from, long to);
+    [LoggerMessage(Level = LogLevel.Information, Message = "Retention moved the log start of {Topic}/{Partition} from {From} to {To}.")]
+    public static partial void LogStartAdvanced(ILogger logger, string topic, int partition, long from, long to);
 
     [LoggerMessage(
         Level = LogLevel.Warning,

@@ -141,7 +141,7 @@ public sealed class RetentionWorker
         {
             return null;
         }
-        Log.LogStartAdvanced(_logger, partition.Partition, start, inForce);
+        Log.LogStartAdvanced(_logger, partition.Topic, partition.Partition.Partition, start, inForce);
         _metrics.RecordsExpired(Math.Max(0, inForce - start));
         _logs.LogStartAdvanced(partition.Partition, inForce);
         return inForce;

@@ -28,7 +28,7 @@ public sealed record MergeOptions
     [Range(128 << 10, 256 << 20)]
     public int MemoryBytesMax { get; init; } = 32 << 20;
 
-    /// <summary>Most bytes of merged objects that the server writes in a second. 64 KiB or more.</summary>
+    /// <summary>Most bytes of merged objects that the server writes in a second, on average. 64 KiB or more.</summary>
     [Range(64 << 10, int.MaxValue)]
     public int BytesPerSecondMax { get; init; } = 32 << 20;
 

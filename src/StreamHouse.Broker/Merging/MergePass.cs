@@ -12,10 +12,6 @@ internal sealed class MergePass(MergeLevel level, MergeOptions options, MergeSer
     private const int PlannedRowsMax = 100_000;
     private const long PlannedFullObjectsMax = 4;
 
-    private const long SlowestBytesPerSecond = 1 << 20;
-
-    private static readonly TimeSpan LastPutTime = TimeSpan.FromMilliseconds(500);
-
     private readonly MergeWriter _writer = new(services);
     private readonly Queue<MergePlan> _plans = [];
     private bool _hasFullPage;
@@ -40,18 +36,14 @@ internal sealed class MergePass(MergeLevel level, MergeOptions options, MergeSer
             Plan(partition, rows);
             while (HasPlannedTooMuch)
             {
-                await MergeAsync(_plans.Dequeue(), options.BytesPerSecondMax, ct);
+                await MergeAsync(_plans.Dequeue(), ct);
             }
         }
         while (_plans.TryDequeue(out MergePlan? plan))
         {
-            await MergeAsync(plan, _plans.Count > 0 || _hasFullPage ? options.BytesPerSecondMax : SpeedOfLast(plan), ct);
+            await MergeAsync(plan, ct);
         }
     }
-
-    // No other merge waits for the last object. It is sent slowly, because a burst would delay the uploads that producers wait for.
-    private long SpeedOfLast(MergePlan plan) =>
-        Math.Min(options.BytesPerSecondMax, Math.Max(SlowestBytesPerSecond, (long)(plan.Bytes / LastPutTime.TotalSeconds)));
 
     // Slices with producer state stay as they are, because the lease row and the leader's next slices refer to them by their base offsets.
     private async Task<List<SegmentRow>> ListAsync(MergedPartition partition, CancellationToken ct)
@@ -84,11 +76,11 @@ internal sealed class MergePass(MergeLevel level, MergeOptions options, MergeSer
         }
     }
 
-    private async Task MergeAsync(MergePlan plan, long bytesPerSecond, CancellationToken ct)
+    private async Task MergeAsync(MergePlan plan, CancellationToken ct)
     {
         TimeProvider clock = services.Ports.Clock;
         long began = clock.GetTimestamp();
-        bool isCommitted = await _writer.MergeAsync(plan, bytesPerSecond, ct);
+        bool isCommitted = await _writer.MergeAsync(plan, ct);
         _hasCommitted |= isCommitted;
         foreach (SliceRun run in plan.Runs)
         {

@@ -6,7 +6,7 @@ namespace StreamHouse.Broker.Merging;
 
 /// <summary>Dependencies of all merges of a process.</summary>
 /// <param name="PutTimeout">A PUT is cancelled after this time without progress.</param>
-/// <param name="NotePuts">Gets the number of requests that each merged object takes.</param>
+/// <param name="NotePuts">Called before each merged object is stored, with its number of requests.</param>
 internal sealed record MergeServices(
     Guid ClusterId, BrokerPorts Ports, BufferPool Buffers, RecentUploads Recent, DamagedObjects Damaged, Leadership Leadership, TimeSpan PutTimeout,
     Action<int> NotePuts);

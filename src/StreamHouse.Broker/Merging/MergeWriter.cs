@@ -14,12 +14,10 @@ internal sealed class MergeWriter(MergeServices services)
     private readonly ILogger _logger = services.Ports.Loggers.CreateLogger<Merger>();
 
     /// <summary>Merges those runs of a plan that can be read.</summary>
-    /// <param name="plan">The runs.</param>
-    /// <param name="bytesPerSecond">The speed of the PUT.</param>
     /// <returns>False if nothing was committed.</returns>
-    public async Task<bool> MergeAsync(MergePlan plan, long bytesPerSecond, CancellationToken ct)
+    public async Task<bool> MergeAsync(MergePlan plan, CancellationToken ct)
     {
-        if (await StoreAsync(plan, bytesPerSecond, ct) is not { } merge)
+        if (await StoreAsync(plan, ct) is not { } merge)
         {
             return false;
         }
@@ -34,7 +32,7 @@ internal sealed class MergeWriter(MergeServices services)
         return true;
     }
 
-    private async Task<MergeCommit?> StoreAsync(MergePlan plan, long bytesPerSecond, CancellationToken ct)
+    private async Task<MergeCommit?> StoreAsync(MergePlan plan, CancellationToken ct)
     {
         SharedBuffer buffer = services.Buffers.Rent(plan.Bytes);
         try
@@ -52,7 +50,7 @@ internal sealed class MergeWriter(MergeServices services)
                 return null;
             }
             SegmentObject merged = Build(runs);
-            await PutAsync(merged, bytesPerSecond, ct);
+            await PutAsync(merged, ct);
             return new MergeCommit(
                 merged.Id, merged.Key, merged.Bytes, plan.Level,
                 [.. runs.Select((run, i) => new MergedSlice(merged.Slices[i].ToCommit() with { Compression = run.Compression }, run.Rows))]);
@@ -86,14 +84,14 @@ internal sealed class MergeWriter(MergeServices services)
         return builder.Build() with { Key = SegmentKeys.Merged(services.ClusterId, now, id) };
     }
 
-    private async Task PutAsync(SegmentObject merged, long bytesPerSecond, CancellationToken ct)
+    private async Task PutAsync(SegmentObject merged, CancellationToken ct)
     {
         int requests = _ports.Objects.RequestsToPut(merged.Bytes);
         services.NotePuts(requests);
         using ProgressLimit limit = new(services.PutTimeout, _ports.Clock, next: null, ct);
         try
         {
-            await _ports.Objects.PutSlowlyAsync(merged.Key, merged.Content, bytesPerSecond, limit, limit.Token);
+            await _ports.Objects.PutAsync(merged.Key, merged.Content, limit, limit.Token);
             _ports.Metrics.MergeStored(merged.Bytes);
             _ports.Metrics.Usage.CountPut(merged.Slices.Select(s => (s.Partition.Topic, s.Length)), requests);
         }

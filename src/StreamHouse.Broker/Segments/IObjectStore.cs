@@ -30,11 +30,6 @@ public interface IObjectStore
     Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct) =>
         PutAsync(key, content, ct);
 
-    /// <summary>Does the same at a limited speed, so that other requests do not queue behind it. A local store ignores the limit.</summary>
-    Task PutSlowlyAsync(
-        string key, IReadOnlyList<ReadOnlyMemory<byte>> content, long bytesPerSecond, IProgress<long>? progress, CancellationToken ct) =>
-        PutAsync(key, content, progress, ct);
-
     /// <summary>Fills <paramref name="destination"/> from <paramref name="position"/> on. Returns fewer bytes only at the object's end.</summary>
     /// <exception cref="ObjectNotFoundException">The object does not exist.</exception>
     /// <exception cref="ObjectStoreException">The store failed.</exception>

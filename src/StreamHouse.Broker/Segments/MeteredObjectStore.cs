@@ -26,11 +26,6 @@ public sealed class MeteredObjectStore(IObjectStore inner, BrokerMetrics metrics
         MeasureAsync(ObjectStoreOperation.Put, inner.PutAsync(key, content, progress, ct));
 
     /// <inheritdoc/>
-    public Task PutSlowlyAsync(
-        string key, IReadOnlyList<ReadOnlyMemory<byte>> content, long bytesPerSecond, IProgress<long>? progress, CancellationToken ct) =>
-        MeasureAsync(ObjectStoreOperation.Put, inner.PutSlowlyAsync(key, content, bytesPerSecond, progress, ct));
-
-    /// <inheritdoc/>
     public async Task<int> ReadAsync(string key, long position, Memory<byte> destination, CancellationToken ct)
     {
         Task<int> read = inner.ReadAsync(key, position, destination, ct);

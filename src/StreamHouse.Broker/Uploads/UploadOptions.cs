@@ -38,7 +38,7 @@ public sealed record UploadOptions
 
     /// <summary>
     /// Most uploads that begin in a second; 0 for no limit. With a limit, objects are fewer and larger, and records wait longer. An upload of
-    /// <see cref="FlushBytes"/> begins in any case. 0 to 1,000.
+    /// <see cref="FlushBytes"/> begins in any case. Merges and second copies count too, up to one for ten uploads. 0 to 1,000.
     /// </summary>
     [Range(0, 1000)]
     public int PerSecondMax { get; init; }

@@ -6,7 +6,7 @@ internal sealed class UploadQueue<TPartition>(UploadOptions options, PutTimes ti
     // Number of uploads for Hurry that may begin although InFlightMax others are in flight.
     private const int HurriedMax = 4;
 
-    // A PUT that is not an upload makes this many intervals between uploads a little longer. One long interval would raise the latency's p99.
+    // To make up for one extra PUT, the next ten uploads each wait a tenth longer. Skipping one upload would raise the latency's p99.
     private const int IntervalsPerExtraPut = 10;
     private const int LongIntervalsMax = 1000;
 

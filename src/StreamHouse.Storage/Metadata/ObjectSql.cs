@@ -16,7 +16,7 @@ internal static class ObjectSql
 
     // SQLite only uses the keys if CROSS JOIN fixes the order of the tables and the UNION is not itself the operand of IN. Otherwise it reads
     // the whole table several times, even if there is nothing to remove.
-    // UNION ALL stops at the limit. A plain UNION would first read all rows of a deleted topic, and return them in an order that depends on the plan.
+    // UNION ALL stops at the limit. A plain UNION would first read all rows of a deleted topic. NOT IN keeps the two halves disjoint.
     private const string PruneSegments =
         """
         DELETE FROM segments WHERE (topic_id, partition, base_offset) IN (SELECT topic_id, partition, base_offset FROM (

@@ -6,7 +6,6 @@ internal sealed class PiecesStream : Stream
     private readonly IReadOnlyList<ReadOnlyMemory<byte>> _pieces;
     private readonly long _start;
     private readonly IProgress<long>? _progress;
-    private readonly SendPace? _pace;
     private int _piece;
     private long _pieceStart;
     private long _position;
@@ -15,10 +14,8 @@ internal sealed class PiecesStream : Stream
     /// <param name="start">First byte of the range.</param>
     /// <param name="length">Bytes of the range.</param>
     /// <param name="progress">Gets the number of bytes of each read.</param>
-    /// <param name="pace">Slows down asynchronous reads.</param>
-    public PiecesStream(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long start, long length, IProgress<long>? progress = null, SendPace? pace = null)
+    public PiecesStream(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long start, long length, IProgress<long>? progress = null)
     {
-        _pace = pace;
         _progress = progress;
         _pieces = pieces;
         _start = start;
@@ -65,10 +62,10 @@ internal sealed class PiecesStream : Stream
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _pace is null ? ValueTask.FromResult(Read(buffer.Span)) : ReadSlowlyAsync(buffer, _pace, cancellationToken);
+        ValueTask.FromResult(Read(buffer.Span));
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+        Task.FromResult(Read(buffer.AsSpan(offset, count)));
 
     public override long Seek(long offset, SeekOrigin origin) => Position = origin switch
     {
@@ -84,13 +81,6 @@ internal sealed class PiecesStream : Stream
     public override void SetLength(long value) => throw new NotSupportedException();
 
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    private async ValueTask<int> ReadSlowlyAsync(Memory<byte> buffer, SendPace pace, CancellationToken ct)
-    {
-        int bytes = (int)Math.Clamp(Length - _position, 0, Math.Min(buffer.Length, pace.StepBytes));
-        await pace.WaitAsync(bytes, ct);
-        return Read(buffer.Span[..bytes]);
-    }
 
     // Returns the rest of the piece at a position. Remembers the piece, because reads are sequential.
     private ReadOnlyMemory<byte> Rest(long position)

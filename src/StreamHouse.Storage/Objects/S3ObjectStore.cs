@@ -20,7 +20,6 @@ public sealed class S3ObjectStore : IObjectStore, IDisposable
     private static readonly TimeSpan RetryDelayMax = TimeSpan.FromSeconds(5);
 
     private readonly S3StoreOptions _options;
-    private readonly TimeProvider _clock;
     private readonly ILogger _logger;
     private readonly AmazonS3Client _client;
     private readonly ResiliencePipeline _retrying;
@@ -39,7 +38,6 @@ public sealed class S3ObjectStore : IObjectStore, IDisposable
             throw new ArgumentException(problem, nameof(options));
         }
         _options = options;
-        _clock = clock;
         _logger = logger;
         _client = CreateClient(options);
         var timeout = new TimeoutStrategyOptions { Timeout = options.AttemptTimeout };
@@ -65,15 +63,19 @@ public sealed class S3ObjectStore : IObjectStore, IDisposable
         PutAsync(key, content, progress: null, ct);
 
     /// <inheritdoc/>
-    public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct) =>
-        WriteAsync(key, content, pace: null, progress, ct);
-
-    /// <inheritdoc/>
-    public Task PutSlowlyAsync(
-        string key, IReadOnlyList<ReadOnlyMemory<byte>> content, long bytesPerSecond, IProgress<long>? progress, CancellationToken ct)
+    public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct)
     {
-        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(bytesPerSecond);
-        return WriteAsync(key, content, new SendPace(bytesPerSecond, _clock), progress, ct);
+        ObjectKey.ThrowIfInvalid(key);
+        ArgumentNullException.ThrowIfNull(content);
+        return ExplainAsync(
+            "store",
+            key,
+            async () =>
+            {
+                await _writer.PutAsync(key, content, progress, ct);
+                return true;
+            },
+            ct);
     }
 
     /// <inheritdoc/>
@@ -200,22 +202,6 @@ public sealed class S3ObjectStore : IObjectStore, IDisposable
             return ValueTask.CompletedTask;
         },
     };
-
-    private Task<bool> WriteAsync(
-        string key, IReadOnlyList<ReadOnlyMemory<byte>> content, SendPace? pace, IProgress<long>? progress, CancellationToken ct)
-    {
-        ObjectKey.ThrowIfInvalid(key);
-        ArgumentNullException.ThrowIfNull(content);
-        return ExplainAsync(
-            "store",
-            key,
-            async () =>
-            {
-                await _writer.PutAsync(key, content, pace, progress, ct);
-                return true;
-            },
-            ct);
-    }
 
     private async Task PutBucketAsync(CancellationToken ct)
     {

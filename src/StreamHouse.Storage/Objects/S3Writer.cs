@@ -24,14 +24,14 @@ internal sealed class S3Writer(
 
     private volatile bool _unconditional;
 
-    public async Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, SendPace? pace, IProgress<long>? progress, CancellationToken ct)
+    public async Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct)
     {
         long bytes = 0;
         foreach (ReadOnlyMemory<byte> piece in content)
         {
             bytes += piece.Length;
         }
-        var write = new Write(key, content, bytes, Guid.NewGuid().ToString("N"), pace, progress);
+        var write = new Write(key, content, bytes, Guid.NewGuid().ToString("N"), progress);
         if (bytes >= options.MultipartFromBytes)
         {
             await PutPartsAsync(write, ct);
@@ -85,7 +85,7 @@ internal sealed class S3Writer(
             {
                 BucketName = options.Bucket,
                 Key = write.Key,
-                InputStream = new PiecesStream(write.Content, 0, write.Bytes, limit, write.Pace),
+                InputStream = new PiecesStream(write.Content, 0, write.Bytes, limit),
                 IfNoneMatch = condition,
             };
             request.Metadata[WriteIdName] = write.Id;
@@ -166,7 +166,7 @@ internal sealed class S3Writer(
                     UploadId = uploadId,
                     PartNumber = index + 1,
                     PartSize = length,
-                    InputStream = new PiecesStream(write.Content, start, length, limit, write.Pace),
+                    InputStream = new PiecesStream(write.Content, start, length, limit),
                 };
                 return await client.UploadPartAsync(request, limit.Token);
             },
@@ -225,6 +225,5 @@ internal sealed class S3Writer(
         }
     }
 
-    private sealed record Write(
-        string Key, IReadOnlyList<ReadOnlyMemory<byte>> Content, long Bytes, string Id, SendPace? Pace, IProgress<long>? Progress);
+    private sealed record Write(string Key, IReadOnlyList<ReadOnlyMemory<byte>> Content, long Bytes, string Id, IProgress<long>? Progress);
 }

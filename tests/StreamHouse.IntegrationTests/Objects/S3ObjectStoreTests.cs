@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
@@ -64,23 +63,6 @@ public sealed class S3ObjectStoreTests : ObjectStoreContract, IClassFixture<S3Se
         (await store.ReadAsync(key, 0, read, default)).ShouldBe(content.Length);
         proxy.Left.ShouldBe(0);
         read.ShouldBe(content);
-    }
-
-    [Theory]
-    [InlineData(200_000)]
-    [InlineData((16 * 1024 * 1024) + 1)]
-    public async Task A_slow_write_keeps_to_its_speed_with_all_its_parts(int size)
-    {
-        byte[] content = Generate(size);
-        string key = $"{Prefix}/slow/{size}";
-        long began = Stopwatch.GetTimestamp();
-
-        await Store.PutSlowlyAsync(key, [content], bytesPerSecond: size / 2, progress: null, default);
-
-        Stopwatch.GetElapsedTime(began).ShouldBeGreaterThan(TimeSpan.FromSeconds(1.8));
-        byte[] read = new byte[size];
-        (await Store.ReadAsync(key, 0, read, default)).ShouldBe(size);
-        read.AsSpan().SequenceEqual(content).ShouldBeTrue();
     }
 
     [Fact]

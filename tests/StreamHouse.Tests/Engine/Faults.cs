@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Tests.Objects;
@@ -178,16 +177,6 @@ internal sealed class FaultyObjectStore(MemoryObjectStore inner) : IObjectStore
         {
             throw after;
         }
-    }
-
-    /// <summary>The size and the speed of each slow put.</summary>
-    public ConcurrentQueue<(long Bytes, long BytesPerSecond)> SlowPuts { get; } = [];
-
-    public Task PutSlowlyAsync(
-        string key, IReadOnlyList<ReadOnlyMemory<byte>> content, long bytesPerSecond, IProgress<long>? progress, CancellationToken ct)
-    {
-        SlowPuts.Enqueue((content.Sum(piece => (long)piece.Length), bytesPerSecond));
-        return PutAsync(key, content, progress, ct);
     }
 
     /// <summary>Runs once, before the next read of an object.</summary>

@@ -202,7 +202,7 @@ public class RetentionWorkerTests
     }
 
     private static LedPartition Led(Lease lease, TopicConfig config, long highWatermark) =>
-        new(lease.Partition, config, LifecycleRig.Me, lease.Epoch, highWatermark, 0);
+        new(lease.Partition, "t", config, LifecycleRig.Me, lease.Epoch, highWatermark, 0);
 
     private static RetentionWorker Worker(LifecycleRig rig, Directory logs) =>
         new(logs, rig.Metadata, rig.Options, rig.Clock, rig.Metrics, new Logger<RetentionWorker>(rig.Log));

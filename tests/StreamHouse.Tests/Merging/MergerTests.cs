@@ -34,23 +34,6 @@ public sealed class MergerTests
     }
 
     [Fact]
-    public async Task Only_the_last_object_of_a_pass_is_sent_slowly()
-    {
-        await using EngineRig rig = await EngineRig.StartAsync(ByHand with { Merging = ByHand.Merging with { MemoryBytesMax = 4 << 20 } });
-        TopicDescription topic = await rig.CreateTopicAsync("t", 4, Durability.Object);
-
-        // These objects are too large for copies in memory, so they start no merge by themselves.
-        await rig.FillAsync(topic, 12, new string('v', 66_000));
-
-        await rig.MergeAsync();
-
-        (long Bytes, long BytesPerSecond)[] puts = [.. rig.Objects.SlowPuts];
-        puts.Length.ShouldBe(2);
-        puts[0].BytesPerSecond.ShouldBe(ByHand.Merging.BytesPerSecondMax);
-        ((double)puts[1].Bytes / puts[1].BytesPerSecond).ShouldBe(0.5, tolerance: 0.01);
-    }
-
-    [Fact]
     public async Task A_record_is_written_at_most_three_times()
     {
         await using EngineRig rig = await EngineRig.StartAsync(ByHand);

@@ -199,7 +199,7 @@ public sealed class FollowingTests : IAsyncLifetime
         await EngineRig.UntilAsync(() => _api.Broker.Topics.Find("orphan") is not null);
         await FetchAsync(TimeSpan.FromMilliseconds(300), new(_partition, 0, 1 << 20), new(new(orphan.Id, 0), 0, 1 << 20));
         Task<PartitionFetch> waiting = FetchAsync(0, LongWait);
-        await FetchAsync(0, TimeSpan.Zero); // The waiting fetch has now read the metadata, if it had to.
+        await FetchAsync(0, TimeSpan.Zero); // When this returns, the waiting fetch has finished reading the metadata.
         _api.Metadata.BeforeLeaseRead = () => _resumed.Task;
         await Task.Delay(700, Ct);
 
