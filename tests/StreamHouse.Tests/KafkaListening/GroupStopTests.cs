@@ -32,8 +32,8 @@ public sealed class GroupStopTests
         string leaderId = await BeginRebalanceAsync(leader, waiting);
         await leader.CallAsync<JoinGroupRequest, JoinGroupResponse>(GroupTests.Join(leaderId), Join);
         JoinGroupResponse joined = (await waiting.ReceiveAsync<JoinGroupResponse>(Join)).Response;
-        await waiting.SendAsync(new SyncGroupRequest { GroupId = "g", MemberId = joined.MemberId, GenerationId = joined.GenerationId }, Sync, 1);
-        await Task.Delay(200);
+        SyncGroupRequest sync = new() { GroupId = "g", MemberId = joined.MemberId, GenerationId = joined.GenerationId };
+        await waiting.BeginAsync(RawClient.Frame(sync, Sync, 1));
 
         await rig.Listener.StopAsync(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(5));
 

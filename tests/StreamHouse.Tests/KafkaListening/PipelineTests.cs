@@ -66,10 +66,7 @@ public sealed class PipelineTests
 
         byte[] burst = [.. Enumerable.Range(0, Count).SelectMany(i => RawClient.Produce("t", EngineRig.Batch([$"v{i}"]), i))];
         await client.SendAsync(burst);
-        for (int i = 0; i < 400 && rig.Engine.Broker.Partitions.Describe(topic.Id)[0].LogEndOffset < Count; i++)
-        {
-            await Task.Delay(5);
-        }
+        await EngineRig.UntilAsync(() => rig.Engine.Broker.Partitions.Describe(topic.Id)[0].LogEndOffset >= Count);
         rig.Engine.Broker.Partitions.Describe(topic.Id)[0].LogEndOffset.ShouldBe(Count, "all of them are sequenced before the first is acknowledged");
         rig.Engine.Log.Open();
 
@@ -91,6 +88,7 @@ public sealed class PipelineTests
         rig.Engine.Log.Close();
 
         await client.SendAsync(Enumerable.Range(0, 20).SelectMany(i => RawClient.Produce("t", EngineRig.Batch([$"v{i}"]), i)).ToArray());
+        await EngineRig.UntilAsync(() => rig.Engine.Broker.Partitions.Describe(topic.Id)[0].LogEndOffset >= 4);
         await Task.Delay(200);
         rig.Engine.Broker.Partitions.Describe(topic.Id)[0].LogEndOffset.ShouldBe(4);
         rig.Engine.Log.Open();
@@ -111,6 +109,7 @@ public sealed class PipelineTests
         RawClient[] clients = [await rig.ConnectAsync(), await rig.ConnectAsync(), await rig.ConnectAsync()];
 
         Task[] sending = [.. clients.Select(c => c.SendAsync(Enumerable.Range(0, 3).SelectMany(i => RawClient.Produce("t", EngineRig.Batch([value]), i)).ToArray()))];
+        await EngineRig.UntilAsync(() => rig.Engine.Broker.Partitions.Describe(topic.Id)[0].LogEndOffset >= 3);
         await Task.Delay(300);
         rig.Engine.Broker.Partitions.Describe(topic.Id)[0].LogEndOffset.ShouldBe(3, "three requests of 300 KB fit into 1 MiB");
         rig.Engine.Log.Open();
@@ -222,9 +221,8 @@ public sealed class PipelineTests
         RawClient producing = await rig.ConnectAsync();
         await rig.WaitForConnectionsAsync(3);
         rig.Engine.Log.Close();
-        await producing.SendAsync(RawClient.Produce("t", EngineRig.Batch(["a"]), 1));
-        await waiting.SendAsync(RawClient.FetchOf("t", 0, waitMs: 60_000), Fetch, 2);
-        await Task.Delay(100);
+        await producing.BeginAsync(RawClient.Produce("t", EngineRig.Batch(["a"]), 1));
+        await waiting.BeginAsync(RawClient.Frame(RawClient.FetchOf("t", 0, waitMs: 60_000), Fetch, 2));
 
         Task stopping = rig.Listener.StopAsync(CancellationToken.None);
         await idle.ShouldBeClosedAsync();

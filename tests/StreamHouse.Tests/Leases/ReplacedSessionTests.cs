@@ -27,8 +27,6 @@ public sealed class ReplacedSessionTests : IAsyncLifetime
     {
         TopicPartition partition = await _rig.LeadAsync();
         Guid before = Incarnation;
-        await _rig.Store.ReleaseLeasesAsync(
-            before, [new HeldLease(partition, _rig.Broker.Partitions.Describe(partition).LeaderEpoch)], successor: null, TimeSpan.Zero, Ct);
         _rig.Log.Clear();
         _rig.Metadata.AfterTake = () =>
         {
@@ -41,7 +39,15 @@ public sealed class ReplacedSessionTests : IAsyncLifetime
             return Task.CompletedTask;
         };
 
-        _rig.Time.Advance(SharedRig.Membership.ScanInterval * 1.25);
+        await _rig.Store.ReleaseLeasesAsync(
+            before, [new HeldLease(partition, _rig.Broker.Partitions.Describe(partition).LeaderEpoch)], successor: null, TimeSpan.Zero, Ct);
+
+        // A scan that has not set its timer yet misses a step of the clock.
+        for (int steps = 0; _rig.Metadata.AfterTake is not null && steps < 5; steps++)
+        {
+            _rig.Time.Advance(SharedRig.Membership.ScanInterval * 1.25);
+            SpinWait.SpinUntil(() => _rig.Metadata.AfterTake is null, TimeSpan.FromSeconds(3));
+        }
         await EngineRig.UntilAsync(() => Incarnation != before && _rig.Log.All.Any(l => l.Contains("Leading t/0")));
 
         // The process may have taken the lease again already, under its new session.

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
@@ -25,7 +23,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _primary = new Uri(await PostgresServer.ScriptAsync("start", Primary, $"{FreePort()}", "synchronous_standby_names=standby")).Port;
+        _primary = new Uri(await PostgresServer.ScriptAsync("start", Primary, "", "synchronous_standby_names=standby")).Port;
         _standby = new Uri(await PostgresServer.ScriptAsync("standby", Standby, $"{_primary}")).Port;
     }
 
@@ -177,13 +175,6 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
         TopicId id = new(Guid.NewGuid());
         await store.CreateTopicAsync(new TopicDescription(id, name, 1, Durability.Object, TopicConfig.Default, DateTimeOffset.UnixEpoch), Ct);
         return id;
-    }
-
-    private static int FreePort()
-    {
-        using TcpListener listener = new(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 
     private static string Connect(int port) => $"Host=127.0.0.1;Port={port};Username=streamhouse;Database=postgres";
