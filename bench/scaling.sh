@@ -23,7 +23,8 @@ prepare_scaling() {
   done
 }
 
-# scaling_server NAME ARGUMENT...: starts a server of the group in $group. It does not merge, because it would do that during the turn of another group.
+# scaling_server NAME ARGUMENT...: starts a server of the group in $group.
+# It does not merge, because it would do that during the turn of another group.
 scaling_server() {
   start "$@" --set Mode=Distributed --set "Cluster:AgentGroup=$group" --set Merging:Enabled=false --create-bucket
   ready "$1"

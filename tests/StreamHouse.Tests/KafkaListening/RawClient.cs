@@ -68,7 +68,7 @@ internal sealed class RawClient : IDisposable
     public Task SendAsync<TRequest>(TRequest request, short version, int correlationId)
         where TRequest : IKafkaMessage<TRequest> => SendAsync(Frame(request, version, correlationId));
 
-    /// <summary>Sends a request, and waits until the server has begun it. The server begins all received requests before it responds to one.</summary>
+    /// <summary>Sends a request, and waits until the server has begun it. The server begins all received requests before it responds.</summary>
     public async Task BeginAsync(byte[] request)
     {
         byte[] both = [.. Frame(new ApiVersionsRequest(), 0, 0), .. request];
