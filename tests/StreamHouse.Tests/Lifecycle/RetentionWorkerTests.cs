@@ -26,6 +26,7 @@ public class RetentionWorkerTests
         logs.Told.ShouldBe([(lease.Partition, 30)]);
         (await rig.Metadata.ListLeasesAsync(LifecycleRig.Ct))[0].LogStartOffset.ShouldBe(30);
         (await rig.Metadata.ListSegmentsAsync(lease.Partition, 0, 9, LifecycleRig.Ct)).ShouldHaveSingleItem().BaseOffset.ShouldBe(20);
+        rig.Log.Lines.ShouldContain(line => line.Text.Contains("the log start of t/0 from 0 to 30"));
     }
 
     [Fact]

@@ -107,6 +107,17 @@ public abstract class ObjectLedgerContract : MetadataStoreContract
     }
 
     [Fact]
+    public async Task Expired_slices_of_a_deleted_topic_count_once_towards_the_limit()
+    {
+        Lease lease = await LedPartitionAsync();
+        await CommitRunAsync(lease, 0, 10, 20, 30);
+        await Store.AdvanceLogStartAsync(lease.Partition, Id(1), lease.Epoch, 20, Ct);
+        await Store.DeleteTopicAsync(lease.Partition.Topic, Ct);
+
+        (await Store.PruneAsync(3, Ct)).ShouldBe(3);
+    }
+
+    [Fact]
     public async Task Object_stays_live_while_any_slice_of_it_is_in_use()
     {
         Lease[] leases = await LedPartitionsAsync(2);
