@@ -10,6 +10,7 @@
 #   scaling    1, 2 and 4 servers
 #   puts       the latency on a slow store
 #   telemetry  the server with and without the OTLP export
+#   rights     the server with and without logins and 10,000 ACLs
 #   zones      appends by reference and forwarding, over three zones
 # --against measures the server of another checkout in turn with this one and prints the ratios (bench/against.sh).
 # With --only reading it compares reads from objects (bench/reading.sh). That needs 1.5 GB of disk a round.
@@ -21,7 +22,7 @@ while [ $# -gt 0 ]; do
   case $1 in
     --only)
       case ${2:-} in
-        native | kafka | fleet | api | merging | scaling | puts | telemetry | zones) ;;
+        native | kafka | fleet | api | merging | scaling | puts | telemetry | rights | zones) ;;
         reading) [ -n "$other" ] || usage ;;
         *) usage ;;
       esac

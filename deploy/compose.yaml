@@ -1,5 +1,5 @@
 # A fleet on one machine, to try it and to develop against it: docker compose -f deploy/compose.yaml up --build
-# The passwords are public, so all ports are published on loopback only. See docs/deployment.md.
+# Clients need no login and the passwords are public, so all ports are published on loopback only. See docs/deployment.md.
 
 x-fleet: &fleet
   DATABASE_URL: postgres://streamhouse:example@postgres:5432/streamhouse
@@ -9,6 +9,7 @@ x-fleet: &fleet
   AWS_ALLOW_HTTP: "true"
   AWS_ACCESS_KEY_ID: streamhouse
   AWS_SECRET_ACCESS_KEY: example
+  STREAMHOUSE_SECURITY__ALLOW_ANONYMOUS: "true"
   STREAMHOUSE_KAFKA__LEADERS: Api
   STREAMHOUSE_SHUTDOWN_TIMEOUT: 25s
 

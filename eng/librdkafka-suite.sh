@@ -26,12 +26,13 @@ done
 [ ${#tests[@]} -gt 0 ] || mapfile -t tests < <(sed -nE 's/^\| `([0-9]{4})_[^`]*` \| passes.*/\1/p' "$page" | sort -u)
 
 # Sets what a test needs besides a server.
-#   scenarios  how the broker is configured, as the suite names it: default creates topics on first use, noautocreate does not
+#   scenarios  how the broker is configured, as the suite names it: default creates topics on first use, noautocreate does not.
+#              secured is like default, with logins. Its ACLs let clients without a login do everything
 #   parts      substrings of the subtests' names; each gets its own run. Empty for all subtests
 #   options    options of the suite's runner
 #   kafka      the broker version given to the suite, which selects tests by it
-#   tools      set if the test needs a kafka-topics.sh: the one below, which calls streamctl
-#   conf       a setting for all clients of the test
+#   tools      set if the test needs kafka-topics.sh or kafka-acls.sh: the ones below, which call streamctl
+#   conf       settings for all clients of the test, one on each line
 needs() {
   scenarios=(default) parts=('') options='' kafka=3.3.0 tools='' conf=''
   case $1 in
@@ -45,13 +46,16 @@ needs() {
     0047 | 0079) options=-k ;;
     # Only the subtests without a server. The others need SSL or transactions.
     0097 | 0103) options=-l ;;
-    # All subtests except Acls and AlterConfigs.
-    0081) parts=(unclean_destroy Topics Partitions DescribeConfigs Records Groups Offsets) ;;
+    # All subtests except AlterConfigs.
+    0081) scenarios=(secured) parts=(unclean_destroy Topics Partitions DescribeConfigs Records Groups Offsets Acls) ;;
     # Outside quick mode, do_test_txn_concurrent_operations allows 5 s for a mock broker that responds after 5 s.
     0105) options=-Q ;;
     0107 | 0111) scenarios=(noautocreate) ;;
-    # For brokers from 2.1 on, the suite needs kafka-acls.sh.
-    0109) kafka=2.0.0 ;;
+    0109 | 0115 | 0119) scenarios=(secured) tools=1 ;;
+    0126) scenarios=(secured) conf=$(printf '%s\n' security.protocol=sasl_plaintext sasl.mechanisms=OAUTHBEARER \
+      sasl.oauthbearer.{method=oidc,client.id=admin,client.secret=unused} "sasl.oauthbearer.token.endpoint.url=$VALID_OIDC_URL") ;;
+    0135) scenarios=(secured) conf=$(printf '%s\n' security.protocol=sasl_plaintext sasl.{mechanisms=SCRAM-SHA-256,username=admin} \
+      "sasl.password=$STREAMHOUSE_PASSWORD") ;;
     # All subtests except o_java_interop. u_multiple_subscription_changes runs alone: after the others in one process, the client crashes.
     0113) parts=(assign_ subscribe change_subscription u_multiple delete_topic add_partition wildcard max_poll_interval commit x_incremental lost_partitions) ;;
   esac
@@ -71,15 +75,26 @@ finish() {
 }
 trap finish EXIT
 
+. eng/free-port.sh
+issuer=http://127.0.0.1:$(free_port)
+export VALID_OIDC_URL=$issuer/valid EXPIRED_TOKEN_OIDC_URL=$issuer/expired INVALID_OIDC_URL=$issuer/invalid
+export STREAMHOUSE_USER=admin STREAMHOUSE_PASSWORD=admin-secret
+
 # Starts the server of a scenario unless it is running.
 serve() {
-  local scenario=$1 data=$work/$1 create=true
+  local scenario=$1 data=$work/$1 create=true security=()
   [ -z "${server[$scenario]:-}" ] || return 0
-  [ "$scenario" = default ] || create=false
+  [ "$scenario" != noautocreate ] || create=false
+  if [ "$scenario" = secured ]; then
+    node eng/token-issuer.cjs "$issuer" &
+    processes[issuer]=$!
+    security=(--create-admin --set=Security:{AllowAnonymous=true,AdminPassword=$STREAMHOUSE_PASSWORD}
+      --set=Security:Token{Keys="$issuer/keys",Issuer="$issuer",Audience=streamhouse})
+  fi
   mkdir -p "$data/bin"
   # 0054 and 0059 write records with timestamps of 1970 and read them. Retention would delete them first.
   "${STREAMHOUSE_SERVER:-artifacts/streamhouse}" --data-dir "$data/data" --grpc-port 0 --http-port 0 --kafka-port 0 \
-    --set "Kafka:AutoCreateTopics=$create" --set Lifecycle:RetentionInterval=1h >"$data/server.log" 2>&1 &
+    --set "Kafka:AutoCreateTopics=$create" --set Lifecycle:RetentionInterval=1h "${security[@]}" >"$data/server.log" 2>&1 &
   processes[$scenario]=$!
   for _ in $(seq 100); do
     [ ! -f "$data/data/endpoints.json" ] || break
@@ -87,6 +102,9 @@ serve() {
     sleep 0.1
   done
   server[$scenario]=$(jq -r .kafka "$data/data/endpoints.json")
+  local streamctl
+  streamctl="$PWD/artifacts/streamctl --addr http://$(jq -r .grpc "$data/data/endpoints.json" | sed 's,^http://,,')"
+  [ "$scenario" != secured ] || $streamctl acl add '*' all --topic '*' --group '*' --transactional-id '*' --cluster >/dev/null
 
   # kafka-topics.sh --bootstrap-server HOST:PORT (--create|--alter|--delete) --topic TOPIC [--OPTION VALUE]...
   cat >"$data/bin/kafka-topics.sh" <<END
@@ -97,9 +115,16 @@ while [ \$# -gt 0 ]; do
   [ "\$1" = --replication-factor ] || arguments+=("\$1" "\$2")
   shift 2
 done
-exec "$PWD/artifacts/streamctl" --addr "http://$(jq -r .grpc "$data/data/endpoints.json" | sed 's,^http://,,')" topic "\$verb" "\$topic" "\${arguments[@]}"
+exec $streamctl topic "\$verb" "\$topic" "\${arguments[@]}"
 END
-  chmod +x "$data/bin/kafka-topics.sh"
+
+  # kafka-acls.sh --bootstrap-server HOST:PORT --add --(allow|deny)-principal USER --operation OPERATION --(allow|deny)-host '*' --topic TOPIC
+  cat >"$data/bin/kafka-acls.sh" <<END
+#!/usr/bin/env bash
+[ "\$4" = --allow-principal ] || deny=--deny
+exec $streamctl acl add "\$5" "\$7" --topic "\${11}" \$deny
+END
+  chmod +x "$data"/bin/*.sh
 }
 
 # run TEST SCENARIO PART: runs the subtests with PART in their names. Prints name, state, seconds, and the reason of a failure.

@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 # The previous landed version. Change this after each release.
-commit=db4a691a
+commit=15df6747
 
 folder=${XDG_CACHE_HOME:-$HOME/.cache}/streamhouse/version-$commit
 if [ ! -d "$folder" ]; then

@@ -6,6 +6,7 @@ metadata:
 data:
   STREAMHOUSE_KAFKA__LEADERS: Api
   STREAMHOUSE_LOG_FORMAT: Json
+  STREAMHOUSE_SECURITY__CREATE_ADMIN: "true"
   STREAMHOUSE_SHUTDOWN_TIMEOUT: 25s
 ---
 # The servers never call Kubernetes. A cloud can give this account access to the bucket.

@@ -24,7 +24,8 @@ internal sealed class MessageCode
         _code.Line();
         string kind = _message == _api.Request ? "Request" : "Response";
         _code.Line($"/// <summary>{kind} of <see cref=\"ApiKey.{_api.Name}\"/>, versions {_api.Versions.Min} to {_api.Versions.Max}. {_api.Summary}</summary>");
-        _code.Open($"public sealed class {_message.Name} : IKafkaMessage<{_message.Name}>");
+        string throttled = _message.Fields.Any(f => f.Name == "ThrottleTimeMs") ? ", IThrottledResponse" : "";
+        _code.Open($"public sealed class {_message.Name} : IKafkaMessage<{_message.Name}>{throttled}");
         _code.Line("/// <inheritdoc/>");
         _code.Line($"public static ApiKey Api => ApiKey.{_api.Name};");
         _code.Line();

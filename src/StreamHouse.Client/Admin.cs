@@ -309,4 +309,8 @@ public sealed class Admin : IAdmin
         }
         return null;
     }
+
+    /// <summary>Asks whether the server accepts records. Unlike <see cref="GetStatusAsync"/>, it needs no right.</summary>
+    internal async Task<bool> IsServerReadyAsync(CancellationToken ct) =>
+        !(await _caller.CallAsync(AdminService.GetStatus, new GetStatusRequest { WithoutUsage = true }, isRepeatable: true, ct)).IsUnavailable;
 }

@@ -51,10 +51,14 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
         _logs = logs;
         RetryingCaller caller = new(_transport, _options.Retry, _options.CallTimeout, clock, random);
         Admin = new Admin(caller);
+        Security = new SecurityAdmin(caller);
     }
 
     /// <summary>Manages topics, groups and offsets.</summary>
     public Admin Admin { get; }
+
+    /// <summary>Manages users, ACLs and quotas.</summary>
+    public SecurityAdmin Security { get; }
 
     /// <summary>Creates a producer. Disposing of it delivers the records it still buffers.</summary>
     /// <param name="options">The producer's options; null uses <see cref="StreamHouseClientOptions.Producer"/>.</param>
@@ -81,10 +85,19 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
 
     private static RoutedTransport Connect(StreamHouseClientOptions options, ILogger log)
     {
-        StreamHouseClientOptions copy = options with { };
+        StreamHouseClientOptions copy = options with { Login = options.Login.Copy() };
+        if (!copy.Login.IsEmpty && copy.AddressesInUse.FirstOrDefault(a => new Uri(a) is { Scheme: "http", IsLoopback: false }) is { } exposed)
+        {
+            Log.LoginInClearText(log, exposed);
+        }
         TlsConnector? tls = OpenTlsFiles(copy, log);
-        return new RoutedTransport(
-            copy, server => new GrpcTransport(server, copy, TimeProvider.System, log, tls), TimeProvider.System, Random.Shared);
+
+        // A server may name another one that has no TLS. A login that was meant for TLS must not go there in clear text.
+        bool needsTls = !copy.Login.IsEmpty && copy.AddressesInUse.All(a => new Uri(a).Scheme == Uri.UriSchemeHttps);
+        return new RoutedTransport(copy, Open, TimeProvider.System, Random.Shared);
+
+        GrpcTransport Open(string server) => new(
+            needsTls ? server.Replace("http://", "https://", StringComparison.OrdinalIgnoreCase) : server, copy, TimeProvider.System, log, tls);
     }
 
     private static TlsConnector? OpenTlsFiles(StreamHouseClientOptions options, ILogger log)

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using StreamHouse.Client.Contexts;
 using StreamHouse.Rpc.Tls;
 
 namespace StreamHouse.Client;
@@ -42,6 +43,12 @@ public sealed record StreamHouseClientOptions
     /// <summary>TLS settings for certificates that are not in PEM files; null uses the paths above.</summary>
     public SslClientAuthenticationOptions? Tls { get; set; }
 
+    /// <summary>The user and password, or the token. The client sends them with each request, so use TLS beyond one machine.</summary>
+    public LoginOptions Login { get; set; } = new();
+
+    /// <summary>What the client calls itself, for quotas and the audit log.</summary>
+    public string ClientId { get; set; } = "";
+
     /// <summary>The waits between attempts of administrative calls.</summary>
     public RetryOptions Retry { get; set; } = new();
 
@@ -58,8 +65,18 @@ public sealed record StreamHouseClientOptions
 
     internal TlsFiles TlsFiles => new(TlsCertificatePath ?? "", TlsKeyPath ?? "", TlsAuthorityPath ?? "");
 
+    /// <summary>
+    /// Reads the address, the login and the TLS files as <c>streamctl</c> does: from variables such as <c>STREAMHOUSE_ADDR</c>,
+    /// <c>STREAMHOUSE_USER</c> and <c>STREAMHOUSE_PASSWORD</c>, and from the contexts of <c>streamctl context</c>.
+    /// </summary>
+    /// <param name="context">The context to use, which then wins over the variables. Null uses the current one, if there is one.</param>
+    /// <exception cref="InvalidDataException">The context does not exist, or the file of contexts is damaged.</exception>
+    public static StreamHouseClientOptions FromEnvironment(string? context = null) =>
+        ClientContext.Resolve(new ClientContext(), context, Environment.GetEnvironmentVariable).ToOptions();
+
     internal void Validate()
     {
+        Login.Validate();
         if (Tls is not null && !TlsFiles.IsEmpty)
         {
             throw new ArgumentException("Set either Tls or the paths of the TLS files, not both.", nameof(Tls));

@@ -125,6 +125,27 @@ public enum StreamHouseErrorCode
     /// <summary>A record's timestamp is too far from the server's clock.</summary>
     InvalidTimestamp = 39,
 
+    /// <summary>The client has not logged in, or its login was refused.</summary>
+    Unauthenticated = 40,
+
+    /// <summary>The user lacks a right on the topic.</summary>
+    TopicNotAuthorized = 41,
+
+    /// <summary>The user lacks a right on the group.</summary>
+    GroupNotAuthorized = 42,
+
+    /// <summary>The user lacks a right on the cluster.</summary>
+    ClusterNotAuthorized = 43,
+
+    /// <summary>The client has used up a quota. Retry later.</summary>
+    QuotaExceeded = 44,
+
+    /// <summary>The user does not exist.</summary>
+    UnknownUser = 45,
+
+    /// <summary>A user with this name already exists.</summary>
+    UserAlreadyExists = 46,
+
     /// <summary>The server is unreachable, or the connection broke. The outcome of a request in flight is unknown.</summary>
     Unavailable = 100,
 

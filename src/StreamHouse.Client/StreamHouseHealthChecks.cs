@@ -31,14 +31,27 @@ public static class StreamHouseHealthChecks
         {
             try
             {
-                ServerStatus server = await admin.GetStatusAsync(cancellationToken);
-                return !server.IsReady ? new HealthCheckResult(context.Registration.FailureStatus, server.Fault)
-                    : server.Fault is { } fault ? HealthCheckResult.Degraded(fault)
-                    : HealthCheckResult.Healthy();
+                return await CheckAsync(context.Registration.FailureStatus, cancellationToken);
             }
             catch (StreamHouseException e)
             {
                 return new HealthCheckResult(context.Registration.FailureStatus, e.Message, e);
+            }
+        }
+
+        private async Task<HealthCheckResult> CheckAsync(HealthStatus failure, CancellationToken ct)
+        {
+            try
+            {
+                ServerStatus server = await admin.GetStatusAsync(ct);
+                return !server.IsReady ? new HealthCheckResult(failure, server.Fault)
+                    : server.Fault is { } fault ? HealthCheckResult.Degraded(fault)
+                    : HealthCheckResult.Healthy();
+            }
+            catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.ClusterNotAuthorized && admin is Admin real)
+            {
+                // Most programs have rights on their topics only.
+                return await real.IsServerReadyAsync(ct) ? HealthCheckResult.Healthy() : new HealthCheckResult(failure, "The server is not ready.");
             }
         }
     }

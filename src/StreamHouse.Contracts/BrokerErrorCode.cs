@@ -124,6 +124,27 @@ public enum BrokerErrorCode
 
     /// <summary>A record's timestamp is too far from the server's clock. Kafka's 32.</summary>
     InvalidTimestamp,
+
+    /// <summary>The client has not logged in, or its login was refused. Kafka's 58.</summary>
+    Unauthenticated,
+
+    /// <summary>The user lacks a right on the topic. Kafka's 29.</summary>
+    TopicNotAuthorized,
+
+    /// <summary>The user lacks a right on the group. Kafka's 30.</summary>
+    GroupNotAuthorized,
+
+    /// <summary>The user lacks a right on the cluster. Kafka's 31.</summary>
+    ClusterNotAuthorized,
+
+    /// <summary>The client has used up a quota. Retry later. Kafka's 89.</summary>
+    QuotaExceeded,
+
+    /// <summary>The user does not exist. Kafka's 91.</summary>
+    UnknownUser,
+
+    /// <summary>A user with this name already exists. Kafka's 92.</summary>
+    UserAlreadyExists,
 }
 
 /// <summary>Properties of error codes that are the same for every front end.</summary>
@@ -134,7 +155,7 @@ public static class BrokerErrorCodes
     {
         BrokerErrorCode.NotLeader or BrokerErrorCode.Fenced or BrokerErrorCode.FencedLeaderEpoch or BrokerErrorCode.UnknownLeaderEpoch
             or BrokerErrorCode.Overloaded or BrokerErrorCode.NoSpace or BrokerErrorCode.ShuttingDown or BrokerErrorCode.TimedOut
-            or BrokerErrorCode.StorageFailed => true,
+            or BrokerErrorCode.StorageFailed or BrokerErrorCode.QuotaExceeded => true,
         BrokerErrorCode.None or BrokerErrorCode.UnknownTopic or BrokerErrorCode.UnknownPartition or BrokerErrorCode.TopicAlreadyExists
             or BrokerErrorCode.InvalidTopic or BrokerErrorCode.InvalidPartitions or BrokerErrorCode.InvalidConfig or BrokerErrorCode.InvalidRequest
             or BrokerErrorCode.CorruptBatch or BrokerErrorCode.InvalidRecord or BrokerErrorCode.BatchTooLarge
@@ -144,7 +165,9 @@ public static class BrokerErrorCodes
             or BrokerErrorCode.InvalidGroupId or BrokerErrorCode.UnknownMember or BrokerErrorCode.InvalidSessionTimeout
             or BrokerErrorCode.RebalanceInProgress or BrokerErrorCode.GroupNotEmpty or BrokerErrorCode.GroupNotFound
             or BrokerErrorCode.MemberIdRequired or BrokerErrorCode.GroupFull or BrokerErrorCode.FencedInstance
-            or BrokerErrorCode.GroupSubscribedToTopic or BrokerErrorCode.InvalidTimestamp => false,
+            or BrokerErrorCode.GroupSubscribedToTopic or BrokerErrorCode.InvalidTimestamp or BrokerErrorCode.Unauthenticated
+            or BrokerErrorCode.TopicNotAuthorized or BrokerErrorCode.GroupNotAuthorized or BrokerErrorCode.ClusterNotAuthorized
+            or BrokerErrorCode.UnknownUser or BrokerErrorCode.UserAlreadyExists => false,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),
     };
 }

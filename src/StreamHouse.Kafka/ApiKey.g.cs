@@ -82,6 +82,9 @@ public enum ApiKey : short
     /// <summary>Describes log directories and the size of partitions.</summary>
     DescribeLogDirs = 35,
 
+    /// <summary>Carries one step of a SASL login.</summary>
+    SaslAuthenticate = 36,
+
     /// <summary>Adds partitions to topics.</summary>
     CreatePartitions = 37,
 
@@ -106,8 +109,14 @@ public enum ApiKey : short
     /// <summary>Lists the quotas of users and clients.</summary>
     DescribeClientQuotas = 48,
 
+    /// <summary>Sets and removes quotas of users and clients.</summary>
+    AlterClientQuotas = 49,
+
     /// <summary>Lists the SCRAM credentials of users.</summary>
     DescribeUserScramCredentials = 50,
+
+    /// <summary>Sets and removes the SCRAM credentials of users.</summary>
+    AlterUserScramCredentials = 51,
 
     /// <summary>Describes the quorum that manages the cluster's metadata.</summary>
     DescribeQuorum = 55,

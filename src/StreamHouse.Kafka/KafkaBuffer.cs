@@ -20,6 +20,9 @@ public sealed class KafkaBuffer : IBufferWriter<byte>, IDisposable
     /// <summary>Called for each written error code other than <see cref="KafkaErrorCode.None"/>.</summary>
     public Action<KafkaErrorCode>? ErrorWritten { get; set; }
 
+    /// <summary>The number of such codes so far.</summary>
+    public int Errors { get; internal set; }
+
     /// <summary>The written bytes. Valid until the next write, <see cref="Clear"/> or <see cref="Dispose"/>.</summary>
     public ReadOnlyMemory<byte> WrittenMemory => _array.AsMemory(0, Length);
 

@@ -46,6 +46,7 @@ public readonly ref struct KafkaWriter
         WriteInt16((short)value);
         if (value != KafkaErrorCode.None)
         {
+            _buffer.Errors++;
             _buffer.ErrorWritten?.Invoke(value);
         }
     }

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using StreamHouse.Cli.Shell;
-using StreamHouse.Rpc.Tls;
 
 namespace StreamHouse.Cli.Completion;
 
@@ -15,19 +14,18 @@ internal readonly record struct Candidate(string Text, string Description = "")
 
 /// <summary>Finds the words that can follow on an unfinished command line.</summary>
 /// <param name="root">All commands.</param>
-/// <param name="defaultAddress">Address of the server if the command line has no <c>--addr</c>.</param>
-internal sealed class Completer(RootCommand root, string defaultAddress)
+/// <param name="terminal">The environment, which may name the server and the login.</param>
+internal sealed class Completer(RootCommand root, Terminal terminal)
 {
     private readonly List<string> _arguments = [];
     private readonly HashSet<Option> _given = [];
     private readonly RootCommand _root = root;
-    private readonly Dictionary<string, string> _tlsPaths = [];
+    private readonly Dictionary<string, string> _connection = [];
     private Command _command = root;
     private Option? _pending;
-    private string _address = defaultAddress;
     private bool _onlyArguments;
 
-    private TlsFiles Tls => TlsArguments.FilesOf(_root.Parse([.. _tlsPaths.Select(path => $"{path.Key}={path.Value}")]));
+    private ParseResult Connection => _root.Parse([.. _connection.Select(option => $"{option.Key}={option.Value}")]);
 
     /// <summary>Completes the last word. Call it once.</summary>
     public async Task<IReadOnlyList<Candidate>> FindAsync(IReadOnlyList<string> words, CancellationToken ct)
@@ -99,13 +97,9 @@ internal sealed class Completer(RootCommand root, string defaultAddress)
 
     private void SetValue(Option option, string value)
     {
-        if (option.Name == GlobalOptions.AddressName)
+        if (ConnectionArguments.Contains(option) && value.Length > 0)
         {
-            _address = value;
-        }
-        else if (TlsArguments.Contains(option) && value.Length > 0)
-        {
-            _tlsPaths[option.Name] = value;
+            _connection[option.Name] = value;
         }
     }
 
@@ -139,8 +133,8 @@ internal sealed class Completer(RootCommand root, string defaultAddress)
     private async Task<IReadOnlyList<Candidate>> ValuesAsync(string? kind, string prefix, CancellationToken ct) => kind switch
     {
         null => [],
-        "TOPIC" or "TOPIC[:N,N]" => ToCandidates(await ServerNames.TopicsAsync(_address, Tls, prefix, ct)),
-        "GROUP" => ToCandidates(await ServerNames.GroupsAsync(_address, Tls, prefix, ct)),
+        "TOPIC" or "TOPIC[:N,N]" => ToCandidates(await ServerNames.TopicsAsync(Connection, terminal, prefix, ct)),
+        "GROUP" => ToCandidates(await ServerNames.GroupsAsync(Connection, terminal, prefix, ct)),
         "PATH" or "DIR" or "OBJECT" => [Candidate.File],
         _ when kind.Contains('|', StringComparison.Ordinal) => ToCandidates(kind.Split('|').Where(value => Matches(value, prefix))),
         _ => [],

@@ -41,7 +41,7 @@ internal static class CompletionCommand
     /// <param name="ct">Cancels the requests to the server.</param>
     public static async Task AnswerAsync(RootCommand root, IReadOnlyList<string> words, Terminal terminal, CancellationToken ct)
     {
-        Completer completer = new(root, terminal.Environment("STREAMHOUSE_ADDR") is { Length: > 0 } address ? address : GlobalOptions.DefaultAddress);
+        Completer completer = new(root, terminal);
         foreach (Candidate candidate in await completer.FindAsync(words, ct))
         {
             Output.Text(terminal, $"{candidate.Text}\t{candidate.Description}\n");

@@ -24,6 +24,9 @@ internal static class ExitCode
     /// <summary>The thing to create already exists.</summary>
     public const int AlreadyExists = 6;
 
+    /// <summary>The login was refused, or the user lacks a right.</summary>
+    public const int NotAllowed = 7;
+
     /// <summary>Ctrl+C (SIGINT) interrupted the command.</summary>
     public const int Interrupted = 130;
 

@@ -31,10 +31,12 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
     {
         StreamHouseErrorCode.None => Shell.ExitCode.Success,
         StreamHouseErrorCode.UnknownTopic or StreamHouseErrorCode.UnknownPartition or StreamHouseErrorCode.OffsetOutOfRange
-            or StreamHouseErrorCode.GroupNotFound => Shell.ExitCode.NotFound,
+            or StreamHouseErrorCode.GroupNotFound or StreamHouseErrorCode.UnknownUser => Shell.ExitCode.NotFound,
+        StreamHouseErrorCode.Unauthenticated or StreamHouseErrorCode.TopicNotAuthorized or StreamHouseErrorCode.GroupNotAuthorized
+            or StreamHouseErrorCode.ClusterNotAuthorized => Shell.ExitCode.NotAllowed,
         StreamHouseErrorCode.Unavailable or StreamHouseErrorCode.ShuttingDown => Shell.ExitCode.Unreachable,
         StreamHouseErrorCode.CorruptBatch or StreamHouseErrorCode.DataDamaged => Shell.ExitCode.Damaged,
-        StreamHouseErrorCode.TopicAlreadyExists => Shell.ExitCode.AlreadyExists,
+        StreamHouseErrorCode.TopicAlreadyExists or StreamHouseErrorCode.UserAlreadyExists => Shell.ExitCode.AlreadyExists,
         StreamHouseErrorCode.InvalidTopic or StreamHouseErrorCode.InvalidPartitions or StreamHouseErrorCode.InvalidConfig
             or StreamHouseErrorCode.InvalidRequest or StreamHouseErrorCode.InvalidGroupId or StreamHouseErrorCode.InvalidSessionTimeout
             or StreamHouseErrorCode.OffsetMetadataTooLarge => Shell.ExitCode.Usage,
@@ -61,6 +63,12 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
         StreamHouseErrorCode.GroupNotFound => "List the groups with 'streamctl group list'.",
         StreamHouseErrorCode.GroupNotEmpty => "Stop the group's members first.",
         StreamHouseErrorCode.TopicAlreadyExists => "Choose another name, or pass --if-not-exists.",
+        StreamHouseErrorCode.Unauthenticated => "Log in with --user or --token-file, or store a login with 'streamctl context add'.",
+        StreamHouseErrorCode.TopicNotAuthorized or StreamHouseErrorCode.GroupNotAuthorized or StreamHouseErrorCode.ClusterNotAuthorized =>
+            "An administrator can give rights with 'streamctl acl add'.",
+        StreamHouseErrorCode.QuotaExceeded => "An administrator can change quotas with 'streamctl quota set'.",
+        StreamHouseErrorCode.UnknownUser => "List the users with 'streamctl user list'.",
+        StreamHouseErrorCode.UserAlreadyExists => "Change the password with 'streamctl user passwd'.",
         StreamHouseErrorCode.Unavailable => StartHint,
         StreamHouseErrorCode.ShuttingDown => "Try again when the server is back.",
         StreamHouseErrorCode.NoSpace => "Free space on the server's disk, then try again. Reads still work.",

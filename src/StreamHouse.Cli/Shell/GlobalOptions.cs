@@ -13,12 +13,12 @@ internal sealed class GlobalOptions
 
     public GlobalOptions(Terminal terminal)
     {
+        Terminal = terminal;
         Address = new Option<string>(AddressName, "-a")
         {
-            Description = "gRPC address of the server. Default: STREAMHOUSE_ADDR",
+            Description = $"gRPC address of the server. Default: STREAMHOUSE_ADDR, the current context, or {DefaultAddress}",
             HelpName = "URL",
             Recursive = true,
-            DefaultValueFactory = _ => terminal.Environment("STREAMHOUSE_ADDR") is { Length: > 0 } address ? address : DefaultAddress,
             CustomParser = Parse,
         };
         Timeout = new Option<TimeSpan?>("--timeout")
@@ -29,6 +29,8 @@ internal sealed class GlobalOptions
             CustomParser = result => TimeText.ParseDuration(result),
         };
     }
+
+    public Terminal Terminal { get; }
 
     public Option<string> Address { get; }
 

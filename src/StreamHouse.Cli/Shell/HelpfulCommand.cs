@@ -41,7 +41,11 @@ internal sealed class HelpWithExamples(HelpAction usual) : SynchronousCommandLin
           streamctl wal verify ./data
 
         Environment:
-          STREAMHOUSE_ADDR  address of the server if --addr is not given
+          STREAMHOUSE_ADDR      address of the server if --addr is not given
+          STREAMHOUSE_USER      the user to log in as
+          STREAMHOUSE_PASSWORD  the user's password
+          STREAMHOUSE_TOKEN     a token to log in with instead
+          STREAMHOUSE_CONTEXT   a stored address and login, see 'streamctl context'
 
         Exit codes:
           0    success
@@ -51,6 +55,7 @@ internal sealed class HelpWithExamples(HelpAction usual) : SynchronousCommandLin
           4    the server cannot be reached, or is shutting down
           5    stored data is damaged
           6    the thing to create already exists
+          7    the login was refused, or the user lacks a right
           130  interrupted (Ctrl+C)
           143  terminated (SIGTERM)
 

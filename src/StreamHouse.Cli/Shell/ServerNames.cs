@@ -1,5 +1,5 @@
+using System.CommandLine;
 using StreamHouse.Client;
-using StreamHouse.Rpc.Tls;
 
 namespace StreamHouse.Cli.Shell;
 
@@ -11,7 +11,7 @@ internal static class ServerNames
 
     /// <summary>Returns topics whose names start with a text, at most 1,000.</summary>
     public static Task<List<string>> TopicsAsync(
-        string address, TlsFiles tls, string prefix, CancellationToken ct) => AskAsync(address, tls, async (admin, limit) =>
+        ParseResult parse, Terminal terminal, string prefix, CancellationToken ct) => AskAsync(parse, terminal, async (admin, limit) =>
     {
         List<string> names = [];
         await foreach (TopicInfo topic in admin.ListTopicsAsync(prefix, limit))
@@ -27,31 +27,28 @@ internal static class ServerNames
 
     /// <summary>Returns groups whose names start with a text, at most 1,000.</summary>
     public static Task<List<string>> GroupsAsync(
-        string address, TlsFiles tls, string prefix, CancellationToken ct) => AskAsync(address, tls, async (admin, limit) =>
+        ParseResult parse, Terminal terminal, string prefix, CancellationToken ct) => AskAsync(parse, terminal, async (admin, limit) =>
         (await admin.ListConsumerGroupsAsync(limit)).Select(group => group.Group)
             .Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Take(NamesMax).ToList(), ct);
 
     private static async Task<List<string>> AskAsync(
-        string address, TlsFiles tls, Func<Admin, CancellationToken, Task<List<string>>> ask, CancellationToken ct)
+        ParseResult parse, Terminal terminal, Func<Admin, CancellationToken, Task<List<string>>> ask, CancellationToken ct)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
         limit.CancelAfter(TimeLimit);
         try
         {
-            if (!GlobalOptions.TryNormalize(address, out address))
-            {
-                return [];
-            }
-            StreamHouseClientOptions options = TlsArguments.ClientOptionsOf(address, tls);
+            StreamHouseClientOptions options = ConnectionArguments.Resolve(parse, terminal, isQuiet: true);
+
             // A probe fails at once if no server runs. The client alone would retry.
-            if (await ServerProbe.RunAsync(new Uri(address), tls, limit.Token) != ProbeResult.Grpc)
+            if (await ServerProbe.RunAsync(new Uri(options.Addresses[0]), options.TlsFiles, limit.Token) != ProbeResult.Grpc)
             {
                 return [];
             }
             await using StreamHouseClient client = new(options with { CallTimeout = TimeLimit });
             return await ask(client.Admin, limit.Token);
         }
-        catch (Exception e) when (e is StreamHouseException or CommandException or OperationCanceledException)
+        catch (Exception e) when (e is StreamHouseException or CommandException or InvalidOperationException or OperationCanceledException)
         {
             return [];
         }

@@ -16,14 +16,9 @@ internal static class Session
     /// <exception cref="CommandException">No gRPC server answers at the address. The message names the likely cause.</exception>
     public static async Task<StreamHouseClient> OpenAsync(ParseResult parse, GlobalOptions globals, CancellationToken ct, int connections = 1)
     {
-        string address = parse.GetValue(globals.Address)!;
-        if (!GlobalOptions.TryNormalize(address, out address))
-        {
-            throw new CommandException(ExitCode.Usage, $"STREAMHOUSE_ADDR: '{address}' is not an address such as {GlobalOptions.DefaultAddress}.");
-        }
-        Uri server = new(address);
-        TlsFiles tls = TlsArguments.FilesOf(parse);
-        StreamHouseClientOptions options = TlsArguments.ClientOptionsOf(address, tls);
+        StreamHouseClientOptions options = ConnectionArguments.Resolve(parse, globals.Terminal);
+        Uri server = new(options.Addresses[0]);
+        TlsFiles tls = options.TlsFiles;
         TimeSpan timeout = parse.GetValue(globals.Timeout) ?? GlobalOptions.DefaultTimeout;
         ProbeResult found = await ServerProbe.RunAsync(server, tls, timeout > ProbeTimeMin ? timeout : ProbeTimeMin, ct);
         if (found != ProbeResult.Grpc)

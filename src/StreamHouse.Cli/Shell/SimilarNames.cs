@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using StreamHouse.Client;
-using StreamHouse.Rpc.Tls;
 
 namespace StreamHouse.Cli.Shell;
 
@@ -9,7 +8,7 @@ namespace StreamHouse.Cli.Shell;
 internal static class SimilarNames
 {
     /// <summary>Returns a question such as <c>"Did you mean 'orders'?"</c>, or null.</summary>
-    public static async Task<string?> FindAsync(Exception failure, ParseResult parse, CancellationToken ct)
+    public static async Task<string?> FindAsync(Exception failure, ParseResult parse, Terminal terminal, CancellationToken ct)
     {
         string? kind = (failure as StreamHouseException)?.Code switch
         {
@@ -17,13 +16,12 @@ internal static class SimilarNames
             StreamHouseErrorCode.GroupNotFound => "GROUP",
             _ => null,
         };
-        if (kind is null || parse.GetValue<string>(GlobalOptions.AddressName) is not { } address)
+        if (kind is null)
         {
             return null;
         }
-        TlsFiles tls = TlsArguments.FilesOf(parse);
         List<string> names = kind == "TOPIC"
-            ? await ServerNames.TopicsAsync(address, tls, "", ct) : await ServerNames.GroupsAsync(address, tls, "", ct);
+            ? await ServerNames.TopicsAsync(parse, terminal, "", ct) : await ServerNames.GroupsAsync(parse, terminal, "", ct);
         string? wrong = Given(parse, kind).FirstOrDefault(name => !names.Contains(name));
         return wrong is null ? null : Typos.Question(wrong, names);
     }

@@ -9,6 +9,7 @@ using StreamHouse.Cli.Groups;
 using StreamHouse.Cli.NodeLogs;
 using StreamHouse.Cli.Offsets;
 using StreamHouse.Cli.Producing;
+using StreamHouse.Cli.Security;
 using StreamHouse.Cli.Segments;
 using StreamHouse.Cli.Status;
 using StreamHouse.Cli.Topics;
@@ -76,7 +77,7 @@ internal static class Streamctl
         catch (Exception e) when (FailureReport.Of(e) is { } report)
         {
             terminal.Error.WriteLine($"streamctl: {report.Message}");
-            if ((parse is null ? null : await SimilarNames.FindAsync(e, parse, ct)) is { } question)
+            if ((parse is null ? null : await SimilarNames.FindAsync(e, parse, terminal, ct)) is { } question)
             {
                 terminal.Error.WriteLine($"  {question}");
             }
@@ -121,13 +122,17 @@ internal static class Streamctl
             ClusterCommands.Build(globals, terminal),
             AgentCommands.Build(globals, terminal),
             PartitionCommands.Build(globals, terminal),
+            UserCommands.Build(globals, terminal),
+            AclCommands.Build(globals, terminal),
+            QuotaCommands.Build(globals, terminal),
+            ContextCommands.Build(terminal),
             BenchCommands.Build(globals, terminal),
             CompletionCommand.Build(terminal),
         };
         root.Add(HelpCommand.Build(root, terminal));
         root.Add(globals.Address);
         root.Add(globals.Timeout);
-        TlsArguments.AddTo(root, terminal);
+        ConnectionArguments.AddTo(root);
         HelpCommand.AddOption(root);
         return root;
     }

@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace StreamHouse.Cli.Shell;
 
 /// <summary>The streams, environment and clock of a command. Tests replace them.</summary>
@@ -21,6 +23,9 @@ internal sealed class Terminal
     /// <summary>Returns the value of an environment variable.</summary>
     public Func<string, string?> Environment { get; init; } = _ => null;
 
+    /// <summary>Shows a prompt, and reads a line without showing it. Null if the input is not a terminal.</summary>
+    public Func<string, string>? AskForSecret { get; init; }
+
     /// <summary>The clock.</summary>
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 
@@ -32,9 +37,26 @@ internal sealed class Terminal
         Error = Console.Error,
         IsInputInteractive = !Console.IsInputRedirected,
         IsErrorInteractive = !Console.IsErrorRedirected,
+        AskForSecret = Console.IsInputRedirected ? null : ReadHidden,
         Environment = System.Environment.GetEnvironmentVariable,
     };
 
     /// <summary>Creates a text writer for <see cref="Output"/>. Dispose it to flush.</summary>
     public StreamWriter OpenText() => new(Output, leaveOpen: true) { NewLine = "\n" };
+
+    private static string ReadHidden(string prompt)
+    {
+        // Ctrl+C must be read as a key. As a signal, it would leave this thread waiting for the next one.
+        Console.TreatControlCAsInput = true;
+        Console.Error.Write(prompt);
+        StringBuilder typed = new();
+        char key;
+        while ((key = Console.ReadKey(intercept: true).KeyChar) is not ('\r' or '\n' or '\x03' or '\x04'))
+        {
+            _ = key is '\b' or '\x7F' ? typed.Remove(Math.Max(0, typed.Length - 1), Math.Min(1, typed.Length)) : key == 0 ? typed : typed.Append(key);
+        }
+        Console.TreatControlCAsInput = false;
+        Console.Error.WriteLine();
+        return key is '\r' or '\n' ? typed.ToString() : throw new CommandException(ExitCode.Interrupted, "Cancelled.");
+    }
 }

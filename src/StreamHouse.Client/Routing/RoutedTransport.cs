@@ -58,7 +58,7 @@ internal sealed class RoutedTransport : IClientTransport
                 if (response is ListConsumerGroupsResponse groups)
                 {
                     await GroupRequests.CompleteAsync(
-                        groups, () => CallAsync(null, ClusterService.Describe, new DescribeClusterRequest(), timeout, ct),
+                        groups, () => CallAsync(null, ClusterService.Describe, new DescribeClusterRequest { AddressesOnly = true }, timeout, ct),
                         async other => (ListConsumerGroupsResponse)(IMessage)await CallAsync(other, method, request, timeout, ct));
                 }
                 return response;

@@ -30,7 +30,7 @@ internal sealed class GrpcTransport : IClientTransport
     {
         _clock = clock;
         _log = log;
-        _channels = [.. Enumerable.Range(0, options.ConnectionsPerAddress).Select(_ => Connect(address, options, tls))];
+        _channels = [.. Enumerable.Range(0, options.ConnectionsPerAddress).Select(_ => Connect(address, options, clock, tls))];
         _servers = Array.ConvertAll(_channels, channel => channel.CreateCallInvoker());
     }
 
@@ -122,7 +122,7 @@ internal sealed class GrpcTransport : IClientTransport
 
     public void Forget(string topic, ProduceStream stream) => _produceStreams.TryRemove(new(topic, stream));
 
-    private static GrpcChannel Connect(string address, StreamHouseClientOptions options, TlsConnector? tls)
+    private static GrpcChannel Connect(string address, StreamHouseClientOptions options, TimeProvider clock, TlsConnector? tls)
     {
         SocketsHttpHandler handler = new()
         {
@@ -141,7 +141,12 @@ internal sealed class GrpcTransport : IClientTransport
         {
             handler.SslOptions = options.Tls;
         }
-        HttpClient http = new(new GatheringHandler(ProducerService.ProduceStream, handler)) { Timeout = Timeout.InfiniteTimeSpan };
+        HttpMessageHandler calls = new GatheringHandler(ProducerService.ProduceStream, handler);
+        HttpClient http = new(options.Login.IsEmpty ? calls : new LoginHandler(options.Login, clock, calls)) { Timeout = Timeout.InfiniteTimeSpan };
+        if (options.ClientId is { Length: > 0 })
+        {
+            http.DefaultRequestHeaders.Add(ClientIdHeader.Name, Uri.EscapeDataString(options.ClientId));
+        }
         if (options.Zone.Length > 0)
         {
             http.DefaultRequestHeaders.Add(ZoneHeader.Name, Uri.EscapeDataString(options.Zone));

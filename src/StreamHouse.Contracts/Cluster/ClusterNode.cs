@@ -23,6 +23,9 @@ public sealed record Session(Guid Incarnation, string AgentId, IReadOnlyDictiona
     /// <summary>Whether the program can read slices that were appended by reference. False for older versions.</summary>
     public bool ReadsReferences { get; init; } = true;
 
+    /// <summary>Whether the program sends the fleet's secret with its calls to other servers. False for older versions.</summary>
+    public bool SendsSecret { get; init; } = true;
+
     /// <summary>Settings in which all processes must agree, by name.</summary>
     public IReadOnlyDictionary<string, string> SharedSettings { get; init; } = ImmutableDictionary<string, string>.Empty;
 

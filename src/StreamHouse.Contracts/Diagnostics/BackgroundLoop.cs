@@ -62,4 +62,13 @@ public enum BackgroundLoop
 
     /// <summary>Closes Kafka connections that are idle or too slow.</summary>
     KafkaTimeouts,
+
+    /// <summary>Reads changes of users, ACLs and quotas.</summary>
+    AccessRules,
+
+    /// <summary>Reads the keys that sign tokens.</summary>
+    TokenKeys,
+
+    /// <summary>Writes the audit log.</summary>
+    Audit,
 }

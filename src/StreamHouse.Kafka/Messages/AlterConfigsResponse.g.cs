@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.AlterConfigs"/>, versions 0 to 2. Replaces all settings of topics and brokers.</summary>
-public sealed class AlterConfigsResponse : IKafkaMessage<AlterConfigsResponse>
+public sealed class AlterConfigsResponse : IKafkaMessage<AlterConfigsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.AlterConfigs;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.AlterPartitionReassignments"/>, versions 0 to 1. Moves partitions between brokers.</summary>
-public sealed class AlterPartitionReassignmentsResponse : IKafkaMessage<AlterPartitionReassignmentsResponse>
+public sealed class AlterPartitionReassignmentsResponse : IKafkaMessage<AlterPartitionReassignmentsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.AlterPartitionReassignments;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.ApiVersions"/>, versions 0 to 4. Lists the broker's APIs and versions. Most clients send it first. Its response header is always version 0.</summary>
-public sealed class ApiVersionsResponse : IKafkaMessage<ApiVersionsResponse>
+public sealed class ApiVersionsResponse : IKafkaMessage<ApiVersionsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.ApiVersions;

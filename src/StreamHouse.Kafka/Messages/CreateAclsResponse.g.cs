@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.CreateAcls"/>, versions 0 to 3. Creates access control lists (ACLs).</summary>
-public sealed class CreateAclsResponse : IKafkaMessage<CreateAclsResponse>
+public sealed class CreateAclsResponse : IKafkaMessage<CreateAclsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.CreateAcls;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.CreatePartitions"/>, versions 0 to 3. Adds partitions to topics.</summary>
-public sealed class CreatePartitionsResponse : IKafkaMessage<CreatePartitionsResponse>
+public sealed class CreatePartitionsResponse : IKafkaMessage<CreatePartitionsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.CreatePartitions;

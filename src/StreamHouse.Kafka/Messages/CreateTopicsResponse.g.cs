@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.CreateTopics"/>, versions 2 to 7. Creates topics.</summary>
-public sealed class CreateTopicsResponse : IKafkaMessage<CreateTopicsResponse>
+public sealed class CreateTopicsResponse : IKafkaMessage<CreateTopicsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.CreateTopics;

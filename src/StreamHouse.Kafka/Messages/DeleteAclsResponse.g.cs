@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.DeleteAcls"/>, versions 0 to 3. Deletes access control lists (ACLs).</summary>
-public sealed class DeleteAclsResponse : IKafkaMessage<DeleteAclsResponse>
+public sealed class DeleteAclsResponse : IKafkaMessage<DeleteAclsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.DeleteAcls;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.DeleteGroups"/>, versions 0 to 2. Deletes groups without members.</summary>
-public sealed class DeleteGroupsResponse : IKafkaMessage<DeleteGroupsResponse>
+public sealed class DeleteGroupsResponse : IKafkaMessage<DeleteGroupsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.DeleteGroups;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.DeleteRecords"/>, versions 0 to 2. Deletes records below an offset, which becomes the new log start.</summary>
-public sealed class DeleteRecordsResponse : IKafkaMessage<DeleteRecordsResponse>
+public sealed class DeleteRecordsResponse : IKafkaMessage<DeleteRecordsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.DeleteRecords;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.DeleteTopics"/>, versions 1 to 6. Deletes topics by name, from version 6 also by id.</summary>
-public sealed class DeleteTopicsResponse : IKafkaMessage<DeleteTopicsResponse>
+public sealed class DeleteTopicsResponse : IKafkaMessage<DeleteTopicsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.DeleteTopics;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.DescribeAcls"/>, versions 0 to 3. Lists access control lists (ACLs).</summary>
-public sealed class DescribeAclsResponse : IKafkaMessage<DescribeAclsResponse>
+public sealed class DescribeAclsResponse : IKafkaMessage<DescribeAclsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.DescribeAcls;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.DescribeClientQuotas"/>, versions 0 to 1. Lists the quotas of users and clients.</summary>
-public sealed class DescribeClientQuotasResponse : IKafkaMessage<DescribeClientQuotasResponse>
+public sealed class DescribeClientQuotasResponse : IKafkaMessage<DescribeClientQuotasResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.DescribeClientQuotas;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.DescribeCluster"/>, versions 0 to 1. Describes the cluster: its id and its brokers.</summary>
-public sealed class DescribeClusterResponse : IKafkaMessage<DescribeClusterResponse>
+public sealed class DescribeClusterResponse : IKafkaMessage<DescribeClusterResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.DescribeCluster;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.DescribeConfigs"/>, versions 1 to 4. Describes the settings of topics and brokers, including defaults.</summary>
-public sealed class DescribeConfigsResponse : IKafkaMessage<DescribeConfigsResponse>
+public sealed class DescribeConfigsResponse : IKafkaMessage<DescribeConfigsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.DescribeConfigs;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.DescribeGroups"/>, versions 0 to 5. Describes the state and the members of groups.</summary>
-public sealed class DescribeGroupsResponse : IKafkaMessage<DescribeGroupsResponse>
+public sealed class DescribeGroupsResponse : IKafkaMessage<DescribeGroupsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.DescribeGroups;

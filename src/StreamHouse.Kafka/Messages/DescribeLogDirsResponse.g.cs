@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.DescribeLogDirs"/>, versions 1 to 4. Describes log directories and the size of partitions.</summary>
-public sealed class DescribeLogDirsResponse : IKafkaMessage<DescribeLogDirsResponse>
+public sealed class DescribeLogDirsResponse : IKafkaMessage<DescribeLogDirsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.DescribeLogDirs;

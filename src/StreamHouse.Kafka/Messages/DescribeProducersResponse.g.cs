@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.DescribeProducers"/>, versions 0 to 0. Lists the active producers of partitions.</summary>
-public sealed class DescribeProducersResponse : IKafkaMessage<DescribeProducersResponse>
+public sealed class DescribeProducersResponse : IKafkaMessage<DescribeProducersResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.DescribeProducers;

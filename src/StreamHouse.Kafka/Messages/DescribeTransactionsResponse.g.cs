@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.DescribeTransactions"/>, versions 0 to 0. Describes transactions.</summary>
-public sealed class DescribeTransactionsResponse : IKafkaMessage<DescribeTransactionsResponse>
+public sealed class DescribeTransactionsResponse : IKafkaMessage<DescribeTransactionsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.DescribeTransactions;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.DescribeUserScramCredentials"/>, versions 0 to 0. Lists the SCRAM credentials of users.</summary>
-public sealed class DescribeUserScramCredentialsResponse : IKafkaMessage<DescribeUserScramCredentialsResponse>
+public sealed class DescribeUserScramCredentialsResponse : IKafkaMessage<DescribeUserScramCredentialsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.DescribeUserScramCredentials;

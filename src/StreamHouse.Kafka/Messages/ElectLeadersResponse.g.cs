@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.ElectLeaders"/>, versions 0 to 2. Elects leaders of partitions.</summary>
-public sealed class ElectLeadersResponse : IKafkaMessage<ElectLeadersResponse>
+public sealed class ElectLeadersResponse : IKafkaMessage<ElectLeadersResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.ElectLeaders;

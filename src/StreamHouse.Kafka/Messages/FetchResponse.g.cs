@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.Fetch"/>, versions 4 to 17. Reads record batches. Topics have names up to version 12 and ids from version 13.</summary>
-public sealed class FetchResponse : IKafkaMessage<FetchResponse>
+public sealed class FetchResponse : IKafkaMessage<FetchResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.Fetch;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.FindCoordinator"/>, versions 0 to 6. Finds the coordinator of a group; from version 4 of several groups.</summary>
-public sealed class FindCoordinatorResponse : IKafkaMessage<FindCoordinatorResponse>
+public sealed class FindCoordinatorResponse : IKafkaMessage<FindCoordinatorResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.FindCoordinator;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.Heartbeat"/>, versions 0 to 4. Keeps a member alive. The response tells it when the group rebalances.</summary>
-public sealed class HeartbeatResponse : IKafkaMessage<HeartbeatResponse>
+public sealed class HeartbeatResponse : IKafkaMessage<HeartbeatResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.Heartbeat;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.IncrementalAlterConfigs"/>, versions 0 to 1. Changes individual settings of topics and brokers.</summary>
-public sealed class IncrementalAlterConfigsResponse : IKafkaMessage<IncrementalAlterConfigsResponse>
+public sealed class IncrementalAlterConfigsResponse : IKafkaMessage<IncrementalAlterConfigsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.IncrementalAlterConfigs;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.InitProducerId"/>, versions 0 to 5. Assigns a producer id, or a new epoch of an existing one.</summary>
-public sealed class InitProducerIdResponse : IKafkaMessage<InitProducerIdResponse>
+public sealed class InitProducerIdResponse : IKafkaMessage<InitProducerIdResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.InitProducerId;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.JoinGroup"/>, versions 0 to 9. Joins a group. The coordinator responds when all members have joined.</summary>
-public sealed class JoinGroupResponse : IKafkaMessage<JoinGroupResponse>
+public sealed class JoinGroupResponse : IKafkaMessage<JoinGroupResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.JoinGroup;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.LeaveGroup"/>, versions 0 to 5. Removes a member from a group; from version 3 several members.</summary>
-public sealed class LeaveGroupResponse : IKafkaMessage<LeaveGroupResponse>
+public sealed class LeaveGroupResponse : IKafkaMessage<LeaveGroupResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.LeaveGroup;

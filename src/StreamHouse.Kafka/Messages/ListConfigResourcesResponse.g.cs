@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.ListConfigResources"/>, versions 0 to 1. Lists resources that have settings. Version 0 lists only those for client metrics.</summary>
-public sealed class ListConfigResourcesResponse : IKafkaMessage<ListConfigResourcesResponse>
+public sealed class ListConfigResourcesResponse : IKafkaMessage<ListConfigResourcesResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.ListConfigResources;

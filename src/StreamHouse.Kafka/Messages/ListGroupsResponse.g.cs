@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.ListGroups"/>, versions 0 to 5. Lists the groups of a broker.</summary>
-public sealed class ListGroupsResponse : IKafkaMessage<ListGroupsResponse>
+public sealed class ListGroupsResponse : IKafkaMessage<ListGroupsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.ListGroups;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.ListOffsets"/>, versions 1 to 9. Finds offsets by timestamp. Special values: -1 the end, -2 the start, -3 the record with the largest timestamp (7+), -4 the local start (8+), -5 the end of the tiered part (9+).</summary>
-public sealed class ListOffsetsResponse : IKafkaMessage<ListOffsetsResponse>
+public sealed class ListOffsetsResponse : IKafkaMessage<ListOffsetsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.ListOffsets;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.ListPartitionReassignments"/>, versions 0 to 0. Lists the partitions that are moving between brokers.</summary>
-public sealed class ListPartitionReassignmentsResponse : IKafkaMessage<ListPartitionReassignmentsResponse>
+public sealed class ListPartitionReassignmentsResponse : IKafkaMessage<ListPartitionReassignmentsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.ListPartitionReassignments;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.ListTransactions"/>, versions 0 to 2. Lists transactions.</summary>
-public sealed class ListTransactionsResponse : IKafkaMessage<ListTransactionsResponse>
+public sealed class ListTransactionsResponse : IKafkaMessage<ListTransactionsResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.ListTransactions;

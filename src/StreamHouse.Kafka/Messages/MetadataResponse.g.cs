@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.Metadata"/>, versions 0 to 12. Describes brokers, topics and the leaders of partitions.</summary>
-public sealed class MetadataResponse : IKafkaMessage<MetadataResponse>
+public sealed class MetadataResponse : IKafkaMessage<MetadataResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.Metadata;

@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.OffsetCommit"/>, versions 1 to 9. Commits offsets of a group.</summary>
-public sealed class OffsetCommitResponse : IKafkaMessage<OffsetCommitResponse>
+public sealed class OffsetCommitResponse : IKafkaMessage<OffsetCommitResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.OffsetCommit;

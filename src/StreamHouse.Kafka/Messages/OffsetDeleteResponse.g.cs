@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.OffsetDelete"/>, versions 0 to 0. Deletes committed offsets of a group.</summary>
-public sealed class OffsetDeleteResponse : IKafkaMessage<OffsetDeleteResponse>
+public sealed class OffsetDeleteResponse : IKafkaMessage<OffsetDeleteResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.OffsetDelete;

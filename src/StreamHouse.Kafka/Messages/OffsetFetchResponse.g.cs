@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.OffsetFetch"/>, versions 1 to 9. Reads the committed offsets of a group; from version 8 of several groups.</summary>
-public sealed class OffsetFetchResponse : IKafkaMessage<OffsetFetchResponse>
+public sealed class OffsetFetchResponse : IKafkaMessage<OffsetFetchResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.OffsetFetch;

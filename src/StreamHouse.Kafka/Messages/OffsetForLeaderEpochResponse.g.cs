@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.OffsetForLeaderEpoch"/>, versions 2 to 4. Finds the end offset of a leader epoch. Clients use it to detect truncation.</summary>
-public sealed class OffsetForLeaderEpochResponse : IKafkaMessage<OffsetForLeaderEpochResponse>
+public sealed class OffsetForLeaderEpochResponse : IKafkaMessage<OffsetForLeaderEpochResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.OffsetForLeaderEpoch;

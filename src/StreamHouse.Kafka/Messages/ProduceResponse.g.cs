@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.Produce"/>, versions 0 to 11. Appends record batches. Versions 0-2 carry an older batch format and always fail; they are advertised because clients test for version 0.</summary>
-public sealed class ProduceResponse : IKafkaMessage<ProduceResponse>
+public sealed class ProduceResponse : IKafkaMessage<ProduceResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.Produce;

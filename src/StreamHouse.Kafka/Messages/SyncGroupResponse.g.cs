@@ -4,7 +4,7 @@
 namespace StreamHouse.Kafka.Messages;
 
 /// <summary>Response of <see cref="ApiKey.SyncGroup"/>, versions 0 to 5. Sends the leader's assignment to the coordinator, which responds to each member with its part.</summary>
-public sealed class SyncGroupResponse : IKafkaMessage<SyncGroupResponse>
+public sealed class SyncGroupResponse : IKafkaMessage<SyncGroupResponse>, IThrottledResponse
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.SyncGroup;

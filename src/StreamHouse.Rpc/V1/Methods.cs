@@ -60,3 +60,17 @@ public static partial class ProducerService
     internal static Method<ProduceStreamRequest, ProduceStreamResponse> ProduceStream => __Method_ProduceStream;
     internal static Method<InitProducerRequest, InitProducerResponse> InitProducer => __Method_InitProducer;
 }
+
+public static partial class SecurityService
+{
+    internal static Method<WhoAmIRequest, WhoAmIResponse> WhoAmI => __Method_WhoAmI;
+    internal static Method<ListUsersRequest, ListUsersResponse> ListUsers => __Method_ListUsers;
+    internal static Method<AddUserRequest, AddUserResponse> AddUser => __Method_AddUser;
+    internal static Method<ChangePasswordRequest, ChangePasswordResponse> ChangePassword => __Method_ChangePassword;
+    internal static Method<RemoveUserRequest, RemoveUserResponse> RemoveUser => __Method_RemoveUser;
+    internal static Method<ListAclsRequest, ListAclsResponse> ListAcls => __Method_ListAcls;
+    internal static Method<AddAclsRequest, AddAclsResponse> AddAcls => __Method_AddAcls;
+    internal static Method<RemoveAclsRequest, RemoveAclsResponse> RemoveAcls => __Method_RemoveAcls;
+    internal static Method<ListQuotasRequest, ListQuotasResponse> ListQuotas => __Method_ListQuotas;
+    internal static Method<ChangeQuotasRequest, ChangeQuotasResponse> ChangeQuotas => __Method_ChangeQuotas;
+}

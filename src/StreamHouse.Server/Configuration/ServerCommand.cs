@@ -1,6 +1,7 @@
 using System.Collections;
 using System.CommandLine;
 using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Security;
 using StreamHouse.Storage.Objects;
 
 namespace StreamHouse.Server.Configuration;
@@ -26,15 +27,16 @@ internal sealed class ServerCommand
         Description = "Print all settings with their defaults, meanings, accepted values and environment variables, then exit.",
     };
 
-    private readonly Option<bool> _createBucket = new("--create-bucket")
-    {
-        Description = "Create the bucket of the object store if it does not exist.",
-    };
-
-    private readonly Option<bool> _drain = new("--drain")
-    {
-        Description = "Write all records of the node log to objects, then exit. Opens no port. Prepares 'streamctl cluster migrate'.",
-    };
+    private readonly (Option<bool> Option, string Key)[] _flags =
+    [
+        (Flag("--create-bucket", "Create the bucket of the object store if it does not exist."), $"S3:{nameof(S3StoreOptions.CreateBucket)}"),
+        (Flag("--create-admin", "Require logins from now on. Create the super user admin unless it exists, and print its password."),
+            $"Security:{nameof(SecurityOptions.CreateAdmin)}"),
+        (Flag("--reset-admin", "Like --create-admin, but replace the password of an existing admin."),
+            $"Security:{nameof(SecurityOptions.ResetAdmin)}"),
+        (Flag("--drain", "Write all records of the node log to objects, then exit. Opens no port. Prepares 'streamctl cluster migrate'."),
+            nameof(ServerOptions.Drain)),
+    ];
 
     private readonly (Option<string?> Option, string Key)[] _direct =
     [
@@ -64,8 +66,10 @@ internal sealed class ServerCommand
         {
             _root.Options.Add(option);
         }
-        _root.Options.Add(_createBucket);
-        _root.Options.Add(_drain);
+        foreach ((Option<bool> option, _) in _flags)
+        {
+            _root.Options.Add(option);
+        }
         _root.Options.Add(_config);
         _root.Options.Add(_set);
         _root.Options.Add(_settings);
@@ -134,13 +138,9 @@ internal sealed class ServerCommand
                 values.Add(key, new SettingValue(text, option.Name));
             }
         }
-        if (ValueOf(parsed, _createBucket))
+        foreach ((Option<bool> option, string key) in _flags.Where(flag => ValueOf(parsed, flag.Option)))
         {
-            values.Add($"S3:{nameof(S3StoreOptions.CreateBucket)}", new SettingValue("true", _createBucket.Name));
-        }
-        if (ValueOf(parsed, _drain))
-        {
-            values.Add(nameof(ServerOptions.Drain), new SettingValue("true", _drain.Name));
+            values.Add(key, new SettingValue("true", option.Name));
         }
         return values;
     }
@@ -168,4 +168,6 @@ internal sealed class ServerCommand
     }
 
     private static Option<string?> Direct(string name, string helpName, string description) => new(name) { HelpName = helpName, Description = description };
+
+    private static Option<bool> Flag(string name, string description) => new(name) { Description = description };
 }

@@ -17,6 +17,9 @@ using StreamHouse.Server.Grpc.Producing;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Http;
 using StreamHouse.Server.Kafka;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Audit;
+using StreamHouse.Server.Security.Limits;
 using StreamHouse.Server.Telemetry;
 using StreamHouse.Storage.Metadata.Postgres;
 using StreamHouse.Storage.Metadata.Sqlite;
@@ -33,6 +36,9 @@ internal static class SettingCatalog
         OptionSection.Of<ServerOptions>(""),
         new("Cluster", static () => new ClusterMembership { AgentId = "" }) { Hidden = [nameof(ClusterMembership.Version)] },
         OptionSection.Of<PeerOptions>("Peers"),
+        OptionSection.Of<SecurityOptions>("Security"),
+        OptionSection.Of<LimitOptions>("Limits"),
+        OptionSection.Of<AuditOptions>("Audit"),
         OptionSection.Of<TelemetryOptions>("Telemetry"),
         new("Postgres", static () => new PostgresOptions()) { Problems = static o => ((PostgresOptions)o).Validate() },
         OptionSection.Of<KafkaOptions>("Kafka"),
@@ -85,7 +91,11 @@ internal static class SettingCatalog
     };
 
     /// <summary>Environment variables with our prefix that belong to other programs of this project.</summary>
-    public static IReadOnlySet<string> ForeignVariables { get; } = new HashSet<string>(StringComparer.Ordinal) { "STREAMHOUSE_ADDR", "STREAMHOUSE_SIM_SEED" };
+    public static IReadOnlySet<string> ForeignVariables { get; } = new HashSet<string>(StringComparer.Ordinal)
+    {
+        "STREAMHOUSE_ADDR", "STREAMHOUSE_CONTEXT", "STREAMHOUSE_USER", "STREAMHOUSE_PASSWORD", "STREAMHOUSE_PASSWORD_FILE", "STREAMHOUSE_TOKEN",
+        "STREAMHOUSE_TOKEN_FILE", "STREAMHOUSE_SIM_SEED",
+    };
 
     /// <summary>Finds a setting by key, ignoring case. Null if there is none.</summary>
     public static Setting? Find(string key) => All.FirstOrDefault(s => s.Key.Equals(key, StringComparison.OrdinalIgnoreCase));

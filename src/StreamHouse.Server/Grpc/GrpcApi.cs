@@ -1,3 +1,4 @@
+using Grpc.AspNetCore.Server;
 using Grpc.AspNetCore.Server.Model;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -11,14 +12,19 @@ using StreamHouse.Server.Grpc.Groups;
 using StreamHouse.Server.Grpc.Health;
 using StreamHouse.Server.Grpc.Limits;
 using StreamHouse.Server.Grpc.Producing;
+using StreamHouse.Server.Grpc.Security;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Http;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Limits;
+using StreamHouse.Server.Security.Web;
 
 namespace StreamHouse.Server.Grpc;
 
 /// <summary>
 /// The gRPC API. Its host also registers an <see cref="StreamHouse.Contracts.IBroker"/>, <see cref="StreamHouse.Server.Metrics.FrontEndMetrics"/>,
-/// <see cref="ServerIdentity"/>, <see cref="FetchMemory"/>, <see cref="ProduceOptions"/> and <see cref="ConsumeOptions"/>.
+/// <see cref="AccessControl"/>, <see cref="ServerIdentity"/>, <see cref="FetchMemory"/>, <see cref="ProduceOptions"/> and <see
+/// cref="ConsumeOptions"/>.
 /// </summary>
 internal static class GrpcApi
 {
@@ -31,6 +37,7 @@ internal static class GrpcApi
             {
                 // In clear text, clients use HTTP/2 with prior knowledge.
                 listen.Protocols = HttpProtocols.Http2;
+                listen.UseLimits();
                 listen.Use(listen.ApplicationServices.GetRequiredService<ConnectionBuffers>().ServeAsync);
             });
             Apply(options, kestrel.Limits);
@@ -44,10 +51,12 @@ internal static class GrpcApi
             grpc.Interceptors.Add<ErrorInterceptor>();
             grpc.Interceptors.Add<DecodedRequests>();
         })
-            .AddServiceOptions<AdminService>(grpc => grpc.MaxReceiveMessageSize = smallBytesMax)
-            .AddServiceOptions<ClusterService>(grpc => grpc.MaxReceiveMessageSize = smallBytesMax)
-            .AddServiceOptions<ConsumerService>(grpc => grpc.MaxReceiveMessageSize = smallBytesMax)
-            .AddServiceOptions<GroupService>(grpc => grpc.MaxReceiveMessageSize = smallBytesMax)
+            .AddServiceOptions<AdminService>(Guard)
+            .AddServiceOptions<ClusterService>(Guard)
+            .AddServiceOptions<ConsumerService>(Guard)
+            .AddServiceOptions<GroupService>(Guard)
+            .AddServiceOptions<SecurityService>(Guard)
+            .AddServiceOptions<ProducerService>(grpc => grpc.Interceptors.Add<RequestRights>())
             .AddServiceOptions<HealthService>(grpc => grpc.MaxReceiveMessageSize = smallBytesMax);
         services.AddGrpcReflection();
         services.AddSingleton(TimeProvider.System);
@@ -64,22 +73,32 @@ internal static class GrpcApi
         services.AddSingleton<AdminService>();
         services.AddSingleton<ClusterService>();
         services.AddSingleton<GroupService>();
+        services.AddSingleton<SecurityService>();
+        services.AddSingleton<RequestRights>();
         services.AddSingleton<ProducerService>();
         services.AddSingleton<IServiceMethodProvider<ProducerService>>(static s => s.GetRequiredService<ProducerService>());
         services.AddSingleton<ConsumerService>();
         services.AddSingleton<IServiceMethodProvider<ConsumerService>>(static s => s.GetRequiredService<ConsumerService>());
         return services;
+
+        void Guard(GrpcServiceOptions grpc)
+        {
+            grpc.MaxReceiveMessageSize = smallBytesMax;
+            grpc.Interceptors.Add<RequestRights>();
+        }
     }
 
     /// <summary>Maps the methods of the API.</summary>
-    public static void MapGrpcApi(this IEndpointRouteBuilder endpoints)
+    public static void MapGrpcApi(this WebApplication endpoints)
     {
-        endpoints.MapGrpcService<HealthService>();
+        endpoints.UseGrpcGate();
+        endpoints.MapGrpcService<HealthService>().WithMetadata(new WithoutLogin());
         endpoints.MapGrpcService<AdminService>();
         endpoints.MapGrpcService<ClusterService>();
         endpoints.MapGrpcService<GroupService>();
-        endpoints.MapGrpcService<ProducerService>();
-        endpoints.MapGrpcService<ConsumerService>();
+        endpoints.MapGrpcService<SecurityService>();
+        endpoints.MapGrpcService<ProducerService>().WithMetadata(new Metered(QuotaKind.ProducedBytes));
+        endpoints.MapGrpcService<ConsumerService>().WithMetadata(new Metered(QuotaKind.FetchedBytes));
         endpoints.MapGrpcReflectionService();
     }
 

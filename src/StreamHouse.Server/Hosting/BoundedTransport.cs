@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections;
+using StreamHouse.Server.Security.Limits;
 
 namespace StreamHouse.Server.Hosting;
 
@@ -17,21 +18,20 @@ internal sealed class BoundedTransport(string name, int connectionsMax, IConnect
 {
     private readonly ILogger _log = logs.CreateLogger("StreamHouse.Server");
     private readonly LogThrottle _refusals = new(TimeProvider.System);
-    private int _open;
+    private readonly ConnectionShares _shares = new(connectionsMax, connectionsMax);
 
     /// <summary>Number of open connections. A connection counts until its socket is closed.</summary>
-    public int Open => Volatile.Read(ref _open);
+    public int Open => _shares.Count;
 
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
         new Listener(this, await sockets.BindAsync(endpoint, cancellationToken));
 
-    private bool TryOpen()
+    private bool TryOpen(IPAddress address)
     {
-        if (Interlocked.Increment(ref _open) <= connectionsMax)
+        if (_shares.TryOpen(address) == ConnectionRefusal.None)
         {
             return true;
         }
-        Close();
         if (_refusals.TryEnter())
         {
             _log.ConnectionsRefused(name, connectionsMax);
@@ -39,7 +39,7 @@ internal sealed class BoundedTransport(string name, int connectionsMax, IConnect
         return false;
     }
 
-    private void Close() => Interlocked.Decrement(ref _open);
+    private void Close(IPAddress address) => _shares.Close(address);
 
     private sealed class Listener(BoundedTransport transport, IConnectionListener listener) : IConnectionListener
     {
@@ -49,9 +49,10 @@ internal sealed class BoundedTransport(string name, int connectionsMax, IConnect
         {
             while (await listener.AcceptAsync(cancellationToken) is { } connection)
             {
-                if (transport.TryOpen())
+                IPAddress address = (connection.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None;
+                if (transport.TryOpen(address))
                 {
-                    return new CountedConnection(connection, transport.Close);
+                    return new CountedConnection(connection, () => transport.Close(address));
                 }
                 await connection.DisposeAsync();
             }

@@ -5,11 +5,15 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Server.Configuration;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Fleet.Peers;
 using StreamHouse.Server.Kafka.Polling;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Audit;
+using StreamHouse.Server.Security.Limits;
 using StreamHouse.Server.Telemetry;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata;
@@ -27,20 +31,22 @@ internal sealed class Engine : IAsyncDisposable
 
     private readonly Stack<Func<ValueTask>> _undo;
 
-    private Engine(LocalBroker broker, BrokerMetrics metrics, MetricsCollector collector, Stack<Func<ValueTask>> undo)
-    {
-        Collector = collector;
-        Broker = broker;
-        Metrics = metrics;
-        _undo = undo;
-    }
+    private Engine(Stack<Func<ValueTask>> undo) => _undo = undo;
 
-    public LocalBroker Broker { get; }
+    public required LocalBroker Broker { get; init; }
 
-    public BrokerMetrics Metrics { get; }
+    /// <summary>Logins, rights, limits and the audit log.</summary>
+    public required AccessControl Access { get; init; }
+
+    public required AuditTopic AuditTopic { get; init; }
+
+    /// <summary>Runs the loops of the server's other parts.</summary>
+    public required BackgroundLoops Loops { get; init; }
+
+    public required BrokerMetrics Metrics { get; init; }
 
     /// <summary>Collects what <see cref="Metrics"/> measures, from recovery on.</summary>
-    public MetricsCollector Collector { get; }
+    public required MetricsCollector Collector { get; init; }
 
     /// <summary>Where the server stores objects, as text for the log.</summary>
     public static string ObjectsOf(DataFolder? folder, ServerSettings settings)
@@ -132,7 +138,13 @@ internal sealed class Engine : IAsyncDisposable
         undo.Push(() => Dispose(collector));
         metadata.Observe(metrics);
         BrokerPorts ports = new(metadata, objects, device, LoopClock.Instance, new SystemRandomSource(), metrics, logs) { FreeMemory = MemoryPages.Release };
-        GrpcPeerCalls peers = new(tls, logs.CreateLogger("StreamHouse.Server"));
+        BackgroundLoops loops = new(metrics.BackgroundLoopFailed, TimeProvider.System, logs.CreateLogger<BackgroundLoops>());
+        AccessControl access = new(
+            metadata, settings.Get<SecurityOptions>(), settings.Get<LimitOptions>(), metrics.Meter, TimeProvider.System,
+            logs.CreateLogger("StreamHouse.Security"));
+        undo.Push(access.DisposeAsync);
+        await access.StartAsync(isInFleet: folder is null, loops, ct);
+        GrpcPeerCalls peers = new(tls, logs.CreateLogger("StreamHouse.Server")) { Secret = folder is null ? new PeerSecret(access).Value : "" };
         undo.Push(peers.DisposeAsync);
         EngineTracer? tracer = Spans.Source.HasListeners() ? new(Spans.Source, settings.Get<TelemetryOptions>(), TimeProvider.System) : null;
         LocalBroker broker = await StartBrokerAsync(folder, ports with { Tracer = tracer }, peers, settings, ct);
@@ -142,7 +154,9 @@ internal sealed class Engine : IAsyncDisposable
         undo.Push(new MonitoringLoops(broker.Monitor, metrics, folder, settings, logs).DisposeAsync);
         undo.Push(TimeProvider.System.CreateTimer(static b => ((LocalBroker)b!).FreeIdleMemory(), broker, IdleInterval, IdleInterval).DisposeAsync);
         metadata.FillReserve();
-        return new Engine(broker, metrics, collector, undo);
+        AuditTopic audit = new(
+            broker, folder is null ? settings.Get<ClusterMembership>().AgentGroup : "", peers.AppendAuditAsync, TimeProvider.System);
+        return new Engine(undo) { Broker = broker, Access = access, AuditTopic = audit, Loops = loops, Metrics = metrics, Collector = collector };
     }
 
     private static ILogDevice OpenLog(DataFolder? folder, Stack<Func<ValueTask>> undo)
@@ -183,6 +197,7 @@ internal sealed class Engine : IAsyncDisposable
         },
         BrokerException { Code: BrokerErrorCode.NoSpace } or LogDeviceFullException or MetadataUnavailableException =>
             new StartupException(ExitCode.DataFolderUnusable, e.Message, e) { Retry = StartRetry.WhileStorageRecovers },
+        BrokerException { InnerException: MetadataUnavailableException cause, Code: BrokerErrorCode.TimedOut } => Explain(cause),
         ClusterOccupiedException => new StartupException(ExitCode.ClusterInUse, e.Message, e) { Retry = StartRetry.WhileAnotherProcessStops },
         BrokerException { Code: BrokerErrorCode.InvalidConfig } => new StartupException(ExitCode.InvalidConfiguration, e.Message, e),
         BrokerException => new StartupException(ExitCode.DataRefused, e.Message, e),

@@ -4,7 +4,6 @@ using System.Runtime.InteropServices;
 using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Configuration;
 using StreamHouse.Server.Fleet;
@@ -93,6 +92,17 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
         await patience.RunAsync(() => Task.FromResult(CheckPorts(kafkaEndpoints)), signals.Received);
         await using Engine engine = await patience.RunAsync(() => Engine.StartAsync(folder, settings, _tls, logs, signals.Received), signals.Received);
         Task<int> failed = ExitWhenFailedAsync(engine.Broker);
+        SecurityStart security = new(engine.Access, settings, logs.CreateLogger("StreamHouse.Security"));
+        security.CheckProtection(
+        [
+            .. kafkaEndpoints.Select(k => ("Kafka", k.Requested, k.Tls)),
+            ("gRPC", new(_options.BindAddress, _options.GrpcPort), tls.Grpc), ("HTTP", new(_options.BindAddress, _options.HttpPort), tls.Http),
+        ]);
+        security.RecordRefusedCertificates(
+            [.. kafkaEndpoints.Select(k => (FrontEnd.Kafka, k.Tls)), (FrontEnd.Grpc, tls.Grpc), (FrontEnd.Grpc, tls.Peers),
+                (FrontEnd.Http, tls.Http)]);
+        await security.ReadTokenKeysAsync();
+        security.StartAudit(folder, engine.AuditTopic, engine.Loops);
         ConnectionLimits connections = FitConnections();
         FrontEndMetrics metrics = new(engine.Metrics.Meter);
         FetchMemory fetches = new(settings.Get<KafkaOptions>().FetchesBytesMax, TimeProvider.System);
@@ -100,16 +110,16 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
         int peerConnections = _tls is null ? 0 : Math.Max(1, connections.Grpc / 10);
         await using WebListener grpc = new(
             new("gRPC", "--grpc-port", new(_options.BindAddress, _options.GrpcPort), connections.Grpc - peerConnections) { Tls = tls.Grpc }, logs,
-            api => RegisterGrpc(api.AddSingleton(fetches), engine, metrics, identity), MapGrpc);
+            api => RegisterGrpc(api.AddSingleton(fetches), engine, metrics, identity), app => MapGrpc(app, engine));
         await using KafkaListener kafka = KafkaFrontEnd.Create(
-            engine.Broker, metrics, new BackgroundLoops(engine.Metrics.BackgroundLoopFailed, TimeProvider.System, logs.CreateLogger<BackgroundLoops>()),
-            TimeProvider.System, KafkaOptionsFor(engine, connections), kafkaEndpoints, logs, fetches);
+            engine.Broker, engine.Access, metrics, engine.Loops, TimeProvider.System, KafkaOptionsFor(engine, connections), kafkaEndpoints, logs,
+            fetches);
         await using WebListener http = new(
             new("HTTP", "--http-port", new(_options.BindAddress, _options.HttpPort), connections.Http) { Tls = tls.Http }, logs,
             api => RegisterHttp(api.AddSingleton(fetches), engine, metrics, identity), static app => app.MapHttpApi());
         await using WebListener? peers = _tls is null ? null : new WebListener(
             new("peer", "--set Peers:Port", PeerAddress, peerConnections) { Tls = tls.Peers }, logs,
-            api => RegisterGrpc(api.AddSingleton(fetches), engine, metrics, identity), static app => app.MapGrpcService<PeerService>());
+            api => RegisterGrpc(api.AddSingleton(fetches), engine, metrics, identity), app => MapPeers(app, engine));
         BoundListener grpcListener = new(BoundListener.Grpc, "gRPC", await grpc.StartAsync(CancellationToken.None), () => grpc.Connections, tls.Grpc);
         BoundListener httpListener = new(BoundListener.Http, "HTTP", await http.StartAsync(CancellationToken.None), () => http.Connections, tls.Http);
         identity.Listeners =
@@ -130,6 +140,7 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
             IReadOnlyDictionary<string, string> addresses = AdvertisedAddresses.Of(_options, identity.Listeners, kafkaEndpoints);
             await patience.RunAsync(() => JoinAsync(engine, addresses, signals.Received), signals.Received);
         }
+        await security.FinishAsync(Console.Out, CancellationToken.None);
         Announce(endpointsFile, identity);
 
         await Task.WhenAny(signals.First, failed);
@@ -221,14 +232,17 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
 
     private void RegisterGrpc(IServiceCollection services, Engine engine, FrontEndMetrics metrics, ServerIdentity identity)
     {
-        services.AddSingleton(identity).AddSingleton<IBroker>(engine.Broker).AddSingleton(metrics);
+        services.AddSingleton(identity).AddSingleton<IBroker>(engine.Broker).AddSingleton(engine.Access).AddSingleton(metrics);
         services.AddSingleton(settings.Get<ProduceOptions>()).AddSingleton(settings.Get<ConsumeOptions>());
         services.AddSingleton(settings.Get<HttpApiOptions>());
         services.AddGrpcApi(settings.Get<GrpcOptions>());
-        PeerService.Register(services, engine.Broker.Peer);
+        PeerService.Register(services.AddSingleton(engine.AuditTopic), engine.Broker.Peer);
     }
 
-    private void MapGrpc(WebApplication app)
+    private static void MapPeers(WebApplication app, Engine engine) =>
+        new PeerSecret(engine.Access).Guard(app.MapGrpcService<PeerService>(), engine.Broker.Cluster);
+
+    private void MapGrpc(WebApplication app, Engine engine)
     {
         app.MapGrpcApi();
         if (_tls is not null)
@@ -237,13 +251,13 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
         }
         else if (_options.IsDistributed)
         {
-            app.MapGrpcService<PeerService>();
+            MapPeers(app, engine);
         }
     }
 
     private void RegisterHttp(IServiceCollection services, Engine engine, FrontEndMetrics metrics, ServerIdentity identity)
     {
-        services.AddSingleton(identity).AddSingleton<IBroker>(engine.Broker).AddSingleton(metrics);
+        services.AddSingleton(identity).AddSingleton<IBroker>(engine.Broker).AddSingleton(engine.Access).AddSingleton(metrics);
         services.AddSingleton(engine.Collector);
         services.AddHttpApi(settings.Get<HttpApiOptions>());
     }
@@ -295,6 +309,7 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
         {
             await HandOverAsync(engine.Broker);
             await Task.WhenAll([.. web.Select(l => l.StopAsync(listeners.Token)), kafka.StopAsync(listeners.Token)]);
+            await engine.Access.Audit.StopAsync();
             await engine.StopAsync(limit.Token);
         }
     }

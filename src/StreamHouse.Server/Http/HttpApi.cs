@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Hosting;
@@ -16,12 +17,14 @@ using StreamHouse.Server.Http.Segments;
 using StreamHouse.Server.Http.Status;
 using StreamHouse.Server.Http.Topics;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Web;
 
 namespace StreamHouse.Server.Http;
 
 /// <summary>
 /// The HTTP API. Its host also registers an <see cref="StreamHouse.Contracts.IBroker"/>, <see cref="FrontEndMetrics"/>,
-/// <see cref="FetchMemory"/> and <see cref="ServerIdentity"/>.
+/// <see cref="AccessControl"/>, <see cref="FetchMemory"/> and <see cref="ServerIdentity"/>.
 /// </summary>
 internal static class HttpApi
 {
@@ -29,6 +32,7 @@ internal static class HttpApi
     public static IServiceCollection AddHttpApi(this IServiceCollection services, HttpApiOptions options)
     {
         services.TryAddSingleton(TimeProvider.System);
+        services.Configure<KestrelServerOptions>(static kestrel => kestrel.ConfigureEndpointDefaults(static listen => listen.UseLimits()));
         services.AddSingleton(options);
         services.TryAddSingleton<MetricsCollector>();
         services.AddSingleton<ReadinessProbe>();
@@ -60,16 +64,17 @@ internal static class HttpApi
     }
 
     /// <summary>Maps the API's routes and starts collecting metrics.</summary>
-    public static void MapHttpApi(this IEndpointRouteBuilder endpoints)
+    public static void MapHttpApi(this WebApplication endpoints)
     {
-        endpoints.ServiceProvider.GetRequiredService<MetricsCollector>();
-        HttpApiOptions options = endpoints.ServiceProvider.GetRequiredService<HttpApiOptions>();
+        endpoints.UseHttpGate();
+        endpoints.Services.GetRequiredService<MetricsCollector>();
+        HttpApiOptions options = endpoints.Services.GetRequiredService<HttpApiOptions>();
         RouteGroupBuilder root = endpoints.MapGroup("").AddEndpointFilterFactory(KnownParameters.Require)
             .WithMetadata(new BodyLimit(options.BodyBytesMax))
             .WithMetadata(ProblemFor(400), ProblemFor(500));
         root.MapHealth();
         RouteGroupBuilder api = root.MapGroup("/v1").AddEndpointFilter(TopicLookup.LearnTopicAsync)
-            .WithMetadata(ProblemFor(404), ProblemFor(429), ProblemFor(503));
+            .WithMetadata(ProblemFor(401), ProblemFor(403), ProblemFor(404), ProblemFor(429), ProblemFor(503));
         api.MapTopics();
         ProduceEndpoint.Map(api);
         ConsumeEndpoint.Map(api);
@@ -81,7 +86,7 @@ internal static class HttpApi
         api.MapSegments();
         api.MapStatus();
         endpoints.MapHome();
-        endpoints.MapOpenApi("/openapi/{documentName}.json");
+        endpoints.MapOpenApi("/openapi/{documentName}.json").NeedsLogin();
     }
 
     private static ProducesResponseTypeMetadata ProblemFor(int status) => new(status, typeof(Problem), [Problem.ContentType]);

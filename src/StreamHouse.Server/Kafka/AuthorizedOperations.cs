@@ -1,32 +1,26 @@
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
+
 namespace StreamHouse.Server.Kafka;
 
-/// <summary>
-/// The operations that a client may perform, as bits at the protocol's operation numbers. All clients may do everything, because there is no
-/// authorization. The default value means that the client did not request them.
-/// </summary>
+/// <summary>The operations that a client may perform, as bits at the protocol's operation numbers.</summary>
 internal static class AuthorizedOperations
 {
     /// <summary>The client did not request the operations.</summary>
     public const int NotAsked = int.MinValue;
 
-    private const int Read = 1 << 3;
-    private const int Write = 1 << 4;
-    private const int Create = 1 << 5;
-    private const int Delete = 1 << 6;
-    private const int Alter = 1 << 7;
-    private const int Describe = 1 << 8;
-    private const int ClusterAction = 1 << 9;
-    private const int DescribeConfigs = 1 << 10;
-    private const int AlterConfigs = 1 << 11;
-    private const int IdempotentWrite = 1 << 12;
+    private static readonly int OfGroups = Bits(AclOperation.Read, AclOperation.Delete);
+    private static readonly int OfTopics = OfGroups | Bits(AclOperation.Write, AclOperation.Create, AclOperation.Alter);
+    private static readonly int OfCluster = Bits(AclOperation.Create, AclOperation.Alter, AclOperation.ClusterAction, AclOperation.IdempotentWrite);
 
-    /// <summary>Operations on a topic.</summary>
-    public static int OnTopic(bool asked) => asked ? Read | Write | Create | Delete | Alter | Describe | DescribeConfigs | AlterConfigs : NotAsked;
+    public static int OnTopic(Caller caller, string topic, bool asked) => asked ? caller.Granted(ResourceType.Topic, topic) & OfTopics : NotAsked;
 
-    /// <summary>Operations on a group.</summary>
-    public static int OnGroup(bool asked) => asked ? Read | Delete | Describe | DescribeConfigs | AlterConfigs : NotAsked;
+    public static int OnGroup(Caller caller, string group, bool asked) => asked ? caller.Granted(ResourceType.Group, group) & OfGroups : NotAsked;
 
-    /// <summary>Operations on the cluster.</summary>
-    public static int OnCluster(bool asked) =>
-        asked ? Create | Alter | Describe | ClusterAction | DescribeConfigs | AlterConfigs | IdempotentWrite : NotAsked;
+    public static int OnCluster(Caller caller, bool asked) =>
+        !asked ? NotAsked : caller.May(Right.DescribeCluster) ? caller.Granted(ResourceType.Cluster, Acl.ClusterName) & OfCluster : 0;
+
+    // All three kinds of resources can be described and configured.
+    private static int Bits(params AclOperation[] own) =>
+        own.Concat([AclOperation.Describe, AclOperation.DescribeConfigs, AclOperation.AlterConfigs]).Sum(Operations.Bit);
 }

@@ -45,6 +45,13 @@ internal static class KafkaErrors
         BrokerErrorCode.FencedInstance => KafkaErrorCode.FencedInstanceId,
         BrokerErrorCode.GroupSubscribedToTopic => KafkaErrorCode.GroupSubscribedToTopic,
         BrokerErrorCode.InvalidTimestamp => KafkaErrorCode.InvalidTimestamp,
+        BrokerErrorCode.Unauthenticated => KafkaErrorCode.SaslAuthenticationFailed,
+        BrokerErrorCode.TopicNotAuthorized => KafkaErrorCode.TopicAuthorizationFailed,
+        BrokerErrorCode.GroupNotAuthorized => KafkaErrorCode.GroupAuthorizationFailed,
+        BrokerErrorCode.ClusterNotAuthorized => KafkaErrorCode.ClusterAuthorizationFailed,
+        BrokerErrorCode.QuotaExceeded => KafkaErrorCode.ThrottlingQuotaExceeded,
+        BrokerErrorCode.UnknownUser => KafkaErrorCode.ResourceNotFound,
+        BrokerErrorCode.UserAlreadyExists => KafkaErrorCode.DuplicateResource,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),
     };
 

@@ -10,6 +10,7 @@ using StreamHouse.Server.Kafka.Dispatch;
 using StreamHouse.Server.Kafka.Fetching;
 using StreamHouse.Server.Kafka.Groups;
 using StreamHouse.Server.Kafka.Listeners;
+using StreamHouse.Server.Kafka.Logins;
 using StreamHouse.Server.Kafka.Metadata;
 using StreamHouse.Server.Kafka.Offsets;
 using StreamHouse.Server.Kafka.Producers;
@@ -19,6 +20,7 @@ using StreamHouse.Server.Kafka.Security;
 using StreamHouse.Server.Kafka.Topics;
 using StreamHouse.Server.Kafka.Transactions;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Security;
 
 namespace StreamHouse.Server.Kafka;
 
@@ -28,8 +30,8 @@ internal static class KafkaFrontEnd
     /// <summary>Creates the listener. <see cref="KafkaListener.Start"/> binds it.</summary>
     /// <remarks>Without <paramref name="fetchMemory"/>, the listener must be the only front end of its broker.</remarks>
     public static KafkaListener Create(
-        IBroker broker, FrontEndMetrics metrics, BackgroundLoops loops, TimeProvider clock, KafkaOptions options, IReadOnlyList<KafkaEndpoint> endpoints,
-        ILoggerFactory logs, FetchMemory? fetchMemory = null)
+        IBroker broker, AccessControl access, FrontEndMetrics metrics, BackgroundLoops loops, TimeProvider clock, KafkaOptions options,
+        IReadOnlyList<KafkaEndpoint> endpoints, ILoggerFactory logs, FetchMemory? fetchMemory = null)
     {
         ILogger log = logs.CreateLogger("StreamHouse.Kafka");
         KafkaMetrics kafkaMetrics = new(metrics, clock);
@@ -47,13 +49,14 @@ internal static class KafkaFrontEnd
         AddGroups(handlers, broker, clock, directory, transactions);
         AddAdministration(handlers, broker, clock, options, directory);
         AddOperatorTools(handlers, broker, clock, options);
+        AddSecurity(handlers);
         RequestMemory memory = new(options.RequestsBytesMax, FrameAssembler.WholeBytesMax);
         KafkaServices services = new(options, handlers, broker.Buffers, memory, kafkaMetrics, clock, log)
         {
             WaitingMemory = new RequestMemory(options.RequestsBytesMax / 2, FrameAssembler.WholeBytesMax),
             AreFetchesWaiting = () => fetchMemory.IsContested,
         };
-        return new KafkaListener(endpoints, services, loops);
+        return new KafkaListener(endpoints, services, access, loops);
     }
 
     private static void AddGroups(
@@ -69,7 +72,7 @@ internal static class KafkaFrontEnd
         handlers.Add(new OffsetDeleteHandler(broker));
         handlers.Add(new DescribeGroupsHandler(broker.Groups));
         handlers.Add(new ListGroupsHandler(broker, directory));
-        handlers.Add(new DeleteGroupsHandler(broker.Groups, clock));
+        handlers.Add(new DeleteGroupsHandler(broker, clock));
     }
 
     private static void AddAdministration(
@@ -96,11 +99,18 @@ internal static class KafkaFrontEnd
         handlers.Add(new DescribeProducersHandler(broker));
         handlers.Add(new ListTransactionsHandler());
         handlers.Add(new DescribeTransactionsHandler());
+    }
+
+    private static void AddSecurity(KafkaHandlers handlers)
+    {
         handlers.Add(new SaslHandshakeHandler());
+        handlers.Add(ApiKey.SaslAuthenticate, new SaslAuthenticateApi());
         handlers.Add(new DescribeAclsHandler());
         handlers.Add(new CreateAclsHandler());
         handlers.Add(new DeleteAclsHandler());
         handlers.Add(new DescribeUserScramCredentialsHandler());
+        handlers.Add(new AlterUserScramCredentialsHandler());
         handlers.Add(new DescribeClientQuotasHandler());
+        handlers.Add(new AlterClientQuotasHandler());
     }
 }

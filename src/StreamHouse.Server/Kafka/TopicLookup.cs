@@ -1,5 +1,8 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Kafka;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka;
 
@@ -10,4 +13,9 @@ internal static class TopicLookup
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.UnknownTopic"/>.</exception>
     public static TopicDescription RequireTopic(this IBroker broker, string name) =>
         broker.Topics.Find(name) ?? throw new BrokerException(BrokerErrorCode.UnknownTopic, $"There is no topic '{name}'.");
+
+    /// <summary>Returns a topic, or the error for it. A caller without the right does not learn whether it exists.</summary>
+    public static (TopicDescription? Topic, KafkaErrorCode Error) Find(this IBroker broker, string name, Caller caller, Right right) =>
+        !caller.Check(right, name) ? (null, KafkaErrorCode.TopicAuthorizationFailed)
+        : broker.Topics.Find(name) is { } topic ? (topic, KafkaErrorCode.None) : (null, KafkaErrorCode.UnknownTopicOrPartition);
 }

@@ -45,6 +45,15 @@ internal sealed class ListenerTls
         }
     }
 
+    /// <summary>Whether clients without a certificate can connect, although the listener has an authority.</summary>
+    public bool IsCertificateOptional { get; init; }
+
+    /// <summary>Called with the address and the reason when a certificate is refused. Set it before the listener starts.</summary>
+    public Action<IPAddress, string>? OnRefused { get; set; }
+
+    /// <summary>Whether only clients with a certificate can connect.</summary>
+    public bool RequiresCertificate => _files.Authority.Length > 0 && !IsCertificateOptional;
+
     /// <summary>When the certificate in use expires, or an intermediate one of its chain if that is earlier.</summary>
     public DateTimeOffset Expiry
     {
@@ -93,7 +102,8 @@ internal sealed class ListenerTls
         {
             options.ClientCertificateRequired = true;
             options.CertificateChainPolicy = policy;
-            options.RemoteCertificateValidationCallback = (_, _, chain, errors) => Accepts(chain, errors, onRefused);
+            options.RemoteCertificateValidationCallback =
+                (_, certificate, chain, errors) => (certificate is null && IsCertificateOptional) || Accepts(chain, errors, onRefused);
 
             // A client that resumes a session does not send its chain again.
             options.AllowTlsResume = false;
@@ -116,6 +126,10 @@ internal sealed class ListenerTls
     /// <summary>Logs a refused connection, at most once a minute.</summary>
     public void LogRefusal(EndPoint? remote, string reason)
     {
+        if (reason != NoHandshake && remote is IPEndPoint client)
+        {
+            OnRefused?.Invoke(client.Address, reason);
+        }
         if (_refusals.TryEnter())
         {
             string role = _section == PeersSection ? "a server of this fleet" : $"a client of {_section}";

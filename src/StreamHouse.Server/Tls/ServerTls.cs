@@ -4,6 +4,7 @@ using System.Runtime.InteropServices;
 using StreamHouse.Rpc.Tls;
 using StreamHouse.Server.Configuration;
 using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Security;
 
 namespace StreamHouse.Server.Tls;
 
@@ -31,8 +32,12 @@ internal sealed class ServerTls : IDisposable
             log.CheckedAfterSignal();
         });
 
-        ListenerTls? Open(string section) =>
-            FilesOf(settings, section) is { IsEmpty: false } files ? new ListenerTls(section, files, clock, log) : null;
+        ListenerTls? Open(string section) => FilesOf(settings, section) is { IsEmpty: false } files
+            ? new ListenerTls(section, files, clock, log)
+            {
+                IsCertificateOptional = section != nameof(Peers) && settings.Get<SecurityOptions>().CertificatesOptional,
+            }
+            : null;
     }
 
     public ListenerTls? Kafka { get; }
@@ -52,6 +57,11 @@ internal sealed class ServerTls : IDisposable
             {
                 yield return $"{section}:TlsCertificatePath: a key or an authority is set for this listener, so it needs a certificate too.";
             }
+        }
+        if (settings.Get<SecurityOptions>().CertificateRules.Length > 0
+            && Array.TrueForAll([nameof(Kafka), nameof(Grpc), nameof(Http)], section => FilesOf(settings, section).Authority.Length == 0))
+        {
+            yield return "Security:CertificateRules: no listener asks clients for a certificate. Set TlsAuthorityPath too (docs/tls.md).";
         }
         TlsFiles peers = FilesOf(settings, nameof(Peers));
         if (peers is { Certificate.Length: > 0, Authority: "" })

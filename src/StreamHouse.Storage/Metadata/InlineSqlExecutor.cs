@@ -15,7 +15,10 @@ internal sealed class InlineSqlExecutor(SqlSession session) : ISqlExecutor
 
     public ValueTask DisposeAsync()
     {
-        session.Dispose();
+        lock (_gate)
+        {
+            session.Dispose();
+        }
         return ValueTask.CompletedTask;
     }
 

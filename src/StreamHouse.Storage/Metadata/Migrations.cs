@@ -12,7 +12,7 @@ internal static class Migrations
     private static readonly Func<SqlDialect, string[]>[] Steps =
     [
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
-        DeletedObjects, Merging, SessionFaults, Usage, References,
+        DeletedObjects, Merging, SessionFaults, Usage, References, Access,
     ];
 
     /// <summary>The schema version of this program.</summary>
@@ -267,5 +267,14 @@ internal static class Migrations
         "ALTER TABLE objects ADD COLUMN shared_until bigint",
         "CREATE INDEX objects_shared ON objects (shared_until) WHERE shared_until IS NOT NULL",
         "ALTER TABLE sessions ADD COLUMN reads_references integer NOT NULL DEFAULT 0",
+    ];
+
+    // Users, ACLs and quotas, see ADR 0020. Running servers of older versions do not send the fleet's secret.
+    private static string[] Access(SqlDialect d) =>
+    [
+        "CREATE TABLE access_rules (id text PRIMARY KEY, document text NOT NULL)",
+        "CREATE TABLE access_version (only_row integer PRIMARY KEY CHECK (only_row = 1), version bigint NOT NULL)",
+        "INSERT INTO access_version (only_row, version) VALUES (1, 0)",
+        "ALTER TABLE sessions ADD COLUMN sends_secret integer NOT NULL DEFAULT 0",
     ];
 }

@@ -5,6 +5,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Security;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Storage.Metadata.Postgres;
 using StreamHouse.Storage.Metadata.Sqlite;
@@ -15,7 +16,7 @@ namespace StreamHouse.Storage.Metadata;
 /// Stores a cluster's metadata in an SQL database. The transactions of each port have their own file (<c>TopicSql</c>, <c>LeaseSql</c>, …). The
 /// dialect covers the differences between databases; the executor owns connections and threads.
 /// </summary>
-public sealed class SqlMetadataStore : IMetadataStore, IAsyncDisposable
+public sealed class SqlMetadataStore : IMetadataStore, IAccessStore, IAsyncDisposable
 {
     private ISqlExecutor _sql;
 
@@ -158,6 +159,14 @@ public sealed class SqlMetadataStore : IMetadataStore, IAsyncDisposable
     /// <inheritdoc/>
     public Task ChangeSettingsAsync(IReadOnlyDictionary<string, string?> changes, CancellationToken ct) =>
         _sql.WriteAsync(s => SettingSql.Change(s, changes), ct);
+
+    /// <inheritdoc/>
+    public async Task<AccessDocuments?> ReadAccessAsync(long knownVersion, CancellationToken ct) =>
+        await _sql.QueryAsync(AccessSql.ReadVersion, ct) == knownVersion ? null : await _sql.ReadAsync(AccessSql.Read, ct);
+
+    /// <inheritdoc/>
+    public Task<bool> TryChangeAccessAsync(long knownVersion, IReadOnlyDictionary<string, string?> changes, CancellationToken ct) =>
+        _sql.WriteAsync(s => AccessSql.TryChange(s, knownVersion, changes), ct);
 
     /// <inheritdoc/>
     public Task AddUsageAsync(UsageReport report, CancellationToken ct) =>

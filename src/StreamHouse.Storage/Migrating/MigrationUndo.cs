@@ -66,6 +66,11 @@ public static class MigrationUndo
     private static Dictionary<string, string> ReadWritable(SqlSession session)
     {
         Dictionary<string, string> values = SettingSql.Read(session).ToDictionary(s => $"the setting {s.Key}", s => s.Value);
+
+        // Servers write the cluster's secret and its first administrator themselves, when they start.
+        IEnumerable<string> rules = AccessSql.Read(session).ById
+            .Where(r => r.Key != "secret" && !r.Value.Contains("\"isSuper\":true", StringComparison.Ordinal)).Select(r => r.Value);
+        values.Add("users, ACLs or quotas", string.Join('\n', rules.Order(StringComparer.Ordinal)));
         foreach (object?[] topic in session.Stream(
             """
             SELECT name, id, partitions, config, (SELECT CAST(sum(end_offset) AS bigint) FROM partition_leases l WHERE l.topic_id = t.id)

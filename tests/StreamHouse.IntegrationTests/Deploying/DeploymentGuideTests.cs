@@ -26,7 +26,8 @@ public sealed class DeploymentGuideTests(S3Gateway gateway)
         {
             await File.WriteAllTextAsync(Path.Combine(site.Folder, node), site.Fill(Read("systemd/streamhouse.env")
                 .Replace("=*", "=node-1.example.org", StringComparison.Ordinal).Replace("node-1", node, StringComparison.Ordinal)
-                .Replace("#AWS_", "AWS_", StringComparison.Ordinal)));
+                .Replace("#AWS_", "AWS_", StringComparison.Ordinal).Replace(
+                    "PASSWORD=''", "PASSWORD='MY-ADMIN-PASSWORD'", StringComparison.Ordinal)));
         }
 
         string output = await site.ShellAsync($$"""

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Net;
+using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using k8s;
@@ -59,9 +61,15 @@ public sealed partial class KubernetesTests(S3Gateway gateway)
 
         ServerProcess[] pods = await Task.WhenAll(StartAsync("agent-0", Agents.Spec.Template), StartAsync("api-x", Apis.Spec.Template));
 
-        await Site.StreamctlAsync(pods[1], "topic create orders");
-        await Site.StreamctlAsync(pods[1], "produce orders hello");
-        (await RunAsync("kcat", "-b", pods[1].Kafka, "-m", "60", "-C", "-t", "orders", "-c", "1")).Output.ShouldBe("hello\n");
+        const string Password = "MY-ADMIN-PASSWORD";
+        (await http.GetAsync(new Uri(pods[1].Http, "/metrics"))).StatusCode.ShouldBe(HttpStatusCode.Unauthorized);
+        http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"admin:{Password}")));
+        await Site.StreamctlAsync(pods[1], $"topic create orders --user admin --password {Password}");
+        await Site.StreamctlAsync(pods[1], $"produce orders hello --user admin --password {Password}");
+        ToolRun read = await RunAsync(
+            "kcat", "-b", pods[1].Kafka, "-m", "60", "-C", "-t", "orders", "-c", "1", "-X", "security.protocol=sasl_plaintext",
+            "-X", "sasl.mechanism=SCRAM-SHA-512", "-X", "sasl.username=admin", "-X", $"sasl.password={Password}");
+        read.Output.ShouldBe("hello\n");
         string metric = _all.OfType<V2HorizontalPodAutoscaler>().Select(a => a.Spec.Metrics.Single().Pods.Metric.Name).Distinct().Single();
         $"{Yaml(Read("kubernetes/monitoring/adapter-values.yaml"))["rules"]!["custom"]![0]!["seriesQuery"]}".ShouldStartWith(metric + "{");
         foreach (ServerProcess pod in pods)

@@ -11,6 +11,7 @@ using Microsoft.Extensions.DependencyInjection;
 using StreamHouse.Client;
 using StreamHouse.Client.Transport;
 using StreamHouse.Server.Grpc.Limits;
+using StreamHouse.Server.Security.Web;
 using StreamHouse.Tests.Http;
 using StreamHouse.Tests.Rpc;
 
@@ -68,6 +69,7 @@ public sealed class ConnectionErrorTests
             new MemoryBroker(), register: services => services.Configure<KestrelServerOptions>(kestrel => kestrel.ConfigureEndpointDefaults(listen =>
             {
                 listen.Protocols = HttpProtocols.Http2;
+                listen.UseLimits();
                 listen.Use(listen.ApplicationServices.GetRequiredService<ConnectionBuffers>().ServeAsync);
                 listen.UseHttps(certificate);
             })));

@@ -18,6 +18,7 @@ using StreamHouse.Tests.Groups;
 using StreamHouse.Tests.Http;
 using StreamHouse.Tests.Kafka.Handlers;
 using StreamHouse.Tests.Rpc;
+using StreamHouse.Tests.Security;
 
 namespace StreamHouse.Tests.Cluster;
 
@@ -69,7 +70,8 @@ public sealed class NewTopicTests : IAsyncLifetime
     {
         using BrokerMetrics metrics = new();
         await using KafkaListener listener = KafkaFrontEnd.Create(
-            _second.Broker, new FrontEndMetrics(metrics.Meter), new BackgroundLoops(metrics.BackgroundLoopFailed, TimeProvider.System, NullLogger.Instance),
+            _second.Broker, TestAccess.Open(),
+            new FrontEndMetrics(metrics.Meter), new BackgroundLoops(metrics.BackgroundLoopFailed, TimeProvider.System, NullLogger.Instance),
             TimeProvider.System, new KafkaOptions { AutoCreateTopics = true },
             [new KafkaEndpoint("internal", new IPEndPoint(IPAddress.Loopback, 0), null, null)], NullLoggerFactory.Instance);
         using KafkaTestClient client = new(listener.Start()[0].Endpoint);

@@ -11,6 +11,7 @@ using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Http;
 using StreamHouse.Server.Kafka;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Tests.Security;
 
 namespace StreamHouse.Tests.Http;
 
@@ -29,6 +30,7 @@ internal sealed class HttpTestServer : IAsyncDisposable
             {
                 services.AddSingleton(broker).AddSingleton(Metrics).AddSingleton(new FrontEndMetrics(Metrics.Meter)).AddSingleton(Identity);
                 services.AddSingleton(new FetchMemory(new KafkaOptions().FetchesBytesMax, TimeProvider.System)).AddHttpApi(options);
+                services.AddSingleton(TestAccess.Open());
                 register?.Invoke(services);
             },
             static app => app.MapHttpApi());

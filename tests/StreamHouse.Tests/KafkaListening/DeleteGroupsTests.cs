@@ -1,12 +1,17 @@
 using System.Net;
 using System.Reflection;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Connections;
 using StreamHouse.Server.Kafka.Dispatch;
 using StreamHouse.Server.Kafka.Groups;
+using StreamHouse.Tests.Security;
 
 namespace StreamHouse.Tests.KafkaListening;
 
@@ -18,9 +23,9 @@ public sealed class DeleteGroupsTests
     {
         IGroupCoordinator groups = DispatchProxy.Create<IGroupCoordinator, LateTimers>();
         IPEndPoint address = new(IPAddress.Loopback, 9092);
-        using KafkaClient client = new(ListenerRig.Loopback("internal"), address, address);
+        using KafkaClient client = new(ListenerRig.Loopback("internal"), address, address, TestAccess.Open());
 
-        DeleteGroupsResponse response = await new DeleteGroupsHandler(groups, TimeProvider.System).HandleAsync(
+        DeleteGroupsResponse response = await new DeleteGroupsHandler(new GroupsOnly(groups), TimeProvider.System).HandleAsync(
             new DeleteGroupsRequest { GroupsNames = ["gone", "expiring", "used"] }, new KafkaCall(client, 2, "test"));
 
         response.Results.Select(r => (r.GroupId, r.ErrorCode)).ShouldBe(
@@ -43,5 +48,22 @@ public sealed class DeleteGroupsTests
                 .. names.Select(g => g == "used" || (g == "expiring" && Asked.Count == 1) ? BrokerErrorCode.GroupNotEmpty : BrokerErrorCode.None),
             ]);
         }
+    }
+
+    private sealed class GroupsOnly(IGroupCoordinator groups) : IBroker
+    {
+        public IGroupCoordinator Groups => groups;
+
+        public ITopicCatalog Topics => throw new NotSupportedException();
+
+        public ITopicAdmin TopicAdmin => throw new NotSupportedException();
+
+        public IPartitions Partitions => throw new NotSupportedException();
+
+        public ICluster Cluster => throw new NotSupportedException();
+
+        public IServerInfo Server => throw new NotSupportedException();
+
+        public BufferPool Buffers => throw new NotSupportedException();
     }
 }

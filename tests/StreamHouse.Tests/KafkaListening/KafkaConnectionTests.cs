@@ -8,6 +8,7 @@ using StreamHouse.Server.Kafka.ApiVersions;
 using StreamHouse.Server.Kafka.Connections;
 using StreamHouse.Server.Kafka.Dispatch;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Tests.Security;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.KafkaListening;
@@ -26,7 +27,7 @@ public sealed class KafkaConnectionTests
             NullLogger.Instance);
         using SlowTransport transport = new();
         IPEndPoint address = new(IPAddress.Loopback, 9092);
-        using KafkaClient client = new(ListenerRig.Loopback("internal"), address, address);
+        using KafkaClient client = new(ListenerRig.Loopback("internal"), address, address, TestAccess.Open());
         KafkaConnection connection = new(transport, client, services);
         Task served = connection.RunAsync();
         await transport.Stalled.Task.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
@@ -55,7 +56,7 @@ public sealed class KafkaConnectionTests
         };
         using CrumbTransport transport = new(RawClient.Frame(new ApiVersionsRequest(), 0, 1));
         IPEndPoint address = new(IPAddress.Loopback, 9092);
-        using KafkaClient client = new(ListenerRig.Loopback("internal"), address, address);
+        using KafkaClient client = new(ListenerRig.Loopback("internal"), address, address, TestAccess.Open());
         KafkaConnection connection = new(transport, client, services);
         Task served = connection.RunAsync();
         await transport.Sending.Task.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);

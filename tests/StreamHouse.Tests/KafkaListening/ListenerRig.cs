@@ -13,6 +13,7 @@ using StreamHouse.Server.Kafka.Listeners;
 using StreamHouse.Server.Metrics;
 using StreamHouse.Server.Tls;
 using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Security;
 
 namespace StreamHouse.Tests.KafkaListening;
 
@@ -65,7 +66,8 @@ internal sealed class ListenerRig : IAsyncDisposable
             endpoints = [Loopback("internal")];
         }
         KafkaListener listener = KafkaFrontEnd.Create(
-            engine.Broker, new FrontEndMetrics(metrics.Meter), new BackgroundLoops(metrics.BackgroundLoopFailed, TimeProvider.System, NullLogger.Instance),
+            engine.Broker, TestAccess.Open(),
+            new FrontEndMetrics(metrics.Meter), new BackgroundLoops(metrics.BackgroundLoopFailed, TimeProvider.System, NullLogger.Instance),
             TimeProvider.System, options ?? new KafkaOptions(), endpoints, logs);
         return new ListenerRig(engine, metrics, listener, listener.Start());
     }

@@ -17,9 +17,13 @@ internal sealed class RawClient : IDisposable
 
     public Socket Socket => _tcp.Client;
 
-    public static async Task<RawClient> ConnectAsync(IPEndPoint server, Func<Stream, Task<Stream>>? secure = null)
+    public static async Task<RawClient> ConnectAsync(IPEndPoint server, Func<Stream, Task<Stream>>? secure = null, IPAddress? from = null)
     {
         RawClient client = new();
+        if (from is not null)
+        {
+            client.Socket.Bind(new IPEndPoint(from.MapToIPv6(), 0));
+        }
         await client._tcp.ConnectAsync(server);
         Stream plain = client._tcp.GetStream();
         client._stream = secure is null ? plain : await secure(plain);

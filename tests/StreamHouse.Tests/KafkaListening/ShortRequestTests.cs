@@ -15,6 +15,7 @@ using StreamHouse.Server.Kafka.Metadata;
 using StreamHouse.Server.Kafka.Producing;
 using StreamHouse.Server.Metrics;
 using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Security;
 
 namespace StreamHouse.Tests.KafkaListening;
 
@@ -52,7 +53,7 @@ public sealed class ShortRequestTests : IAsyncLifetime
             metrics, kafkaMetrics, TimeProvider.System, options));
         _handlers.Add(new HeartbeatHandler(_engine.Broker.Groups));
         IPEndPoint address = new(IPAddress.Loopback, 9092);
-        _client = new KafkaClient(ListenerRig.Loopback("internal"), address, address);
+        _client = new KafkaClient(ListenerRig.Loopback("internal"), address, address, TestAccess.Open());
     }
 
     public async ValueTask DisposeAsync()

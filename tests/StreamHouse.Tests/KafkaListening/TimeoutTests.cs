@@ -2,7 +2,6 @@ using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts.Buffers;
-using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka;
@@ -10,6 +9,7 @@ using StreamHouse.Server.Kafka.Connections;
 using StreamHouse.Server.Kafka.Dispatch;
 using StreamHouse.Server.Kafka.Listeners;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Tests.Security;
 
 namespace StreamHouse.Tests.KafkaListening;
 
@@ -27,7 +27,7 @@ public sealed class TimeoutTests
         KafkaServices services = new(
             options, handlers, new BufferPool(1 << 20), new RequestMemory(1 << 20), kafkaMetrics, TimeProvider.System, NullLogger.Instance);
         await using KafkaListener listener = new(
-            [ListenerRig.Loopback("internal")], services, new BackgroundLoops(metrics.BackgroundLoopFailed, TimeProvider.System, NullLogger.Instance));
+            [ListenerRig.Loopback("internal")], services, TestAccess.Open(), TestAccess.Loops());
         IPEndPoint endpoint = listener.Start()[0].Endpoint;
         using RawClient first = await RawClient.ConnectAsync(endpoint);
         await first.SendAsync(new HeartbeatRequest(), 4, 1);
@@ -51,6 +51,8 @@ public sealed class TimeoutTests
         public int Checks => Volatile.Read(ref _checks);
 
         public override PendingReply Begin(in RequestFrame frame) => new FaultyReply(this) { RequestBytes = frame.Bytes.Length };
+
+        public override PendingReply Refuse(in RequestFrame frame, KafkaErrorCode error, string message) => throw new NotSupportedException();
 
         private sealed class FaultyReply(FaultyApi api) : PendingReply
         {

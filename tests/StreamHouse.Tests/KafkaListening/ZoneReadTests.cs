@@ -13,6 +13,7 @@ using StreamHouse.Server.Kafka.Listeners;
 using StreamHouse.Server.Metrics;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
+using StreamHouse.Tests.Security;
 using FetchRequest = StreamHouse.Kafka.Messages.FetchRequest;
 
 namespace StreamHouse.Tests.KafkaListening;
@@ -170,7 +171,8 @@ public sealed class ZoneReadTests : IAsyncLifetime
     {
         ClusterProcess process = await _rig.AddAsync(agent, joins: false, zone: zone);
         KafkaListener listener = KafkaFrontEnd.Create(
-            process.Broker, new FrontEndMetrics(_metrics.Meter), new BackgroundLoops(_metrics.BackgroundLoopFailed, TimeProvider.System, NullLogger.Instance),
+            process.Broker, TestAccess.Open(),
+            new FrontEndMetrics(_metrics.Meter), new BackgroundLoops(_metrics.BackgroundLoopFailed, TimeProvider.System, NullLogger.Instance),
             TimeProvider.System, new KafkaOptions { NodeId = process.Broker.NodeId!.Value }, [ListenerRig.Loopback("internal")], NullLoggerFactory.Instance);
         IPEndPoint endpoint = listener.Start()[0].Endpoint;
         _servers.Add((process, listener, endpoint));

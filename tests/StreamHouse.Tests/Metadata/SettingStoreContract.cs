@@ -1,5 +1,6 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Security;
 
 namespace StreamHouse.Tests.Metadata;
 
@@ -17,6 +18,32 @@ public abstract class SettingStoreContract : MetadataStoreContract
 
         (await Store.ReadChangesAsync(before, Ct)).Settings.ShouldBe(new Dictionary<string, string> { ["a"] = "3" });
         (await Store.ReadSettingsAsync(Ct)).ShouldBe(new Dictionary<string, string> { ["a"] = "3" });
+    }
+
+    [Fact]
+    public async Task Access_rules_change_only_from_the_version_that_the_writer_knows()
+    {
+        var rules = (IAccessStore)Store;
+        (await rules.ReadAccessAsync(0, Ct)).ShouldBeNull();
+
+        (await rules.TryChangeAccessAsync(0, new Dictionary<string, string?> { ["a"] = "1", ["b"] = "2" }, Ct)).ShouldBeTrue();
+        (await rules.TryChangeAccessAsync(0, new Dictionary<string, string?> { ["c"] = "late" }, Ct)).ShouldBeFalse();
+        (await rules.TryChangeAccessAsync(1, new Dictionary<string, string?> { ["a"] = "3", ["b"] = null }, Ct)).ShouldBeTrue();
+        (await rules.TryChangeAccessAsync(2, new Dictionary<string, string?> { ["missing"] = null }, Ct)).ShouldBeTrue();
+
+        AccessDocuments stored = (await rules.ReadAccessAsync(0, Ct)).ShouldNotBeNull();
+        stored.Version.ShouldBe(3);
+        stored.ById.ShouldBe(new Dictionary<string, string> { ["a"] = "3" });
+        (await rules.ReadAccessAsync(3, Ct)).ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task A_session_tells_whether_it_sends_the_secret_of_the_fleet()
+    {
+        await Store.RegisterSessionAsync(Process(1, "new", "bucket"), Ttl, Ct);
+        await Store.RegisterSessionAsync(Process(2, "old", "bucket") with { SendsSecret = false }, Ttl, Ct);
+
+        (await Store.ListNodesAsync(Ct)).Select(n => n.Session.SendsSecret).ShouldBe([true, false]);
     }
 
     [Fact]

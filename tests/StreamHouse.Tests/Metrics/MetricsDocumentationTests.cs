@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Server.Kafka;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Security;
 using StreamHouse.Server.Tls;
 using StreamHouse.Tests.Server;
 
@@ -23,6 +24,7 @@ public sealed class MetricsDocumentationTests
         }
         metrics.ObserveGroups(_ => 1);
         _ = new KafkaMetrics(new FrontEndMetrics(metrics.Meter), TimeProvider.System);
+        _ = new SecurityMetrics(metrics.Meter);
         ServerTls.ObserveExpiry(metrics.Meter, []);
         using MetricsCollector collector = new(metrics);
         IEnumerable<string> rows = collector.Collect().Where(f => !f.Name.StartsWith("streamhouse_dotnet_", StringComparison.Ordinal))

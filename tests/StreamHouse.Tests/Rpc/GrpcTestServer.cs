@@ -14,6 +14,7 @@ using StreamHouse.Server.Grpc.Producing;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Kafka;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Tests.Security;
 
 namespace StreamHouse.Tests.Rpc;
 
@@ -46,6 +47,7 @@ internal sealed class GrpcTestServer : IAsyncDisposable
             services.AddSingleton(broker).AddSingleton(new FrontEndMetrics(new BrokerMetrics().Meter)).AddSingleton(new ServerIdentity("data"))
             .AddSingleton(new ProduceOptions()).AddSingleton(new ConsumeOptions()).AddGrpcApi(options ?? new GrpcOptions());
             services.AddSingleton(new FetchMemory(new KafkaOptions().FetchesBytesMax, TimeProvider.System));
+            services.AddSingleton(TestAccess.Open());
             register?.Invoke(services);
         },
         app =>

@@ -11,4 +11,5 @@ public static partial class PeerService
     internal static Method<ListProducersRequest, ListProducersResponse> ListProducers => __Method_ListProducers;
     internal static Method<DeleteRecordsRequest, DeleteRecordsResponse> DeleteRecords => __Method_DeleteRecords;
     internal static Method<RefreshTopicsRequest, RefreshTopicsResponse> RefreshTopics => __Method_RefreshTopics;
+    internal static Method<AppendAuditRequest, AppendAuditResponse> AppendAudit => __Method_AppendAudit;
 }

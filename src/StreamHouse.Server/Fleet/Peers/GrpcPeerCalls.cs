@@ -30,6 +30,9 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
     private readonly ConcurrentDictionary<Guid, Peer> _peers = new();
     private readonly ByteString _sender = ByteString.CopyFrom(Guid.NewGuid().ToByteArray(bigEndian: true));
 
+    /// <summary>Proves to the other servers that this one belongs to the fleet. See <see cref="PeerSecret"/>.</summary>
+    public string Secret { get; init; } = "";
+
     /// <summary>How long an unused connection stays open. Its stream of appends ends after the first half of this time.</summary>
     public TimeSpan IdleMax { get; init; } = TimeSpan.FromMinutes(1);
 
@@ -62,6 +65,10 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
             return null;
         }
     }
+
+    /// <summary>Sends audit events to the agent that leads their topic.</summary>
+    public Task AppendAuditAsync(ClusterNode leader, ReadOnlyMemory<byte> batch, CancellationToken ct) =>
+        AskAsync(leader, c => c.AppendAuditAsync(new AppendAuditRequest { Batch = UnsafeByteOperations.UnsafeWrap(batch) }, OptionsOf(ct)));
 
     public async Task RefreshTopicsAsync(ClusterNode server)
     {
@@ -146,7 +153,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
     private Peer? Find(ClusterNode node) =>
         _peers.TryGetValue(node.Incarnation, out Peer? known) ? known
         : node.Session.Endpoints.TryGetValue(tls is null ? BoundListener.Grpc : BoundListener.Peers, out string? address)
-            ? _peers.GetOrAdd(node.Incarnation, _ => new Peer(address, tls, log, _sender, IdleMax / 2))
+            ? _peers.GetOrAdd(node.Incarnation, _ => new Peer(address, tls, Secret, log, _sender, IdleMax / 2))
         : null;
 
     /// <summary>The connections to one server.</summary>
@@ -158,10 +165,10 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
         private readonly ByteString _sender;
         private readonly TimeSpan _idleMax;
 
-        public Peer(string address, PeerTls? tls, ILogger log, ByteString sender, TimeSpan idleMax)
+        public Peer(string address, PeerTls? tls, string secret, ILogger log, ByteString sender, TimeSpan idleMax)
         {
             (_sender, _idleMax) = (sender, idleMax);
-            _channels = [.. Enumerable.Range(0, ConnectionsPerServer).Select(_ => Connect(address, tls, log, idleMax))];
+            _channels = [.. Enumerable.Range(0, ConnectionsPerServer).Select(_ => Connect(address, tls, secret, log, idleMax))];
             // Create them now, because a closed channel would throw in the middle of an append.
             _invokers = Array.ConvertAll(_channels, static c => c.CreateCallInvoker());
             Client = new Rpc.Peer.V1.PeerService.PeerServiceClient(_channels[0]);
@@ -185,7 +192,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
         public void Dispose() => Array.ForEach(_channels, static c => c.Dispose());
 
         // The callback encrypts the connection, so HTTP must not do it again.
-        private static GrpcChannel Connect(string address, PeerTls? tls, ILogger log, TimeSpan idleMax) => GrpcChannel.ForAddress(
+        private static GrpcChannel Connect(string address, PeerTls? tls, string secret, ILogger log, TimeSpan idleMax) => GrpcChannel.ForAddress(
             address.Replace("https:", "http:", StringComparison.Ordinal), new GrpcChannelOptions
         {
             HttpClient = new HttpClient(new PeerRefusals(log, new GatheringHandler(Rpc.Peer.V1.PeerService.Append, new SocketsHttpHandler
@@ -202,7 +209,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
                 KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
                 KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             })))
-            { Timeout = Timeout.InfiniteTimeSpan },
+            { Timeout = Timeout.InfiniteTimeSpan, DefaultRequestHeaders = { { PeerSecret.Header, secret } } },
             DisposeHttpClient = true,
             MaxReceiveMessageSize = null,
         });

@@ -8,6 +8,7 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Rpc.Peer.V1;
 using StreamHouse.Rpc.Wire;
 using StreamHouse.Server.Grpc;
+using StreamHouse.Server.Security.Audit;
 
 namespace StreamHouse.Server.Fleet.Peers;
 
@@ -44,6 +45,7 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
         context.AddUnaryMethod(
             Rpc.Peer.V1.PeerService.DeleteRecords, [], static (service, request, call) => service.DeleteRecordsAsync(request, call));
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.RefreshTopics, [], static (service, _, _) => service.RefreshTopicsAsync());
+        context.AddUnaryMethod(Rpc.Peer.V1.PeerService.AppendAudit, [], static (_, request, call) => AppendAuditAsync(request, call));
     }
 
     private async Task AppendAsync(
@@ -118,6 +120,13 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
             Answer = await (GroupCallCodec.Run(request.Kind, request.Call, broker.Groups, end.Token)
                 ?? throw new BrokerException(BrokerErrorCode.InvalidRequest, $"The coordinator does not know {request.Kind}. Upgrade that server.")),
         };
+    }
+
+    private static async Task<AppendAuditResponse> AppendAuditAsync(AppendAuditRequest request, ServerCallContext context)
+    {
+        AuditTopic audit = context.GetHttpContext().RequestServices.GetRequiredService<AuditTopic>();
+        await audit.AppendAsync(request.Batch.Memory, context.CancellationToken);
+        return new AppendAuditResponse();
     }
 
     private async Task<RefreshTopicsResponse> RefreshTopicsAsync()

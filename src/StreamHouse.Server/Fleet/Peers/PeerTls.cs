@@ -1,7 +1,10 @@
 using System.Net;
 using System.Security.Authentication;
+using Grpc.Core;
 using StreamHouse.Rpc.Tls;
+using StreamHouse.Server.Grpc.Security;
 using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Security.Web;
 using StreamHouse.Server.Tls;
 
 namespace StreamHouse.Server.Fleet.Peers;
@@ -20,11 +23,10 @@ internal sealed class PeerTls(ListenerTls tls, ILogger log)
         tls.LogRefusal(
             new IPEndPoint(context.Connection.RemoteIpAddress ?? IPAddress.None, context.Connection.RemotePort),
             "it uses the gRPC port, without a certificate");
-        context.Response.ContentType = "application/grpc";
-        context.Response.Headers["grpc-status"] = "16";
-        context.Response.Headers["grpc-message"] = "This server accepts other servers only with a certificate. Set Peers:TlsCertificatePath on both.";
+        GrpcGate.Refuse(
+            context, StatusCode.Unauthenticated, "This server accepts other servers only with a certificate. Set Peers:TlsCertificatePath on both.");
         return Task.CompletedTask;
-    });
+    }).WithMetadata(new WithoutLogin());
 
     /// <summary>Connects to another server. For <see cref="SocketsHttpHandler.ConnectCallback"/>.</summary>
     /// <exception cref="IOException">The server does not belong to the fleet, or does not respond.</exception>

@@ -6,7 +6,11 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Grpc.Errors;
+using StreamHouse.Server.Grpc.Security;
 using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
+using StreamHouse.Server.Security.Web;
 
 namespace StreamHouse.Server.Grpc.Admin;
 
@@ -43,21 +47,21 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
         await broker.ReadTopicsAsync();
         return new CreateTopicResponse
         {
-            Topic = AdminMessages.Of(request.ValidateOnly
+            Topic = Describe(context, request.ValidateOnly
                 ? broker.TopicAdmin.CheckNew(request.Name, partitions, durability, config)
-                : await broker.TopicAdmin.CreateAsync(request.Name, partitions, durability, config, context.CancellationToken)),
+                : await Changes(context).CreateTopicAsync(request.Name, partitions, durability, config, context.CancellationToken)),
         };
     }
 
     public override async Task<GetTopicResponse> GetTopic(GetTopicRequest request, ServerCallContext context)
     {
         TopicDescription topic = await broker.RequireAsync(request.Topic, request.TopicId);
-        GetTopicResponse response = new() { Topic = AdminMessages.Of(topic) };
-        foreach ((string name, string value) in topic.Config.Effective())
+        GetTopicResponse response = new() { Topic = Describe(context, topic) };
+        if (context.Caller().May(Right.DescribeTopicSettings, topic.Name))
         {
-            response.EffectiveConfigs.Add(name, value);
+            response.EffectiveConfigs.Add(topic.Config.Effective().ToDictionary());
+            response.UnusedConfigs.AddRange(TopicSettings.UnusedIn(topic.Config));
         }
-        response.UnusedConfigs.AddRange(TopicSettings.UnusedIn(topic.Config));
         IClusterView? cluster = await broker.Cluster.ReadAsync();
         string self = broker.Server.Incarnation.ToString("D");
         foreach (PartitionStatus partition in await broker.Partitions.ReadAsync(topic.Id, context.CancellationToken, needsOffsets: false))
@@ -75,10 +79,11 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
         int size = PageSize(request.PageSize);
         List<TopicDescription> page = [.. broker.Topics.List()
             .Where(t => t.Name.StartsWith(request.Prefix, StringComparison.Ordinal) && string.CompareOrdinal(t.Name, request.PageToken) > 0)
+            .Where(t => context.Caller().May(Right.DescribeTopic, t.Name))
             .OrderBy(t => t.Name, StringComparer.Ordinal)
             .Take(size + 1)];
         ListTopicsResponse response = new();
-        response.Topics.AddRange(page.Take(size).Select(AdminMessages.Of));
+        response.Topics.AddRange(page.Take(size).Select(topic => Describe(context, topic)));
         if (page.Count > size)
         {
             response.NextPageToken = page[size - 1].Name;
@@ -98,23 +103,14 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
             .. request.ResetConfigs.Select(static name => new TopicConfigChange(name, TopicConfigOperation.Reset)),
             .. request.SetConfigs.Select(static c => new TopicConfigChange(c.Key, TopicConfigOperation.Set, c.Value)),
         ];
-        topic.Config.Apply(changes);
-        // Add partitions first: if the broker refuses that, the settings stay unchanged too.
-        // Clients repeat this call if the response was lost. By then the topic may have the partitions.
-        if (request.Partitions != 0 && request.Partitions != topic.Partitions)
-        {
-            topic = await broker.TopicAdmin.AddPartitionsAsync(topic.Id, request.Partitions, context.CancellationToken);
-        }
-        if (changes.Length > 0)
-        {
-            topic = await broker.TopicAdmin.ChangeConfigAsync(topic.Id, changes, context.CancellationToken);
-        }
-        return new AlterTopicResponse { Topic = AdminMessages.Of(topic) };
+        topic = await Changes(context).AlterTopicAsync(
+            topic, request.Partitions == 0 ? null : request.Partitions, changes, context.CancellationToken);
+        return new AlterTopicResponse { Topic = Describe(context, topic) };
     }
 
     public override async Task<DeleteTopicResponse> DeleteTopic(DeleteTopicRequest request, ServerCallContext context)
     {
-        await broker.TopicAdmin.DeleteAsync((await broker.RequireAsync(request.Topic)).Id, context.CancellationToken);
+        await Changes(context).DeleteTopicAsync(await broker.RequireAsync(request.Topic), context.CancellationToken);
         return new DeleteTopicResponse();
     }
 
@@ -123,7 +119,7 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
         TopicDescription topic = await broker.RequireAsync(request.Topic);
         // Start all partitions before waiting: records that are not yet in objects are uploaded first, and one upload can serve all partitions.
         Task<long>[] deletions = [.. request.Partitions.Select(
-            partition => broker.Partitions.DeleteRecordsAsync(new TopicPartition(topic.Id, partition.Partition_), partition.BeforeOffset, context.CancellationToken))];
+            partition => Changes(context).DeleteRecordsAsync(topic, partition.Partition_, partition.BeforeOffset, context.CancellationToken))];
         DeleteRecordsResponse response = new();
         for (int i = 0; i < deletions.Length; i++)
         {
@@ -145,13 +141,13 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
         _offsets.ListOffsetsAsync(request, context.CancellationToken);
 
     public override Task<CommitGroupOffsetsResponse> CommitGroupOffsets(CommitGroupOffsetsRequest request, ServerCallContext context) =>
-        _offsets.CommitAsync(request, context.CancellationToken);
+        _offsets.CommitAsync(request, context.Caller(), context.CancellationToken);
 
     public override Task<FetchGroupOffsetsResponse> FetchGroupOffsets(FetchGroupOffsetsRequest request, ServerCallContext context) =>
-        _offsets.FetchAsync(request, context.CancellationToken);
+        _offsets.FetchAsync(request, context.Caller(), context.CancellationToken);
 
     public override Task<ListGroupsResponse> ListGroups(ListGroupsRequest request, ServerCallContext context) =>
-        _offsets.ListGroupsAsync(context.CancellationToken);
+        _offsets.ListGroupsAsync(context.Caller(), context.CancellationToken);
 
     public override Task<ListSegmentsResponse> ListSegments(ListSegmentsRequest request, ServerCallContext context) =>
         _segments.ListSegmentsAsync(request, context.CancellationToken);
@@ -160,8 +156,13 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
         _segments.ReadObjectAsync(request, context.CancellationToken);
 
     public override Task<GetStatusResponse> GetStatus(GetStatusRequest request, ServerCallContext context) =>
-        _status.GetStatusAsync(request, context.CancellationToken);
+        _status.GetStatusAsync(request, context.Caller(), context.CancellationToken);
 
     public override Task<GetCostResponse> GetCost(GetCostRequest request, ServerCallContext context) =>
         _cost.GetCostAsync(request, context.CancellationToken);
+
+    private static Topic Describe(ServerCallContext context, TopicDescription topic) =>
+        AdminMessages.Of(context.Caller().May(Right.DescribeTopicSettings, topic.Name) ? topic : topic with { Config = TopicConfig.Default });
+
+    private CheckedBroker Changes(ServerCallContext context) => new(broker, context.Caller());
 }

@@ -7,6 +7,8 @@ using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Grpc.Consuming;
 using StreamHouse.Server.Grpc.Errors;
 using StreamHouse.Server.Grpc.Groups;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
 using GroupOffset = StreamHouse.Rpc.V1.GroupOffset;
 using Stored = StreamHouse.Contracts.Groups.GroupOffset;
 
@@ -55,7 +57,7 @@ internal sealed class OffsetService(IBroker broker)
         }
     }
 
-    public async Task<CommitGroupOffsetsResponse> CommitAsync(CommitGroupOffsetsRequest request, CancellationToken ct)
+    public async Task<CommitGroupOffsetsResponse> CommitAsync(CommitGroupOffsetsRequest request, Caller caller, CancellationToken ct)
     {
         ThrowIfEmpty(request.Group);
         await broker.LearnAsync(request.Offsets.Select(o => o.Topic));
@@ -70,7 +72,8 @@ internal sealed class OffsetService(IBroker broker)
             }
             offsets.Add(OffsetCommits.Read(offset, topic.Id));
         }
-        IReadOnlyList<BrokerErrorCode> outcomes = await broker.Groups.CommitOffsetsAsync(request.Group, member: null, offsets, ct);
+        IReadOnlyList<BrokerErrorCode> outcomes = await new CheckedBroker(broker, caller).CommitOffsetsAsync(
+            request.Group, member: null, offsets, ct);
         for (int i = 0; i < outcomes.Count; i++)
         {
             if (outcomes[i] != BrokerErrorCode.None)
@@ -90,7 +93,7 @@ internal sealed class OffsetService(IBroker broker)
         return new CommitGroupOffsetsResponse();
     }
 
-    public async Task<FetchGroupOffsetsResponse> FetchAsync(FetchGroupOffsetsRequest request, CancellationToken ct)
+    public async Task<FetchGroupOffsetsResponse> FetchAsync(FetchGroupOffsetsRequest request, Caller caller, CancellationToken ct)
     {
         ThrowIfEmpty(request.Group);
         FetchGroupOffsetsResponse response = new();
@@ -104,7 +107,7 @@ internal sealed class OffsetService(IBroker broker)
         foreach (Stored offset in await broker.Groups.FetchOffsetsAsync(request.Group, null, ct))
         {
             bool asked = (only is null || only == offset.Partition.Topic) && (all || missing.Remove(offset.Partition.Partition));
-            if (asked && broker.Topics.Find(offset.Partition.Topic) is { } topic)
+            if (asked && broker.Topics.Find(offset.Partition.Topic) is { } topic && caller.May(Right.DescribeTopic, topic.Name))
             {
                 response.Offsets.Add(new GroupOffset
                 {
@@ -122,10 +125,11 @@ internal sealed class OffsetService(IBroker broker)
         return response;
     }
 
-    public async Task<ListGroupsResponse> ListGroupsAsync(CancellationToken ct)
+    public async Task<ListGroupsResponse> ListGroupsAsync(Caller caller, CancellationToken ct)
     {
         ListGroupsResponse response = new();
-        response.Groups.AddRange((await broker.Groups.ListAsync(GroupFilter.All, ct)).Select(g => g.Group));
+        response.Groups.AddRange(
+            (await broker.Groups.ListAsync(GroupFilter.All, ct)).Select(g => g.Group).Where(g => caller.May(Right.ListGroup, g)));
         return response;
     }
 

@@ -3,6 +3,8 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Grpc.Admin;
 
@@ -12,8 +14,14 @@ internal sealed class StatusService(IBroker broker, ServerIdentity identity, Tim
     /// <summary>How long the metadata store and the object store may take to respond. After that the server counts as not ready.</summary>
     private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(2);
 
-    public async Task<GetStatusResponse> GetStatusAsync(GetStatusRequest request, CancellationToken ct)
+    public async Task<GetStatusResponse> GetStatusAsync(GetStatusRequest request, Caller caller, CancellationToken ct)
     {
+        if (!caller.May(Right.DescribeCluster))
+        {
+            GetStatusResponse health = new();
+            await AddStoredAsync(health, withUsage: false, ct);
+            return new GetStatusResponse { Zone = broker.Server.Zones.Zone, IsUnavailable = health.IsUnavailable };
+        }
         BrokerStatus status = broker.Server.Status;
         DriveInfo? disk = identity.DataFolder is { } folder ? new DriveInfo(folder) : null;
         GetStatusResponse response = new()

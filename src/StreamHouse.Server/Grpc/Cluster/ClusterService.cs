@@ -1,8 +1,11 @@
 using Grpc.Core;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Contracts.Topics;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Server.Grpc.Security;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
+using StreamHouse.Server.Security.Web;
 using ClusterEvent = StreamHouse.Contracts.Cluster.ClusterEvent;
 
 namespace StreamHouse.Server.Grpc.Cluster;
@@ -13,6 +16,11 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
     public override async Task<DescribeClusterResponse> Describe(DescribeClusterRequest request, ServerCallContext context)
     {
         ClusterReport report = await broker.Cluster.Admin.DescribeAsync(context.CancellationToken);
+        if (request.AddressesOnly)
+        {
+            IEnumerable<Agent> agents = report.Agents.Select(a => ClusterMessages.Of(a, withPartitions: false));
+            return new DescribeClusterResponse { Agents = { agents.Select(a => new Agent { State = a.State, Addresses = { a.Addresses } }) } };
+        }
         DescribeClusterResponse response = new() { Partitions = report.Partitions };
         response.Agents.AddRange(request.AgentId.Length > 0
             ? [ClusterMessages.Of(report.Require(request.AgentId), withPartitions: true)]
@@ -42,6 +50,7 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
             bool isFirst = true;
             await foreach (IReadOnlyList<ClusterEvent> events in broker.Cluster.Admin.WatchAsync(ending.Token))
             {
+                context.Caller().DemandStill(Right.DescribeCluster);
                 if (isFirst || events.Count > 0)
                 {
                     await responseStream.WriteAsync(new WatchClusterResponse { Events = { events.Select(ClusterMessages.Of) } }, ending.Token);
@@ -57,22 +66,22 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
 
     public override async Task<DrainAgentResponse> DrainAgent(DrainAgentRequest request, ServerCallContext context)
     {
-        await broker.Cluster.Admin.SetDrainingAsync(request.AgentId, !request.Undo, context.CancellationToken);
+        await Changes(context).SetDrainingAsync(request.AgentId, !request.Undo, context.CancellationToken);
         return new DrainAgentResponse();
     }
 
     public override async Task<MovePartitionResponse> MovePartition(MovePartitionRequest request, ServerCallContext context)
     {
         PartitionName name = request.Partition ?? throw new BrokerException(BrokerErrorCode.InvalidRequest, "The request names no partition.");
-        TopicPartition partition = new((await broker.RequireAsync(name.Topic)).Id, name.Partition);
-        await broker.Cluster.Admin.MoveAsync(partition, NullIfEmpty(request.AgentId), context.CancellationToken);
+        await Changes(context).MoveAsync(
+            await broker.RequireAsync(name.Topic), name.Partition, NullIfEmpty(request.AgentId), context.CancellationToken);
         return new MovePartitionResponse();
     }
 
     public override async Task<RebalanceResponse> Rebalance(RebalanceRequest request, ServerCallContext context)
     {
         RebalanceResponse response = new();
-        response.Moves.AddRange((await broker.Cluster.Admin.RebalanceAsync(request.DryRun, context.CancellationToken)).Select(
+        response.Moves.AddRange((await Changes(context).RebalanceAsync(request.DryRun, context.CancellationToken)).Select(
             m => new RebalanceResponse.Types.Move { Partition = ClusterMessages.Of(m.Partition), FromAgent = m.From ?? "", ToAgent = m.To ?? "" }));
         return response;
     }
@@ -94,7 +103,7 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
 
     public override async Task<ChangeSettingsResponse> ChangeSettings(ChangeSettingsRequest request, ServerCallContext context)
     {
-        await broker.Cluster.ChangeSettingsAsync(
+        await Changes(context).ChangeSettingsAsync(
             [
                 .. request.Unset.Select(name => KeyValuePair.Create(name, (string?)null)),
                 .. request.Set.Select(s => KeyValuePair.Create(s.Key, (string?)s.Value)),
@@ -104,4 +113,6 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
     }
 
     private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
+
+    private CheckedBroker Changes(ServerCallContext context) => new(broker, context.Caller());
 }

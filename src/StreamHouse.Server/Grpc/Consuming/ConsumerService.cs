@@ -8,7 +8,11 @@ using StreamHouse.Rpc.V1;
 using StreamHouse.Rpc.Wire;
 using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Grpc.Errors;
+using StreamHouse.Server.Grpc.Security;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Security.Limits;
+using StreamHouse.Server.Security.Rights;
+using StreamHouse.Server.Security.Web;
 using FetchRequest = StreamHouse.Rpc.V1.FetchRequest;
 
 namespace StreamHouse.Server.Grpc.Consuming;
@@ -40,7 +44,7 @@ internal sealed class ConsumerService(
         ThrowIfNegative(request.MinBytes, "min_bytes");
         ThrowIfNegative(request.MaxWaitMs, "max_wait_ms");
         TopicDescription topic = await broker.RequireAsync(request.Topic, request.TopicId);
-        int bytesMax = BytesMax(request.MaxBytes);
+        int bytesMax = context.Caller().FitFetch(BytesMax(request.MaxBytes));
         FetchPartition partition = new(new TopicPartition(topic.Id, request.Partition), request.Offset, bytesMax);
         TimeSpan wait = TimeSpan.FromMilliseconds(request.MaxWaitMs);
         FetchResult result = await ReadAsync(
@@ -55,6 +59,8 @@ internal sealed class ConsumerService(
         HttpContext http = context.GetHttpContext();
         http.Response.RegisterForDispose(result);
         PartitionFetch fetched = result.Partitions[0];
+        http.Caller().DemandStill(Right.Consume, topic.Name);
+        http.Caller().Charge(QuotaKind.FetchedBytes, fetched.Bytes);
         http.Response.RegisterForDispose(memory.Hold(fetched.Bytes, http));
         metrics.FetchAnswered(FrontEnd.Grpc, fetched.Error, clock.GetElapsedTime(arrived));
         if (fetched.Error != BrokerErrorCode.None)

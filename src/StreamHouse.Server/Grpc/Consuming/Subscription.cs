@@ -6,6 +6,10 @@ using StreamHouse.Rpc.V1;
 using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Grpc.Errors;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Limits;
+using StreamHouse.Server.Security.Rights;
+using StreamHouse.Server.Security.Web;
 using FetchRequest = StreamHouse.Contracts.Partitions.FetchRequest;
 using ReadConsistency = StreamHouse.Contracts.Partitions.ReadConsistency;
 
@@ -22,6 +26,7 @@ internal sealed class Subscription(
     // Grpc:BuffersBytesMax counts smaller responses. Aborting their streams would free too little.
     private const int HeldBytesMin = 64 * 1024;
 
+    private readonly Caller _caller = call.Caller();
     private readonly List<FetchPartition> _followed = [];
     private readonly List<SubscribeResponse> _errors = [];
     private bool _followsAll;
@@ -39,11 +44,19 @@ internal sealed class Subscription(
                 await SendErrorsAsync();
                 throw _lastError!.ToException();
             }
+            if (!await _caller.WaitForQuotaAsync(QuotaKind.FetchedBytes, heartbeat, ct))
+            {
+                await responses.AddAsync(new(new SubscribeResponse { Heartbeat = true }, []));
+                await responses.FlushAsync();
+                continue;
+            }
             long began = clock.GetTimestamp();
             TimeSpan wait = _errors.Count > 0 ? TimeSpan.Zero : heartbeat;
-            FetchRequest next = new([.. _followed], BytesMin: 1, bytesMax, wait) { Budget = memory };
+            FetchRequest next = new([.. _followed], BytesMin: 1, _caller.FitFetch(bytesMax), wait) { Budget = memory };
             using FetchResult result = await broker.Partitions.FetchAsync(next, ct);
             long bytes = result.Partitions.Sum(static p => (long)p.Bytes);
+            _caller.DemandStill(Right.Consume, topic.Name);
+            _caller.Charge(QuotaKind.FetchedBytes, bytes);
             using IDisposable? copy = bytes < HeldBytesMin ? null : memory.Hold(bytes, call);
             bool sent = await SendAsync(result, began);
             if (!sent)

@@ -19,20 +19,23 @@ internal static class BrokerErrors
     {
         BrokerErrorCode.None => StatusCode.OK,
         BrokerErrorCode.UnknownTopic or BrokerErrorCode.UnknownPartition or BrokerErrorCode.NotLeader
-            or BrokerErrorCode.GroupNotFound or BrokerErrorCode.UnknownMember => StatusCode.NotFound,
+            or BrokerErrorCode.GroupNotFound or BrokerErrorCode.UnknownMember or BrokerErrorCode.UnknownUser => StatusCode.NotFound,
         BrokerErrorCode.Fenced or BrokerErrorCode.FencedLeaderEpoch or BrokerErrorCode.UnknownLeaderEpoch
             or BrokerErrorCode.OutOfOrderSequence or BrokerErrorCode.InvalidProducerEpoch
             or BrokerErrorCode.IllegalGeneration or BrokerErrorCode.InconsistentGroupProtocol or BrokerErrorCode.RebalanceInProgress
             or BrokerErrorCode.GroupNotEmpty or BrokerErrorCode.MemberIdRequired or BrokerErrorCode.FencedInstance
             or BrokerErrorCode.GroupSubscribedToTopic => StatusCode.FailedPrecondition,
-        BrokerErrorCode.TopicAlreadyExists => StatusCode.AlreadyExists,
+        BrokerErrorCode.TopicAlreadyExists or BrokerErrorCode.UserAlreadyExists => StatusCode.AlreadyExists,
+        BrokerErrorCode.Unauthenticated => StatusCode.Unauthenticated,
+        BrokerErrorCode.TopicNotAuthorized or BrokerErrorCode.GroupNotAuthorized
+            or BrokerErrorCode.ClusterNotAuthorized => StatusCode.PermissionDenied,
         BrokerErrorCode.InvalidTopic or BrokerErrorCode.InvalidPartitions or BrokerErrorCode.InvalidConfig or BrokerErrorCode.InvalidRequest
             or BrokerErrorCode.CorruptBatch or BrokerErrorCode.InvalidRecord or BrokerErrorCode.InvalidTimestamp or BrokerErrorCode.BatchTooLarge
             or BrokerErrorCode.UnsupportedCompression or BrokerErrorCode.OffsetMetadataTooLarge or BrokerErrorCode.InvalidGroupId
             or BrokerErrorCode.InvalidSessionTimeout => StatusCode.InvalidArgument,
         BrokerErrorCode.OffsetOutOfRange => StatusCode.OutOfRange,
         BrokerErrorCode.Overloaded or BrokerErrorCode.ShuttingDown => StatusCode.Unavailable,
-        BrokerErrorCode.NoSpace or BrokerErrorCode.GroupFull => StatusCode.ResourceExhausted,
+        BrokerErrorCode.NoSpace or BrokerErrorCode.GroupFull or BrokerErrorCode.QuotaExceeded => StatusCode.ResourceExhausted,
         BrokerErrorCode.TimedOut => StatusCode.DeadlineExceeded,
         BrokerErrorCode.DataDamaged => StatusCode.DataLoss,
         BrokerErrorCode.StorageFailed or BrokerErrorCode.Internal => StatusCode.Internal,

@@ -5,6 +5,8 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Grpc.Errors;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
 using GroupOffset = StreamHouse.Rpc.V1.GroupOffset;
 using State = StreamHouse.Contracts.Groups.GroupState;
 using Stored = StreamHouse.Contracts.Groups.GroupOffset;
@@ -14,7 +16,7 @@ namespace StreamHouse.Server.Grpc.Groups;
 /// <summary>Serves the part of <c>streamhouse.v1.GroupService</c> for committed offsets and administration.</summary>
 internal sealed class GroupOffsetService(IBroker broker)
 {
-    public async Task<CommitOffsetsResponse> CommitAsync(CommitOffsetsRequest request, CancellationToken ct)
+    public async Task<CommitOffsetsResponse> CommitAsync(CommitOffsetsRequest request, Caller caller, CancellationToken ct)
     {
         GroupName.ThrowIfInvalid(request.Group);
         await broker.LearnAsync(request.Offsets.Select(o => o.Topic));
@@ -26,7 +28,7 @@ internal sealed class GroupOffsetService(IBroker broker)
             commits.Add(OffsetCommits.Read(offset, topic));
         }
         MemberIdentity? member = request.Member is null ? null : GroupService.IdentityOf(request.Member);
-        IReadOnlyList<BrokerErrorCode> outcomes = await broker.Groups.CommitOffsetsAsync(request.Group, member, commits, ct);
+        IReadOnlyList<BrokerErrorCode> outcomes = await new CheckedBroker(broker, caller).CommitOffsetsAsync(request.Group, member, commits, ct);
         CommitOffsetsResponse response = new();
         for (int i = 0; i < outcomes.Count; i++)
         {
@@ -51,7 +53,7 @@ internal sealed class GroupOffsetService(IBroker broker)
         return response;
     }
 
-    public async Task<FetchOffsetsResponse> FetchAsync(FetchOffsetsRequest request, CancellationToken ct)
+    public async Task<FetchOffsetsResponse> FetchAsync(FetchOffsetsRequest request, Caller caller, CancellationToken ct)
     {
         GroupName.ThrowIfInvalid(request.Group);
         await broker.LearnAsync(request.Topics.Select(t => t.Topic));
@@ -68,7 +70,7 @@ internal sealed class GroupOffsetService(IBroker broker)
             : named.Select(n => ((TopicDescription?)n.Topic, n.Partition));
         foreach ((TopicDescription? topic, int partition) in wanted)
         {
-            if (topic is not null)
+            if (topic is not null && caller.May(Right.DescribeTopic, topic.Name))
             {
                 Stored? offset = committed.GetValueOrDefault(new TopicPartition(topic.Id, partition));
                 response.Offsets.Add(new GroupOffset
@@ -108,7 +110,7 @@ internal sealed class GroupOffsetService(IBroker broker)
         return response;
     }
 
-    public async Task<ListConsumerGroupsResponse> ListAsync(ListConsumerGroupsRequest request, CancellationToken ct)
+    public async Task<ListConsumerGroupsResponse> ListAsync(ListConsumerGroupsRequest request, Caller caller, CancellationToken ct)
     {
         GroupFilter filter = new()
         {
@@ -116,7 +118,7 @@ internal sealed class GroupOffsetService(IBroker broker)
             ProtocolTypes = request.ProtocolTypes.Count == 0 ? null : request.ProtocolTypes.ToHashSet(StringComparer.Ordinal),
         };
         ListConsumerGroupsResponse response = new() { IsComplete = broker.Server.ForwardsAll };
-        foreach (GroupListing group in await broker.Groups.ListAsync(filter, ct))
+        foreach (GroupListing group in (await broker.Groups.ListAsync(filter, ct)).Where(g => caller.May(Right.ListGroup, g.Group)))
         {
             response.Groups.Add(new ListConsumerGroupsResponse.Types.Group
             {
@@ -126,18 +128,18 @@ internal sealed class GroupOffsetService(IBroker broker)
         return response;
     }
 
-    public async Task<DeleteGroupResponse> DeleteAsync(DeleteGroupRequest request, CancellationToken ct)
+    public async Task<DeleteGroupResponse> DeleteAsync(DeleteGroupRequest request, Caller caller, CancellationToken ct)
     {
-        BrokerErrorCode outcome = (await broker.Groups.DeleteGroupsAsync([request.Group], ct))[0];
+        BrokerErrorCode outcome = (await new CheckedBroker(broker, caller).DeleteGroupsAsync([request.Group], ct))[0];
         return outcome == BrokerErrorCode.None
             ? new DeleteGroupResponse() : throw broker.Groups.Refuse(request.Group, outcome);
     }
 
-    public async Task<DeleteOffsetsResponse> DeleteOffsetsAsync(DeleteOffsetsRequest request, CancellationToken ct)
+    public async Task<DeleteOffsetsResponse> DeleteOffsetsAsync(DeleteOffsetsRequest request, Caller caller, CancellationToken ct)
     {
         await broker.LearnAsync(request.Topics.Select(t => t.Topic));
         List<(TopicDescription Topic, int Partition)> named = PartitionsOf(request.Topics);
-        IReadOnlyList<BrokerErrorCode> outcomes = await broker.Groups.DeleteOffsetsAsync(
+        IReadOnlyList<BrokerErrorCode> outcomes = await new CheckedBroker(broker, caller).DeleteOffsetsAsync(
             request.Group, named.ConvertAll(n => new TopicPartition(n.Topic.Id, n.Partition)), ct);
         DeleteOffsetsResponse response = new();
         for (int i = 0; i < outcomes.Count; i++)

@@ -6,7 +6,9 @@ using StreamHouse.Contracts.Groups;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Grpc.Errors;
+using StreamHouse.Server.Grpc.Security;
 using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Security.Web;
 using GroupProtocol = StreamHouse.Contracts.Groups.GroupProtocol;
 using LeavingMember = StreamHouse.Contracts.Groups.LeavingMember;
 using MemberAssignment = StreamHouse.Contracts.Groups.MemberAssignment;
@@ -121,22 +123,22 @@ internal sealed class GroupService(IBroker broker, IHostApplicationLifetime life
     }
 
     public override Task<CommitOffsetsResponse> Commit(CommitOffsetsRequest request, ServerCallContext context) =>
-        _offsets.CommitAsync(request, context.CancellationToken);
+        _offsets.CommitAsync(request, context.Caller(), context.CancellationToken);
 
     public override Task<FetchOffsetsResponse> Fetch(FetchOffsetsRequest request, ServerCallContext context) =>
-        _offsets.FetchAsync(request, context.CancellationToken);
+        _offsets.FetchAsync(request, context.Caller(), context.CancellationToken);
 
     public override Task<DescribeGroupResponse> Describe(DescribeGroupRequest request, ServerCallContext context) =>
         _offsets.DescribeAsync(request, context.CancellationToken);
 
     public override Task<ListConsumerGroupsResponse> List(ListConsumerGroupsRequest request, ServerCallContext context) =>
-        _offsets.ListAsync(request, context.CancellationToken);
+        _offsets.ListAsync(request, context.Caller(), context.CancellationToken);
 
     public override Task<DeleteGroupResponse> Delete(DeleteGroupRequest request, ServerCallContext context) =>
-        _offsets.DeleteAsync(request, context.CancellationToken);
+        _offsets.DeleteAsync(request, context.Caller(), context.CancellationToken);
 
     public override Task<DeleteOffsetsResponse> DeleteOffsets(DeleteOffsetsRequest request, ServerCallContext context) =>
-        _offsets.DeleteOffsetsAsync(request, context.CancellationToken);
+        _offsets.DeleteOffsetsAsync(request, context.Caller(), context.CancellationToken);
 
     private static string HostOf(IPAddress? address) =>
         address is null ? "" : $"/{(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address)}";

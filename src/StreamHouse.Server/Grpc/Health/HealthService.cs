@@ -14,7 +14,7 @@ internal sealed class HealthService(ReadinessProbe probe, IHostApplicationLifeti
     private static readonly string[] Names =
     [
         "", AdminService.Descriptor.FullName, ClusterService.Descriptor.FullName, ConsumerService.Descriptor.FullName,
-        GroupService.Descriptor.FullName, ProducerService.Descriptor.FullName,
+        GroupService.Descriptor.FullName, ProducerService.Descriptor.FullName, SecurityService.Descriptor.FullName,
     ];
 
     private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(1);

@@ -5,6 +5,9 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Server.Fleet;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Limits;
+using StreamHouse.Server.Security.Rights;
 using Acks = StreamHouse.Contracts.Partitions.Acks;
 
 namespace StreamHouse.Server.Grpc.Producing;
@@ -12,7 +15,7 @@ namespace StreamHouse.Server.Grpc.Producing;
 /// <summary>
 /// Passes the produce requests of one call to the broker, and encodes records that arrive without a batch. For one caller at a time.
 /// </summary>
-internal sealed class Appender(IBroker broker, TimeProvider clock, string clientZone) : IDisposable
+internal sealed class Appender(IBroker broker, Caller caller, TimeProvider clock, string clientZone) : IDisposable
 {
     private RecordEncoder? _encoder;
 
@@ -31,7 +34,7 @@ internal sealed class Appender(IBroker broker, TimeProvider clock, string client
         try
         {
             ProduceRequest message = request.Message;
-            TopicDescription topic = broker.Require(message.Topic, TopicLookup.IdOf(message.TopicId));
+            TopicDescription topic = Require(message);
             if (message.AnyPartition)
             {
                 message.Partition = ChoosePartition(message, topic);
@@ -41,12 +44,12 @@ internal sealed class Appender(IBroker broker, TimeProvider clock, string client
             if (request.Batch is { } received)
             {
                 bytes = received.Owner.Capacity;
-                broker.Server.Zones.Received(topic.Id, clientZone, received.Length);
+                Count(topic, received.Length);
                 return broker.Partitions.Append(new AppendRequest(partition, received, acks));
             }
             BufferSlice batch = (_encoder ??= new RecordEncoder(broker.Buffers, clock, TraceContext)).Encode(message);
             bytes = batch.Owner.Capacity;
-            broker.Server.Zones.Received(topic.Id, clientZone, batch.Length);
+            Count(topic, batch.Length);
             try
             {
                 return broker.Partitions.Append(new AppendRequest(partition, batch, acks));
@@ -83,6 +86,26 @@ internal sealed class Appender(IBroker broker, TimeProvider clock, string client
     };
 
     public void Dispose() => _encoder?.Dispose();
+
+    // A caller without the right does not learn whether a name exists.
+    private TopicDescription Require(ProduceRequest message)
+    {
+        Guid id = TopicLookup.IdOf(message.TopicId);
+        if (id == Guid.Empty)
+        {
+            caller.Demand(Right.Produce, message.Topic);
+            return broker.Require(message.Topic, id);
+        }
+        TopicDescription topic = broker.Require(message.Topic, id);
+        caller.DemandById(Right.Produce, topic);
+        return topic;
+    }
+
+    private void Count(TopicDescription topic, int bytes)
+    {
+        broker.Server.Zones.Received(topic.Id, clientZone, bytes);
+        caller.Charge(QuotaKind.ProducedBytes, bytes);
+    }
 
     // Keys and sequence numbers belong to one partition. A retry that went to another one would be stored twice.
     private int ChoosePartition(ProduceRequest message, TopicDescription topic) =>

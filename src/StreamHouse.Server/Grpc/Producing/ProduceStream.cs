@@ -2,9 +2,13 @@ using Grpc.Core;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Grpc.Errors;
 using StreamHouse.Server.Grpc.Limits;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Limits;
+using StreamHouse.Server.Security.Web;
 
 namespace StreamHouse.Server.Grpc.Producing;
 
@@ -13,7 +17,7 @@ namespace StreamHouse.Server.Grpc.Producing;
 /// available answers together.
 /// </summary>
 internal sealed class ProduceStream(
-    IBroker broker, FrontEndMetrics metrics, TimeProvider clock, ProduceOptions options, DecodedRequests decoded, string clientZone,
+    IBroker broker, FrontEndMetrics metrics, TimeProvider clock, ProduceOptions options, DecodedRequests decoded, HttpContext call,
     IAsyncStreamReader<IncomingProduce> requests, ResponseBuffer<ProduceStreamResponse> responses)
 {
     private const int FlushBytes = 32 * 1024;
@@ -48,19 +52,36 @@ internal sealed class ProduceStream(
     private async Task ReadAsync(CancellationToken stopping)
     {
         using UnclaimedRequest unclaimed = UnclaimedRequest.Watch();
-        using Appender appender = new(broker, clock, clientZone);
+        Caller caller = call.Caller();
+        using Appender appender = new(broker, caller, clock, ClientZone.Of(call.Request));
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping, call.RequestAborted);
         while (await _pending.WaitForRoomAsync() && await requests.MoveNext(stopping))
         {
             using IncomingProduce request = unclaimed.Claim(requests.Current);
+            caller.ThrowIfEnded();
             long arrived = clock.GetTimestamp();
             ProduceRequest message = request.Message;
             await LearnAsync(request);
+            long began = clock.GetTimestamp();
             Task<AppendResult> append = appender.Append(request, out int bytes);
+            caller.ChargeTime(clock.GetElapsedTime(began));
             _pending.Add(new PendingAnswer(request.Correlation, append, bytes, arrived, message.Topic, message.Partition, message.Acks));
 
             // The gRPC library keeps the request until the next one arrives.
             message.ClearPayload();
+            await PaceAsync(caller, append, ending.Token);
         }
+    }
+
+    // While the server does not read, flow control slows the client down.
+    private async ValueTask PaceAsync(Caller caller, Task<AppendResult> last, CancellationToken ct)
+    {
+        if (last.IsCompletedSuccessfully && FailureBrake.CountsForBatch(last.Result.Error))
+        {
+            await Task.Delay(call.Brake().NoteFailure(), clock, ct);
+        }
+        await caller.WaitForQuotaAsync(QuotaKind.ProducedBytes, TimeSpan.MaxValue, ct);
+        await caller.WaitForQuotaAsync(QuotaKind.RequestTime, TimeSpan.MaxValue, ct);
     }
 
     // A topic that does not exist must not hold up the other topics of the stream each time.

@@ -8,7 +8,9 @@ using StreamHouse.Rpc.Wire;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Grpc.Errors;
 using StreamHouse.Server.Grpc.Limits;
+using StreamHouse.Server.Grpc.Security;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Security.Web;
 using StreamHouse.Server.Telemetry;
 
 namespace StreamHouse.Server.Grpc.Producing;
@@ -56,7 +58,7 @@ internal sealed class ProducerService(
         using (IncomingProduce incoming = IncomingProduce.Copy(request, broker.Buffers))
         {
             string zone = ClientZone.Of(context.GetHttpContext().Request);
-            using Appender appender = new(broker, clock, zone) { TraceContext = RequestTraces.HeadersOfCaller() };
+            using Appender appender = new(broker, context.Caller(), clock, zone) { TraceContext = RequestTraces.HeadersOfCaller() };
             append = appender.Append(incoming, out _);
         }
 
@@ -77,8 +79,7 @@ internal sealed class ProducerService(
         {
             // A client may wait for the headers before it sends its first request.
             await context.WriteResponseHeadersAsync(Metadata.Empty);
-            string zone = ClientZone.Of(context.GetHttpContext().Request);
-            await new ProduceStream(broker, metrics, clock, options, decoded, zone, requests, new(responses, context))
+            await new ProduceStream(broker, metrics, clock, options, decoded, context.GetHttpContext(), requests, new(responses, context))
                 .RunAsync(lifetime.ApplicationStopping);
         }
         finally

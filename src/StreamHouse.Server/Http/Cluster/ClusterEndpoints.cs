@@ -1,6 +1,7 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Server.Http.Requests;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Http.Cluster;
 
@@ -11,24 +12,33 @@ internal static class ClusterEndpoints
 
     public static void MapCluster(this RouteGroupBuilder api)
     {
-        api.MapGet("/cluster", DescribeAsync).WithSummary("Describes the servers, and the partitions without a leader.").Produces<ClusterDetails>();
-        api.MapGet("/cluster/agents", ListAgentsAsync).WithSummary("Lists the servers.").Produces<AgentList>();
-        api.MapGet("/cluster/agents/{agent}", DescribeAgentAsync).WithSummary("Describes a server and what it leads.").Produces<AgentDetails>();
-        api.MapPut("/cluster/agents/{agent}/drain", (string agent, IBroker broker, CancellationToken ct) => DrainAsync(agent, true, broker, ct))
+        api.MapGet("/cluster", DescribeAsync).Needs(Right.DescribeCluster)
+            .WithSummary("Describes the servers, and the partitions without a leader.").Produces<ClusterDetails>();
+        api.MapGet("/cluster/agents", ListAgentsAsync).Needs(Right.DescribeCluster)
+            .WithSummary("Lists the servers.").Produces<AgentList>();
+        api.MapGet("/cluster/agents/{agent}", DescribeAgentAsync).Needs(Right.DescribeCluster)
+            .WithSummary("Describes a server and what it leads.").Produces<AgentDetails>();
+        api.MapPut("/cluster/agents/{agent}/drain", (string agent, HttpContext context) => DrainAsync(agent, true, context)).Needs(Right.AlterCluster)
             .WithSummary("Tells a server to hand its work to others. Does not wait for that.").Produces(StatusCodes.Status204NoContent);
-        api.MapDelete("/cluster/agents/{agent}/drain", (string agent, IBroker broker, CancellationToken ct) => DrainAsync(agent, false, broker, ct))
+        api.MapDelete("/cluster/agents/{agent}/drain", (string agent, HttpContext context) => DrainAsync(agent, false, context))
+            .Needs(Right.AlterCluster)
             .WithSummary("Lets a drained server work again.").Produces(StatusCodes.Status204NoContent);
-        api.MapGet("/cluster/assignments", ListAssignmentsAsync).WithSummary("Lists partitions with their leaders and states.")
+        api.MapGet("/cluster/assignments", ListAssignmentsAsync).Needs(Right.DescribeCluster)
+            .WithSummary("Lists partitions with their leaders and states.")
             .Produces<AssignmentList>();
-        api.MapPut("/cluster/assignments/{topic}/{partition}/pin", PinAsync)
+        api.MapPut("/cluster/assignments/{topic}/{partition}/pin", PinAsync).Needs(Right.AlterCluster)
             .WithSummary("Moves a partition to an agent, and keeps it there. Responds when the agent leads it.")
             .Accepts<MovePartition>(Json).Produces(StatusCodes.Status204NoContent);
-        api.MapDelete("/cluster/assignments/{topic}/{partition}/pin", UnpinAsync).WithSummary("Lets the cluster choose the leader again.")
+        api.MapDelete("/cluster/assignments/{topic}/{partition}/pin", UnpinAsync).Needs(Right.AlterCluster)
+            .WithSummary("Lets the cluster choose the leader again.")
             .Produces(StatusCodes.Status204NoContent);
-        api.MapPost("/cluster/rebalance", RebalanceAsync).WithSummary("Removes all pins, or only lists what would move.")
+        api.MapPost("/cluster/rebalance", RebalanceAsync).Needs(Right.AlterCluster)
+            .WithSummary("Removes all pins, or only lists what would move.")
             .Accepts<Rebalance>(Json).Produces<RebalancePlan>();
-        api.MapGet("/cluster/settings", ListSettings).WithSummary("Lists the settings of the whole cluster.").Produces<SharedSettings>();
-        api.MapPatch("/cluster/settings", ChangeSettingsAsync).WithSummary("Changes settings of the whole cluster. Null removes a setting.")
+        api.MapGet("/cluster/settings", ListSettings).Needs(Right.DescribeClusterSettings)
+            .WithSummary("Lists the settings of the whole cluster.").Produces<SharedSettings>();
+        api.MapPatch("/cluster/settings", ChangeSettingsAsync).Needs(Right.AlterClusterSettings)
+            .WithSummary("Changes settings of the whole cluster. Null removes a setting.")
             .Accepts<SharedSettings>(Json).Produces(StatusCodes.Status204NoContent);
         ClusterEventsEndpoint.Map(api);
     }
@@ -51,9 +61,9 @@ internal static class ClusterEndpoints
         return Results.Json(AgentDetails.Of(report) with { Led = report.Partitions }, ApiJson.Context.AgentDetails);
     }
 
-    private static async Task<IResult> DrainAsync(string agent, bool draining, IBroker broker, CancellationToken ct)
+    private static async Task<IResult> DrainAsync(string agent, bool draining, HttpContext context)
     {
-        await broker.Cluster.Admin.SetDrainingAsync(agent, draining, ct);
+        await context.Changes().SetDrainingAsync(agent, draining, context.RequestAborted);
         return Results.NoContent();
     }
 
@@ -69,20 +79,20 @@ internal static class ClusterEndpoints
     private static async Task<IResult> PinAsync(string topic, int partition, HttpContext context, IBroker broker)
     {
         MovePartition move = await JsonBody.ReadAsync(context, ApiJson.Context.MovePartition);
-        await broker.Cluster.Admin.MoveAsync(broker.RequirePartition(topic, partition), move.Agent, context.RequestAborted);
+        await context.Changes().MoveAsync(broker.RequireTopicWith(topic, partition), partition, move.Agent, context.RequestAborted);
         return Results.NoContent();
     }
 
-    private static async Task<IResult> UnpinAsync(string topic, int partition, IBroker broker, CancellationToken ct)
+    private static async Task<IResult> UnpinAsync(string topic, int partition, HttpContext context, IBroker broker)
     {
-        await broker.Cluster.Admin.MoveAsync(broker.RequirePartition(topic, partition), null, ct);
+        await context.Changes().MoveAsync(broker.RequireTopicWith(topic, partition), partition, null, context.RequestAborted);
         return Results.NoContent();
     }
 
-    private static async Task<IResult> RebalanceAsync(HttpContext context, IBroker broker)
+    private static async Task<IResult> RebalanceAsync(HttpContext context, CancellationToken ct)
     {
         Rebalance request = await JsonBody.ReadAsync(context, ApiJson.Context.Rebalance);
-        IReadOnlyList<PartitionMove> moves = await broker.Cluster.Admin.RebalanceAsync(request.DryRun, context.RequestAborted);
+        IReadOnlyList<PartitionMove> moves = await context.Changes().RebalanceAsync(request.DryRun, ct);
         RebalancePlan plan = new(!request.DryRun, [.. moves.Select(m => new PlannedMove(m.Partition.Topic, m.Partition.Partition, m.From, m.To))]);
         return Results.Json(plan, ApiJson.Context.RebalancePlan);
     }
@@ -97,10 +107,10 @@ internal static class ClusterEndpoints
         return Results.Json(list, ApiJson.Context.SharedSettings);
     }
 
-    private static async Task<IResult> ChangeSettingsAsync(HttpContext context, IBroker broker)
+    private static async Task<IResult> ChangeSettingsAsync(HttpContext context, CancellationToken ct)
     {
         SharedSettings changes = await JsonBody.ReadAsync(context, ApiJson.Context.SharedSettings);
-        await broker.Cluster.ChangeSettingsAsync(changes.Settings, context.RequestAborted);
+        await context.Changes().ChangeSettingsAsync(changes.Settings, ct);
         return Results.NoContent();
     }
 

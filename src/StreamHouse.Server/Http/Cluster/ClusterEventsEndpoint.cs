@@ -2,6 +2,9 @@ using System.Text.Json;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Server.Http.Events;
+using StreamHouse.Server.Http.Requests;
+using StreamHouse.Server.Security.Rights;
+using StreamHouse.Server.Security.Web;
 
 namespace StreamHouse.Server.Http.Cluster;
 
@@ -11,6 +14,7 @@ internal sealed class ClusterEventsEndpoint(
 {
     public static void Map(RouteGroupBuilder api) =>
         api.MapGet("/cluster/events", (HttpContext context, ClusterEventsEndpoint endpoint) => endpoint.FollowAsync(context))
+            .Needs(Right.DescribeCluster)
             .WithSummary("Sends all servers, then their joins, losses and changes of health, as server-sent events.")
             .Produces<AgentEvent>(StatusCodes.Status200OK, "text/event-stream");
 
@@ -31,6 +35,10 @@ internal sealed class ClusterEventsEndpoint(
             long sentAt = clock.GetTimestamp();
             await foreach (IReadOnlyList<ClusterEvent> events in broker.Cluster.Admin.WatchAsync(ending.Token))
             {
+                if (context.Caller().HasEnded || !context.Caller().Check(Right.DescribeCluster))
+                {
+                    return;
+                }
                 if (events.Count > 0 || clock.GetElapsedTime(sentAt) >= options.EventHeartbeatInterval)
                 {
                     await context.Response.WriteAsync(events.Count > 0 ? string.Concat(events.Select(Format)) : ": heartbeat\n\n", ending.Token);

@@ -9,6 +9,10 @@ using StreamHouse.Records;
 using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Http.Requests;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Limits;
+using StreamHouse.Server.Security.Rights;
+using StreamHouse.Server.Security.Web;
 
 namespace StreamHouse.Server.Http.Consume;
 
@@ -20,7 +24,8 @@ internal sealed class ConsumeEndpoint(
     private const int BytesDefault = 1024 * 1024;
 
     public static void Map(RouteGroupBuilder api) =>
-        api.MapGet("/topics/{topic}/partitions/{partition}/records", HandleAsync)
+        api.MapGet("/topics/{topic}/partitions/{partition}/records", HandleAsync).Needs(Right.Consume)
+            .WithMetadata(new Metered(QuotaKind.FetchedBytes))
             .WithSummary("Reads records from an offset, a time, or the start or end of the log. 'wait' is the longest wait for new ones.")
             .Produces<FetchAnswer>(StatusCodes.Status200OK, MediaTypeNames.Application.Json, MediaTypeNames.Application.Octet)
             .Produces(StatusCodes.Status204NoContent);
@@ -51,11 +56,13 @@ internal sealed class ConsumeEndpoint(
             TopicPartition partition = broker.RequirePartition(topic, partitionNumber);
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
             long offset = await start.FindAsync(broker, partition, ending.Token);
+            Caller caller = context.Caller();
             using var answer = new PooledWriter();
             bool raw = WantsRaw(context.Request);
             RawSink rawSink = new(context.Response, answer);
-            using FetchResult result = await FetchAsync(partition, offset, bytesMax, wait, start.Consistency, ending.Token);
+            using FetchResult result = await FetchAsync(partition, offset, caller.FitFetch(bytesMax), wait, start.Consistency, ending.Token);
             PartitionFetch fetch = result.Partitions[0];
+            caller.DemandStill(Right.Consume, topic);
             if (fetch.Error != BrokerErrorCode.None)
             {
                 throw new BrokerException(fetch.Error, fetch.Message ?? $"Partition {partitionNumber} of '{topic}' cannot be read.") { Partition = partition };
@@ -73,6 +80,7 @@ internal sealed class ConsumeEndpoint(
             // The broker's buffers are released before the response is sent, so that a slow client does not hold them.
             using IDisposable copies = memory.Hold(answer.BytesWhileSent, context);
             result.Dispose();
+            caller.Charge(QuotaKind.FetchedBytes, answer.Length);
             code = BrokerErrorCode.None;
             await SendAsync(context, answer, raw, rawSink.Found);
         }

@@ -1,12 +1,14 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Server.Http.Requests;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Http.Cost;
 
 /// <summary>Endpoint that reports the cost of each topic.</summary>
 internal static class CostEndpoint
 {
-    public static void MapCost(this RouteGroupBuilder api) => api.MapGet("/cost", MeasureAsync)
+    public static void MapCost(this RouteGroupBuilder api) => api.MapGet("/cost", MeasureAsync).Needs(Right.DescribeCluster)
         .WithSummary("Requests, storage and traffic of each topic in the last 'hours', and what 30 days of them cost.").Produces<CostReport>();
 
     private static async Task<IResult> MeasureAsync(int? hours, IBroker broker, CancellationToken ct) =>

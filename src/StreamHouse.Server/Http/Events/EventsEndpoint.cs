@@ -9,6 +9,10 @@ using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Http.Consume;
 using StreamHouse.Server.Http.Problems;
 using StreamHouse.Server.Http.Requests;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Limits;
+using StreamHouse.Server.Security.Rights;
+using StreamHouse.Server.Security.Web;
 
 namespace StreamHouse.Server.Http.Events;
 
@@ -28,7 +32,7 @@ internal sealed class EventsEndpoint(
     IBroker broker, HttpApiOptions options, EventStreams streams, ResponseMemory memory, IHostApplicationLifetime lifetime)
 {
     public static void Map(RouteGroupBuilder api) =>
-        api.MapGet("/topics/{topic}/events", HandleAsync)
+        api.MapGet("/topics/{topic}/events", HandleAsync).Needs(Right.Consume)
             .WithSummary("Follows a topic with server-sent events, from its end by default. Resumes at Last-Event-ID.")
             .Produces<ConsumedRecord>(StatusCodes.Status200OK, "text/event-stream");
 
@@ -107,10 +111,17 @@ internal sealed class EventsEndpoint(
     private async Task PumpAsync(HttpContext context, TopicDescription topic, EventPositions positions, EventWriter events, CancellationToken ct)
     {
         using var reader = new RecordBatchReader(broker.Server.Limits.DecompressedBatchBytesMax);
+        Caller caller = context.Caller();
         bool goesOn = positions.Followed.Count > 0;
         while (goesOn)
         {
-            using FetchResult? result = await TryFetchAsync(RequestFor(topic, positions), ct);
+            bool hasQuota = await caller.WaitForQuotaAsync(QuotaKind.FetchedBytes, options.EventHeartbeatInterval, ct);
+            using FetchResult? result = hasQuota ? await TryFetchAsync(RequestFor(topic, positions, caller), ct) : null;
+            if (caller.HasEnded || !caller.Check(Right.Consume, topic.Name))
+            {
+                // The client connects again, and learns the reason then.
+                return;
+            }
             goesOn = result is null || Write(context, result, positions, events, reader);
             if (events.Pending.IsEmpty)
             {
@@ -120,6 +131,7 @@ internal sealed class EventsEndpoint(
             // Release the broker's buffers before sending, so that a slow client does not hold them.
             using IDisposable copies = memory.Hold(events.BytesWhileSent, context);
             result?.Dispose();
+            caller.Charge(QuotaKind.FetchedBytes, events.Pending.Length);
             await SendAsync(context, events, ct);
         }
     }
@@ -137,7 +149,7 @@ internal sealed class EventsEndpoint(
         }
     }
 
-    private FetchRequest RequestFor(TopicDescription topic, EventPositions positions)
+    private FetchRequest RequestFor(TopicDescription topic, EventPositions positions, Caller caller)
     {
         var wanted = new FetchPartition[positions.Followed.Count];
         for (int i = 0; i < wanted.Length; i++)
@@ -145,7 +157,7 @@ internal sealed class EventsEndpoint(
             int index = positions.Followed[i];
             wanted[i] = new FetchPartition(new TopicPartition(topic.Id, positions.Partition(index)), positions[index], options.EventFetchBytesMax);
         }
-        return new FetchRequest(wanted, 1, options.EventFetchBytesMax, options.EventHeartbeatInterval) { Budget = memory };
+        return new FetchRequest(wanted, 1, caller.FitFetch(options.EventFetchBytesMax), options.EventHeartbeatInterval) { Budget = memory };
     }
 
     // Returns false when the stream must end.

@@ -3,6 +3,8 @@ using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Server.Http.Requests;
+using StreamHouse.Server.Security.Rights;
+using StreamHouse.Server.Security.Web;
 
 namespace StreamHouse.Server.Http.Groups;
 
@@ -11,22 +13,26 @@ internal static class GroupEndpoints
 {
     public static void MapGroups(this RouteGroupBuilder api)
     {
-        api.MapGet("/groups", ListAsync).WithSummary("Lists groups that have members or committed offsets. Can be filtered by state.").Produces<GroupList>();
-        api.MapGet("/groups/{group}", DescribeAsync).WithSummary("Describes a group and its members.").Produces<GroupDetails>();
-        api.MapDelete("/groups/{group}", DeleteAsync).WithSummary("Deletes a group without members, including its offsets.")
+        api.MapGet("/groups", ListAsync).NeedsLogin()
+            .WithSummary("Lists groups that have members or committed offsets. Can be filtered by state.").Produces<GroupList>();
+        api.MapGet("/groups/{group}", DescribeAsync).Needs(Right.DescribeGroup)
+            .WithSummary("Describes a group and its members.").Produces<GroupDetails>();
+        api.MapDelete("/groups/{group}", DeleteAsync).Needs(Right.DeleteGroup)
+            .WithSummary("Deletes a group without members, including its offsets.")
             .Produces(StatusCodes.Status204NoContent);
-        api.MapGet("/groups/{group}/lag", LagAsync).WithSummary("Shows the lag of a group in all topics or in one.").Produces<GroupLag>();
+        api.MapGet("/groups/{group}/lag", LagAsync).Needs(Right.DescribeGroup)
+            .WithSummary("Shows the lag of a group in all topics or in one.").Produces<GroupLag>();
         api.MapGroupOffsets();
     }
 
-    private static async Task<IResult> ListAsync(string? state, string? protocolType, IBroker broker, CancellationToken ct)
+    private static async Task<IResult> ListAsync(string? state, string? protocolType, HttpContext context, IBroker broker, CancellationToken ct)
     {
         GroupFilter filter = new()
         {
             States = state is null ? null : new HashSet<GroupState> { StateOf(state) },
             ProtocolTypes = protocolType is null ? null : new HashSet<string>(StringComparer.Ordinal) { protocolType },
         };
-        IReadOnlyList<GroupListing> groups = await broker.Groups.ListAsync(filter, ct);
+        IEnumerable<GroupListing> groups = (await broker.Groups.ListAsync(filter, ct)).Where(g => context.Caller().May(Right.ListGroup, g.Group));
         return Results.Json(
             new GroupList([.. groups.Select(g => new GroupSummary(g.Group, g.State.ToString(), g.ProtocolType))]), ApiJson.Context.GroupList);
     }
@@ -41,13 +47,13 @@ internal static class GroupEndpoints
             ApiJson.Context.GroupDetails);
     }
 
-    private static async Task<IResult> DeleteAsync(string group, IBroker broker, CancellationToken ct)
+    private static async Task<IResult> DeleteAsync(string group, HttpContext context, IBroker broker, CancellationToken ct)
     {
-        BrokerErrorCode outcome = (await broker.Groups.DeleteGroupsAsync([group], ct))[0];
+        BrokerErrorCode outcome = (await context.Changes().DeleteGroupsAsync([group], ct))[0];
         return outcome == BrokerErrorCode.None ? Results.NoContent() : throw broker.Groups.Refuse(group, outcome);
     }
 
-    private static async Task<IResult> LagAsync(string group, string? topic, IBroker broker, CancellationToken ct)
+    private static async Task<IResult> LagAsync(string group, string? topic, HttpContext context, IBroker broker, CancellationToken ct)
     {
         TopicId? only = topic is null ? null : broker.RequireTopic(topic).Id;
         GroupDescription found = await RequireAsync(broker, group, ct);
@@ -70,6 +76,7 @@ internal static class GroupEndpoints
                 known[key] = (offset.Offset < 0 ? null : offset.Offset, known.GetValueOrDefault(key).MemberId);
             }
         }
+        known.Keys.Where(key => !context.Caller().May(Right.DescribeTopic, key.Topic)).ToList().ForEach(key => known.Remove(key));
         return Results.Json(await LagOfAsync(group, only, known, broker, ct), ApiJson.Context.GroupLag);
     }
 

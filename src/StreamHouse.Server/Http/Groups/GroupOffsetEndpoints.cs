@@ -3,6 +3,8 @@ using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Http.Requests;
+using StreamHouse.Server.Security.Rights;
+using StreamHouse.Server.Security.Web;
 
 namespace StreamHouse.Server.Http.Groups;
 
@@ -11,17 +13,20 @@ internal static class GroupOffsetEndpoints
 {
     public static void MapGroupOffsets(this RouteGroupBuilder api)
     {
-        api.MapGet("/groups/{group}/offsets", FetchAsync).WithSummary("Lists a group's committed offsets in all topics or in one.").Produces<GroupOffsets>();
-        api.MapPut("/groups/{group}/offsets", CommitAsync).WithSummary("Commits offsets. They are durable when the response arrives.")
+        api.MapGet("/groups/{group}/offsets", FetchAsync).Needs(Right.DescribeGroup)
+            .WithSummary("Lists a group's committed offsets in all topics or in one.").Produces<GroupOffsets>();
+        api.MapPut("/groups/{group}/offsets", CommitAsync).Needs(Right.UseGroup)
+            .WithSummary("Commits offsets. They are durable when the response arrives.")
             .Accepts<CommitOffsets>("application/json").Produces<GroupOffsets>();
-        api.MapDelete("/groups/{group}/offsets", DeleteAsync).WithSummary("Deletes committed offsets: all, or those of a topic or partition.")
+        api.MapDelete("/groups/{group}/offsets", DeleteAsync).Needs(Right.DeleteGroup)
+            .WithSummary("Deletes committed offsets: all, or those of a topic or partition.")
             .Produces(StatusCodes.Status204NoContent);
     }
 
-    private static async Task<IResult> FetchAsync(string group, string? topic, IBroker broker, CancellationToken ct)
+    private static async Task<IResult> FetchAsync(string group, string? topic, HttpContext context, IBroker broker)
     {
         TopicId? only = topic is null ? null : broker.RequireTopic(topic).Id;
-        return Results.Json(await DescribeAsync(group, only, broker, ct), ApiJson.Context.GroupOffsets);
+        return Results.Json(await DescribeAsync(group, only, broker, context), ApiJson.Context.GroupOffsets);
     }
 
     private static async Task<IResult> CommitAsync(string group, HttpContext context, IBroker broker)
@@ -40,10 +45,11 @@ internal static class GroupOffsetEndpoints
             {
                 throw Arguments.Invalid($"'offsets[{index}].leaderEpoch' is {offset.LeaderEpoch}. It must be -1 or more.");
             }
+            context.Caller().Demand(Right.Consume, offset.Topic);
             TopicPartition partition = broker.RequirePartition(offset.Topic, offset.Partition);
             offsets.Add(new OffsetCommit(partition, offset.Offset, offset.LeaderEpoch ?? -1, offset.Metadata));
         }
-        IReadOnlyList<BrokerErrorCode> codes = await broker.Groups.CommitOffsetsAsync(group, member: null, offsets, context.RequestAborted);
+        IReadOnlyList<BrokerErrorCode> codes = await context.Changes().CommitOffsetsAsync(group, member: null, offsets, context.RequestAborted);
         for (int i = 0; i < codes.Count; i++)
         {
             if (codes[i] != BrokerErrorCode.None)
@@ -54,14 +60,14 @@ internal static class GroupOffsetEndpoints
                         group, codes[i], $"'offsets[{i}]' was not stored. Other offsets may have been. {broker.Groups.Explain(group, codes[i])}");
             }
         }
-        return Results.Json(await DescribeAsync(group, null, broker, context.RequestAborted), ApiJson.Context.GroupOffsets);
+        return Results.Json(await DescribeAsync(group, null, broker, context), ApiJson.Context.GroupOffsets);
     }
 
-    private static async Task<IResult> DeleteAsync(string group, string? topic, int? partition, IBroker broker, CancellationToken ct)
+    private static async Task<IResult> DeleteAsync(string group, string? topic, int? partition, HttpContext context, IBroker broker)
     {
         IReadOnlyList<TopicPartition> partitions = Named(topic, partition, broker)
-            ?? [.. (await broker.Groups.FetchOffsetsAsync(group, null, ct)).Select(o => o.Partition)];
-        foreach (BrokerErrorCode code in await TryDeleteAsync(group, partitions, broker, ct))
+            ?? [.. (await broker.Groups.FetchOffsetsAsync(group, null, context.RequestAborted)).Select(o => o.Partition)];
+        foreach (BrokerErrorCode code in await TryDeleteAsync(group, partitions, context))
         {
             if (code != BrokerErrorCode.None)
             {
@@ -73,11 +79,11 @@ internal static class GroupOffsetEndpoints
 
     // A group that does not exist has no offsets, and that is what the caller wants.
     private static async Task<IReadOnlyList<BrokerErrorCode>> TryDeleteAsync(
-        string group, IReadOnlyList<TopicPartition> partitions, IBroker broker, CancellationToken ct)
+        string group, IReadOnlyList<TopicPartition> partitions, HttpContext context)
     {
         try
         {
-            return await broker.Groups.DeleteOffsetsAsync(group, partitions, ct);
+            return await context.Changes().DeleteOffsetsAsync(group, partitions, context.RequestAborted);
         }
         catch (BrokerException e) when (e.Code == BrokerErrorCode.GroupNotFound)
         {
@@ -97,13 +103,14 @@ internal static class GroupOffsetEndpoints
             : [.. Enumerable.Range(0, found.Partitions).Select(p => new TopicPartition(found.Id, p))];
     }
 
-    private static async Task<GroupOffsets> DescribeAsync(string group, TopicId? only, IBroker broker, CancellationToken ct)
+    private static async Task<GroupOffsets> DescribeAsync(string group, TopicId? only, IBroker broker, HttpContext context)
     {
         var described = new List<CommittedOffset>();
-        foreach (GroupOffset offset in await broker.Groups.FetchOffsetsAsync(group, null, ct))
+        foreach (GroupOffset offset in await broker.Groups.FetchOffsetsAsync(group, null, context.RequestAborted))
         {
             // Skip deleted topics. Their offsets are deleted soon.
-            if ((only is null || offset.Partition.Topic == only) && broker.Topics.Find(offset.Partition.Topic) is { } topic)
+            if ((only is null || offset.Partition.Topic == only) && broker.Topics.Find(offset.Partition.Topic) is { } topic
+                && context.Caller().May(Right.DescribeTopic, topic.Name))
             {
                 described.Add(new CommittedOffset(
                     topic.Name, offset.Partition.Partition, offset.Offset, offset.LeaderEpoch, offset.Metadata, offset.CommittedAt));

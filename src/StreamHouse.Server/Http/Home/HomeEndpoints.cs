@@ -5,7 +5,10 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Http.Problems;
+using StreamHouse.Server.Http.Requests;
 using StreamHouse.Server.Http.Status;
+using StreamHouse.Server.Security.Rights;
+using StreamHouse.Server.Security.Web;
 
 namespace StreamHouse.Server.Http.Home;
 
@@ -27,6 +30,7 @@ internal static class HomeEndpoints
         new("streamctl", "/guides/streamctl", "the command line"),
         new("HTTP API", "/guides/http-api", "commands to paste"),
         new("A fleet of servers", "/guides/fleet", "several servers over PostgreSQL and S3"),
+        new("Security", "/guides/security", "logins, rights, quotas and the audit log"),
         new("Operations", "/guides/operations", "symptoms and their causes, restarts and backups"),
         new(".NET client", "/guides/dotnet-client", "producers, consumers and consumer groups"),
         new("Configuration", "/guides/configuration", "all settings, files and exit codes"),
@@ -37,8 +41,8 @@ internal static class HomeEndpoints
     public static void MapHome(this IEndpointRouteBuilder endpoints)
     {
         string[] methods = [HttpMethods.Get, HttpMethods.Head];
-        endpoints.MapMethods("/", methods, ShowHomeAsync).ExcludeFromDescription();
-        endpoints.MapMethods("/guides/{**page}", methods, ShowGuide).ExcludeFromDescription();
+        endpoints.MapMethods("/", methods, ShowHomeAsync).NeedsLogin().ExcludeFromDescription();
+        endpoints.MapMethods("/guides/{**page}", methods, ShowGuide).NeedsLogin().ExcludeFromDescription();
     }
 
     private static async Task<IResult> ShowHomeAsync(HttpContext context, ReadinessProbe probe, ServerIdentity identity)
@@ -46,7 +50,8 @@ internal static class HomeEndpoints
         HealthReport health = await probe.CheckAsync().WaitAsync(context.RequestAborted);
         string host = context.Request.Host.Host;
         HomePage page = new(
-            "StreamHouse", ServerIdentity.Version, health.State.ToString().ToLowerInvariant(), StoreStatus.Of(health),
+            "StreamHouse", ServerIdentity.Version, health.State.ToString().ToLowerInvariant(),
+            StoreStatus.Of(health, withDetails: context.Caller().May(Right.DescribeCluster)),
             [.. identity.Listeners.Select(l => new HomeAddress(l.UsesTls ? $"{l.Name}, with TLS" : l.Name, l.AddressFrom(host)))], Links, Guides);
         context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers.Vary = HeaderNames.Accept;

@@ -4,6 +4,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Http.Requests;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Http.Offsets;
 
@@ -26,10 +27,10 @@ internal static class OffsetEndpoints
 {
     public static void MapOffsets(this RouteGroupBuilder api)
     {
-        api.MapGet("/topics/{topic}/offsets", FindAsync)
+        api.MapGet("/topics/{topic}/offsets", FindAsync).Needs(Right.DescribeTopic)
             .WithSummary("Finds offsets: at=earliest, latest or max-timestamp, or the first offset at or after a timestamp.")
             .Produces<TopicOffsets>();
-        api.MapDelete("/topics/{topic}/partitions/{partition}/records", DeleteAsync)
+        api.MapDelete("/topics/{topic}/partitions/{partition}/records", DeleteAsync).Needs(Right.DeleteRecords)
             .WithSummary("Deletes the records below an offset. before=-1 deletes all that consumers can read.").Produces<DeletedRecords>();
     }
 
@@ -65,10 +66,11 @@ internal static class OffsetEndpoints
         return Results.Json(new TopicOffsets(found.Name, offsets), ApiJson.Context.TopicOffsets);
     }
 
-    private static async Task<IResult> DeleteAsync(string topic, int partition, long before, IBroker broker, CancellationToken ct)
+    private static async Task<IResult> DeleteAsync(string topic, int partition, long before, HttpContext context, IBroker broker)
     {
-        TopicPartition found = broker.RequirePartition(topic, partition);
-        long logStart = await broker.Partitions.DeleteRecordsAsync(found, Arguments.InRange(nameof(before), before, -1, -1, long.MaxValue), ct);
+        long logStart = await context.Changes().DeleteRecordsAsync(
+            broker.RequireTopicWith(topic, partition), partition, Arguments.InRange(nameof(before), before, -1, -1, long.MaxValue),
+            context.RequestAborted);
         return Results.Json(new DeletedRecords(topic, partition, logStart), ApiJson.Context.DeletedRecords);
     }
 

@@ -10,20 +10,23 @@ internal static class HttpStatus
     {
         BrokerErrorCode.None => StatusCodes.Status200OK,
         BrokerErrorCode.UnknownTopic or BrokerErrorCode.UnknownPartition or BrokerErrorCode.GroupNotFound
-            or BrokerErrorCode.UnknownMember => StatusCodes.Status404NotFound,
+            or BrokerErrorCode.UnknownMember or BrokerErrorCode.UnknownUser => StatusCodes.Status404NotFound,
+        BrokerErrorCode.Unauthenticated => StatusCodes.Status401Unauthorized,
+        BrokerErrorCode.TopicNotAuthorized or BrokerErrorCode.GroupNotAuthorized
+            or BrokerErrorCode.ClusterNotAuthorized => StatusCodes.Status403Forbidden,
         BrokerErrorCode.NotLeader => StatusCodes.Status421MisdirectedRequest,
         BrokerErrorCode.TopicAlreadyExists or BrokerErrorCode.FencedLeaderEpoch or BrokerErrorCode.UnknownLeaderEpoch
             or BrokerErrorCode.OutOfOrderSequence or BrokerErrorCode.InvalidProducerEpoch
             or BrokerErrorCode.IllegalGeneration or BrokerErrorCode.InconsistentGroupProtocol or BrokerErrorCode.RebalanceInProgress
             or BrokerErrorCode.GroupNotEmpty or BrokerErrorCode.MemberIdRequired or BrokerErrorCode.FencedInstance or BrokerErrorCode.GroupFull
-            or BrokerErrorCode.GroupSubscribedToTopic => StatusCodes.Status409Conflict,
+            or BrokerErrorCode.GroupSubscribedToTopic or BrokerErrorCode.UserAlreadyExists => StatusCodes.Status409Conflict,
         BrokerErrorCode.InvalidTopic or BrokerErrorCode.InvalidPartitions or BrokerErrorCode.InvalidConfig or BrokerErrorCode.InvalidRequest
             or BrokerErrorCode.CorruptBatch or BrokerErrorCode.InvalidRecord or BrokerErrorCode.InvalidTimestamp
             or BrokerErrorCode.UnsupportedCompression or BrokerErrorCode.OffsetMetadataTooLarge or BrokerErrorCode.InvalidGroupId
             or BrokerErrorCode.InvalidSessionTimeout => StatusCodes.Status400BadRequest,
         BrokerErrorCode.BatchTooLarge => StatusCodes.Status413PayloadTooLarge,
         BrokerErrorCode.OffsetOutOfRange => StatusCodes.Status416RangeNotSatisfiable,
-        BrokerErrorCode.Overloaded => StatusCodes.Status429TooManyRequests,
+        BrokerErrorCode.Overloaded or BrokerErrorCode.QuotaExceeded => StatusCodes.Status429TooManyRequests,
         BrokerErrorCode.Fenced or BrokerErrorCode.ShuttingDown or BrokerErrorCode.StorageFailed => StatusCodes.Status503ServiceUnavailable,
         BrokerErrorCode.TimedOut => StatusCodes.Status504GatewayTimeout,
         BrokerErrorCode.NoSpace => StatusCodes.Status507InsufficientStorage,

@@ -41,6 +41,10 @@ internal sealed record Problem(
         {
             context.Response.Headers.RetryAfter = "1";
         }
+        if (Status is StatusCodes.Status401Unauthorized)
+        {
+            context.Response.Headers.WWWAuthenticate = new(["Basic realm=\"StreamHouse\", charset=\"UTF-8\"", "Bearer realm=\"StreamHouse\""]);
+        }
         return context.Response.WriteAsJsonAsync(this, ApiJson.Context.Problem, ContentType, context.RequestAborted);
     }
 

@@ -8,6 +8,9 @@ using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Http.Problems;
 using StreamHouse.Server.Http.Requests;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Security.Limits;
+using StreamHouse.Server.Security.Rights;
+using StreamHouse.Server.Security.Web;
 using StreamHouse.Server.Telemetry;
 
 namespace StreamHouse.Server.Http.Produce;
@@ -20,7 +23,7 @@ internal sealed class ProduceEndpoint(
     private const string JsonLines = "application/jsonl";
 
     public static void Map(RouteGroupBuilder api) =>
-        api.MapPost("/topics/{topic}/records", HandleAsync)
+        api.MapPost("/topics/{topic}/records", HandleAsync).Needs(Right.Produce).WithMetadata(new Metered(QuotaKind.ProducedBytes))
             .WithSummary("Appends records: a JSON document, one JSON record on each line, or the bytes of one value.")
             .Accepts<ProduceBody>(MediaTypeNames.Application.Json, NdJson, JsonLines, MediaTypeNames.Application.Octet)
             .Produces<ProduceAnswer>().Produces<ProduceAccepted>(StatusCodes.Status202Accepted);
@@ -76,6 +79,7 @@ internal sealed class ProduceEndpoint(
         using (RequestBody body = await bodies.ReadAsync(context))
         {
             broker.Server.Zones.Received(topic.Id, ClientZone.Of(context.Request), body.Bytes.Length);
+            context.Caller().Charge(QuotaKind.ProducedBytes, body.Bytes.Length);
             List<IncomingRecord> records = parse(body.Bytes);
             int sticky = placement.NextSticky(broker, topic);
             long nowMs = clock.GetUtcNow().ToUnixTimeMilliseconds();

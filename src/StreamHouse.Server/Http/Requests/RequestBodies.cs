@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using StreamHouse.Contracts;
+using StreamHouse.Server.Security.Web;
 
 namespace StreamHouse.Server.Http.Requests;
 
@@ -35,6 +36,8 @@ internal sealed class RequestBodies(HttpApiOptions options)
                 }
                 if (read.IsCompleted)
                 {
+                    // The body can end long after the headers with the login.
+                    context.Caller().ThrowIfEnded();
                     return body;
                 }
             }

@@ -27,6 +27,14 @@ internal static class TopicLookup
     public static TopicPartition RequirePartition(this IBroker broker, string topic, int partition) =>
         broker.RequireTopic(topic).RequirePartition(partition);
 
+    /// <summary>Returns a topic, and checks that it has the partition.</summary>
+    public static TopicDescription RequireTopicWith(this IBroker broker, string name, int partition)
+    {
+        TopicDescription topic = broker.RequireTopic(name);
+        topic.RequirePartition(partition);
+        return topic;
+    }
+
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.UnknownPartition"/>.</exception>
     public static TopicPartition RequirePartition(this TopicDescription topic, int partition) =>
         partition >= 0 && partition < topic.Partitions

@@ -2,6 +2,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Server.Http.Requests;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Http.Segments;
 
@@ -28,7 +29,7 @@ internal sealed record SegmentList(string Topic, int Partition, IReadOnlyList<Se
 internal static class SegmentEndpoints
 {
     public static void MapSegments(this RouteGroupBuilder api) =>
-        api.MapGet("/topics/{topic}/partitions/{partition}/segments", ListAsync)
+        api.MapGet("/topics/{topic}/partitions/{partition}/segments", ListAsync).Needs(Right.DescribeTopic)
             .WithSummary("Lists a partition's segments that end after the offset 'from'.").Produces<SegmentList>();
 
     private static async Task<IResult> ListAsync(

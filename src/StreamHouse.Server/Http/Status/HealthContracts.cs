@@ -14,9 +14,12 @@ internal sealed record Health(string Status, IReadOnlyList<StoreStatus>? Checks 
 /// <param name="SecondsSinceSuccess">Time since the store last worked, if it fails.</param>
 internal sealed record StoreStatus(string Name, string Status, string? Detail, long? SecondsSinceSuccess)
 {
-    public static IReadOnlyList<StoreStatus> Of(HealthReport report) =>
+    /// <param name="report">The checks.</param>
+    /// <param name="withDetails">Whether to quote errors. They may name hosts and buckets.</param>
+    public static IReadOnlyList<StoreStatus> Of(HealthReport report, bool withDetails) =>
         [
-            .. report.Checks.Select(static c => new StoreStatus(
-                c.Name, c.Error is null ? "ok" : "failing", c.Error, (long?)c.SinceSuccess?.TotalSeconds)),
+            .. report.Checks.Select(c => new StoreStatus(
+                c.Name, c.Error is null ? "ok" : "failing", withDetails || c.Error is null ? c.Error : "See streamctl status, or the server's log.",
+                (long?)c.SinceSuccess?.TotalSeconds)),
         ];
 }

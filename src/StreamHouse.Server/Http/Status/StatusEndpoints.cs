@@ -2,7 +2,11 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Http.Problems;
+using StreamHouse.Server.Http.Requests;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
+using StreamHouse.Server.Security.Web;
 
 namespace StreamHouse.Server.Http.Status;
 
@@ -24,15 +28,17 @@ internal sealed record ServerStatus(
 internal static class StatusEndpoints
 {
     public static void MapStatus(this RouteGroupBuilder api) =>
-        api.MapGet("/status", Describe).WithSummary("Version, size and memory of the server.").Produces<ServerStatus>();
+        api.MapGet("/status", Describe).Needs(Right.DescribeCluster)
+            .WithSummary("Version, size and memory of the server.").Produces<ServerStatus>();
 
     public static void MapHealth(this RouteGroupBuilder root)
     {
-        root.MapGet("/health/live", () => Results.Json(new Health("live"), ApiJson.Context.Health))
+        root.MapGet("/health/live", () => Results.Json(new Health("live"), ApiJson.Context.Health)).WithMetadata(new WithoutLogin())
             .WithSummary("Checks that the process responds.").Produces<Health>();
-        root.MapGet("/health/ready", CheckAsync)
+        root.MapGet("/health/ready", CheckAsync).WithMetadata(new WithoutLogin())
             .WithSummary("Checks the metadata store and the object store, at most once a second.").Produces<Health>();
-        root.MapGet("/metrics", Metrics).WithSummary("Metrics in Prometheus' text format.")
+        root.MapGet("/metrics", Metrics).Needs(Right.DescribeCluster)
+            .WithSummary("Metrics in Prometheus' text format.")
             .Produces<string>(StatusCodes.Status200OK, "text/plain");
     }
 
@@ -46,10 +52,10 @@ internal static class StatusEndpoints
             ApiJson.Context.ServerStatus);
     }
 
-    private static async Task CheckAsync(HttpContext context, ReadinessProbe probe)
+    private static async Task CheckAsync(HttpContext context, ReadinessProbe probe, AccessControl access)
     {
         HealthReport report = await probe.CheckAsync().WaitAsync(context.RequestAborted);
-        IReadOnlyList<StoreStatus> checks = StoreStatus.Of(report);
+        IReadOnlyList<StoreStatus> checks = StoreStatus.Of(report, withDetails: !access.HasLogins);
         if (report.State != HealthState.Unavailable)
         {
             Health health = new(report.State == HealthState.Ready ? "ready" : "degraded", checks);

@@ -10,7 +10,7 @@ namespace StreamHouse.Server.Kafka.ApiVersions;
 internal sealed class ApiVersionsHandler(KafkaHandlers handlers) : IKafkaHandler<ApiVersionsRequest, ApiVersionsResponse>
 {
     /// <summary>The response to an unsupported version: it lists the supported ones. Always written as version 0.</summary>
-    public static ApiVersionsResponse UnknownVersion { get; } = new()
+    public static ApiVersionsResponse UnknownVersion => new()
     {
         ErrorCode = KafkaErrorCode.UnsupportedVersion,
         ApiKeys = [Describe(SupportedApis.Get(ApiKey.ApiVersions))],

@@ -5,6 +5,8 @@ using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Kafka.Dispatch;
 using StreamHouse.Server.Kafka.Topics;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Cluster;
 
@@ -14,12 +16,14 @@ internal sealed class AlterPartitionReassignmentsHandler(IBroker broker, KafkaOp
 {
     public async ValueTask<AlterPartitionReassignmentsResponse> HandleAsync(AlterPartitionReassignmentsRequest request, KafkaCall call)
     {
+        call.Caller.Demand(Right.AlterCluster);
         await broker.LearnAsync(request.Topics.Select(t => t.Name));
         (string Topic, AlterPartitionReassignmentsRequest.Partition Partition)[] asked =
             [.. request.Topics.SelectMany(t => t.Partitions.Select(p => (t.Name, p)))];
 
         // All move at the same time.
-        PartFailure[] results = await Task.WhenAll(asked.Select(a => PartFailure.OfAsync(() => MoveAsync(a.Topic, a.Partition)).AsTask()));
+        CheckedBroker changes = new(broker, call.Caller);
+        PartFailure[] results = await Task.WhenAll(asked.Select(a => PartFailure.OfAsync(() => MoveAsync(changes, a.Topic, a.Partition)).AsTask()));
         int next = 0;
         return Answer(request, () => results[next++]);
     }
@@ -31,18 +35,19 @@ internal sealed class AlterPartitionReassignmentsHandler(IBroker broker, KafkaOp
         return response;
     }
 
-    private async Task MoveAsync(string name, AlterPartitionReassignmentsRequest.Partition asked)
+    private async Task MoveAsync(CheckedBroker changes, string name, AlterPartitionReassignmentsRequest.Partition asked)
     {
         TopicDescription topic = broker.RequireTopic(name);
         TopicPartition partition = new(topic.Id, asked.PartitionIndex);
         broker.Partitions.Describe(partition);
         if (asked.Replicas is { } brokers)
         {
-            await ReplicaAssignments.MoveAsync(broker, topic, asked.PartitionIndex, ReplicaAssignments.FindAgents(broker, [brokers], options.NodeId));
+            await ReplicaAssignments.MoveAsync(
+                changes, topic, asked.PartitionIndex, ReplicaAssignments.FindAgents(broker, [brokers], options.NodeId));
         }
         else if (broker.Cluster.View?.LeaderOf(partition).PreferredAgent is not null)
         {
-            await broker.Cluster.Admin.MoveAsync(partition, null, CancellationToken.None);
+            await changes.MoveAsync(topic, asked.PartitionIndex, null, CancellationToken.None);
         }
         else
         {

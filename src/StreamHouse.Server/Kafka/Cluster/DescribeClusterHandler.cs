@@ -27,7 +27,7 @@ internal sealed class DescribeClusterHandler(IBroker broker, BrokerDirectory dir
             ClusterId = MetadataHandler.ClusterIdOf(broker.Server.Status.ClusterId),
             ControllerId = brokers.Self.Id,
             Brokers = [.. brokers.Brokers.Select(b => new DescribeClusterResponse.Broker { BrokerId = b.Id, Host = b.Host, Port = b.Port, Rack = b.Zone })],
-            ClusterAuthorizedOperations = AuthorizedOperations.OnCluster(request.IncludeClusterAuthorizedOperations),
+            ClusterAuthorizedOperations = AuthorizedOperations.OnCluster(call.Caller, request.IncludeClusterAuthorizedOperations),
         };
     }
 

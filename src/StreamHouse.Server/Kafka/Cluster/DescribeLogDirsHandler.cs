@@ -3,6 +3,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Cluster;
 
@@ -13,6 +14,7 @@ internal sealed class DescribeLogDirsHandler(IBroker broker) : IKafkaHandler<Des
 {
     public async ValueTask<DescribeLogDirsResponse> HandleAsync(DescribeLogDirsRequest request, KafkaCall call)
     {
+        call.Caller.Demand(Right.DescribeCluster);
         IReadOnlyDictionary<TopicPartition, long> tiered = await broker.Partitions.ReadTieredBytesAsync(call.Client.Closed);
         List<DescribeLogDirsResponse.Topic> topics = [];
         foreach ((TopicDescription topic, HashSet<int>? partitions) in TopicsOf(request))
@@ -22,11 +24,7 @@ internal sealed class DescribeLogDirsHandler(IBroker broker) : IKafkaHandler<Des
         return new DescribeLogDirsResponse { Results = [new DescribeLogDirsResponse.Result { LogDir = broker.Server.Status.ObjectStore, Topics = [.. topics] }] };
     }
 
-    public DescribeLogDirsResponse Refuse(DescribeLogDirsRequest request, KafkaErrorCode error, string message) => new()
-    {
-        ErrorCode = error,
-        Results = [new DescribeLogDirsResponse.Result { ErrorCode = error, LogDir = broker.Server.Status.ObjectStore }],
-    };
+    public DescribeLogDirsResponse Refuse(DescribeLogDirsRequest request, KafkaErrorCode error, string message) => new() { ErrorCode = error };
 
     // Null partitions mean all. Unknown topics and topics without partitions are omitted; repeated ones are merged.
     private IEnumerable<(TopicDescription Topic, HashSet<int>? Partitions)> TopicsOf(DescribeLogDirsRequest request)

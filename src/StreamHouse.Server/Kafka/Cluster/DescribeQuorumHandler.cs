@@ -1,6 +1,7 @@
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Cluster;
 
@@ -11,28 +12,32 @@ internal sealed class DescribeQuorumHandler(KafkaOptions options, TimeProvider c
 {
     private const string MetadataTopic = "__cluster_metadata";
 
-    public ValueTask<DescribeQuorumResponse> HandleAsync(DescribeQuorumRequest request, KafkaCall call) => ValueTask.FromResult(new DescribeQuorumResponse
+    public ValueTask<DescribeQuorumResponse> HandleAsync(DescribeQuorumRequest request, KafkaCall call)
     {
-        Topics = [.. request.Topics.Select(topic => new DescribeQuorumResponse.Topic
+        call.Caller.Demand(Right.DescribeCluster);
+        return ValueTask.FromResult(new DescribeQuorumResponse
         {
-            TopicName = topic.TopicName,
-            Partitions = [.. topic.Partitions.Select(p => Describe(topic.TopicName, p.PartitionIndex))],
-        })],
-        Nodes =
-        [
-            new DescribeQuorumResponse.Node
+            Topics = [.. request.Topics.Select(topic => new DescribeQuorumResponse.Topic
             {
-                NodeId = options.NodeId,
-                Listeners =
-                [
-                    new DescribeQuorumResponse.Listener
-                    {
-                        Name = call.Client.Listener, Host = call.Client.AdvertisedHost, Port = (ushort)call.Client.AdvertisedPort,
-                    },
-                ],
-            },
-        ],
-    });
+                TopicName = topic.TopicName,
+                Partitions = [.. topic.Partitions.Select(p => Describe(topic.TopicName, p.PartitionIndex))],
+            })],
+            Nodes =
+            [
+                new DescribeQuorumResponse.Node
+                {
+                    NodeId = options.NodeId,
+                    Listeners =
+                    [
+                        new DescribeQuorumResponse.Listener
+                        {
+                            Name = call.Client.Listener, Host = call.Client.AdvertisedHost, Port = (ushort)call.Client.AdvertisedPort,
+                        },
+                    ],
+                },
+            ],
+        });
+    }
 
     public DescribeQuorumResponse Refuse(DescribeQuorumRequest request, KafkaErrorCode error, string message) =>
         new() { ErrorCode = error, ErrorMessage = message };

@@ -4,6 +4,7 @@ using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Cluster;
 
@@ -14,6 +15,7 @@ internal sealed class ElectLeadersHandler(IBroker broker) : IKafkaHandler<ElectL
 
     public async ValueTask<ElectLeadersResponse> HandleAsync(ElectLeadersRequest request, KafkaCall call)
     {
+        call.Caller.Demand(Right.AlterCluster);
         await broker.LearnAsync((request.TopicPartitions ?? []).Select(t => t.Name));
         // Like Kafka, omit the partitions that need no election if the client asks for all.
         ElectLeadersResponse.Topic[] topics = request.TopicPartitions is { } asked

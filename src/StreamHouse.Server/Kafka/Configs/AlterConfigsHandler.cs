@@ -3,6 +3,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security;
 
 namespace StreamHouse.Server.Kafka.Configs;
 
@@ -12,7 +13,7 @@ internal sealed class AlterConfigsHandler(IBroker broker, KafkaOptions options) 
     public async ValueTask<AlterConfigsResponse> HandleAsync(AlterConfigsRequest request, KafkaCall call) => new()
     {
         Responses = await ConfigResource.ChangeAsync(
-            broker, request.Resources, r => (r.ResourceType, r.ResourceName), r => AlterAsync(r, request.ValidateOnly), Answer),
+            broker, request.Resources, r => (r.ResourceType, r.ResourceName), r => AlterAsync(r, request.ValidateOnly, call.Caller), Answer),
     };
 
     public AlterConfigsResponse Refuse(AlterConfigsRequest request, KafkaErrorCode error, string message) => new()
@@ -23,14 +24,16 @@ internal sealed class AlterConfigsHandler(IBroker broker, KafkaOptions options) 
     private static AlterConfigsResponse.Resource Answer(sbyte type, string name, PartFailure failure) =>
         new() { ResourceType = type, ResourceName = name, ErrorCode = failure.Code, ErrorMessage = failure.Message };
 
-    private async Task AlterAsync(AlterConfigsRequest.Resource asked, bool validateOnly)
+    private async Task AlterAsync(AlterConfigsRequest.Resource asked, bool validateOnly, Caller caller)
     {
+        ConfigResource.Demand(caller, asked.ResourceType, asked.ResourceName, isChange: true);
+        CheckedBroker changes = new(broker, caller);
         if (asked.ResourceType == ConfigResource.Broker)
         {
             // Settings that the request does not name are removed.
             HashSet<string> named = [.. asked.Configs.Select(c => c.Name)];
             await ConfigResource.ChangeBrokersAsync(
-                broker, asked.ResourceName, options.NodeId,
+                changes, asked.ResourceName, options.NodeId,
                 [
                     .. broker.Cluster.Settings.Values.Keys.Where(name => !named.Contains(name)).Select(name => KeyValuePair.Create(name, (string?)null)),
                     .. asked.Configs.Select(c => KeyValuePair.Create(c.Name, c.Value)),
@@ -46,7 +49,7 @@ internal sealed class AlterConfigsHandler(IBroker broker, KafkaOptions options) 
         TopicConfig config = KafkaTopicConfig.Replacing(topic, asked.Configs.Select(c => KeyValuePair.Create(c.Name, c.Value)));
         if (!validateOnly)
         {
-            await broker.TopicAdmin.SetConfigAsync(topic.Id, config, CancellationToken.None);
+            await changes.SetConfigAsync(topic, config, CancellationToken.None);
         }
     }
 }

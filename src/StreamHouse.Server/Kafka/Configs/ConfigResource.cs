@@ -3,6 +3,8 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Server.Fleet;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Configs;
 
@@ -15,11 +17,24 @@ internal static class ConfigResource
     /// <summary>The protocol's resource type for brokers.</summary>
     public const sbyte Broker = 4;
 
+    /// <summary>The protocol's resource type for groups.</summary>
+    public const sbyte Group = 32;
+
+    /// <summary>Demands the right to see or change the settings of a resource. All other types belong to the cluster.</summary>
+    public static void Demand(Caller caller, sbyte type, string name, bool isChange) => caller.Demand(
+        type switch
+        {
+            Topic => isChange ? Right.AlterTopicSettings : Right.DescribeTopicSettings,
+            Group => isChange ? Right.AlterGroupSettings : Right.DescribeGroupSettings,
+            _ => isChange ? Right.AlterClusterSettings : Right.DescribeClusterSettings,
+        },
+        type is Topic or Group ? name : Acl.ClusterName);
+
     /// <summary>
     /// Changes settings of the cluster, if the request names no broker. The settings of a single broker cannot be changed at runtime, so removing one succeeds
     /// without effect.
     /// </summary>
-    /// <param name="broker">The broker.</param>
+    /// <param name="broker">Makes the changes.</param>
     /// <param name="name">The broker's id, or empty for all brokers.</param>
     /// <param name="nodeId">The id of this broker.</param>
     /// <param name="changes">The changes. Null values remove settings.</param>
@@ -29,14 +44,14 @@ internal static class ConfigResource
     /// <see cref="ClusterSettings.Check"/>.
     /// </exception>
     public static async Task ChangeBrokersAsync(
-        IBroker broker, string name, int nodeId, IReadOnlyCollection<KeyValuePair<string, string?>> changes, bool validateOnly)
+        CheckedBroker broker, string name, int nodeId, IReadOnlyCollection<KeyValuePair<string, string?>> changes, bool validateOnly)
     {
         if (!IsThisBroker(name, nodeId))
         {
             ClusterSettings.Check(changes);
             if (!validateOnly)
             {
-                await broker.Cluster.ChangeSettingsAsync(changes, CancellationToken.None);
+                await broker.ChangeSettingsAsync(changes, CancellationToken.None);
             }
         }
         else if (changes.Any(c => c.Value is not null))

@@ -2,6 +2,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security;
 
 namespace StreamHouse.Server.Kafka.Configs;
 
@@ -18,7 +19,7 @@ internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions option
         foreach (DescribeConfigsRequest.Resource asked in request.Resources.DistinctBy(r => (r.ResourceType, r.ResourceName)))
         {
             DescribeConfigsResponse.Result result = new() { ResourceType = asked.ResourceType, ResourceName = asked.ResourceName };
-            PartFailure failure = PartFailure.Of(() => result.Configs = [.. Wanted(asked).Select(s => Of(s, request))]);
+            PartFailure failure = PartFailure.Of(() => result.Configs = [.. Wanted(asked, call.Caller).Select(s => Of(s, request))]);
             (result.ErrorCode, result.ErrorMessage) = (failure.Code, failure.Message);
             results.Add(result);
         }
@@ -33,8 +34,9 @@ internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions option
         })],
     };
 
-    private IEnumerable<SettingInfo> Wanted(DescribeConfigsRequest.Resource asked)
+    private IEnumerable<SettingInfo> Wanted(DescribeConfigsRequest.Resource asked, Caller caller)
     {
+        ConfigResource.Demand(caller, asked.ResourceType, asked.ResourceName, isChange: false);
         IEnumerable<SettingInfo> all = asked.ResourceType switch
         {
             ConfigResource.Broker => ConfigResource.IsThisBroker(asked.ResourceName, options.NodeId)

@@ -3,6 +3,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security;
 
 namespace StreamHouse.Server.Kafka.Configs;
 
@@ -13,7 +14,7 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker, KafkaOption
     public async ValueTask<IncrementalAlterConfigsResponse> HandleAsync(IncrementalAlterConfigsRequest request, KafkaCall call) => new()
     {
         Responses = await ConfigResource.ChangeAsync(
-            broker, request.Resources, r => (r.ResourceType, r.ResourceName), r => AlterAsync(r, request.ValidateOnly), Answer),
+            broker, request.Resources, r => (r.ResourceType, r.ResourceName), r => AlterAsync(r, request.ValidateOnly, call.Caller), Answer),
     };
 
     public IncrementalAlterConfigsResponse Refuse(IncrementalAlterConfigsRequest request, KafkaErrorCode error, string message) => new()
@@ -24,11 +25,13 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker, KafkaOption
     private static IncrementalAlterConfigsResponse.Resource Answer(sbyte type, string name, PartFailure failure) =>
         new() { ResourceType = type, ResourceName = name, ErrorCode = failure.Code, ErrorMessage = failure.Message };
 
-    private async Task AlterAsync(IncrementalAlterConfigsRequest.Resource asked, bool validateOnly)
+    private async Task AlterAsync(IncrementalAlterConfigsRequest.Resource asked, bool validateOnly, Caller caller)
     {
+        ConfigResource.Demand(caller, asked.ResourceType, asked.ResourceName, isChange: true);
         if (asked.ResourceType == ConfigResource.Broker)
         {
-            await ConfigResource.ChangeBrokersAsync(broker, asked.ResourceName, options.NodeId, [.. asked.Configs.Select(BrokerChangeOf)], validateOnly);
+            await ConfigResource.ChangeBrokersAsync(
+                new CheckedBroker(broker, caller), asked.ResourceName, options.NodeId, [.. asked.Configs.Select(BrokerChangeOf)], validateOnly);
             return;
         }
         TopicDescription topic = ConfigResource.RequireTopic(broker, asked.ResourceType, asked.ResourceName);
@@ -52,7 +55,7 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker, KafkaOption
         topic.Config.Apply(changes);
         if (!validateOnly && changes.Count > 0)
         {
-            await broker.TopicAdmin.ChangeConfigAsync(topic.Id, changes, CancellationToken.None);
+            await new CheckedBroker(broker, caller).AlterTopicAsync(topic, partitions: null, changes, CancellationToken.None);
         }
     }
 

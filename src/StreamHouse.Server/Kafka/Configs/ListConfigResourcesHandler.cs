@@ -3,6 +3,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Configs;
 
@@ -10,14 +11,15 @@ namespace StreamHouse.Server.Kafka.Configs;
 internal sealed class ListConfigResourcesHandler(IBroker broker, KafkaOptions options)
     : IKafkaHandler<ListConfigResourcesRequest, ListConfigResourcesResponse>
 {
-    private const sbyte Topic = 2;
-    private const sbyte Broker = 4;
+    private const sbyte Topic = ConfigResource.Topic;
+    private const sbyte Broker = ConfigResource.Broker;
     private const sbyte Logger = 8;
     private const sbyte ClientMetrics = 16;
-    private const sbyte Group = 32;
+    private const sbyte Group = ConfigResource.Group;
 
     public ValueTask<ListConfigResourcesResponse> HandleAsync(ListConfigResourcesRequest request, KafkaCall call)
     {
+        call.Caller.Demand(Right.DescribeClusterSettings);
         sbyte[] types = call.Version == 0 ? [ClientMetrics] : request.ResourceTypes is [] ? [Topic, Broker] : request.ResourceTypes;
         if (types.Any(t => t is not (Topic or Broker or Logger or ClientMetrics or Group)))
         {

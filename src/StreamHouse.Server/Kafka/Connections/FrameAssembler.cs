@@ -27,6 +27,9 @@ internal sealed class FrameAssembler(BufferPool pool, int frameBytesMax)
     private int _start;
     private int _end;
 
+    /// <summary>Whether the next frame is a SASL message without a header. It can be shorter than any request.</summary>
+    public bool IsBare { get; set; }
+
     /// <summary>Whether a buffer is held. Without one there are no untaken bytes.</summary>
     public bool HasBytes => _buffer is not null;
 
@@ -45,7 +48,7 @@ internal sealed class FrameAssembler(BufferPool pool, int frameBytesMax)
         {
             throw new OversizedRequestException(bytes, frameBytesMax);
         }
-        return bytes >= FrameBytesMin && bytes <= frameBytesMax
+        return bytes >= (IsBare ? 0 : FrameBytesMin) && bytes <= frameBytesMax
             ? bytes
             : throw new FrameException($"The first four bytes announce a request of {bytes} bytes, so this is not the Kafka protocol.");
     }
@@ -56,7 +59,7 @@ internal sealed class FrameAssembler(BufferPool pool, int frameBytesMax)
         && api.IsAdvertised(BinaryPrimitives.ReadInt16BigEndian(request[sizeof(short)..]));
 
     /// <summary>Returns the API of the next frame, which must be under way.</summary>
-    public ApiKey Api() => (ApiKey)BinaryPrimitives.ReadInt16BigEndian(_buffer!.Span[(_start + PrefixBytes)..]);
+    public ApiKey Api() => IsBare ? ApiKey.SaslAuthenticate : (ApiKey)BinaryPrimitives.ReadInt16BigEndian(_buffer!.Span[(_start + PrefixBytes)..]);
 
     /// <summary>Takes the next frame without its length prefix if it is complete. The caller owns one reference to its buffer.</summary>
     /// <exception cref="FrameException">The frame's length is not allowed.</exception>

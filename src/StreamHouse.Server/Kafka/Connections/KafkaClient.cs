@@ -1,5 +1,7 @@
 using System.Net;
 using StreamHouse.Server.Kafka.Listeners;
+using StreamHouse.Server.Kafka.Logins;
+using StreamHouse.Server.Security;
 
 namespace StreamHouse.Server.Kafka.Connections;
 
@@ -7,7 +9,8 @@ namespace StreamHouse.Server.Kafka.Connections;
 /// <param name="listener">The listener that accepted the connection.</param>
 /// <param name="remote">The client's address.</param>
 /// <param name="local">The address that the client connected to.</param>
-internal sealed class KafkaClient(KafkaEndpoint listener, IPEndPoint remote, IPEndPoint local) : IDisposable
+/// <param name="access">The server's access control.</param>
+internal sealed class KafkaClient(KafkaEndpoint listener, IPEndPoint remote, IPEndPoint local, AccessControl access) : IDisposable
 {
     private readonly CancellationTokenSource _ending = new();
     private readonly CancellationTokenSource _closed = new();
@@ -23,6 +26,13 @@ internal sealed class KafkaClient(KafkaEndpoint listener, IPEndPoint remote, IPE
 
     /// <summary>Port under which this client reaches the server.</summary>
     public int AdvertisedPort { get; } = listener.AdvertisedPort ?? local.Port;
+
+    /// <summary>Who the client is.</summary>
+    public KafkaLogin Login { get; } = new(access, remote.Address);
+
+    /// <summary>When the client's next request may start.</summary>
+    public ClientPace Pace =>
+        field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Login, access.Limits.CreateBrake(Remote.Address), access.Clock));
 
     /// <summary>The client's library, once it has named it.</summary>
     public ClientSoftware? Software { get; set; }

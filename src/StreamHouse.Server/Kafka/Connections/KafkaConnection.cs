@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Kafka;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Kafka.Logins;
 using StreamHouse.Server.Kafka.Polling;
 
 namespace StreamHouse.Server.Kafka.Connections;
@@ -109,6 +110,10 @@ internal sealed class KafkaConnection
             // Its last transfer ends soon. The connection must not be reported a second time.
             return null;
         }
+        if (Client.Login.IsOverdue(now))
+        {
+            return new ConnectionTimeout("The client did not log in in time (Security:LoginTimeout).", IsIdle: false);
+        }
         KafkaOptions options = _services.Options;
         long receiving = Volatile.Read(ref _receivingSince);
         long sending = _writer.SendingSince;
@@ -142,6 +147,11 @@ internal sealed class KafkaConnection
                 {
                     if (!reserved && _frames.IsUnderWay)
                     {
+                        // Wait before the request takes memory that other clients need.
+                        if (Client.Pace.MustWait(_frames.Api()) && !await PauseAsync())
+                        {
+                            return;
+                        }
                         await ReserveAsync();
                         reserved = true;
                     }
@@ -149,6 +159,10 @@ internal sealed class KafkaConnection
                     {
                         reserved = false;
                         await BeginAsync(frame);
+                        if (!await FollowLoginAsync())
+                        {
+                            return;
+                        }
                         continue;
                     }
                 }
@@ -197,8 +211,28 @@ internal sealed class KafkaConnection
             ? throw new FrameException($"The client closed it after {_frames.Buffered} bytes of a request.") : false);
     }
 
+    // False if the connection has ended meanwhile.
+    private async ValueTask<bool> PauseAsync()
+    {
+        await WaitAsync(Client.Pace.WaitAsync(Client.Ending));
+        return !Client.Ending.IsCancellationRequested;
+    }
+
+    // The outcome of a SASL message decides how the bytes behind it are read. False if the login has failed.
+    private async ValueTask<bool> FollowLoginAsync()
+    {
+        KafkaLogin login = Client.Login;
+        if (!login.Step.IsCompleted)
+        {
+            await WaitAsync(login.Step);
+        }
+        _frames.IsBare = login.ExpectsBareMessage;
+        return !login.HasFailed;
+    }
+
     private ValueTask ReserveAsync()
     {
+        Client.Login.CheckSize(_frames.Api(), _frames.FrameBytes());
         _memory = _services.MemoryOf(_frames.Api());
         ValueTask reserved = _memory.ReserveAsync(_frames.FrameBytes());
         return reserved.IsCompleted ? reserved : WaitAsync(reserved.AsTask());

@@ -41,6 +41,15 @@ internal abstract class PendingReply
     {
     }
 
+    /// <summary>The pause that the response must name, in ms. Set before <see cref="Write"/>.</summary>
+    public int ThrottleTimeMs { get; set; }
+
+    /// <summary>The size of the records in the response. Valid when the reply is complete.</summary>
+    public virtual long FetchedBytes => 0;
+
+    /// <summary>Whether the request has failed, so that repeating it at once would be useless. Valid after <see cref="Write"/>.</summary>
+    public bool HasFailed { get; protected set; }
+
     /// <summary>Writes the response.</summary>
     public abstract ReplyKind Write(ReplyBuffer output);
 

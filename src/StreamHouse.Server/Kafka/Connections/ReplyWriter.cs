@@ -1,5 +1,7 @@
 using System.Net.Sockets;
+using StreamHouse.Kafka;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security.Limits;
 
 namespace StreamHouse.Server.Kafka.Connections;
 
@@ -123,10 +125,25 @@ internal sealed class ReplyWriter
     {
         try
         {
+            ClientPace pace = _connection.Client.Pace;
+            if (reply.FetchedBytes is > 0 and long bytes)
+            {
+                pace.Charge(QuotaKind.FetchedBytes, bytes);
+            }
+            else if (reply.Api is ApiKey.CreateTopics or ApiKey.CreatePartitions or ApiKey.DeleteTopics)
+            {
+                // The changes are counted already.
+                pace.Charge(QuotaKind.Mutations, 0);
+            }
+            reply.ThrottleTimeMs = pace.ThrottleTimeMs;
             if (reply.Write(_output) == ReplyKind.Close)
             {
                 _isLastSend = true;
                 _connection.ReadNoMore();
+            }
+            if (reply.HasFailed)
+            {
+                pace.NoteFailure();
             }
         }
         catch (Exception e)

@@ -1,11 +1,15 @@
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 
 namespace StreamHouse.Server.Kafka.Connections;
 
 /// <summary>A TLS connection after its handshake.</summary>
 internal sealed class TlsTransport(Socket socket, SslStream stream) : Transport
 {
+    /// <summary>The client's certificate, which the handshake has verified. Null if it has shown none.</summary>
+    public X509Certificate2? Certificate => stream.RemoteCertificate as X509Certificate2;
+
     /// <summary>Performs the handshake.</summary>
     /// <param name="socket">The connection, which the transport owns from now on.</param>
     /// <param name="options">The server's handshake options.</param>

@@ -1,6 +1,7 @@
 using StreamHouse.Contracts;
 using StreamHouse.Kafka;
 using StreamHouse.Server.Kafka.Connections;
+using StreamHouse.Server.Security;
 
 namespace StreamHouse.Server.Kafka.Dispatch;
 
@@ -18,6 +19,7 @@ internal interface IKafkaHandler<TRequest, TResponse>
     /// <param name="request">The request. It does not reference the connection's buffers.</param>
     /// <param name="call">The client and the request's header.</param>
     /// <exception cref="BrokerException">Becomes the response of <see cref="Refuse"/>. So does any other exception, which is also logged.</exception>
+    /// <exception cref="FrameException">Closes the connection, if the method throws it before it returns.</exception>
     ValueTask<TResponse> HandleAsync(TRequest request, KafkaCall call);
 
     /// <summary>
@@ -30,4 +32,10 @@ internal interface IKafkaHandler<TRequest, TResponse>
 /// <param name="Client">The client.</param>
 /// <param name="Version">The request's version.</param>
 /// <param name="ClientId">What the client calls itself, or null.</param>
-internal readonly record struct KafkaCall(KafkaClient Client, short Version, string? ClientId);
+internal readonly record struct KafkaCall(KafkaClient Client, short Version, string? ClientId)
+{
+    private readonly Caller? _caller = Client.Login.Caller;
+
+    /// <summary>Who sent the request. The requests of a login have no caller.</summary>
+    public Caller Caller => _caller ?? throw new InvalidOperationException("The client has not logged in.");
+}

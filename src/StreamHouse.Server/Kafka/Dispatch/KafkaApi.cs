@@ -35,4 +35,8 @@ internal abstract class KafkaApi
     /// <returns>Null if it may take longer. The request has not been started then.</returns>
     /// <exception cref="KafkaFormatException">The body is not a valid request. The server closes the connection.</exception>
     public virtual PendingReply? TryBeginShort(in RequestFrame frame) => null;
+
+    /// <summary>Answers a request with an error, without starting it.</summary>
+    /// <exception cref="KafkaFormatException">The body is not a valid request. The server closes the connection.</exception>
+    public abstract PendingReply Refuse(in RequestFrame frame, KafkaErrorCode error, string message);
 }

@@ -3,6 +3,7 @@ using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.ApiVersions;
 using StreamHouse.Server.Kafka.Connections;
+using StreamHouse.Server.Kafka.Logins;
 
 namespace StreamHouse.Server.Kafka.Dispatch;
 
@@ -28,13 +29,17 @@ internal sealed class KafkaHandlers(KafkaMetrics metrics, ILogger log)
     /// <param name="arrived">Timestamp of its arrival.</param>
     /// <param name="mustBeShort">Whether to refuse work that may take more than a few microseconds.</param>
     /// <returns>The future reply; null if the request may take longer and has not been started.</returns>
-    /// <exception cref="FrameException">The API or its version is not supported.</exception>
+    /// <exception cref="FrameException">The API or its version is not supported, or the client has not logged in.</exception>
     /// <exception cref="KafkaFormatException">The bytes are not a valid request.</exception>
     public PendingReply? Begin(in BufferSlice frame, KafkaClient client, long arrived, bool mustBeShort)
     {
-        if (mustBeShort && frame.Length > KafkaApi.ShortBytesMax)
+        if (mustBeShort && (frame.Length > KafkaApi.ShortBytesMax || client.Login.Caller is null))
         {
             return null;
+        }
+        if (client.Login.ExpectsBareMessage)
+        {
+            return new LoginReply(client.Login.Authenticate(frame.Span.ToArray(), client.Closed), header: null) { RequestBytes = frame.Length };
         }
         KafkaReader reader = new(frame.Span);
         var header = RequestHeader.Read(ref reader);
@@ -53,10 +58,12 @@ internal sealed class KafkaHandlers(KafkaMetrics metrics, ILogger log)
             throw new FrameException($"The client used {header.ApiKey} version {header.ApiVersion}, which is not supported.");
         }
         RequestFrame request = new(frame, header, reader.Position, client, arrived);
-        PendingReply? reply = mustBeShort ? api.TryBeginShort(request) : api.Begin(request);
+        PendingReply? reply = !client.Login.Admit(header) ? api.Refuse(request, KafkaErrorCode.IllegalSaslState, "The login is not complete.")
+            : mustBeShort ? api.TryBeginShort(request) : api.Begin(request);
         if (reply is not null)
         {
             metrics.Requested(header.ApiKey);
+            client.Pace.ChargeTimeSince(arrived);
         }
         return reply;
     }

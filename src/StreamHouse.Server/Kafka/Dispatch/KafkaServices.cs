@@ -19,6 +19,9 @@ internal sealed record KafkaServices(
     /// <summary>Memory for requests that may wait for minutes. They must not use up the memory of the others.</summary>
     public RequestMemory WaitingMemory { get; init; } = Memory;
 
+    /// <summary>Memory for SASL messages. Anyone can send them, so they must not use up the memory of the others either.</summary>
+    public RequestMemory LoginMemory { get; } = new(16 << 20, FrameAssembler.WholeBytesMax);
+
     /// <summary>Whether fetches wait for memory that the responses of others hold.</summary>
     public Func<bool> AreFetchesWaiting { get; init; } = static () => false;
 
@@ -26,5 +29,10 @@ internal sealed record KafkaServices(
     public LogThrottle OversizedRequests { get; } = new(Clock);
 
     /// <summary>Returns the memory that requests of an API count towards.</summary>
-    public RequestMemory MemoryOf(ApiKey api) => api is ApiKey.Fetch or ApiKey.JoinGroup or ApiKey.SyncGroup ? WaitingMemory : Memory;
+    public RequestMemory MemoryOf(ApiKey api) => api switch
+    {
+        ApiKey.Fetch or ApiKey.JoinGroup or ApiKey.SyncGroup => WaitingMemory,
+        ApiKey.SaslAuthenticate => LoginMemory,
+        _ => Memory,
+    };
 }

@@ -16,6 +16,12 @@ internal sealed class TypedApi<TRequest, TResponse>(IKafkaHandler<TRequest, TRes
         return new TypedReply<TResponse>(HandleAsync(request, frame.Call), frame.Header, frame.Arrived, metrics) { RequestBytes = frame.Bytes.Length };
     }
 
+    public override PendingReply Refuse(in RequestFrame frame, KafkaErrorCode error, string message)
+    {
+        KafkaReader reader = new(frame.Body);
+        return TypedReply.Of(handler.Refuse(TRequest.Read(ref reader, frame.Header.ApiVersion), error, message), frame, metrics);
+    }
+
     private ValueTask<TResponse> HandleAsync(TRequest request, KafkaCall call)
     {
         try
@@ -23,7 +29,7 @@ internal sealed class TypedApi<TRequest, TResponse>(IKafkaHandler<TRequest, TRes
             ValueTask<TResponse> response = handler.HandleAsync(request, call);
             return response.IsCompletedSuccessfully ? response : WaitAsync(response, request, call);
         }
-        catch (Exception e)
+        catch (Exception e) when (e is not FrameException)
         {
             return ValueTask.FromResult(Refuse(request, call, e));
         }
@@ -46,6 +52,10 @@ internal sealed class TypedApi<TRequest, TResponse>(IKafkaHandler<TRequest, TRes
         if (cause is BrokerException failure)
         {
             return handler.Refuse(request, KafkaErrors.Of(failure.Code), failure.Message);
+        }
+        if (cause is PartRefusedException refusal)
+        {
+            return handler.Refuse(request, refusal.Code, refusal.Message);
         }
         if (cause is not OperationCanceledException)
         {

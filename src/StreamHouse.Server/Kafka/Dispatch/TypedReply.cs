@@ -3,6 +3,15 @@ using StreamHouse.Server.Kafka.Connections;
 
 namespace StreamHouse.Server.Kafka.Dispatch;
 
+/// <summary>Creates replies.</summary>
+internal static class TypedReply
+{
+    /// <summary>Creates a reply whose response is ready.</summary>
+    public static TypedReply<TResponse> Of<TResponse>(TResponse response, in RequestFrame frame, KafkaMetrics metrics)
+        where TResponse : IKafkaMessage<TResponse> =>
+        new(ValueTask.FromResult(response), frame.Header, frame.Arrived, metrics) { RequestBytes = frame.Bytes.Length };
+}
+
 /// <summary>A future response that a generated codec writes.</summary>
 internal sealed class TypedReply<TResponse> : PendingReply
     where TResponse : IKafkaMessage<TResponse>
@@ -39,6 +48,8 @@ internal sealed class TypedReply<TResponse> : PendingReply
     public override ReplyKind Write(ReplyBuffer output)
     {
         KafkaBuffer fields = output.Fields;
+        int errors = fields.Errors;
+        (Response as IThrottledResponse)?.ThrottleTimeMs = ThrottleTimeMs;
         fields.ErrorWritten = _metrics.FailuresOf(_header.ApiKey);
         try
         {
@@ -48,6 +59,7 @@ internal sealed class TypedReply<TResponse> : PendingReply
         {
             fields.ErrorWritten = null;
         }
+        HasFailed = fields.Errors > errors;
         _metrics.Answered(_header.ApiKey, _arrived);
         return ReplyKind.Answer;
     }

@@ -11,6 +11,9 @@ using StreamHouse.Server.Kafka.Dispatch;
 using StreamHouse.Server.Kafka.Metadata;
 using StreamHouse.Server.Kafka.Polling;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
+using StreamHouse.Server.Security.Rules;
 
 namespace StreamHouse.Server.Kafka.Fetching;
 
@@ -31,6 +34,9 @@ internal sealed class FetchApi(
 
     public override PendingReply? TryBeginShort(in RequestFrame frame) => Begin(frame, mustBeShort: true);
 
+    public override PendingReply Refuse(in RequestFrame frame, KafkaErrorCode error, string message) =>
+        TypedReply.Of(new StreamHouse.Kafka.Messages.FetchResponse { ErrorCode = error }, frame, metrics);
+
     private FetchReply? Begin(in RequestFrame frame, bool mustBeShort)
     {
         FetchRequestView request = _views.TryTake(out FetchRequestView? idle) ? idle : new FetchRequestView();
@@ -41,7 +47,8 @@ internal sealed class FetchApi(
             _views.Add(request);
             return null;
         }
-        FetchPlan plan = _services.Sessions.Begin(request, usesTopicIds: frame.Header.ApiVersion >= TopicIdVersionMin);
+        FetchPlan plan = _services.Sessions.Begin(
+            request, usesTopicIds: frame.Header.ApiVersion >= TopicIdVersionMin, MayKeepNames(request, frame.Call.Caller));
         FetchLimits limits = new(
             Math.Max(0, Math.Min(request.MinBytes, request.MaxBytes)), Math.Max(0, request.MaxBytes),
             request.MinBytes <= 0
@@ -53,27 +60,29 @@ internal sealed class FetchApi(
         Task turn = frame.Client.FetchTurn;
         TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
         frame.Client.FetchTurn = done.Task;
-        return new FetchReply(ReadAsync(turn, plan, limits, frame.Client), plan, limits, frame.Header, frame.Arrived, done, _services)
+        return new FetchReply(
+            ReadAsync(turn, plan, limits, frame.Client, frame.Call.Caller), plan, limits, frame.Header, frame.Arrived, done, _services)
         {
             RequestBytes = frame.Bytes.Length,
         };
     }
 
-    private async ValueTask<FetchOutcome> ReadAsync(Task turn, FetchPlan plan, FetchLimits limits, KafkaClient client)
+    private async ValueTask<FetchOutcome> ReadAsync(Task turn, FetchPlan plan, FetchLimits limits, KafkaClient client, Caller caller)
     {
         if (!turn.IsCompleted)
         {
             await turn;
         }
+        AccessRules rules = caller.Access.Rules.Current;
         FetchOutcome outcome = new(new KafkaErrorCode[plan.Partitions.Length], null);
         List<FetchPartition> wanted = new(plan.Partitions.Length);
         bool isFromThisZone = limits.Rack.Length > 0 && directory.IsIn(limits.Rack);
-        if (!Resolve(plan.Partitions, outcome.Errors, wanted) && isFromThisZone)
+        if (!Resolve(plan.Partitions, caller, outcome.Errors, wanted) && isFromThisZone)
         {
             // The leader has sent the client here, and may know a new topic earlier than this server.
             await broker.ReadTopicsAsync();
             wanted.Clear();
-            Resolve(plan.Partitions, outcome.Errors, wanted);
+            Resolve(plan.Partitions, caller, outcome.Errors, wanted);
         }
         if (limits.Rack.Length > 0 && !isFromThisZone && directory.FindIn(limits.Rack, client) is { } brokers)
         {
@@ -83,7 +92,7 @@ internal sealed class FetchApi(
         {
             return outcome;
         }
-        int bytesMax = Math.Min(limits.BytesMax, options.FetchBytesMax);
+        int bytesMax = caller.FitFetch(Math.Min(limits.BytesMax, options.FetchBytesMax));
         TimeSpan wait = client.Ending.IsCancellationRequested || outcome.PreferredReaders is not null ? TimeSpan.Zero : limits.Wait;
         FetchRequest request = new(wanted, Math.Min(limits.BytesMin, bytesMax), bytesMax, wait)
         {
@@ -105,8 +114,30 @@ internal sealed class FetchApi(
         }
         FetchResult result = await ReadAsync(request, client);
         EventLoop.StayNoMore();
+        if (caller.Access.Rules.Current != rules && IsAnyDenied(caller, wanted))
+        {
+            // The client has lost a right while it waited.
+            result.Dispose();
+            return await ReadAsync(turn, plan, limits with { Wait = TimeSpan.Zero }, client, caller);
+        }
         return outcome with { Result = result };
     }
+
+    // A session outlives its connection. Clients must not fill it with names that they cannot read.
+    private static bool MayKeepNames(FetchRequestView request, Caller caller)
+    {
+        foreach (ref readonly FetchTopicView topic in request.Topics)
+        {
+            if (topic.Name.Length > TopicName.LengthMax || (topic.Name.Length > 0 && !caller.May(Right.Consume, topic.Name)))
+            {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private bool IsAnyDenied(Caller caller, List<FetchPartition> wanted) =>
+        wanted.Exists(p => broker.Topics.Find(p.Partition.Topic) is { } topic && !caller.May(Right.Consume, topic.Name));
 
     private async ValueTask<bool> IsAtEndAsync(FetchRequest request)
     {
@@ -167,12 +198,13 @@ internal sealed class FetchApi(
     }
 
     // False if a topic is unknown.
-    private bool Resolve(FetchTarget[] targets, KafkaErrorCode[] errors, List<FetchPartition> wanted)
+    private bool Resolve(FetchTarget[] targets, Caller caller, KafkaErrorCode[] errors, List<FetchPartition> wanted)
     {
         bool areKnown = true;
         string name = "";
         Guid id = default;
         TopicDescription? found = null;
+        bool isDenied = false;
         for (int i = 0; i < targets.Length; i++)
         {
             SessionPartition state = targets[i].State;
@@ -181,6 +213,12 @@ internal sealed class FetchApi(
             {
                 (name, id) = (key.Topic, key.TopicId);
                 found = (name.Length > 0 ? broker.Topics.Find(name) : broker.Topics.Find(new TopicId(id)));
+                isDenied = (name.Length > 0 ? name : found?.Name) is { } topic && !caller.Check(Right.Consume, topic);
+            }
+            if (isDenied)
+            {
+                errors[i] = KafkaErrorCode.TopicAuthorizationFailed;
+                continue;
             }
             state.WasFound |= found is not null;
             areKnown &= found is not null;

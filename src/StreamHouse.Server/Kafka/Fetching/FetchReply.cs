@@ -43,6 +43,20 @@ internal sealed class FetchReply : PendingReply
 
     public override bool IsCompleted => _reading is null or { IsCompleted: true };
 
+    public override long FetchedBytes
+    {
+        get
+        {
+            long bytes = 0;
+            IReadOnlyList<PartitionFetch> partitions = Result?.Partitions ?? [];
+            for (int i = 0; i < partitions.Count; i++)
+            {
+                bytes += partitions[i].Bytes;
+            }
+            return bytes;
+        }
+    }
+
     public override void OnCompleted(Action continuation) => _reading!.GetAwaiter().UnsafeOnCompleted(continuation);
 
     public override ReplyKind Write(ReplyBuffer output)
@@ -61,7 +75,9 @@ internal sealed class FetchReply : PendingReply
         WriteFrame(_frame, told);
         Splice(_frame, output, fetched, told);
         _services.KafkaMetrics.Answered(ApiKey.Fetch, _arrived);
-        _services.FrontEndMetrics.FetchAnswered(FrontEnd.Kafka, FirstError(fetched), _services.Clock.GetElapsedTime(_arrived));
+        BrokerErrorCode first = FirstError(fetched);
+        HasFailed = (first != BrokerErrorCode.None || _plan.Error != KafkaErrorCode.None) && FetchedBytes == 0;
+        _services.FrontEndMetrics.FetchAnswered(FrontEnd.Kafka, first, _services.Clock.GetElapsedTime(_arrived));
         return ReplyKind.Answer;
     }
 
@@ -134,7 +150,7 @@ internal sealed class FetchReply : PendingReply
                 PartitionIndex = partition,
                 ErrorCode = code,
                 // As in Kafka, which sends null only for partitions that it knows.
-                AbortedTransactions = code is KafkaErrorCode.UnknownTopicOrPartition or KafkaErrorCode.UnknownTopicId ? [] : null,
+                AbortedTransactions = fetched is null || code == KafkaErrorCode.UnknownTopicOrPartition ? [] : null,
             };
         }
         return new FetchPartitionResult
@@ -156,7 +172,7 @@ internal sealed class FetchReply : PendingReply
         {
             topics += CountTold(told, i, EndOfTopic(i)) > 0 ? 1 : 0;
         }
-        frame.Begin(_header.ApiVersion, _header.CorrelationId, topics, _plan.SessionId, _plan.Error);
+        frame.Begin(_header.ApiVersion, _header.CorrelationId, topics, _plan.SessionId, _plan.Error, ThrottleTimeMs);
         for (int i = 0, end; i < told.Length; i = end)
         {
             end = EndOfTopic(i);
@@ -225,7 +241,8 @@ internal sealed class FetchReply : PendingReply
         {
             if (_outcome.Errors[i] != KafkaErrorCode.None)
             {
-                return BrokerErrorCode.UnknownTopic;
+                return _outcome.Errors[i] == KafkaErrorCode.TopicAuthorizationFailed
+                    ? BrokerErrorCode.TopicNotAuthorized : BrokerErrorCode.UnknownTopic;
             }
             if (fetched[i] is { Error: not BrokerErrorCode.None } failed)
             {

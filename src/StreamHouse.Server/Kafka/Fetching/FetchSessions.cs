@@ -71,13 +71,16 @@ internal sealed class FetchSessions(KafkaOptions options, TimeProvider clock)
     }
 
     /// <summary>Applies a request to its session, begins a new session, or serves the request without one.</summary>
-    public FetchPlan Begin(FetchRequestView request, bool usesTopicIds) => request.SessionEpoch is InitialEpoch or FinalEpoch
-        ? BeginFull(request, usesTopicIds)
-        : BeginIncremental(request, usesTopicIds);
+    /// <param name="request">The request.</param>
+    /// <param name="usesTopicIds">Whether it identifies topics by id.</param>
+    /// <param name="mayKeep">Whether a session may keep its topics. If not, the client continues without a session.</param>
+    public FetchPlan Begin(FetchRequestView request, bool usesTopicIds, bool mayKeep = true) =>
+        request.SessionEpoch is InitialEpoch or FinalEpoch ? BeginFull(request, usesTopicIds, mayKeep)
+        : mayKeep ? BeginIncremental(request, usesTopicIds) : Failed(KafkaErrorCode.FetchSessionIdNotFound);
 
-    private FetchPlan BeginFull(FetchRequestView request, bool usesTopicIds)
+    private FetchPlan BeginFull(FetchRequestView request, bool usesTopicIds, bool mayKeep)
     {
-        bool wantsSession = request.SessionEpoch == InitialEpoch && request.Partitions.Length > 0;
+        bool wantsSession = mayKeep && request.SessionEpoch == InitialEpoch && request.Partitions.Length > 0;
         FetchSession session;
         lock (_gate)
         {

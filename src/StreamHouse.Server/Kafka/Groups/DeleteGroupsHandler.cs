@@ -1,13 +1,13 @@
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Groups;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security;
 
 namespace StreamHouse.Server.Kafka.Groups;
 
 /// <summary>Deletes groups that have no members, with their offsets.</summary>
-internal sealed class DeleteGroupsHandler(IGroupCoordinator groups, TimeProvider clock) : IKafkaHandler<DeleteGroupsRequest, DeleteGroupsResponse>
+internal sealed class DeleteGroupsHandler(IBroker broker, TimeProvider clock) : IKafkaHandler<DeleteGroupsRequest, DeleteGroupsResponse>
 {
     // Some clients wait exactly one session timeout before they delete the group. Retry shortly after, because the timer that removes the last member
     // can be some milliseconds late.
@@ -15,12 +15,13 @@ internal sealed class DeleteGroupsHandler(IGroupCoordinator groups, TimeProvider
 
     public async ValueTask<DeleteGroupsResponse> HandleAsync(DeleteGroupsRequest request, KafkaCall call)
     {
+        CheckedBroker groups = new(broker, call.Caller);
         string[] names = [.. request.GroupsNames.Distinct()];
         BrokerErrorCode[] outcomes = [.. await groups.DeleteGroupsAsync(names, call.Client.Closed)];
         if (outcomes.Contains(BrokerErrorCode.GroupNotEmpty))
         {
             await Task.Delay(SessionSlack, clock, call.Client.Closed);
-            await DeleteAgainAsync(names, outcomes, call.Client.Closed);
+            await DeleteAgainAsync(groups, names, outcomes, call.Client.Closed);
         }
         return new DeleteGroupsResponse
         {
@@ -31,7 +32,7 @@ internal sealed class DeleteGroupsHandler(IGroupCoordinator groups, TimeProvider
     public DeleteGroupsResponse Refuse(DeleteGroupsRequest request, KafkaErrorCode error, string message) =>
         new() { Results = [.. request.GroupsNames.Select(g => new DeleteGroupsResponse.Result { GroupId = g, ErrorCode = error })] };
 
-    private async Task DeleteAgainAsync(string[] names, BrokerErrorCode[] outcomes, CancellationToken ct)
+    private static async Task DeleteAgainAsync(CheckedBroker groups, string[] names, BrokerErrorCode[] outcomes, CancellationToken ct)
     {
         int[] kept = [.. Enumerable.Range(0, names.Length).Where(i => outcomes[i] == BrokerErrorCode.GroupNotEmpty)];
         IReadOnlyList<BrokerErrorCode> again = await groups.DeleteGroupsAsync([.. kept.Select(i => names[i])], ct);

@@ -3,6 +3,7 @@ using StreamHouse.Contracts.Groups;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Groups;
 
@@ -26,12 +27,13 @@ internal sealed class DescribeGroupsHandler(IGroupCoordinator groups) : IKafkaHa
         100 + group.GroupId.Length + group.Members.Sum(m => 500L + m.MemberMetadata.Length + m.MemberAssignment.Length);
 
     private static DescribeGroupsResponse.Group Failed(string group, KafkaErrorCode error) =>
-        new() { GroupId = group, ErrorCode = error, GroupState = nameof(GroupState.Dead) };
+        new() { GroupId = group, ErrorCode = error, GroupState = error == KafkaErrorCode.GroupAuthorizationFailed ? "" : nameof(GroupState.Dead) };
 
     private async ValueTask<DescribeGroupsResponse.Group> DescribeAsync(string name, bool withOperations, KafkaCall call)
     {
         try
         {
+            call.Caller.Demand(Right.DescribeGroup, name);
             GroupDescription group = await groups.DescribeAsync(name, call.Client.Closed);
             return new DescribeGroupsResponse.Group
             {
@@ -40,7 +42,7 @@ internal sealed class DescribeGroupsHandler(IGroupCoordinator groups) : IKafkaHa
                 ProtocolType = group.ProtocolType,
                 ProtocolData = group.Protocol,
                 Members = [.. group.Members.Select(Of)],
-                AuthorizedOperations = AuthorizedOperations.OnGroup(withOperations),
+                AuthorizedOperations = AuthorizedOperations.OnGroup(call.Caller, name, withOperations),
             };
         }
         catch (BrokerException e)

@@ -4,6 +4,8 @@ using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Dispatch;
 using StreamHouse.Server.Kafka.Metadata;
 using StreamHouse.Server.Kafka.Transactions;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Groups;
 
@@ -13,18 +15,24 @@ internal sealed class FindCoordinatorHandler(IGroupCoordinator groups, BrokerDir
 {
     private const sbyte Group = 0;
     private const sbyte Transaction = 1;
+    private const short SeveralVersion = 4;
 
     public async ValueTask<FindCoordinatorResponse> HandleAsync(FindCoordinatorRequest request, KafkaCall call)
     {
-        (KafkaErrorCode error, string? message) = Check(request.KeyType, call);
-        if (error != KafkaErrorCode.None)
+        if (request.KeyType is not (Group or Transaction))
         {
-            return Refuse(request, error, message!);
+            return Refuse(request, KafkaErrorCode.InvalidRequest, $"Key type {request.KeyType} is not supported. Use 0 for consumer groups.");
         }
 
         // Clients send this request after a coordinator has refused them. An old view would send them back to it.
         BrokerList brokers = await directory.ListAsync(call.Client, isFresh: true);
-        FindCoordinatorResponse.Coordinator only = Find(brokers, request.Key);
+        FindCoordinatorResponse.Coordinator Find(string key) =>
+            request.KeyType == Group ? FindForGroup(brokers, key, call.Caller) : FindForTransaction(key, call);
+        if (call.Version >= SeveralVersion)
+        {
+            return new FindCoordinatorResponse { Coordinators = [.. request.CoordinatorKeys.Select(Find)] };
+        }
+        FindCoordinatorResponse.Coordinator only = Find(request.Key);
         return new FindCoordinatorResponse
         {
             ErrorCode = only.ErrorCode,
@@ -32,7 +40,6 @@ internal sealed class FindCoordinatorHandler(IGroupCoordinator groups, BrokerDir
             NodeId = only.NodeId,
             Host = only.Host,
             Port = only.Port,
-            Coordinators = [.. request.CoordinatorKeys.Select(key => Find(brokers, key))],
         };
     }
 
@@ -48,14 +55,13 @@ internal sealed class FindCoordinatorHandler(IGroupCoordinator groups, BrokerDir
     private static FindCoordinatorResponse.Coordinator Failed(string key, KafkaErrorCode error, string message) =>
         new() { Key = key, NodeId = -1, Port = -1, ErrorCode = error, ErrorMessage = message };
 
-    private FindCoordinatorResponse.Coordinator Find(BrokerList brokers, string group) => brokers.FindCoordinator(groups.ShardOf(group)) is { } found
-        ? new() { Key = group, NodeId = found.Id, Host = found.Host, Port = found.Port }
+    private FindCoordinatorResponse.Coordinator FindForGroup(BrokerList brokers, string group, Caller caller) =>
+        !caller.Check(Right.DescribeGroup, group)
+            ? Failed(group, KafkaErrorCode.GroupAuthorizationFailed, caller.ExplainDenial(Right.DescribeGroup, group))
+        : brokers.FindCoordinator(groups.ShardOf(group)) is { } found ? new() { Key = group, NodeId = found.Id, Host = found.Host, Port = found.Port }
         : Failed(group, KafkaErrorCode.CoordinatorNotAvailable, "No server coordinates the group at the moment. Try again soon.");
 
-    private (KafkaErrorCode Error, string? Message) Check(sbyte keyType, in KafkaCall call) => keyType switch
-    {
-        Group => (KafkaErrorCode.None, null),
-        Transaction => (transactions.Refuse(call), TransactionRefusal.Message),
-        _ => (KafkaErrorCode.InvalidRequest, $"Key type {keyType} is not supported. Use 0 for consumer groups."),
-    };
+    private FindCoordinatorResponse.Coordinator FindForTransaction(string id, in KafkaCall call) => call.Caller.Check(Right.DescribeTransaction, id)
+        ? Failed(id, transactions.Refuse(call), TransactionRefusal.Message)
+        : Failed(id, KafkaErrorCode.TransactionalIdAuthorizationFailed, call.Caller.ExplainDenial(Right.DescribeTransaction, id));
 }

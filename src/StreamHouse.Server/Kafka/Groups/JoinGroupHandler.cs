@@ -4,6 +4,7 @@ using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Groups;
 
@@ -18,6 +19,7 @@ internal sealed class JoinGroupHandler(IGroupCoordinator groups) : IKafkaHandler
 
     public async ValueTask<JoinGroupResponse> HandleAsync(JoinGroupRequest request, KafkaCall call)
     {
+        call.Caller.Demand(Right.UseGroup, request.GroupId);
         int rebalanceTimeoutMs = request.RebalanceTimeoutMs > 0 ? request.RebalanceTimeoutMs : Math.Max(1, request.SessionTimeoutMs);
         JoinResult joined = await groups.JoinAsync(
             new JoinRequest

@@ -3,6 +3,7 @@ using StreamHouse.Contracts.Groups;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Groups;
 
@@ -13,6 +14,7 @@ internal sealed class LeaveGroupHandler(IGroupCoordinator groups) : IKafkaHandle
 
     public async ValueTask<LeaveGroupResponse> HandleAsync(LeaveGroupRequest request, KafkaCall call)
     {
+        call.Caller.Demand(Right.UseGroup, request.GroupId);
         bool several = call.Version >= SeveralVersion;
         IReadOnlyList<LeavingMember> leaving = several
             ? [.. request.Members.Select(m => new LeavingMember(m.MemberId, m.GroupInstanceId, m.Reason))]

@@ -4,6 +4,7 @@ using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Dispatch;
 using StreamHouse.Server.Kafka.Metadata;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Groups;
 
@@ -42,7 +43,7 @@ internal sealed class ListGroupsHandler(IBroker broker, BrokerDirectory director
         }
         return new ListGroupsResponse
         {
-            Groups = [.. listed.Select(g => new ListGroupsResponse.Group
+            Groups = [.. listed.Where(g => call.Caller.May(Right.ListGroup, g.Group)).Select(g => new ListGroupsResponse.Group
             {
                 GroupId = g.Group, ProtocolType = g.ProtocolType, GroupState = g.State.ToString(), GroupType = Classic,
             })],

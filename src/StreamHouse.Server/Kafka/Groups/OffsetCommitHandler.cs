@@ -5,6 +5,8 @@ using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Groups;
 
@@ -16,16 +18,18 @@ internal sealed class OffsetCommitHandler(IBroker broker) : IKafkaHandler<Offset
 
     public async ValueTask<OffsetCommitResponse> HandleAsync(OffsetCommitRequest request, KafkaCall call)
     {
+        call.Caller.Demand(Right.UseGroup, request.GroupId);
+
         // Like Kafka, omit topics without partitions.
         request.Topics = Array.FindAll(request.Topics, static t => t.Partitions.Length > 0);
 
         // This completes at once for members, because they fetched the offsets of their topics here before. So their commits keep their order.
         await broker.LearnAsync(request.Topics.Select(t => t.Name));
-        TopicDescription?[] topics = [.. request.Topics.Select(t => broker.Topics.Find(t.Name))];
+        (TopicDescription? Topic, KafkaErrorCode Error)[] topics = [.. request.Topics.Select(t => broker.Find(t.Name, call.Caller, Right.Consume))];
         List<OffsetCommit> commits = [];
         for (int i = 0; i < topics.Length; i++)
         {
-            if (topics[i] is { } topic)
+            if (topics[i].Topic is { } topic)
             {
                 commits.AddRange(request.Topics[i].Partitions.Select(p => new OffsetCommit(
                     new TopicPartition(topic.Id, p.PartitionIndex), p.CommittedOffset, p.CommittedLeaderEpoch, p.CommittedMetadata)));
@@ -33,12 +37,12 @@ internal sealed class OffsetCommitHandler(IBroker broker) : IKafkaHandler<Offset
         }
         // Await nothing else before this call, so that commits are stored in arrival order.
         IReadOnlyList<BrokerErrorCode> outcomes =
-            await broker.Groups.CommitOffsetsAsync(request.GroupId, MemberOf(request), commits, call.Client.Closed);
+            await new CheckedBroker(broker, call.Caller).CommitOffsetsAsync(request.GroupId, MemberOf(request), commits, call.Client.Closed);
         int next = 0;
         return new OffsetCommitResponse
         {
-            Topics = [.. request.Topics.Select((t, i) => Answer(t, () => topics[i] is null
-                ? KafkaErrorCode.UnknownTopicOrPartition : ErrorOf(outcomes[next++], call.Version)))],
+            Topics = [.. request.Topics.Select((t, i) => Answer(t, () => topics[i].Topic is null
+                ? topics[i].Error : ErrorOf(outcomes[next++], call.Version)))],
         };
     }
 

@@ -4,6 +4,8 @@ using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Groups;
 
@@ -12,12 +14,13 @@ internal sealed class OffsetDeleteHandler(IBroker broker) : IKafkaHandler<Offset
 {
     public async ValueTask<OffsetDeleteResponse> HandleAsync(OffsetDeleteRequest request, KafkaCall call)
     {
+        call.Caller.Demand(Right.DeleteGroup, request.GroupId);
         await broker.LearnAsync(request.Topics.Select(t => t.Name));
-        TopicDescription?[] topics = [.. request.Topics.Select(t => broker.Topics.Find(t.Name))];
+        (TopicDescription? Topic, KafkaErrorCode Error)[] topics = [.. request.Topics.Select(t => broker.Find(t.Name, call.Caller, Right.Consume))];
         List<TopicPartition> partitions = [];
         for (int i = 0; i < topics.Length; i++)
         {
-            if (topics[i] is { } topic)
+            if (topics[i].Topic is { } topic)
             {
                 partitions.AddRange(request.Topics[i].Partitions.Select(p => new TopicPartition(topic.Id, p.PartitionIndex)));
             }
@@ -25,7 +28,7 @@ internal sealed class OffsetDeleteHandler(IBroker broker) : IKafkaHandler<Offset
         IReadOnlyList<BrokerErrorCode> outcomes;
         try
         {
-            outcomes = await broker.Groups.DeleteOffsetsAsync(request.GroupId, partitions, call.Client.Closed);
+            outcomes = await new CheckedBroker(broker, call.Caller).DeleteOffsetsAsync(request.GroupId, partitions, call.Client.Closed);
         }
         catch (BrokerException e)
         {
@@ -40,7 +43,7 @@ internal sealed class OffsetDeleteHandler(IBroker broker) : IKafkaHandler<Offset
                 Partitions = [.. t.Partitions.Select(p => new OffsetDeleteResponse.Partition
                 {
                     PartitionIndex = p.PartitionIndex,
-                    ErrorCode = topics[i] is null ? KafkaErrorCode.UnknownTopicOrPartition : KafkaErrors.OfGroup(outcomes[next++]),
+                    ErrorCode = topics[i].Topic is null ? topics[i].Error : KafkaErrors.OfGroup(outcomes[next++]),
                 })],
             })],
         };

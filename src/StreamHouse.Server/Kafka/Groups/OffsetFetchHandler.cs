@@ -5,6 +5,8 @@ using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
 using Response = StreamHouse.Kafka.Messages.OffsetFetchResponse;
 
 namespace StreamHouse.Server.Kafka.Groups;
@@ -73,10 +75,14 @@ internal sealed class OffsetFetchHandler(IBroker broker) : IKafkaHandler<OffsetF
     {
         GroupId = asked.GroupId,
         ErrorCode = error,
-        Topics = [.. (asked.Topics ?? []).Select(t => new Response.GroupTopic { Name = t.Name, Partitions = [.. t.PartitionIndexes.Select(NotCommitted)] })],
+        Topics = [.. (asked.Topics ?? []).Select(t => new Response.GroupTopic
+        {
+            Name = t.Name, Partitions = [.. t.PartitionIndexes.Select(p => NotCommitted(p, KafkaErrorCode.None))],
+        })],
     };
 
-    private static Response.GroupPartition NotCommitted(int partition) => new() { PartitionIndex = partition, CommittedOffset = -1, Metadata = "" };
+    private static Response.GroupPartition NotCommitted(int partition, KafkaErrorCode error) =>
+        new() { PartitionIndex = partition, CommittedOffset = -1, Metadata = "", ErrorCode = error };
 
     private static Response.GroupPartition Committed(GroupOffset offset) => new()
     {
@@ -90,9 +96,17 @@ internal sealed class OffsetFetchHandler(IBroker broker) : IKafkaHandler<OffsetF
     {
         try
         {
+            call.Caller.Demand(Right.DescribeGroup, asked.GroupId);
             await broker.LearnAsync((asked.Topics ?? []).Select(t => t.Name));
             IReadOnlyList<GroupOffset> offsets = await broker.Groups.FetchOffsetsAsync(asked.GroupId, PartitionsOf(asked.Topics), call.Client.Closed);
-            return new Response.Group { GroupId = asked.GroupId, Topics = asked.Topics is { } topics ? Wanted(topics, offsets) : All(offsets) };
+            return new Response.Group
+            {
+                GroupId = asked.GroupId, Topics = asked.Topics is { } topics ? Wanted(topics, offsets, call.Caller) : All(offsets, call.Caller),
+            };
+        }
+        catch (BrokerException e) when (e.Code == BrokerErrorCode.GroupNotAuthorized && call.Version >= WholeErrorVersion)
+        {
+            return new Response.Group { GroupId = asked.GroupId, ErrorCode = KafkaErrorCode.GroupAuthorizationFailed };
         }
         catch (BrokerException e)
         {
@@ -117,27 +131,25 @@ internal sealed class OffsetFetchHandler(IBroker broker) : IKafkaHandler<OffsetF
         return partitions;
     }
 
-    private Response.GroupTopic[] Wanted(OffsetFetchRequest.GroupTopic[] topics, IReadOnlyList<GroupOffset> offsets)
+    private Response.GroupTopic[] Wanted(OffsetFetchRequest.GroupTopic[] topics, IReadOnlyList<GroupOffset> offsets, Caller caller)
     {
         var byPartition = offsets.ToDictionary(o => o.Partition);
         return [.. topics.Select(t =>
         {
-            TopicDescription? topic = broker.Topics.Find(t.Name);
+            (TopicDescription? topic, KafkaErrorCode error) = broker.Find(t.Name, caller, Right.DescribeTopic);
             return new Response.GroupTopic
             {
                 Name = t.Name,
                 Partitions = [.. t.PartitionIndexes.Select(p =>
                     topic is not null && byPartition.TryGetValue(new TopicPartition(topic.Id, p), out GroupOffset? offset)
-                        ? Committed(offset) : NotCommitted(p))],
+                        ? Committed(offset) : NotCommitted(p, error == KafkaErrorCode.TopicAuthorizationFailed ? error : KafkaErrorCode.None))],
             };
         })];
     }
 
-    private Response.GroupTopic[] All(IReadOnlyList<GroupOffset> offsets) =>
+    private Response.GroupTopic[] All(IReadOnlyList<GroupOffset> offsets, Caller caller) =>
     [
-        .. offsets.GroupBy(o => broker.Topics.Find(o.Partition.Topic)?.Name).Where(t => t.Key is not null).Select(t => new Response.GroupTopic
-        {
-            Name = t.Key!, Partitions = [.. t.Select(Committed)],
-        }),
+        .. offsets.GroupBy(o => broker.Topics.Find(o.Partition.Topic)?.Name).Where(t => t.Key is not null && caller.May(Right.DescribeTopic, t.Key))
+            .Select(t => new Response.GroupTopic { Name = t.Key!, Partitions = [.. t.Select(Committed)] }),
     ];
 }

@@ -3,6 +3,7 @@ using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Groups;
 
@@ -11,6 +12,7 @@ internal sealed class SyncGroupHandler(IGroupCoordinator groups) : IKafkaHandler
 {
     public async ValueTask<SyncGroupResponse> HandleAsync(SyncGroupRequest request, KafkaCall call)
     {
+        call.Caller.Demand(Right.UseGroup, request.GroupId);
         SyncResult synced = await groups.SyncAsync(
             new SyncRequest
             {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using StreamHouse.Server.Kafka.Connections;
+using StreamHouse.Server.Security.Limits;
 
 namespace StreamHouse.Server.Kafka.Listeners;
 
@@ -8,53 +9,26 @@ namespace StreamHouse.Server.Kafka.Listeners;
 internal sealed class ConnectionTable(KafkaOptions options)
 {
     private readonly ConcurrentDictionary<KafkaConnection, bool> _connections = new();
-    private readonly Dictionary<IPAddress, int> _perAddress = [];
-    private int _count;
+    private readonly ConnectionShares _shares = new(options.ConnectionsMax, options.ConnectionsPerAddressMax);
 
     /// <summary>Number of open connections, including those in a TLS handshake.</summary>
-    public int Count => Volatile.Read(ref _count);
+    public int Count => _shares.Count;
 
     /// <summary>The connections after their handshake.</summary>
     public IEnumerable<KafkaConnection> Connections => _connections.Keys;
 
     /// <summary>Counts a new connection, unless a limit is reached.</summary>
     /// <returns>Null, or the reason to refuse it.</returns>
-    public string? TryOpen(IPAddress address)
+    public string? TryOpen(IPAddress address) => _shares.TryOpen(address) switch
     {
-        lock (_perAddress)
-        {
-            if (_count >= options.ConnectionsMax)
-            {
-                return $"{options.ConnectionsMax} are open (Kafka:ConnectionsMax)";
-            }
-            int here = _perAddress.GetValueOrDefault(address);
-            if (here >= options.ConnectionsPerAddressMax)
-            {
-                return $"{here} are open from {address} (Kafka:ConnectionsPerAddressMax)";
-            }
-            _perAddress[address] = here + 1;
-            _count++;
-            return null;
-        }
-    }
+        ConnectionRefusal.Full => $"{options.ConnectionsMax} are open (Kafka:ConnectionsMax)",
+        ConnectionRefusal.AddressFull => $"{options.ConnectionsPerAddressMax} are open from {address} (Kafka:ConnectionsPerAddressMax)",
+        ConnectionRefusal.Reserved => $"{address} has many open, and the remaining ones are reserved for other addresses (Kafka:ConnectionsMax)",
+        _ => null,
+    };
 
     /// <summary>Reverts <see cref="TryOpen"/>.</summary>
-    public void Close(IPAddress address)
-    {
-        lock (_perAddress)
-        {
-            _count--;
-            int left = _perAddress[address] - 1;
-            if (left == 0)
-            {
-                _perAddress.Remove(address);
-            }
-            else
-            {
-                _perAddress[address] = left;
-            }
-        }
-    }
+    public void Close(IPAddress address) => _shares.Close(address);
 
     /// <summary>Adds a connection after its handshake.</summary>
     public void Add(KafkaConnection connection) => _connections.TryAdd(connection, true);

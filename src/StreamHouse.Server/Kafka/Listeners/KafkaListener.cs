@@ -6,6 +6,7 @@ using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Kafka.Connections;
 using StreamHouse.Server.Kafka.Dispatch;
 using StreamHouse.Server.Kafka.Polling;
+using StreamHouse.Server.Security;
 using StreamHouse.Server.Tls;
 
 namespace StreamHouse.Server.Kafka.Listeners;
@@ -19,6 +20,7 @@ internal sealed class KafkaListener : IAsyncDisposable
     private static readonly TimeSpan Sweep = TimeSpan.FromSeconds(1);
 
     private readonly KafkaServices _services;
+    private readonly AccessControl _access;
     private readonly IReadOnlyList<KafkaEndpoint> _endpoints;
     private readonly List<Socket> _sockets = [];
     private EventLoops? _eventLoops;
@@ -30,9 +32,11 @@ internal sealed class KafkaListener : IAsyncDisposable
 
     /// <param name="endpoints">The endpoints to listen on.</param>
     /// <param name="services">The services that all connections share.</param>
+    /// <param name="access">The server's access control.</param>
     /// <param name="background">Runs the listener's loops.</param>
-    public KafkaListener(IReadOnlyList<KafkaEndpoint> endpoints, KafkaServices services, BackgroundLoops background)
+    public KafkaListener(IReadOnlyList<KafkaEndpoint> endpoints, KafkaServices services, AccessControl access, BackgroundLoops background)
     {
+        _access = access;
         _background = background;
         _endpoints = endpoints;
         _services = services;
@@ -173,7 +177,7 @@ internal sealed class KafkaListener : IAsyncDisposable
             return;
         }
         _services.Metrics.Connected();
-        _ = ServeAsync(socket, new KafkaClient(endpoint, remote, local) { Stopping = _stopping.Token }, endpoint.Tls);
+        _ = ServeAsync(socket, new KafkaClient(endpoint, remote, local, _access) { Stopping = _stopping.Token }, endpoint.Tls);
     }
 
     private async Task ServeAsync(Socket socket, KafkaClient client, ListenerTls? tls)
@@ -181,8 +185,14 @@ internal sealed class KafkaListener : IAsyncDisposable
         using KafkaClient served = client;
         try
         {
-            // Either way the accept loop does not wait for the new client's first request.
-            if (tls is not null)
+            // The accept loop never waits for the new client's first request.
+            if (!await _access.Limits.AdmitConnectionAsync(client.Remote.Address))
+            {
+                socket.Dispose();
+                _services.Metrics.Refused();
+                LogRefusal($"{client.Remote.Address} opens them too fast (Limits:ConnectionsPerSecondMax, or its quota)");
+            }
+            else if (tls is not null)
             {
                 await ServeTlsAsync(socket, client, tls);
             }
@@ -226,14 +236,15 @@ internal sealed class KafkaListener : IAsyncDisposable
     private async Task ServeTlsAsync(Socket socket, KafkaClient client, ListenerTls tls)
     {
         await Task.Yield();
-        using Transport? transport = await ShakeHandsAsync(socket, client, tls);
+        using TlsTransport? transport = await ShakeHandsAsync(socket, client, tls);
         if (transport is not null)
         {
+            client.Login.UseCertificate(transport.Certificate);
             await ServeAsync(new KafkaConnection(transport, client, _services));
         }
     }
 
-    private async Task<Transport?> ShakeHandsAsync(Socket socket, KafkaClient client, ListenerTls tls)
+    private async Task<TlsTransport?> ShakeHandsAsync(Socket socket, KafkaClient client, ListenerTls tls)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
         limit.CancelAfter(_services.Options.TlsHandshakeTimeout);

@@ -6,6 +6,9 @@ using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Kafka.Connections;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Audit;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Metadata;
 
@@ -22,13 +25,12 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
     {
         await LearnAsync(request.Topics ?? []);
         BrokerList brokers = await directory.ListAsync(call.Client, clientZone: ClientZone.InClientId(call.ClientId).ToString());
-        MetadataResponse response = Describe(request, brokers);
-        bool withOperations = request.IncludeTopicAuthorizedOperations;
+        MetadataResponse response = Describe(request, brokers, call.Caller);
         bool wantsAll = request.Topics is null || (call.Version == 0 && request.Topics.Length == 0);
         if (wantsAll)
         {
-            response.Topics = [.. broker.Topics.List().Select(t => Describe(t, brokers, withOperations))];
-            return response;
+            response.Topics = [.. broker.Topics.List().Where(t => call.Caller.May(Right.DescribeTopic, t.Name)).Select(t => Describe(t, brokers))];
+            return WithOperations(response, request, call.Caller);
         }
         // Deduplicate topics. Otherwise a small request could demand an unbounded response.
         List<MetadataResponse.Topic> topics = [];
@@ -38,22 +40,30 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
             if (named.Add(IsById(asked) ? (null, asked.TopicId) : (asked.Name, default)))
             {
                 call.Client.Closed.ThrowIfCancellationRequested();
-                topics.Add(await FindAsync(asked, brokers, request, call.Client.Software));
+                topics.Add(await FindAsync(asked, brokers, request, call));
             }
         }
         response.Topics = [.. topics];
-        return response;
+        return WithOperations(response, request, call.Caller);
     }
 
     public MetadataResponse Refuse(MetadataRequest request, KafkaErrorCode error, string message) => new()
     {
         ControllerId = options.NodeId,
-        ClusterId = _clusterId,
         Topics = [.. (request.Topics ?? []).Select(t => Unknown(t, error))],
     };
 
     private static MetadataResponse.Topic Unknown(MetadataRequest.Topic asked, KafkaErrorCode error) =>
         new() { ErrorCode = error, Name = IsById(asked) ? null : asked.Name, TopicId = asked.TopicId };
+
+    private static MetadataResponse WithOperations(MetadataResponse response, MetadataRequest request, Caller caller)
+    {
+        foreach (MetadataResponse.Topic topic in response.Topics.Where(t => t.Partitions.Length > 0))
+        {
+            topic.TopicAuthorizedOperations = AuthorizedOperations.OnTopic(caller, topic.Name!, request.IncludeTopicAuthorizedOperations);
+        }
+        return response;
+    }
 
     // Java sends an empty name with the id.
     private static bool IsById(MetadataRequest.Topic asked) => asked.Name is null || asked.TopicId != Guid.Empty;
@@ -62,12 +72,12 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
     private static bool NeedsLeaderlessTopics(ClientSoftware? software) =>
         software?.Librdkafka is { Major: 2, Minor: <= 6 };
 
-    private MetadataResponse Describe(MetadataRequest request, BrokerList brokers) => new()
+    private MetadataResponse Describe(MetadataRequest request, BrokerList brokers, Caller caller) => new()
     {
         Brokers = [.. brokers.Brokers.Select(b => new MetadataResponse.Broker { NodeId = b.Id, Host = b.Host, Port = b.Port, Rack = b.Zone })],
         ClusterId = _clusterId,
         ControllerId = brokers.Self.Id,
-        ClusterAuthorizedOperations = AuthorizedOperations.OnCluster(request.IncludeClusterAuthorizedOperations),
+        ClusterAuthorizedOperations = AuthorizedOperations.OnCluster(caller, request.IncludeClusterAuthorizedOperations),
     };
 
     // One read for all topics. Otherwise a small request could demand any number of them.
@@ -76,42 +86,46 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
             ? new(broker.ReadTopicsAsync()) : default;
 
     private async ValueTask<MetadataResponse.Topic> FindAsync(
-        MetadataRequest.Topic asked, BrokerList brokers, MetadataRequest request, ClientSoftware? software)
+        MetadataRequest.Topic asked, BrokerList brokers, MetadataRequest request, KafkaCall call)
     {
-        bool withOperations = request.IncludeTopicAuthorizedOperations;
         if (IsById(asked))
         {
-            return broker.Topics.Find(new TopicId(asked.TopicId)) is { } known
-                ? Describe(known, brokers, withOperations)
-                : Unknown(asked, KafkaErrorCode.UnknownTopicId);
+            return broker.Topics.Find(new TopicId(asked.TopicId)) is not { } known ? Unknown(asked, KafkaErrorCode.UnknownTopicId)
+                : call.Caller.Check(Right.DescribeTopic, known.Name) ? Describe(known, brokers)
+                : Unknown(asked, KafkaErrorCode.TopicAuthorizationFailed);
         }
         string name = asked.Name!;
+        if (!call.Caller.Check(Right.DescribeTopic, name))
+        {
+            return Unknown(asked, KafkaErrorCode.TopicAuthorizationFailed);
+        }
         if (broker.Topics.Find(name) is { } found)
         {
-            return Describe(found, brokers, withOperations);
+            return Describe(found, brokers);
         }
         try
         {
             if (request.AllowAutoTopicCreation && (broker.Cluster.Settings.AutoCreateTopics ?? options.AutoCreateTopics) && !TopicName.IsInternal(name))
             {
-                TopicDescription created = await CreateAsync(name);
-                return Describe(created, brokers with { Cluster = broker.Cluster.View }, withOperations);
+                TopicDescription created = await CreateAsync(name, call.Caller);
+                return Describe(created, brokers with { Cluster = broker.Cluster.View });
             }
-            if (NeedsLeaderlessTopics(software) && broker.Topics.FindDeleted(name) is { } deleted)
+            if (NeedsLeaderlessTopics(call.Client.Software) && broker.Topics.FindDeleted(name) is { } deleted)
             {
-                return Leaving(deleted, brokers, withOperations);
+                return Leaving(deleted, brokers);
             }
             TopicName.ThrowIfInvalid(name);
             return Unknown(asked, KafkaErrorCode.UnknownTopicOrPartition);
         }
         catch (BrokerException e)
         {
-            return Unknown(asked, KafkaErrors.Of(e.Code));
+            // Clients do not expect a quota's error here. They ask again for a topic without a leader.
+            return Unknown(asked, e.Code == BrokerErrorCode.QuotaExceeded ? KafkaErrorCode.LeaderNotAvailable : KafkaErrors.Of(e.Code));
         }
     }
 
     // A topic that has just been deleted, with partitions that have lost their leader.
-    private static MetadataResponse.Topic Leaving(TopicDescription topic, BrokerList brokers, bool withOperations) => new()
+    private static MetadataResponse.Topic Leaving(TopicDescription topic, BrokerList brokers) => new()
     {
         Name = topic.Name,
         TopicId = topic.Id.Value,
@@ -128,14 +142,13 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
                 OfflineReplicas = [brokers.Self.Id],
             }),
         ],
-        TopicAuthorizedOperations = AuthorizedOperations.OnTopic(withOperations),
     };
 
-    private async ValueTask<TopicDescription> CreateAsync(string name)
+    private async ValueTask<TopicDescription> CreateAsync(string name, Caller caller)
     {
         try
         {
-            return await broker.TopicAdmin.CreateAsync(name, null, null, TopicConfig.Default, CancellationToken.None);
+            return await new CheckedBroker(broker, caller).CreateTopicAsync(name, null, null, TopicConfig.Default, CancellationToken.None);
         }
         catch (BrokerException e) when (e.Code == BrokerErrorCode.TopicAlreadyExists)
         {
@@ -149,7 +162,7 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
         }
     }
 
-    private MetadataResponse.Topic Describe(TopicDescription topic, BrokerList brokers, bool withOperations)
+    private MetadataResponse.Topic Describe(TopicDescription topic, BrokerList brokers)
     {
         IReadOnlyList<PartitionStatus> partitions;
         try
@@ -169,8 +182,8 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
         {
             Name = topic.Name,
             TopicId = topic.Id.Value,
+            IsInternal = AuditTopic.Is(topic.Name),
             Partitions = described,
-            TopicAuthorizedOperations = AuthorizedOperations.OnTopic(withOperations),
         };
     }
 

@@ -4,6 +4,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Offsets;
 
@@ -19,12 +20,13 @@ internal sealed class ListOffsetsHandler(IBroker broker) : IKafkaHandler<ListOff
         Dictionary<(string Topic, int Partition), int> places = [];
         foreach (ListOffsetsRequest.Topic asked in request.Topics)
         {
-            TopicId? topic = broker.Topics.Find(asked.Name)?.Id;
+            (TopicDescription? topic, KafkaErrorCode error) = broker.Find(asked.Name, call.Caller, Right.DescribeTopic);
             foreach (ListOffsetsRequest.Partition partition in asked.Partitions)
             {
                 if (places.TryAdd((asked.Name, partition.PartitionIndex), questions.Count))
                 {
-                    questions.Add(new Question(asked.Name, topic, partition.PartitionIndex, partition.Timestamp, partition.CurrentLeaderEpoch));
+                    questions.Add(
+                        new Question(asked.Name, topic?.Id, error, partition.PartitionIndex, partition.Timestamp, partition.CurrentLeaderEpoch));
                     continue;
                 }
 
@@ -64,7 +66,7 @@ internal sealed class ListOffsetsHandler(IBroker broker) : IKafkaHandler<ListOff
         }
         if (asked.Topic is not { } topic)
         {
-            return Failed(asked.Partition, KafkaErrorCode.UnknownTopicOrPartition);
+            return Failed(asked.Partition, asked.TopicError);
         }
         if (QueryOf(asked.Timestamp, call.Version) is not { } query)
         {
@@ -100,5 +102,5 @@ internal sealed class ListOffsetsHandler(IBroker broker) : IKafkaHandler<ListOff
     };
 
     private readonly record struct Question(
-        string Name, TopicId? Topic, int Partition, long Timestamp, int CurrentLeaderEpoch, bool IsRepeated = false);
+        string Name, TopicId? Topic, KafkaErrorCode TopicError, int Partition, long Timestamp, int CurrentLeaderEpoch, bool IsRepeated = false);
 }

@@ -4,6 +4,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Offsets;
 
@@ -15,10 +16,10 @@ internal sealed class OffsetForLeaderEpochHandler(IBroker broker) : IKafkaHandle
         List<Question> questions = [];
         foreach (OffsetForLeaderEpochRequest.Topic asked in request.Topics)
         {
-            TopicId? topic = broker.Topics.Find(asked.Name)?.Id;
+            (TopicDescription? topic, KafkaErrorCode error) = broker.Find(asked.Name, call.Caller, Right.DescribeEpochs);
             foreach (OffsetForLeaderEpochRequest.Partition partition in asked.Partitions)
             {
-                questions.Add(new Question(topic, partition.PartitionIndex, partition.LeaderEpoch, partition.CurrentLeaderEpoch));
+                questions.Add(new Question(topic?.Id, error, partition.PartitionIndex, partition.LeaderEpoch, partition.CurrentLeaderEpoch));
             }
         }
         OffsetForLeaderEpochResponse.Partition[] found = await PartitionQuestions.AnswerAsync(questions, q => FindAsync(q, call), call.Client.Closed);
@@ -48,7 +49,7 @@ internal sealed class OffsetForLeaderEpochHandler(IBroker broker) : IKafkaHandle
     {
         if (asked.Topic is not { } topic)
         {
-            return Failed(asked.Partition, KafkaErrorCode.UnknownTopicOrPartition);
+            return Failed(asked.Partition, asked.TopicError);
         }
         try
         {
@@ -67,5 +68,5 @@ internal sealed class OffsetForLeaderEpochHandler(IBroker broker) : IKafkaHandle
         }
     }
 
-    private readonly record struct Question(TopicId? Topic, int Partition, int LeaderEpoch, int CurrentLeaderEpoch);
+    private readonly record struct Question(TopicId? Topic, KafkaErrorCode TopicError, int Partition, int LeaderEpoch, int CurrentLeaderEpoch);
 }

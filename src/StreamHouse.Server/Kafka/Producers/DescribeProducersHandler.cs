@@ -4,6 +4,7 @@ using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Producers;
 
@@ -21,7 +22,7 @@ internal sealed class DescribeProducersHandler(IBroker broker) : IKafkaHandler<D
             List<DescribeProducersResponse.Partition> partitions = [];
             foreach (int partition in topic.SelectMany(t => t.PartitionIndexes).Distinct())
             {
-                partitions.Add(await DescribeAsync(topic.Key, partition, call.Client.Closed));
+                partitions.Add(await DescribeAsync(topic.Key, partition, call));
             }
             topics.Add(new DescribeProducersResponse.Topic { Name = topic.Key, Partitions = [.. partitions] });
         }
@@ -40,11 +41,14 @@ internal sealed class DescribeProducersHandler(IBroker broker) : IKafkaHandler<D
         })],
     };
 
-    private async Task<DescribeProducersResponse.Partition> DescribeAsync(string topic, int partition, CancellationToken ct)
+    private async Task<DescribeProducersResponse.Partition> DescribeAsync(string topic, int partition, KafkaCall call)
     {
         IReadOnlyList<ProducerEntry> producers = [];
-        PartFailure failure = await PartFailure.OfAsync(
-            async () => producers = await broker.Partitions.ListProducersAsync(new(broker.RequireTopic(topic).Id, partition), ct));
+        PartFailure failure = await PartFailure.OfAsync(async () =>
+        {
+            call.Caller.Demand(Right.Consume, topic);
+            producers = await broker.Partitions.ListProducersAsync(new(broker.RequireTopic(topic).Id, partition), call.Client.Closed);
+        });
         return new DescribeProducersResponse.Partition
         {
             PartitionIndex = partition,

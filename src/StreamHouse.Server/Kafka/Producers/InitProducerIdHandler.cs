@@ -3,6 +3,7 @@ using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Dispatch;
 using StreamHouse.Server.Kafka.Transactions;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Producers;
 
@@ -13,9 +14,12 @@ internal sealed class InitProducerIdHandler(IBroker broker, TransactionRefusal t
     {
         if (request.TransactionalId is not null)
         {
-            KafkaErrorCode error = request.TransactionalId.Length == 0 ? KafkaErrorCode.InvalidRequest : transactions.Refuse(call);
+            KafkaErrorCode error = !call.Caller.Check(Right.UseTransaction, request.TransactionalId)
+                ? KafkaErrorCode.TransactionalIdAuthorizationFailed
+                : request.TransactionalId.Length == 0 ? KafkaErrorCode.InvalidRequest : transactions.Refuse(call);
             return Refuse(request, error, TransactionRefusal.Message);
         }
+        call.Caller.Demand(Right.GetProducerId);
         if (request.ProducerId < 0 != request.ProducerEpoch < 0)
         {
             return Refuse(request, KafkaErrorCode.InvalidRequest, "A producer gives both its id and its epoch, or neither.");

@@ -11,6 +11,8 @@ using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Kafka.Connections;
 using StreamHouse.Server.Kafka.Dispatch;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Security.Limits;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Producing;
 
@@ -25,7 +27,10 @@ internal sealed class ProduceApi(IBroker broker, FrontEndMetrics frontEndMetrics
 
     public override PendingReply? TryBeginShort(in RequestFrame frame) => Begin(frame, mustBeShort: true);
 
-    private ProduceReply? Begin(in RequestFrame frame, bool mustBeShort)
+    public override PendingReply Refuse(in RequestFrame frame, KafkaErrorCode error, string message) =>
+        Begin(frame, mustBeShort: false, (error, message))!;
+
+    private ProduceReply? Begin(in RequestFrame frame, bool mustBeShort, (KafkaErrorCode, string)? refusal = null)
     {
         ProduceRequestView request = _views.TryTake(out ProduceRequestView? idle) ? idle : new ProduceRequestView();
         KafkaReader reader = new(frame.Body);
@@ -37,7 +42,8 @@ internal sealed class ProduceApi(IBroker broker, FrontEndMetrics frontEndMetrics
             return null;
         }
         ProduceReply reply = new(frame.Header, frame.Arrived, request, broker, clock, frontEndMetrics, metrics) { RequestBytes = frame.Bytes.Length };
-        Append(frame, request, reply);
+        Append(frame, request, reply, refusal);
+        frame.Client.Pace.Charge(QuotaKind.ProducedBytes, frame.Bytes.Length);
         reply.Begin();
         _views.Add(request);
         return reply;
@@ -78,10 +84,10 @@ internal sealed class ProduceApi(IBroker broker, FrontEndMetrics frontEndMetrics
     private static ReadOnlySpan<byte> RecordsOf(ReadOnlySpan<byte> body, in ProducePartitionView partition) =>
         body.Slice(partition.RecordsPosition, Math.Max(0, partition.RecordsBytes));
 
-    private void Append(in RequestFrame frame, ProduceRequestView request, ProduceReply reply)
+    private void Append(in RequestFrame frame, ProduceRequestView request, ProduceReply reply, (KafkaErrorCode Code, string Message)? whole)
     {
         short version = frame.Header.ApiVersion;
-        (KafkaErrorCode Code, string Message)? whole =
+        whole ??=
             version < VersionMin
                 ? (KafkaErrorCode.UnsupportedForMessageFormat, $"Use Produce version {VersionMin} or later, with record batches of magic 2.")
             : request.Acks is < -1 or > 1 ? (KafkaErrorCode.InvalidRequiredAcks, "acks must be 0, 1 or -1.")
@@ -95,9 +101,11 @@ internal sealed class ProduceApi(IBroker broker, FrontEndMetrics frontEndMetrics
         foreach (ref readonly ProduceTopicView topic in request.Topics)
         {
             TopicDescription? found = broker.Topics.Find(topic.Name);
+            (KafkaErrorCode Code, string Message)? ofTopic = whole ?? (frame.Call.Caller.Check(Right.Produce, topic.Name)
+                ? null : (KafkaErrorCode.TopicAuthorizationFailed, frame.Call.Caller.ExplainDenial(Right.Produce, topic.Name)));
             foreach (ref readonly ProducePartitionView partition in request.PartitionsOf(topic))
             {
-                if (whole is { } refused)
+                if (ofTopic is { } refused)
                 {
                     reply.Refuse(next++, refused.Code, refused.Message);
                 }

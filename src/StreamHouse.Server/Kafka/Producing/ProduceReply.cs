@@ -6,6 +6,7 @@ using StreamHouse.Kafka.Messages;
 using StreamHouse.Kafka.Produce;
 using StreamHouse.Server.Kafka.Connections;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Security.Limits;
 
 namespace StreamHouse.Server.Kafka.Producing;
 
@@ -101,6 +102,7 @@ internal sealed class ProduceReply : PendingReply
     public override ReplyKind Write(ReplyBuffer output)
     {
         (BrokerErrorCode First, bool Failed) outcome = Count();
+        HasFailed = FailureBrake.CountsForBatch(outcome.First) && Array.TrueForAll(_parts, static p => p.Code != KafkaErrorCode.None);
         _metrics.Answered(ApiKey.Produce, _arrived);
         _frontEndMetrics.ProduceAnswered(FrontEnd.Kafka, outcome.First, _clock.GetElapsedTime(_arrived));
         if (_acks == Acks.None)
@@ -119,7 +121,7 @@ internal sealed class ProduceReply : PendingReply
             }
             writer.EndTopic();
         }
-        writer.End();
+        writer.End(ThrottleTimeMs);
         return ReplyKind.Answer;
     }
 

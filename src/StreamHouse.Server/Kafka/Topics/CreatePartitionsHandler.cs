@@ -4,12 +4,17 @@ using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Topics;
 
 /// <summary>Adds partitions to topics, or only validates the request.</summary>
 internal sealed class CreatePartitionsHandler(IBroker broker, KafkaOptions options) : IKafkaHandler<CreatePartitionsRequest, CreatePartitionsResponse>
 {
+    // Clients of this version or later know the error for a used-up quota (KIP-599).
+    private const short QuotaVersion = 3;
+
     public async ValueTask<CreatePartitionsResponse> HandleAsync(CreatePartitionsRequest request, KafkaCall call)
     {
         await broker.LearnAsync(request.Topics.Select(t => t.Name));
@@ -17,7 +22,7 @@ internal sealed class CreatePartitionsHandler(IBroker broker, KafkaOptions optio
         foreach (IGrouping<string, CreatePartitionsRequest.Topic> asked in request.Topics.GroupBy(t => t.Name))
         {
             PartFailure failure = await PartFailure.OfAsync(() => asked.Count() == 1
-                ? RaiseAsync(asked.First(), request.ValidateOnly)
+                ? RaiseAsync(asked.First(), request.ValidateOnly, call)
                 : throw new BrokerException(BrokerErrorCode.InvalidRequest, $"The request names the topic '{asked.Key}' {asked.Count()} times."));
             answers.Add(new CreatePartitionsResponse.Result { Name = asked.Key, ErrorCode = failure.Code, ErrorMessage = failure.Message });
         }
@@ -29,8 +34,9 @@ internal sealed class CreatePartitionsHandler(IBroker broker, KafkaOptions optio
         Results = [.. request.Topics.Select(t => new CreatePartitionsResponse.Result { Name = t.Name, ErrorCode = error, ErrorMessage = message })],
     };
 
-    private async Task RaiseAsync(CreatePartitionsRequest.Topic asked, bool validateOnly)
+    private async Task RaiseAsync(CreatePartitionsRequest.Topic asked, bool validateOnly, KafkaCall call)
     {
+        call.Caller.Demand(Right.AddPartitions, asked.Name);
         TopicDescription topic = broker.RequireTopic(asked.Name);
         broker.TopicAdmin.CheckAddedPartitions(topic.Id, asked.Count);
         IReadOnlyList<string>? agents = null;
@@ -46,8 +52,9 @@ internal sealed class CreatePartitionsHandler(IBroker broker, KafkaOptions optio
         }
         if (!validateOnly)
         {
-            await broker.TopicAdmin.AddPartitionsAsync(topic.Id, asked.Count, CancellationToken.None);
-            await ReplicaAssignments.MoveAsync(broker, topic, topic.Partitions, agents);
+            CheckedBroker changes = new(broker, call.Caller) { IsLenient = call.Version < QuotaVersion };
+            await changes.AddPartitionsAsync(topic, asked.Count, CancellationToken.None);
+            await ReplicaAssignments.MoveAsync(changes, topic, topic.Partitions, agents);
         }
     }
 }

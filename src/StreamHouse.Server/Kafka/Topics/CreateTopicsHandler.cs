@@ -5,12 +5,17 @@ using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Kafka.Configs;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Topics;
 
 /// <summary>Creates topics, or only validates the request. Each topic succeeds or fails separately.</summary>
 internal sealed class CreateTopicsHandler(IBroker broker, KafkaOptions options) : IKafkaHandler<CreateTopicsRequest, CreateTopicsResponse>
 {
+    // Clients of this version or later know the error for a used-up quota (KIP-599).
+    private const short QuotaVersion = 6;
+
     public async ValueTask<CreateTopicsResponse> HandleAsync(CreateTopicsRequest request, KafkaCall call)
     {
         await broker.ReadTopicsAsync();
@@ -19,7 +24,7 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaOptions options) 
         {
             CreateTopicsResponse.Topic answer = new() { Name = asked.Key };
             PartFailure failure = await PartFailure.OfAsync(() => asked.Count() == 1
-                ? CreateAsync(asked.First(), request.ValidateOnly, answer)
+                ? CreateAsync(asked.First(), request.ValidateOnly, answer, call)
                 : throw new BrokerException(BrokerErrorCode.InvalidRequest, $"The request names the topic '{asked.Key}' {asked.Count()} times."));
             (answer.ErrorCode, answer.ErrorMessage) = (failure.Code, failure.Message);
             answers.Add(answer);
@@ -32,19 +37,26 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaOptions options) 
         Topics = [.. request.Topics.Select(t => new CreateTopicsResponse.Topic { Name = t.Name, ErrorCode = error, ErrorMessage = message })],
     };
 
-    private async Task CreateAsync(CreateTopicsRequest.Topic asked, bool validateOnly, CreateTopicsResponse.Topic answer)
+    private async Task CreateAsync(CreateTopicsRequest.Topic asked, bool validateOnly, CreateTopicsResponse.Topic answer, KafkaCall call)
     {
+        call.Caller.Demand(Right.CreateTopic, asked.Name);
+        CheckedBroker changes = new(broker, call.Caller) { IsLenient = call.Version < QuotaVersion };
         int? partitions = PartitionsOf(asked, out IReadOnlyList<string>? agents);
         (TopicConfig config, Durability? durability) =
             KafkaTopicConfig.ForNewTopic(asked.Configs.Select(c => KeyValuePair.Create(c.Name, c.Value)));
         TopicDescription topic = validateOnly
             ? broker.TopicAdmin.CheckNew(asked.Name, partitions, durability, config)
-            : await broker.TopicAdmin.CreateAsync(asked.Name, partitions, durability, config, CancellationToken.None);
+            : await changes.CreateTopicAsync(asked.Name, partitions, durability, config, CancellationToken.None);
         if (!validateOnly)
         {
-            await ReplicaAssignments.MoveAsync(broker, topic, 0, agents);
+            await ReplicaAssignments.MoveAsync(changes, topic, 0, agents);
         }
         answer.TopicId = topic.Id.Value;
+        if (!call.Caller.May(Right.DescribeTopicSettings, topic.Name))
+        {
+            answer.TopicConfigErrorCode = KafkaErrorCode.TopicAuthorizationFailed;
+            return;
+        }
         answer.NumPartitions = topic.Partitions;
         answer.ReplicationFactor = ReplicaAssignments.ReplicationFactor;
         answer.Configs = [.. KafkaTopicConfig.Describe(topic, broker.TopicAdmin.DurabilityDefault).Select(s => new CreateTopicsResponse.Setting

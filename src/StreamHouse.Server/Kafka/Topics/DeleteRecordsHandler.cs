@@ -4,6 +4,8 @@ using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Topics;
 
@@ -23,7 +25,7 @@ internal sealed class DeleteRecordsHandler(IBroker broker, TimeProvider clock) :
         {
             Topics = await Task.WhenAll(topics.GroupBy(t => t.Name, t => t.Partitions).Select(async t => new DeleteRecordsResponse.Topic
             {
-                Name = t.Key, Partitions = await Task.WhenAll(LastOfEach(t).Select(p => DeleteAsync(t.Key, p, timeout))),
+                Name = t.Key, Partitions = await Task.WhenAll(LastOfEach(t).Select(p => DeleteAsync(t.Key, p, timeout, call.Caller))),
             })),
         };
     }
@@ -42,19 +44,21 @@ internal sealed class DeleteRecordsHandler(IBroker broker, TimeProvider clock) :
     private static IEnumerable<DeleteRecordsRequest.Partition> LastOfEach(IEnumerable<DeleteRecordsRequest.Partition[]> partitions) =>
         partitions.SelectMany(p => p).GroupBy(p => p.PartitionIndex).Select(p => p.Last());
 
-    private async Task<DeleteRecordsResponse.Partition> DeleteAsync(string topic, DeleteRecordsRequest.Partition asked, TimeSpan timeout)
+    private async Task<DeleteRecordsResponse.Partition> DeleteAsync(
+        string topic, DeleteRecordsRequest.Partition asked, TimeSpan timeout, Caller caller)
     {
         DeleteRecordsResponse.Partition answer = new() { PartitionIndex = asked.PartitionIndex, LowWatermark = -1 };
         PartFailure failure = await PartFailure.OfAsync(async () =>
         {
+            caller.Demand(Right.DeleteRecords, topic);
             TopicDescription found = broker.RequireTopic(topic);
             if (found.Config.CleanupPolicy == CleanupPolicy.Compact)
             {
                 throw new PartRefusedException(
                     KafkaErrorCode.PolicyViolation, $"Records of topic '{topic}' cannot be deleted, because its cleanup.policy is compact.");
             }
-            TopicPartition partition = new(found.Id, asked.PartitionIndex);
-            Task<long> deleted = broker.Partitions.DeleteRecordsAsync(partition, asked.Offset, CancellationToken.None);
+            Task<long> deleted = new CheckedBroker(broker, caller).DeleteRecordsAsync(
+                found, asked.PartitionIndex, asked.Offset, CancellationToken.None);
             answer.LowWatermark = await deleted.WaitAsync(timeout, clock);
         });
         answer.ErrorCode = failure.Code;

@@ -1,6 +1,7 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
+using StreamHouse.Server.Security;
 
 namespace StreamHouse.Server.Kafka.Topics;
 
@@ -52,10 +53,10 @@ internal static class ReplicaAssignments
     }
 
     /// <summary>Moves partitions to agents. Completes when they lead them.</summary>
-    /// <param name="broker">The broker.</param>
+    /// <param name="changes">Makes the changes. The caller has checked the right.</param>
     /// <param name="topic">The topic.</param>
     /// <param name="first">The first partition.</param>
     /// <param name="agents">The agents of this partition and the following ones, from <see cref="FindAgents"/>.</param>
-    public static Task MoveAsync(IBroker broker, TopicDescription topic, int first, IReadOnlyList<string>? agents) => Task.WhenAll(
-        (agents ?? []).Select((agent, i) => broker.Cluster.Admin.MoveAsync(new TopicPartition(topic.Id, first + i), agent, CancellationToken.None)));
+    public static Task MoveAsync(CheckedBroker changes, TopicDescription topic, int first, IReadOnlyList<string>? agents) =>
+        Task.WhenAll((agents ?? []).Select((agent, i) => changes.PlaceAsync(topic, first + i, agent, CancellationToken.None)));
 }

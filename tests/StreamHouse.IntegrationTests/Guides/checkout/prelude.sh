@@ -7,6 +7,8 @@ export NUGET_PACKAGES=$GUIDE_FOLDER/nuget DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_N
 export MSBUILDDISABLENODEREUSE=1 UseSharedCompilation=false
 # The build of the tests has analyzed the same sources.
 export RunAnalyzers=false
+# The examples must not touch the contexts of the person who runs the tests.
+export XDG_CONFIG_HOME=$GUIDE_FOLDER/config
 unset STREAMHOUSE_BUCKET AWS_ENDPOINT_URL
 
 checkout=$PWD line=0

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.IO.Enumeration;
 using System.Net;
+using StreamHouse.IntegrationTests.Security;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.KafkaCodec;
 
@@ -41,6 +42,34 @@ public sealed class GoldenTests
         IEnumerable<string> passed = notYet.Where(n => n[0] != '~').Except(differences.Select(d => d.Sequence.Name));
         ShouldBeNone(passed, "sequences that pass now: remove them from not-yet.txt");
         ShouldBeNone(accepted.Unused, "accepted differences that no response shows any more: remove them from accepted.json");
+    }
+
+    /// <summary>ACLs and quotas belong to the whole server, so the sequences run one after the other.</summary>
+    [Fact]
+    public async Task Logins_rights_and_quotas_are_those_of_Apache_Kafka()
+    {
+        string? name = Environment.GetEnvironmentVariable("STREAMHOUSE_GOLDEN_SEQUENCE");
+        AcceptedDifferences accepted = new(Path.Combine(Folder, "accepted-security.json"));
+        List<StepDifference> differences = [];
+        int played = 0;
+        foreach ((string lifetime, string[] files) in new (string, string[])[] { ("0s", ["security", "quotas"]), ("1h", ["reauthentication"]) })
+        {
+            await using SecuredServer server = await SecuredServer.StartAsync(
+                $"Security:SessionLifetime={lifetime}", "Limits:WrongPasswordsPerSecondMax=100");
+            foreach (RecordedSequence sequence in files.SelectMany(
+                f => RecordedSequence.ReadFile(Path.Combine(Folder, "RecordedSecurity", $"{f}.jsonl")))
+                .Where(s => name is null || FileSystemName.MatchesSimpleExpression(name, s.Name)))
+            {
+                using SequencePlayer player = new(IPEndPoint.Parse(server.Process.Kafka), Schemas, accepted, $"gs-{played++}-");
+                differences.AddRange(await player.PlayAsync(sequence));
+            }
+        }
+        ShouldBeNone(differences, "different responses");
+        if (name is null)
+        {
+            played.ShouldBe(195 + 20 + 17);
+            ShouldBeNone(accepted.Unused, "accepted differences that no response shows any more: remove them from accepted-security.json");
+        }
     }
 
     [Fact]

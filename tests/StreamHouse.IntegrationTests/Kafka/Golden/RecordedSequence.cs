@@ -56,8 +56,18 @@ internal sealed record RecordedStep(
     IReadOnlyList<KeyValuePair<string, string>> Saved,
     bool IsRepeated)
 {
+    /// <summary>The user who logs in before the step, if the connection is new.</summary>
+    public string? User { get; init; }
+
+    /// <summary>The mechanism of that login.</summary>
+    public string Mechanism { get; init; } = "PLAIN";
+
+    /// <summary>A message to send without a header, in place of a request.</summary>
+    public string? Raw { get; init; }
+
     public static RecordedStep Of(JsonElement json)
     {
+        string? Text(string name) => json.TryGetProperty(name, out JsonElement value) ? value.GetString() : null;
         bool isCompared = json.TryGetProperty("expect", out JsonElement expected);
         ResponseKind kind = (isCompared, expected.ValueKind == JsonValueKind.String ? expected.GetString() : null) switch
         {
@@ -69,13 +79,16 @@ internal sealed record RecordedStep(
             (_, string other) => throw new InvalidDataException($"Unknown expectation {other}."),
         };
         return new RecordedStep(
-            json.GetProperty("api").GetString()!,
-            json.GetProperty("v").GetInt16(),
-            json.TryGetProperty("on", out JsonElement connection) ? connection.GetString()! : "main",
+            Text("api") ?? "raw",
+            json.TryGetProperty("v", out JsonElement version) ? version.GetInt16() : (short)0,
+            Text("on") ?? "main",
             json.TryGetProperty("body", out JsonElement body) ? body : null,
             kind,
             expected,
             json.TryGetProperty("save", out JsonElement saved) ? [.. saved.EnumerateObject().Select(s => KeyValuePair.Create(s.Name, s.Value.GetString()!))] : [],
-            json.TryGetProperty("again", out JsonElement again) && again.GetBoolean());
+            json.TryGetProperty("again", out JsonElement again) && again.GetBoolean())
+        {
+            User = Text("as"), Mechanism = Text("by") ?? "PLAIN", Raw = Text("raw"),
+        };
     }
 }

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using StreamHouse.Kafka;
 using StreamHouse.KafkaCodec;
 using StreamHouse.Tests.KafkaListening;
+using StreamHouse.Tests.Security;
 
 namespace StreamHouse.IntegrationTests.Kafka.Golden;
 
@@ -55,15 +56,25 @@ internal sealed class SequencePlayer(IPEndPoint server, IReadOnlyDictionary<stri
 
     private async Task<List<ResponseDifference>> PlayAsync(RecordedStep step, RecordedStep? next)
     {
+        if (step.Raw is { } raw)
+        {
+            // All recorded messages of this kind are refused.
+            await SendAsync(step, [0, 0, 0, checked((byte)raw.Length), .. _names.ToBytes(raw)]);
+            return Compare(step, null, (await ReceiveAsync(step, schemas["SaslAuthenticate"])).State);
+        }
         if (!schemas.TryGetValue(step.Api, out ApiSchema? api))
         {
             return [new ResponseDifference("", "answered", "an API without a schema")];
+        }
+        if (step.Version > api.Versions.Max && step.Kind == ResponseKind.Compare && step.Api != "ApiVersions")
+        {
+            return [new ResponseDifference("", "answered", "a version without a schema")];
         }
         for (int repeats = 0; ; repeats++)
         {
             if (step.Body is { } body)
             {
-                await SendAsync(step.Connection, new RequestWriter(_names, api, step.Version).Write(++_correlationId, body));
+                await SendAsync(step, new RequestWriter(_names, api, step.Version).Write(++_correlationId, body));
             }
             if (step.Kind is ResponseKind.Later or ResponseKind.None)
             {
@@ -94,15 +105,26 @@ internal sealed class SequencePlayer(IPEndPoint server, IReadOnlyDictionary<stri
         return step.Kind == ResponseKind.Compare ? new ResponseComparer(_names).Compare(step.Expected, ResponseScope.Of(step, response, _names)) : [];
     }
 
-    private async Task SendAsync(string connection, byte[] frame)
+    private async Task SendAsync(RecordedStep step, byte[] frame)
     {
-        if (!_connections.TryGetValue(connection, out (RawClient Client, Queue<int> Pending) open))
+        if (!_connections.TryGetValue(step.Connection, out (RawClient Client, Queue<int> Pending) open))
         {
             open = (await RawClient.ConnectAsync(server), new Queue<int>());
-            _connections.Add(connection, open);
+            _connections.Add(step.Connection, open);
+            if (step.User is { } user)
+            {
+                await open.Client.LogInAsync(_names.ToText(user), $"{user.TrimStart('@')}-secret", step.Mechanism);
+            }
         }
         open.Pending.Enqueue(_correlationId);
-        await open.Client.SendAsync(frame);
+        try
+        {
+            await open.Client.SendAsync(frame);
+        }
+        catch (IOException)
+        {
+            // The server has closed the connection. Reading the response shows that.
+        }
     }
 
     private async Task<(WireStruct? Response, string State)> ReceiveAsync(RecordedStep step, ApiSchema api)

@@ -9,6 +9,7 @@ using StreamHouse.Server.Kafka;
 using StreamHouse.Server.Kafka.Listeners;
 using StreamHouse.Server.Metrics;
 using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Security;
 
 namespace StreamHouse.Tests.Kafka.Handlers;
 
@@ -61,7 +62,8 @@ internal sealed class KafkaRig : IAsyncDisposable
     private void Open()
     {
         _listener = KafkaFrontEnd.Create(
-            Engine.Broker, new FrontEndMetrics(_metrics.Meter), new BackgroundLoops(_metrics.BackgroundLoopFailed, TimeProvider.System, NullLogger.Instance),
+            Engine.Broker, TestAccess.Open(),
+            new FrontEndMetrics(_metrics.Meter), new BackgroundLoops(_metrics.BackgroundLoopFailed, TimeProvider.System, NullLogger.Instance),
             TimeProvider.System, _options,
             [new KafkaEndpoint("internal", new IPEndPoint(IPAddress.Loopback, 0), null, null)], NullLoggerFactory.Instance);
         _endpoint = _listener.Start()[0].Endpoint;

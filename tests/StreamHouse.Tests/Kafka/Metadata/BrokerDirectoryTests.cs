@@ -9,6 +9,7 @@ using StreamHouse.Server.Kafka;
 using StreamHouse.Server.Kafka.Connections;
 using StreamHouse.Server.Kafka.Listeners;
 using StreamHouse.Server.Kafka.Metadata;
+using StreamHouse.Tests.Security;
 
 namespace StreamHouse.Tests.Kafka.Metadata;
 
@@ -171,7 +172,8 @@ public sealed class BrokerDirectoryTests
         });
         BrokerDirectory directory = new(new FixedCluster(view), new KafkaOptions { NodeId = asked, Leaders = leaders });
         using KafkaClient client = new(
-            new KafkaEndpoint("internal", new IPEndPoint(IPAddress.Loopback, 9092), null, null), new(IPAddress.Loopback, 1), new(IPAddress.Loopback, 9092));
+            new KafkaEndpoint("internal", new IPEndPoint(IPAddress.Loopback, 9092), null, null), new(IPAddress.Loopback, 1),
+            new(IPAddress.Loopback, 9092), TestAccess.Open());
         return await directory.ListAsync(client, clientZone: ClientZone.InClientId(clientId).ToString());
     }
 

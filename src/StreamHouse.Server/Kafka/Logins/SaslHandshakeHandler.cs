@@ -2,15 +2,13 @@ using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Dispatch;
 
-namespace StreamHouse.Server.Kafka.Security;
+namespace StreamHouse.Server.Kafka.Logins;
 
-/// <summary>
-/// Tells clients that are configured for SASL that the server has no logins. Without a response they would retry and blame the network.
-/// </summary>
+/// <summary>Begins a SASL login. <see cref="KafkaLogin"/> has the rules.</summary>
 internal sealed class SaslHandshakeHandler : IKafkaHandler<SaslHandshakeRequest, SaslHandshakeResponse>
 {
     public ValueTask<SaslHandshakeResponse> HandleAsync(SaslHandshakeRequest request, KafkaCall call) =>
-        ValueTask.FromResult(Refuse(request, KafkaErrorCode.IllegalSaslState, ""));
+        ValueTask.FromResult(call.Client.Login.ShakeHands(request.Mechanism, hasHeaders: call.Version > 0));
 
     public SaslHandshakeResponse Refuse(SaslHandshakeRequest request, KafkaErrorCode error, string message) => new() { ErrorCode = error };
 }

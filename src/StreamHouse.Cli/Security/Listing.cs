@@ -1,0 +1,69 @@
+using System.Globalization;
+using System.Text.Json;
+using StreamHouse.Cli.Shell;
+
+namespace StreamHouse.Cli.Security;
+
+/// <summary>Writes a list as a table, or as a JSON array.</summary>
+internal static class Listing
+{
+    /// <param name="terminal">The terminal.</param>
+    /// <param name="format">The format.</param>
+    /// <param name="rows">The rows.</param>
+    /// <param name="empty">The message for people if there are no rows.</param>
+    /// <param name="columns">The JSON names, with values that are texts, numbers, booleans or null.</param>
+    public static void Write<T>(
+        Terminal terminal, OutputFormat format, IReadOnlyCollection<T> rows, string empty, params (string Name, Func<T, object?> Read)[] columns)
+    {
+        if (format == OutputFormat.Json)
+        {
+            Output.Json(terminal, json => WriteJson(json, rows, columns));
+        }
+        else if (rows.Count == 0)
+        {
+            terminal.Error.WriteLine(empty);
+        }
+        else
+        {
+            Output.Table(
+                terminal, Array.ConvertAll(columns, c => JsonNamingPolicy.SnakeCaseUpper.ConvertName(c.Name).Replace('_', ' ')),
+                rows.Select(row => Array.ConvertAll(columns, c => TextOf(c.Read(row)))));
+        }
+    }
+
+    private static string TextOf(object? value) => value switch
+    {
+        null => "-",
+        bool isSet => isSet ? "yes" : "no",
+        double number => number.ToString("0.###", CultureInfo.InvariantCulture),
+
+        // Kafka's clients can store names with escape sequences.
+        _ => string.Concat($"{value}".Select(c => char.IsControl(c) ? '?' : c)),
+    };
+
+    private static void WriteJson<T>(Utf8JsonWriter json, IEnumerable<T> rows, (string Name, Func<T, object?> Read)[] columns)
+    {
+        json.WriteStartArray();
+        foreach (T row in rows)
+        {
+            json.WriteStartObject();
+            foreach ((string name, Func<T, object?> read) in columns)
+            {
+                switch (read(row))
+                {
+                    case bool isSet:
+                        json.WriteBoolean(name, isSet);
+                        break;
+                    case double number:
+                        json.WriteNumber(name, number);
+                        break;
+                    case var text:
+                        json.WriteString(name, text?.ToString());
+                        break;
+                }
+            }
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+    }
+}

@@ -1,0 +1,98 @@
+using System.Net;
+using System.Text;
+using System.Text.RegularExpressions;
+using static StreamHouse.Server.Security.Rights.AclOperation;
+using static StreamHouse.Tests.Security.Table.Need;
+using static StreamHouse.Tests.Security.Table.RightsRow;
+
+namespace StreamHouse.Tests.Security.Table;
+
+/// <summary>The rights of all HTTP routes.</summary>
+internal static class HttpRows
+{
+    private const string Group = RightsRow.Group;
+    private const string OneOffset = $$"""{"offsets":[{"topic":"{{Topic}}","partition":0,"offset":0}]}""";
+
+    public static RightsRow[] All { get; } =
+    [
+        Shows("GET /v1/topics", Topic, OnTopic(Describe)),
+        Row($$"""POST /v1/topics {"name":"{{NewTopic}}"}""", OnTopic(Create, NewTopic) | OnCluster(Create)),
+        Row("GET /v1/topics/{topic}", OnTopic(Describe)),
+        Shows("GET /v1/topics/{topic}", "max.message.bytes", OnTopic(Describe), OnTopic(DescribeConfigs)),
+        Row("PATCH /v1/topics/{topic} {}", OnTopic(Describe)),
+        Row("""PATCH /v1/topics/{topic} {"partitions":2}""", OnTopic(Alter)),
+        Row("""PATCH /v1/topics/{topic} {"config":{"retention.ms":-1}}""", OnTopic(AlterConfigs)),
+        Row("""PATCH /v1/topics/{topic} {"partitions":2,"config":{"retention.ms":-1}}""", OnTopic(Alter), OnTopic(AlterConfigs)),
+        Row("DELETE /v1/topics/{topic}", OnTopic(Delete) | OnCluster(Delete)),
+        Row("""POST /v1/topics/{topic}/records {"records":[{"value":"x"}]}""", OnTopic(Write)),
+        Row("GET /v1/topics/{topic}/partitions/{partition}/records", OnTopic(Read)),
+        Row("DELETE /v1/topics/{topic}/partitions/{partition}/records?before=0", OnTopic(Delete)),
+        Row("GET /v1/topics/{topic}/partitions/{partition}/segments", OnTopic(Describe)),
+        Row("GET /v1/topics/{topic}/offsets", OnTopic(Describe)),
+        Row("GET /v1/topics/{topic}/events", OnTopic(Read)),
+
+        Shows("GET /v1/groups", Group, OnGroup(Describe) | OnCluster(Describe)),
+        Row("GET /v1/groups/{group}", OnGroup(Describe)),
+        Row("DELETE /v1/groups/{group}", OnGroup(Delete)),
+        Shows("GET /v1/groups/{group}/lag", Topic, OnGroup(Describe), OnTopic(Describe)),
+        Row("GET /v1/groups/{group}/lag?topic={topic}", OnGroup(Describe), OnTopic(Describe)),
+        Shows("GET /v1/groups/{group}/offsets", Topic, OnGroup(Describe), OnTopic(Describe)),
+        Row($"PUT /v1/groups/{{group}}/offsets {OneOffset}", OnGroup(Read), OnTopic(Read)),
+        Row("DELETE /v1/groups/{group}/offsets", OnGroup(Delete), OnTopic(Read)),
+
+        Row("GET /v1/cluster", OnCluster(Describe)),
+        Row("GET /v1/cluster/agents", OnCluster(Describe)),
+        Row("GET /v1/cluster/agents/{agent}", OnCluster(Describe)),
+        Row("PUT /v1/cluster/agents/{agent}/drain", OnCluster(Alter)),
+        Row("DELETE /v1/cluster/agents/{agent}/drain", OnCluster(Alter)),
+        Row("GET /v1/cluster/assignments", OnCluster(Describe)),
+        Row("""PUT /v1/cluster/assignments/{topic}/{partition}/pin {"agent":"a"}""", OnCluster(Alter)),
+        Row("DELETE /v1/cluster/assignments/{topic}/{partition}/pin", OnCluster(Alter)),
+        Row("POST /v1/cluster/rebalance {}", OnCluster(Alter)),
+        Row("GET /v1/cluster/settings", OnCluster(DescribeConfigs)),
+        Row("""PATCH /v1/cluster/settings {"settings":{}}""", OnCluster(AlterConfigs)),
+        Row("GET /v1/cluster/events", OnCluster(Describe)),
+        Row("GET /v1/cost", OnCluster(Describe)),
+        Row("GET /v1/status", OnCluster(Describe)),
+        Row("GET /metrics", OnCluster(Describe)),
+
+        Row("GET /"),
+        Row("HEAD /"),
+        Row("GET /guides/{**page}"),
+        Row("HEAD /guides/{**page}"),
+        Row("GET /openapi/{documentName}.json"),
+        Row("GET /health/live") with { IsPublic = true },
+        Row("GET /health/ready") with { IsPublic = true },
+    ];
+
+    private static RightsRow Row(string request, params Need[] needs) => Shows(request, null, needs);
+
+    private static RightsRow Shows(string request, string? shows, params Need[] needs)
+    {
+        string[] parts = request.Split(' ', 3);
+        string path = Regex.Replace(parts[1], @"\{\**(\w+)\}", name => name.Groups[1].Value switch
+        {
+            "topic" => Topic,
+            "group" => Group,
+            "page" => "kafka",
+            "documentName" => "v1",
+            _ => "0",
+        });
+        return new RightsRow($"{parts[0]} {parts[1].Split('?')[0]}", SendAsync, needs);
+
+        async Task<Verdict> SendAsync(SecuredRig rig, string? user)
+        {
+            using HttpClient http = rig.HttpOf(user);
+            using HttpRequestMessage message = new(new HttpMethod(parts[0]), path);
+            message.Content = parts.Length > 2 ? new StringContent(parts[2], Encoding.UTF8, "application/json") : null;
+            using HttpResponseMessage response = await http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead);
+            ((int)response.StatusCode).ShouldBeLessThan(500, request);
+            return response.StatusCode switch
+            {
+                HttpStatusCode.Unauthorized => Verdict.NeedsLogin,
+                HttpStatusCode.Forbidden => Verdict.Denied,
+                _ => shows is null ? Verdict.Served : Judge(await response.Content.ReadAsByteArrayAsync(), shows),
+            };
+        }
+    }
+}

@@ -1,0 +1,59 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Security;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Limits;
+
+namespace StreamHouse.Tests.Security;
+
+/// <summary>Creates the access control of test servers.</summary>
+internal static class TestAccess
+{
+    /// <summary>Limits that no test reaches.</summary>
+    public static LimitOptions NoLimits { get; } =
+        new() { FailuresPerSecondMax = 1_000_000, ConnectionsPerSecondMax = 1_000_000, WrongPasswordsPerSecondMax = 1_000_000 };
+
+    /// <summary>Lets every client do everything.</summary>
+    public static AccessControl Open() => Create(new SecurityOptions { Logins = false });
+
+    public static AccessControl Create(
+        SecurityOptions options, IAccessStore? store = null, LimitOptions? limits = null, TimeProvider? clock = null, ILogger? log = null) => new(
+        store ?? new MemoryAccessStore(), options, limits ?? NoLimits, new Meter("test"), clock ?? TimeProvider.System, log ?? NullLogger.Instance);
+
+    public static BackgroundLoops Loops(TimeProvider? clock = null) => new(_ => { }, clock ?? TimeProvider.System, NullLogger.Instance);
+}
+
+/// <summary>Keeps rules in memory.</summary>
+internal sealed class MemoryAccessStore : IAccessStore
+{
+    private readonly Lock _lock = new();
+    private AccessDocuments _stored = new(0, new Dictionary<string, string>());
+
+    /// <summary>Runs after each read and each change, before its answer. It may wait or throw.</summary>
+    public Func<string, Task> BeforeAnswer { get; set; } = _ => Task.CompletedTask;
+
+    public async Task<AccessDocuments?> ReadAccessAsync(long knownVersion, CancellationToken ct)
+    {
+        AccessDocuments stored = Volatile.Read(ref _stored);
+        await BeforeAnswer("read");
+        return stored.Version == knownVersion ? null : stored;
+    }
+
+    public async Task<bool> TryChangeAccessAsync(long knownVersion, IReadOnlyDictionary<string, string?> changes, CancellationToken ct)
+    {
+        lock (_lock)
+        {
+            if (_stored.Version != knownVersion)
+            {
+                return false;
+            }
+            _stored = new AccessDocuments(
+                knownVersion + 1,
+                _stored.ById.Where(d => !changes.ContainsKey(d.Key)).Concat(changes.Where(c => c.Value is not null)!).ToDictionary());
+        }
+        await BeforeAnswer("change");
+        return true;
+    }
+}
