@@ -122,7 +122,7 @@ END
   cat >"$data/bin/kafka-acls.sh" <<END
 #!/usr/bin/env bash
 [ "\$4" = --allow-principal ] || deny=--deny
-exec $streamctl acl add "\$5" "\$7" --topic "\${11}" \$deny
+exec $streamctl acl add "\$5" "\${7,,}" --topic "\${11}" \$deny
 END
   chmod +x "$data"/bin/*.sh
 }

@@ -15,6 +15,7 @@ internal static class GuidePage
         ["docs/http-api.md"] = ["data: {\"partition\":2,\"offset\":0,\"timestamp\":1767225600000", "streamhouse_produce_requests_total"],
         ["docs/kafka.md"] =
             ["customer-7: first order", "customer-8: another", "b'customer-", "fourth order", "b'fifth order'", "topic \"orders\""],
+        ["docs/security.md"] = ["sent by alice", "\"name\":\"shop.orders\"", "add_acl"],
         ["docs/streamctl.md"] = ["hello", "billing", "intact"],
         ["docs/tls.md"] = ["sent with TLS", "streamhouse_certificate_expiry_timestamp_seconds{listener=\"grpc\"}"],
         ["docs/tracing.md"] = ["by HTTP: traceparent=00-"],

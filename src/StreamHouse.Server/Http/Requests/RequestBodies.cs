@@ -1,3 +1,4 @@
+using StreamHouse.Server.Security;
 using System.Buffers;
 using System.IO.Pipelines;
 using StreamHouse.Contracts;
@@ -37,7 +38,7 @@ internal sealed class RequestBodies(HttpApiOptions options)
                 if (read.IsCompleted)
                 {
                     // The body can end long after the headers with the login.
-                    context.Caller().ThrowIfEnded();
+                    context.Features.Get<Caller>()?.ThrowIfEnded();
                     return body;
                 }
             }

@@ -116,6 +116,15 @@ internal sealed class ChaosFleet : IAsyncDisposable
             """));
     }
 
+    /// <summary>Waits until no partition and no coordinator has moved for two seconds.</summary>
+    public Task UntilSettledAsync() => UntilAsync("No lease moves", async () =>
+    {
+        const string Epochs = "SELECT CAST(sum(epoch) AS bigint) FROM partition_leases";
+        long before = await Database.CountAsync(Epochs);
+        await Task.Delay(TimeSpan.FromSeconds(2));
+        return before == await Database.CountAsync(Epochs);
+    });
+
     /// <summary>Limits the bandwidth of each server to the bucket. 0 ends the limit.</summary>
     public void LimitUplinks(int bytesPerSecond) => _uplinks.ForEach(link => link.BytesPerSecondMax = bytesPerSecond);
 

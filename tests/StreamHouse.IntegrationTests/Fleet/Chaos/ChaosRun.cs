@@ -129,6 +129,9 @@ internal sealed class ChaosRun(ChaosFleet fleet, TimeSpan duration, Random rando
 
         // A Kafka consumer reports an error if it asks an agent that does not know the new topic yet.
         await fleet.UntilLedByAsync(fleet.Agents);
+
+        // The same goes for a coordinator that moves while the consumer starts.
+        await fleet.UntilSettledAsync();
         topic.Read();
     }
 
