@@ -133,4 +133,22 @@ internal enum EngineBreak
 
     /// <summary>Forwards a batch while earlier ones wait for their shared object.</summary>
     OvertakeReferences,
+
+    /// <summary>Lets readers of committed records read up to the high watermark.</summary>
+    StableOffsetTooHigh,
+
+    /// <summary>Leaves out the aborted transactions that began before the offset of a fetch.</summary>
+    CutAbortedList,
+
+    /// <summary>Tells readers only of the aborted transactions in memory.</summary>
+    ForgetStoredAborts,
+
+    /// <summary>Starts to lead a partition without its open transactions.</summary>
+    ForgetOpenTransactions,
+
+    /// <summary>Appends a transactional batch although its transaction is not open.</summary>
+    AppendOutsideTransactions,
+
+    /// <summary>Appends a marker again, so that a late copy ends the producer's next transaction.</summary>
+    RepeatMarkers,
 }

@@ -73,6 +73,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         ReadBarrier barrier = new(ports.Metadata, ports.Clock, options.Fetch);
         ManifestCache manifest = new(ports.Metadata, options.Manifest);
         TieredReader tiered = new(ports.Metadata, manifest, segments, _damagedObjects, barrier);
+        AbortedFinder aborted = new(ports.Metadata, barrier, options.Break);
         _storage = new StorageHealth(ports.Clock, ports.Loggers.CreateLogger<StorageHealth>());
         NewSlices slices = new(ports.Clock);
         UploadServices uploads = new(
@@ -89,7 +90,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         ProducerExpiry producers = new(ports.Clock);
         PartitionServices services = new(
             ports.Clock, _nodeLog, new SlabArena(buffers), _memory, new AppendAdmission(_nodeLog, _memory, _storage, timeouts, Uploads.Flush),
-            timeouts, intake, ports.Metrics, new StoredProducers(ports.Metadata, segments, _damagedObjects), producers,
+            timeouts, intake, ports.Metrics, new StoredProducers(ports.Metadata, segments, _damagedObjects), producers, () => TransactionCheck,
             () => _member is not { IsSure: false } && _sole is not { IsSure: false }, shared is null ? null : barrier, options.Break,
             ports.Loggers.CreateLogger<PartitionWriter>());
         _led = new LedPartitions(services, (partition, bytes) => Uploads.Of(partition).NoteReady(partition, bytes), Uploads.Objects.Commit);
@@ -171,16 +172,18 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         {
             _led.BeforeLeaving = followed.TakeOver;
             followerReads = new FollowerReads(followed, new FetchCoordinator(
-                followed.FindReadable, _catalog.ExplainNotLed, tiered, barrier, ports.Clock, ports.Metrics, options.Fetch, ports.Tracer));
+                followed.FindReadable, _catalog.ExplainNotLed, tiered, aborted, barrier, ports.Clock, ports.Metrics, options.Fetch, ports.Tracer));
         }
         Func<TopicPartition, IReadablePartition?> find = _forwarder is null || followed is null ? _led.Find : followed.Find;
-        FetchCoordinator fetches = new(find, _catalog.ExplainNotLed, tiered, barrier, ports.Clock, ports.Metrics, options.Fetch, ports.Tracer);
+        FetchCoordinator fetches = new(find, _catalog.ExplainNotLed, tiered, aborted, barrier, ports.Clock, ports.Metrics, options.Fetch, ports.Tracer);
         LinearizableReads linearizable = new(find, barrier, fetches, ports.Clock, options.Break);
         OffsetFinder offsets = new(tiered, _epochs, ports.Clock);
+        MarkerSender markers = new(_led, ports.Metadata, cluster, ports.PeerCalls);
         _requests = new LocalPartitions(
-            start.ClusterId, shared?.AgentGroup, ports, _catalog, _led, fetches, followerReads, linearizable, offsets, _epochs, marks, Uploads.Of);
+            start.ClusterId, shared?.AgentGroup, ports, _catalog, _led, fetches, followerReads, linearizable, offsets, _epochs, marks, Uploads.Of,
+            markers);
         Partitions = _forwarder is null || followed is null || followerReads is null ? _requests : new RemotePartitions(
-            start.ClusterId, shared?.AgentGroup, ports, _catalog, _forwarder, followed, followerReads, linearizable, offsets, _epochs, marks);
+            start.ClusterId, shared?.AgentGroup, ports, _catalog, _forwarder, followed, followerReads, linearizable, offsets, _epochs, marks, markers);
         Peer = new PeerRequests(_requests.AppendForPeer, _led, slices, ports.Clock, options.Break);
         Cluster = new LocalCluster(cluster, _member, admin, _settings);
         HealthMonitor health = new(
@@ -392,6 +395,9 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         Peer.DropUnused();
         Buffers.DropIdle();
     }
+
+    /// <summary>Tells partitions whether a transaction is open.</summary>
+    internal ITransactionCheck TransactionCheck { get; set; } = null!;
 
     /// <summary>The uploads of this process.</summary>
     internal Uploaders Uploads { get; }

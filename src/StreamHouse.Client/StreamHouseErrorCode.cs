@@ -146,6 +146,12 @@ public enum StreamHouseErrorCode
     /// <summary>A user with this name already exists.</summary>
     UserAlreadyExists = 46,
 
+    /// <summary>The request does not fit the state of the producer's transaction.</summary>
+    InvalidTransactionState = 47,
+
+    /// <summary>The producer's previous transaction is still being finished. Retry.</summary>
+    ConcurrentTransactions = 48,
+
     /// <summary>The server is unreachable, or the connection broke. The outcome of a request in flight is unknown.</summary>
     Unavailable = 100,
 

@@ -145,6 +145,12 @@ public enum BrokerErrorCode
 
     /// <summary>A user with this name already exists. Kafka's 92.</summary>
     UserAlreadyExists,
+
+    /// <summary>The request does not fit the state of the producer's transaction. Kafka's 48.</summary>
+    InvalidTransactionState,
+
+    /// <summary>The producer's previous transaction is still being finished. Retry. Kafka's 51.</summary>
+    ConcurrentTransactions,
 }
 
 /// <summary>Properties of error codes that are the same for every front end.</summary>
@@ -155,7 +161,7 @@ public static class BrokerErrorCodes
     {
         BrokerErrorCode.NotLeader or BrokerErrorCode.Fenced or BrokerErrorCode.FencedLeaderEpoch or BrokerErrorCode.UnknownLeaderEpoch
             or BrokerErrorCode.Overloaded or BrokerErrorCode.NoSpace or BrokerErrorCode.ShuttingDown or BrokerErrorCode.TimedOut
-            or BrokerErrorCode.StorageFailed or BrokerErrorCode.QuotaExceeded => true,
+            or BrokerErrorCode.StorageFailed or BrokerErrorCode.QuotaExceeded or BrokerErrorCode.ConcurrentTransactions => true,
         BrokerErrorCode.None or BrokerErrorCode.UnknownTopic or BrokerErrorCode.UnknownPartition or BrokerErrorCode.TopicAlreadyExists
             or BrokerErrorCode.InvalidTopic or BrokerErrorCode.InvalidPartitions or BrokerErrorCode.InvalidConfig or BrokerErrorCode.InvalidRequest
             or BrokerErrorCode.CorruptBatch or BrokerErrorCode.InvalidRecord or BrokerErrorCode.BatchTooLarge
@@ -167,7 +173,7 @@ public static class BrokerErrorCodes
             or BrokerErrorCode.MemberIdRequired or BrokerErrorCode.GroupFull or BrokerErrorCode.FencedInstance
             or BrokerErrorCode.GroupSubscribedToTopic or BrokerErrorCode.InvalidTimestamp or BrokerErrorCode.Unauthenticated
             or BrokerErrorCode.TopicNotAuthorized or BrokerErrorCode.GroupNotAuthorized or BrokerErrorCode.ClusterNotAuthorized
-            or BrokerErrorCode.UnknownUser or BrokerErrorCode.UserAlreadyExists => false,
+            or BrokerErrorCode.UnknownUser or BrokerErrorCode.UserAlreadyExists or BrokerErrorCode.InvalidTransactionState => false,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),
     };
 }

@@ -52,6 +52,14 @@ public readonly record struct ControlRecord(ControlRecordType Type, int Coordina
         return RecordBatchError.None;
     }
 
+    /// <summary>Reads the marker of an uncompressed control batch. Its type is <see cref="ControlRecordType.Unknown"/> if it has none.</summary>
+    public static ControlRecord Read(scoped in RecordBatchView batch)
+    {
+        RecordReader records = new(batch, batch.Payload);
+        return records.Read() && TryParse(records.Current, out ControlRecord control) == RecordBatchError.None
+            ? control : new ControlRecord(ControlRecordType.Unknown, -1);
+    }
+
     /// <summary>Writes a control batch with this marker, as every partition of a transaction gets it when the transaction ends.</summary>
     /// <param name="output">Receives the batch.</param>
     /// <param name="timestamp">Unix milliseconds.</param>

@@ -79,6 +79,15 @@ public sealed record Lease(
 
     /// <summary>The agent that should lead the partition if it can. Null leaves it to the assignment.</summary>
     public string? PreferredAgent { get; init; }
+
+    /// <summary>The transactions that are open at <see cref="EndOffset"/>.</summary>
+    public IReadOnlyList<OpenTransaction> OpenTransactions { get; init; } = [];
+
+    /// <summary>The offset after the newest abort marker in the manifest. 0 if there is none.</summary>
+    public long AbortedEndOffset { get; init; }
+
+    /// <summary>The first offset of the oldest open transaction. Null if there is none.</summary>
+    public long? FirstOpenOffset => OpenTransactions.Count == 0 ? null : OpenTransactions.Min(static t => t.FirstOffset);
 }
 
 /// <summary>A lease at the epoch at which it was seen or is held.</summary>

@@ -28,6 +28,15 @@ public interface IManifestStore
     /// <summary>The encoded producer snapshots of slices that were appended by reference, in the same order. Null for a slice that is gone.</summary>
     Task<IReadOnlyList<byte[]?>> ReadSnapshotsAsync(IReadOnlyCollection<SegmentRow> slices, CancellationToken ct);
 
+    /// <summary>
+    /// The aborted transactions that have their markers in the manifest, and that overlap the offsets from <paramref name="fromOffset"/> to below
+    /// <paramref name="toOffset"/>. Pruning removes those that end below the log start.
+    /// </summary>
+    Task<IReadOnlyList<AbortedTransaction>> ListAbortedAsync(TopicPartition partition, long fromOffset, long toOffset, CancellationToken ct);
+
+    /// <summary>Every transaction that begins below the returned offset has its marker in the manifest. 0 if there is no such partition.</summary>
+    Task<long> ReadStableOffsetAsync(TopicPartition partition, CancellationToken ct);
+
     /// <summary>A partition's leader epochs with their start offsets, oldest first.</summary>
     Task<IReadOnlyList<LeaderEpochRow>> ListLeaderEpochsAsync(TopicPartition partition, CancellationToken ct);
 
@@ -121,6 +130,9 @@ public sealed record SliceCommit(
 
     /// <summary>The encoded producer snapshot of a slice that is appended by reference. Null for other slices, whose objects contain it.</summary>
     public byte[]? Producers { get; init; }
+
+    /// <summary>Null if no transaction begins or ends in the slice.</summary>
+    public SliceTransactions? Transactions { get; init; }
 
     /// <summary>See <see cref="SegmentRow.ByReference"/>.</summary>
     public bool ByReference => Producers is not null;

@@ -22,6 +22,7 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
     private const int ReferencedBatchBytes = 2048;
 
     private readonly Queue<PendingAppend> _inFlight = new();
+    private readonly TransactionRules _transactions = new(partition, log.Transactions, producers, services.Memory.Options.ProducersPerPartitionMax);
     private Queue<(long Offset, IAppendTrace Trace)>? _unsealedTraces;
 
     private long NowMs => services.Clock.GetUtcNow().ToUnixTimeMilliseconds();
@@ -40,6 +41,16 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         {
             producers.RequestLoad();
             return false;
+        }
+        if (request.Verdict is { IsCompleted: false })
+        {
+            return false;
+        }
+        if (idempotent && !view.IsControl && services.Break != EngineBreak.AppendOutsideTransactions
+            && _transactions.Refuse(request, stamp, view.IsTransactional) is { } outside)
+        {
+            answer = RefuseOutside(request, stamp, outside);
+            return true;
         }
         if (idempotent && CheckSequence(request, view.RecordCount, stamp, out answer) is var outcome and not AdmissionOutcome.Admitted)
         {
@@ -191,7 +202,12 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
     {
         answer = null!;
         SequenceCheck check = producers.Check(stamp, out long original);
-        AppendResult? earlier = services.Break == EngineBreak.ForgetRefusedSequences ? null : partition.Refused.Find(stamp)?.Refusal;
+        AppendResult? earlier = stamp.MarkerNumber is not null || services.Break == EngineBreak.ForgetRefusedSequences
+            ? null : partition.Refused.Find(stamp)?.Refusal;
+        if (stamp.MarkerNumber is not null && services.Break == EngineBreak.RepeatMarkers)
+        {
+            return AdmissionOutcome.Admitted;
+        }
         if (check == SequenceCheck.Next || (check == SequenceCheck.Unknown && earlier is null && !MustStartAtZero(stamp)))
         {
             return AdmissionOutcome.Admitted;
@@ -228,6 +244,22 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
     }
 
     private AppendResult Refuse(BrokerErrorCode error, string message) => AppendResult.Refused(error, message) with { LogStartOffset = log.Start };
+
+    // The producer's next batches must not overtake this one. If the refusal is final, they leave a gap.
+    private Task<AppendResult> RefuseOutside(in AppendRequest request, in ProducerStamp stamp, in AppendResult refusal)
+    {
+        if (refusal.Error.IsRetriable())
+        {
+            return partition.RefuseForNow(request, refusal);
+        }
+        if (producers.Check(stamp, out _) == SequenceCheck.Unknown)
+        {
+            partition.Refused.Add(stamp, Refuse(
+                BrokerErrorCode.OutOfOrderSequence, $"An earlier batch of producer {stamp.ProducerId} was refused. {refusal.Message}"));
+        }
+        services.Metrics.BatchRefused(refusal.Error);
+        return Task.FromResult(refusal);
+    }
 
     // A process that has lost the partition without knowing it yet does not have the batches that the next leader has stored.
     private async Task<AppendResult> ConfirmGapAsync(ProducerStamp stamp, AppendResult gap)

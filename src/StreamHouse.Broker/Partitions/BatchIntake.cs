@@ -100,6 +100,7 @@ internal sealed class BatchIntake(BatchValidator validator, BufferPool buffers, 
                 ProducerId = batch.ProducerId,
                 ProducerEpoch = batch.ProducerEpoch,
                 BaseSequence = batch.BaseSequence,
+                IsTransactional = batch.IsTransactional,
             }).Span;
         }
 

@@ -59,10 +59,9 @@ internal sealed class BatchValidator(TimeProvider clock, int decompressedBytesMa
             return AppendResult.Refused(
                 BrokerErrorCode.InvalidRecord, $"The batch's base offset is {batch.BaseOffset}. It must be 0, because the server assigns offsets.");
         }
-        if (batch.IsTransactional)
+        if (batch.IsTransactional && !batch.HasProducerId)
         {
-            return AppendResult.Refused(
-                BrokerErrorCode.InvalidRecord, "The batch belongs to a transaction. This server does not support transactions yet.");
+            return AppendResult.Refused(BrokerErrorCode.InvalidRecord, "The batch belongs to a transaction, but has no producer id.");
         }
         if (content.KeylessRecords > 0 && config.CleanupPolicy.HasFlag(CleanupPolicy.Compact))
         {

@@ -1,9 +1,10 @@
 using System.Diagnostics;
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Partitions;
 
@@ -15,27 +16,33 @@ namespace StreamHouse.Broker.Partitions;
 /// <see cref="Start"/> ≤ <see cref="TieredEnd"/> ≤ <see cref="SealedEnd"/> ≤ <see cref="End"/>, and
 /// <see cref="TieredEnd"/> ≤ <see cref="HighWatermark"/> ≤ <see cref="End"/>.
 /// </remarks>
-internal sealed class PartitionLog(TopicPartition partition, long epoch, long start, long tieredEnd, TailMemory memory, Lock guard)
+internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, EngineBreak broken)
 {
     private readonly List<FetchWaiter> _waiters = [];
 
     /// <summary>Batches in memory.</summary>
     public HotTail Tail { get; } = new(memory);
 
+    /// <summary>The transactions in the log.</summary>
+    public PartitionTransactions Transactions { get; } = new(broken == EngineBreak.ForgetOpenTransactions ? lease with { OpenTransactions = [] } : lease);
+
+    /// <summary>See <see cref="PartitionStatus.FirstOpenOffset"/>.</summary>
+    public long? FirstOpenOffset => broken == EngineBreak.StableOffsetTooHigh ? null : Transactions.FirstOpenBelow(HighWatermark);
+
     /// <summary>First readable offset.</summary>
-    public long Start { get; private set; } = start;
+    public long Start { get; private set; } = lease.LogStartOffset;
 
     /// <summary>End of the records in objects.</summary>
-    public long TieredEnd { get; private set; } = tieredEnd;
+    public long TieredEnd { get; private set; } = lease.EndOffset;
 
     /// <summary>End of the records that are in objects or being uploaded.</summary>
-    public long SealedEnd { get; private set; } = tieredEnd;
+    public long SealedEnd { get; private set; } = lease.EndOffset;
 
     /// <summary>End of the records that readers see.</summary>
-    public long HighWatermark { get; private set; } = tieredEnd;
+    public long HighWatermark { get; private set; } = lease.EndOffset;
 
     /// <summary>End of the sequenced records: the next offset to assign.</summary>
-    public long End { get; private set; } = tieredEnd;
+    public long End { get; private set; } = lease.EndOffset;
 
     /// <summary>End of the records whose producers did not wait until they were durable. May be above <see cref="HighWatermark"/>.</summary>
     public long AnsweredEarlyEnd { get; set; }
@@ -48,6 +55,11 @@ internal sealed class PartitionLog(TopicPartition partition, long epoch, long st
     {
         Debug.Assert(batch.BaseOffset == End, "Batches have no gaps.");
         Tail.Add(batch);
+        RecordBatchView view = new(batch.Slice.Span);
+        if (view.IsTransactional)
+        {
+            Transactions.Add(view);
+        }
         End = batch.EndOffset;
         CheckMarks();
     }
@@ -73,6 +85,11 @@ internal sealed class PartitionLog(TopicPartition partition, long epoch, long st
         for (int i = 0; i < _waiters.Count; i++)
         {
             _waiters[i].BytesVisible(bytes);
+        }
+        if (Transactions.Show(end))
+        {
+            // Readers of committed records may now get far more bytes than the marker has.
+            WakeReaders();
         }
         VisibleWaiters.OnReached(end);
     }
@@ -107,6 +124,7 @@ internal sealed class PartitionLog(TopicPartition partition, long epoch, long st
     {
         TieredEnd = end;
         Tail.MarkTiered(end);
+        Transactions.MarkTiered(end);
         CheckMarks();
     }
 
@@ -123,7 +141,7 @@ internal sealed class PartitionLog(TopicPartition partition, long epoch, long st
     {
         LogMarks marks = Marks;
         (BrokerErrorCode error, string? message) = marks.Check(request);
-        PartitionFetch fetch = marks.Answer(error, message, hold);
+        PartitionFetch fetch = marks.Answer(error, message, hold, isolation: request.Isolation);
         belowTail = error == BrokerErrorCode.None && !TryRead(fetch, request.Offset, bytesMax, wholeFirst);
         return fetch;
     }
@@ -132,11 +150,12 @@ internal sealed class PartitionLog(TopicPartition partition, long epoch, long st
     /// <returns>False if the batch at the offset must be read from objects.</returns>
     public bool TryRead(PartitionFetch fetch, long offset, int bytesMax, bool wholeFirst)
     {
-        if (offset < HighWatermark && offset < Tail.StartOffset)
+        long end = Math.Min(HighWatermark, fetch.ReadEnd);
+        if (offset < end && offset < Tail.StartOffset)
         {
             return false;
         }
-        for (int i = Tail.Find(offset); i < Tail.Count && Tail[i].EndOffset <= HighWatermark; i++)
+        for (int i = Tail.Find(offset); i < Tail.Count && Tail[i].EndOffset <= end; i++)
         {
             BufferSlice slice = Tail[i].Slice;
             bool fits = fetch.Bytes + (long)slice.Length <= bytesMax && (fetch.Hold is null || fetch.Hold.MayEnter(slice.Owner));
@@ -160,7 +179,10 @@ internal sealed class PartitionLog(TopicPartition partition, long epoch, long st
     }
 
     /// <summary>The marks now.</summary>
-    public LogMarks Marks => new(partition, epoch, Start, HighWatermark, End);
+    public LogMarks Marks => new(lease.Partition, lease.Epoch, Start, HighWatermark, End)
+    {
+        FirstOpen = FirstOpenOffset, AbortedEnd = Transactions.AbortedEndOffset,
+    };
 
     /// <summary>Returns the visible batches from an offset on, with one reference to each.</summary>
     public List<TailBatch> RetainVisible(long fromOffset)

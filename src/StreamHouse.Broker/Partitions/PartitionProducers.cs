@@ -133,6 +133,9 @@ internal sealed class PartitionProducers
     /// <param name="originalOffset">For a duplicate, the base offset of the original batch; otherwise -1.</param>
     public SequenceCheck Check(in ProducerStamp stamp, out long originalOffset) => _pending.Check(stamp, out originalOffset);
 
+    /// <summary>Whether the marker of a producer's transaction is sequenced.</summary>
+    public bool HasEnded(long producerId, int number) => _pending.HasEnded(producerId, number);
+
     /// <summary>Whether each of these batches is the next one of its producer, once those before it are appended.</summary>
     /// <param name="batches">The batches in order.</param>
     /// <param name="allowsUnknown">Whether the first batch of an unknown producer counts as its next one.</param>

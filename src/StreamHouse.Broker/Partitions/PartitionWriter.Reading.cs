@@ -26,7 +26,10 @@ internal sealed partial class PartitionWriter
         lock (_lock)
         {
             return new PartitionStatus(
-                Partition, Epoch, _log.Start, _log.TieredEnd, _log.HighWatermark, _log.End, _log.Tail.UntieredBytes, _closed is null);
+                Partition, Epoch, _log.Start, _log.TieredEnd, _log.HighWatermark, _log.End, _log.Tail.UntieredBytes, _closed is null)
+            {
+                FirstOpenOffset = _log.FirstOpenOffset, AbortedEndOffset = _log.Transactions.AbortedEndOffset,
+            };
         }
     }
 

@@ -57,6 +57,7 @@ internal sealed partial class PartitionWriter
             {
                 UncompressedBytes = uncompressedBytes,
                 Earlier = earlier,
+                Transactions = _log.Transactions.Seal(start, _log.SealedEnd),
                 Traces = _sequencer.TakeTraces(_log.SealedEnd),
             };
             SealReferences();
@@ -157,9 +158,10 @@ internal sealed partial class PartitionWriter
         await EnsureProducersLoadedAsync(ct);
         lock (_lock)
         {
-            return _producers.Damage is { } damage
+            IReadOnlyList<ProducerEntry> producers = _producers.Damage is { } damage
                 ? throw new BrokerException(damage.Error, damage.Message!)
                 : _producers.Snapshot(sequenced: false, _services.ProducerExpiry.BeforeMs).Producers;
+            return [.. producers.Select(p => p with { OpenOffset = _log.Transactions.FindOpen(p.ProducerId)?.FirstOffset })];
         }
     }
 

@@ -46,7 +46,7 @@ internal sealed partial class PartitionWriter : IReadablePartition
         Group = lease.GroupId;
         _config = topic.Config;
         _queue = new AppendQueue(this, services.Memory, services.AppendTimeouts, services.Clock);
-        _log = new PartitionLog(lease.Partition, lease.Epoch, lease.LogStartOffset, lease.EndOffset, services.Memory, _lock);
+        _log = new PartitionLog(lease, services.Memory, _lock, services.Break);
         lock (_lock)
         {
             foreach (RecoveredBatch batch in recovered)
@@ -142,7 +142,7 @@ internal sealed partial class PartitionWriter : IReadablePartition
         }
         try
         {
-            Task<AppendResult> answer = AppendPrepared(prepared);
+            Task<AppendResult> answer = AppendPrepared(prepared.Transaction is { } claim ? StartCheck(prepared, claim) : prepared);
             prepared.Trace?.EndWith(answer);
             return answer;
         }
@@ -282,7 +282,7 @@ internal sealed partial class PartitionWriter : IReadablePartition
         {
             // Try again after the registration. Otherwise space that was freed between the first attempt and the registration would stay unused.
             SequenceQueue();
-            if (!_queue.IsEmpty && !_producers.LoadRequested && !_held)
+            if (_queue.TryPeek(out AppendRequest first) && first.Verdict is not { IsCompleted: false } && !_producers.LoadRequested && !_held)
             {
                 _queue.AwaitSpace();
                 SequenceQueue();

@@ -45,6 +45,10 @@ internal sealed class RefusedSequences(int producersMax, TimeProvider clock)
     /// <summary>Remembers a refused batch, unless an earlier one of its producer is remembered.</summary>
     public void Add(in ProducerStamp stamp, in AppendResult refusal)
     {
+        if (stamp.MarkerNumber is not null)
+        {
+            return; // a marker has no sequence, so it leaves no gap
+        }
         lock (_lock)
         {
             Refused refused = new(stamp.Epoch, stamp.FirstSequence, refusal, clock.GetTimestamp(), Later: null);

@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 
@@ -34,6 +35,9 @@ internal sealed class SealedSlice(
 
     /// <summary>The producer state as of exactly <see cref="EndOffset"/>.</summary>
     public SealedState Producers => producers;
+
+    /// <summary>See <see cref="SliceCommit.Transactions"/>.</summary>
+    public SliceTransactions? Transactions { get; init; }
 
     /// <summary>Completes when the upload of the partition's previous slice has ended. This slice must not be committed earlier.</summary>
     public required Task Earlier { get; init; }

@@ -6,7 +6,8 @@ namespace StreamHouse.Broker.Producers;
 /// <summary>
 /// Durable producer state of a partition as of one offset. Encoding: u32 number of producers; for each i64 id, i16 epoch, u8 number of batches; for
 /// each batch i32 first sequence, i32 last sequence, i64 base offset, i64 timestamp. All numbers are big-endian. An empty snapshot has no bytes. The
-/// highest bit of the first number marks a partial snapshot: it contains only the producers that changed after an older slice.
+/// highest bit of the first number marks a partial snapshot: it contains only the producers that changed after an older slice. The
+/// highest bit of the number of batches says that the producer's last marker follows them: i32 number, i64 offset, i64 timestamp.
 /// </summary>
 public sealed class ProducerSnapshot
 {
@@ -17,6 +18,8 @@ public sealed class ProducerSnapshot
     private const int CountBytes = 4;
     private const int ProducerBytes = 8 + 2 + 1;
     private const int BatchBytes = 4 + 4 + 8 + 8;
+    private const int MarkerBit = 0x80;
+    private const int MarkerBytes = 4 + 8 + 8;
 
     /// <param name="producers">One entry per producer id.</param>
     /// <param name="isPartial">See <see cref="IsPartial"/>.</param>
@@ -27,7 +30,7 @@ public sealed class ProducerSnapshot
         foreach (ProducerEntry producer in producers)
         {
             ArgumentOutOfRangeException.ThrowIfGreaterThan(producer.Batches.Count, BatchesMax, nameof(producers));
-            bytes = checked(bytes + ProducerBytes + (producer.Batches.Count * BatchBytes));
+            bytes = checked(bytes + ProducerBytes + (producer.Batches.Count * BatchBytes) + (producer.Marker is null ? 0 : MarkerBytes));
         }
         Producers = producers;
         IsPartial = isPartial;
@@ -70,7 +73,7 @@ public sealed class ProducerSnapshot
         {
             BinaryPrimitives.WriteInt64BigEndian(destination, producer.ProducerId);
             BinaryPrimitives.WriteInt16BigEndian(destination[8..], producer.Epoch);
-            destination[10] = (byte)producer.Batches.Count;
+            destination[10] = (byte)(producer.Batches.Count | (producer.Marker is null ? 0 : MarkerBit));
             destination = destination[ProducerBytes..];
             for (int i = 0; i < producer.Batches.Count; i++)
             {
@@ -80,6 +83,13 @@ public sealed class ProducerSnapshot
                 BinaryPrimitives.WriteInt64BigEndian(destination[8..], batch.BaseOffset);
                 BinaryPrimitives.WriteInt64BigEndian(destination[16..], batch.TimestampMs);
                 destination = destination[BatchBytes..];
+            }
+            if (producer.Marker is { } marker)
+            {
+                BinaryPrimitives.WriteInt32BigEndian(destination, marker.Number);
+                BinaryPrimitives.WriteInt64BigEndian(destination[4..], marker.Offset);
+                BinaryPrimitives.WriteInt64BigEndian(destination[12..], marker.TimestampMs);
+                destination = destination[MarkerBytes..];
             }
         }
     }
@@ -124,9 +134,9 @@ public sealed class ProducerSnapshot
         }
         long id = BinaryPrimitives.ReadInt64BigEndian(source);
         short epoch = BinaryPrimitives.ReadInt16BigEndian(source[8..]);
-        int count = source[10];
+        (int count, bool hasMarker) = (source[10] & ~MarkerBit, (source[10] & MarkerBit) != 0);
         source = source[ProducerBytes..];
-        if (count > BatchesMax || source.Length < count * BatchBytes)
+        if (count > BatchesMax || source.Length < (count * BatchBytes) + (hasMarker ? MarkerBytes : 0))
         {
             return null;
         }
@@ -140,6 +150,14 @@ public sealed class ProducerSnapshot
                 BinaryPrimitives.ReadInt64BigEndian(source[16..]));
             source = source[BatchBytes..];
         }
-        return new ProducerEntry(id, epoch, batches);
+        WrittenMarker? marker = null;
+        if (hasMarker)
+        {
+            marker = new WrittenMarker(
+                BinaryPrimitives.ReadInt32BigEndian(source), BinaryPrimitives.ReadInt64BigEndian(source[4..]),
+                BinaryPrimitives.ReadInt64BigEndian(source[12..]));
+            source = source[MarkerBytes..];
+        }
+        return new ProducerEntry(id, epoch, batches) { Marker = marker };
     }
 }

@@ -29,11 +29,17 @@ internal enum SequenceCheck
 /// <param name="LastSequence">Sequence of the last record.</param>
 internal readonly record struct ProducerStamp(long ProducerId, short Epoch, int FirstSequence, int LastSequence)
 {
-    /// <summary>Reads the stamp from a batch header.</summary>
+    /// <summary>For a marker, which has no sequences: its <see cref="TransactionMarker.Number"/>. Otherwise null.</summary>
+    public int? MarkerNumber { get; init; }
+
+    /// <summary>Reads the stamp from a batch. The header is enough, unless the batch is a marker.</summary>
     /// <returns>False if the producer is not idempotent.</returns>
     public static bool TryRead(in RecordBatchView batch, out ProducerStamp stamp)
     {
-        stamp = new ProducerStamp(batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence, batch.LastSequence);
+        stamp = new ProducerStamp(batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence, batch.LastSequence)
+        {
+            MarkerNumber = batch.IsControl ? ControlRecord.Read(batch).CoordinatorEpoch : null,
+        };
         return batch.HasProducerId;
     }
 }
@@ -68,6 +74,12 @@ internal sealed class ProducerTable(int producersMax)
             return SequenceCheck.Unknown;
         }
         ProducerHistory producer = node.Value;
+        if (stamp.MarkerNumber is { } number)
+        {
+            // No epoch refuses a marker, because its transaction would stay open.
+            originalOffset = number <= producer.Marker?.Number ? producer.Marker.Value.Offset : -1;
+            return originalOffset < 0 ? SequenceCheck.Next : SequenceCheck.Duplicate;
+        }
         if (stamp.Epoch != producer.Epoch)
         {
             return stamp.Epoch < producer.Epoch ? SequenceCheck.OldEpoch
@@ -84,6 +96,10 @@ internal sealed class ProducerTable(int producersMax)
         int expected = producer.LastSequence == int.MaxValue ? 0 : producer.LastSequence + 1;
         return stamp.FirstSequence == expected ? SequenceCheck.Next : SequenceCheck.OutOfOrder;
     }
+
+    /// <summary>Whether the marker of a producer's transaction is in the log.</summary>
+    public bool HasEnded(long producerId, int number) =>
+        _producers.TryGetValue(producerId, out LinkedListNode<ProducerHistory>? node) && number <= node.Value.Marker?.Number;
 
     /// <summary>Adds a batch that <see cref="Check"/> accepted, or that was found in the log.</summary>
     /// <param name="stamp">The batch's stamp.</param>
@@ -103,13 +119,20 @@ internal sealed class ProducerTable(int producersMax)
         else
         {
             _longestInactiveFirst.Remove(node);
-            if (node.Value.Epoch != stamp.Epoch)
+            if (stamp.MarkerNumber is null ? stamp.Epoch != node.Value.Epoch : stamp.Epoch > node.Value.Epoch)
             {
-                node.Value = new ProducerHistory(stamp.ProducerId, stamp.Epoch);
+                node.Value = new ProducerHistory(stamp.ProducerId, stamp.Epoch) { Marker = node.Value.Marker };
             }
         }
         _longestInactiveFirst.AddLast(node);
-        node.Value.Add(new ProducedBatch(stamp.FirstSequence, stamp.LastSequence, baseOffset, nowMs));
+        if (stamp.MarkerNumber is { } number)
+        {
+            node.Value.Marker = new WrittenMarker(number, baseOffset, nowMs);
+        }
+        else
+        {
+            node.Value.Add(new ProducedBatch(stamp.FirstSequence, stamp.LastSequence, baseOffset, nowMs));
+        }
     }
 
     /// <summary>Creates an independent copy.</summary>
@@ -129,7 +152,7 @@ internal sealed class ProducerTable(int producersMax)
     /// </summary>
     public void Load(ProducerSnapshot snapshot)
     {
-        foreach (ProducerEntry entry in snapshot.Producers.OrderBy(p => p.Batches.Count == 0 ? long.MinValue : p.Batches[^1].BaseOffset))
+        foreach (ProducerEntry entry in snapshot.Producers.OrderBy(p => Math.Max(p.Batches is [.., var last] ? last.BaseOffset : -1, p.Marker?.Offset ?? -1)))
         {
             long known = _producers.TryGetValue(entry.ProducerId, out LinkedListNode<ProducerHistory>? node) ? node.Value.LastOffset : -1;
             foreach (ProducedBatch batch in entry.Batches)
@@ -139,6 +162,10 @@ internal sealed class ProducerTable(int producersMax)
                     Note(new ProducerStamp(entry.ProducerId, entry.Epoch, batch.FirstSequence, batch.LastSequence),
                         batch.BaseOffset, batch.TimestampMs);
                 }
+            }
+            if (entry.Marker is { } marker && marker.Offset > known)
+            {
+                Note(new ProducerStamp(entry.ProducerId, entry.Epoch, -1, -1) { MarkerNumber = marker.Number }, marker.Offset, marker.TimestampMs);
             }
         }
     }
@@ -238,9 +265,11 @@ internal sealed class ProducerTable(int producersMax)
 
         public int LastSequence => _count == 0 ? -1 : _batches[_count - 1].LastSequence;
 
-        public long LastOffset => _count == 0 ? -1 : _batches[_count - 1].BaseOffset;
+        public WrittenMarker? Marker { get; set; }
 
-        public long LastActiveMs => _count == 0 ? long.MinValue : _batches[_count - 1].TimestampMs;
+        public long LastOffset => Math.Max(_count == 0 ? -1 : _batches[_count - 1].BaseOffset, Marker?.Offset ?? -1);
+
+        public long LastActiveMs => Math.Max(_count == 0 ? long.MinValue : _batches[_count - 1].TimestampMs, Marker?.TimestampMs ?? long.MinValue);
 
         public void Add(in ProducedBatch batch)
         {
@@ -258,12 +287,12 @@ internal sealed class ProducerTable(int producersMax)
 
         public ProducerHistory Copy()
         {
-            ProducerHistory copy = new(id, epoch);
+            ProducerHistory copy = new(id, epoch) { Marker = Marker };
             copy._batches = [.. _batches];
             copy._count = _count;
             return copy;
         }
 
-        public ProducerEntry ToEntry() => new(id, epoch, Batches.ToArray());
+        public ProducerEntry ToEntry() => new(id, epoch, Batches.ToArray()) { Marker = Marker };
     }
 }

@@ -9,7 +9,8 @@ namespace StreamHouse.Broker.Reading;
 /// <summary>Serves fetches: reads the tails in memory and older records from objects, and waits for new records if there are too few.</summary>
 internal sealed class FetchCoordinator(
     Func<TopicPartition, IReadablePartition?> find, Func<TopicPartition, (BrokerErrorCode Code, string Message)> explainNotLed,
-    TieredReader tiered, ReadBarrier barrier, TimeProvider clock, BrokerMetrics metrics, FetchOptions options, ITracer? tracer = null)
+    TieredReader tiered, AbortedFinder aborted, ReadBarrier barrier, TimeProvider clock, BrokerMetrics metrics, FetchOptions options,
+    ITracer? tracer = null)
 {
     private readonly WaitTimeouts _timeouts = new(clock);
     private int _waiting;
@@ -125,7 +126,7 @@ internal sealed class FetchCoordinator(
         ReadLimit time = new(clock, clock.GetTimestamp(), request.BytesMin, request.WaitMax);
         for (int i = 0; i < results.Length; i++)
         {
-            FetchPartition wanted = request.Partitions[i];
+            FetchPartition wanted = request.Partitions[i] with { Isolation = request.Isolation };
             if (request.Refused?[i] is { } refused)
             {
                 results[i] = refused;
@@ -158,7 +159,12 @@ internal sealed class FetchCoordinator(
             {
                 fetch = results[i] = await ReadObjectsAsync(partition, wanted, fetch, limit, wholeFirst, time, ct);
             }
-            fetch.HasMore = mayRead && wanted.Offset + fetch.Records < fetch.HighWatermark;
+            if (request.Isolation == IsolationLevel.ReadCommitted && fetch.Bytes > 0)
+            {
+                fetch = results[i] = await aborted.CompleteAsync(partition, wanted.Offset, fetch, ct);
+            }
+            long end = request.Isolation == IsolationLevel.ReadCommitted ? fetch.LastStableOffset : fetch.HighWatermark;
+            fetch.HasMore = mayRead && wanted.Offset + fetch.Records < end;
             total += fetch.Bytes;
         }
     }

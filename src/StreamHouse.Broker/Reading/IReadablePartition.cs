@@ -47,6 +47,12 @@ internal interface IReadablePartition
     /// </summary>
     List<TailBatch> RetainUntiered(out PartitionStatus status);
 
+    /// <summary>Lists the aborted transactions in memory that overlap the offsets from one to below another. Null if there are none.</summary>
+    /// <param name="fromOffset">The first offset.</param>
+    /// <param name="toOffset">The offset after the last. At most the last stable offset.</param>
+    /// <param name="knownFrom">Transactions whose markers are below this offset are missing. The metadata has them.</param>
+    List<AbortedTransaction>? ListAborted(long fromOffset, long toOffset, out long knownFrom);
+
     /// <summary>Registers a waiting fetch.</summary>
     /// <returns>False if the fetch must read again now, because the log has changed.</returns>
     bool TryWait(FetchWaiter waiter, in FetchPartition request, long seenHighWatermark);

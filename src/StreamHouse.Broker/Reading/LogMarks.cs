@@ -13,6 +13,15 @@ namespace StreamHouse.Broker.Reading;
 /// <param name="End">The next offset to assign. For a followed partition: the end of the acknowledged records.</param>
 internal readonly record struct LogMarks(TopicPartition Partition, long Epoch, long Start, long HighWatermark, long End)
 {
+    /// <summary>See <see cref="PartitionStatus.FirstOpenOffset"/>.</summary>
+    public long? FirstOpen { get; init; }
+
+    /// <summary>See <see cref="PartitionStatus.AbortedEndOffset"/>.</summary>
+    public long AbortedEnd { get; init; }
+
+    /// <summary>See <see cref="PartitionStatus.LastStableOffset"/>.</summary>
+    public long Stable => Math.Max(Start, FirstOpen ?? HighWatermark);
+
     /// <summary>Checks whether a fetch can be served. Returns the reason if not.</summary>
     public (BrokerErrorCode Error, string? Message) Check(in FetchPartition request)
     {
@@ -32,7 +41,8 @@ internal readonly record struct LogMarks(TopicPartition Partition, long Epoch, l
     }
 
     /// <summary>Creates an answer without records.</summary>
-    public PartitionFetch Answer(BrokerErrorCode error, string? message, FetchHold? hold = null, bool mayPass = false) => new()
+    public PartitionFetch Answer(
+        BrokerErrorCode error, string? message, FetchHold? hold = null, bool mayPass = false, IsolationLevel isolation = default) => new()
     {
         MayPass = mayPass,
         Hold = hold,
@@ -40,7 +50,8 @@ internal readonly record struct LogMarks(TopicPartition Partition, long Epoch, l
         Error = error,
         Message = message,
         HighWatermark = HighWatermark,
-        LastStableOffset = HighWatermark,
+        LastStableOffset = Stable,
+        ReadEnd = isolation == IsolationLevel.ReadCommitted ? Stable : long.MaxValue,
         LogEndOffset = End,
         LogStartOffset = Start,
         LeaderEpoch = Epoch,

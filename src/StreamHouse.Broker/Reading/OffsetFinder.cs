@@ -8,7 +8,8 @@ namespace StreamHouse.Broker.Reading;
 internal sealed class OffsetFinder(TieredReader tiered, EpochHistory epochs, TimeProvider clock)
 {
     /// <summary>Whether the result of a query depends on the newest records.</summary>
-    public static bool NeedsNewest(OffsetQuery query) => query is OffsetQuery.Latest or OffsetQuery.ByTimestamp or OffsetQuery.MaxTimestamp;
+    public static bool NeedsNewest(OffsetQuery query) =>
+        query is OffsetQuery.Latest or OffsetQuery.LatestStable or OffsetQuery.ByTimestamp or OffsetQuery.MaxTimestamp;
 
     /// <summary>See <see cref="IPartitions.FindOffsetAsync"/>.</summary>
     public async Task<OffsetResult> FindAsync(
@@ -25,6 +26,9 @@ internal sealed class OffsetFinder(TieredReader tiered, EpochHistory epochs, Tim
                 return await AtAsync(partition, status.LogStartOffset, ct);
             case OffsetQuery.Latest:
                 return new OffsetResult(status.HighWatermark, -1, status.LeaderEpoch);
+            case OffsetQuery.LatestStable:
+                return status.LastStableOffset < status.HighWatermark
+                    ? await AtAsync(partition, status.LastStableOffset, ct) : new OffsetResult(status.HighWatermark, -1, status.LeaderEpoch);
             case OffsetQuery.EarliestUntiered:
                 return await AtAsync(partition, Math.Max(status.LogStartOffset, status.TieredEndOffset), ct);
             case OffsetQuery.LatestTiered:

@@ -49,5 +49,8 @@ internal sealed class PartitionMarks(ILeaseStore store, ClusterFollower? cluster
 
     private static PartitionStatus StatusOf(Lease lease, ClusterView view) => new(
         lease.Partition, lease.Epoch, lease.LogStartOffset, TieredEndOffset: lease.EndOffset, HighWatermark: lease.EndOffset, LogEndOffset: lease.EndOffset,
-        TailBytes: 0, Online: lease.Holder is { } holder && view.Find(holder) is not null);
+        TailBytes: 0, Online: lease.Holder is { } holder && view.Find(holder) is not null)
+    {
+        FirstOpenOffset = lease.FirstOpenOffset, AbortedEndOffset = lease.AbortedEndOffset,
+    };
 }

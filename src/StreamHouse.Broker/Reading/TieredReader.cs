@@ -27,7 +27,7 @@ internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, 
         bool refreshed = false;
 
         // Records that arrive during the read do not prolong it. A reader that is as fast as the producers would otherwise get each answer late.
-        long end = partition.Describe().TieredEndOffset;
+        long end = Math.Min(partition.Describe().TieredEndOffset, fetch.ReadEnd);
         for (int slices = 0; slices < SlicesPerReadMax;)
         {
             bool first = wholeFirst && fetch.Bytes == 0;
@@ -176,12 +176,15 @@ internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, 
             partition.SetLogStart(start);
         }
         return offset < start
-            ? Failed(
-                fetch, BrokerErrorCode.OffsetOutOfRange, $"Offset {offset} was deleted, by retention or by request. Seek to the log start.", start)
+            ? Failed(fetch, BrokerErrorCode.OffsetOutOfRange, ExplainDeleted(offset), start)
             : Failed(fetch, BrokerErrorCode.DataDamaged, $"No slice in the manifest contains offset {offset} of {fetch.Partition}.");
     }
 
-    private static PartitionFetch Failed(PartitionFetch fetch, BrokerErrorCode code, string message, long logStart = -1) => new()
+    /// <summary>The message for a reader whose offset has been deleted during its fetch.</summary>
+    public static string ExplainDeleted(long offset) => $"Offset {offset} was deleted, by retention or by request. Seek to the log start.";
+
+    /// <summary>Creates a refusal with the marks of a fetch.</summary>
+    public static PartitionFetch Failed(PartitionFetch fetch, BrokerErrorCode code, string message, long logStart = -1) => new()
     {
         Partition = fetch.Partition,
         Error = code,

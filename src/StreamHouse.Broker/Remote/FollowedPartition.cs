@@ -20,7 +20,10 @@ internal sealed class FollowedPartition(string topic, Lease lease, Action<Follow
     private readonly Lock _lock = new();
     private readonly List<FetchWaiter> _waiters = [];
     private readonly OffsetWaiters _visibleWaiters = new();
-    private LogMarks _marks = new(lease.Partition, lease.Epoch, lease.LogStartOffset, lease.EndOffset, lease.EndOffset);
+    private LogMarks _marks = new(lease.Partition, lease.Epoch, lease.LogStartOffset, lease.EndOffset, lease.EndOffset)
+    {
+        FirstOpen = lease.FirstOpenOffset, AbortedEnd = lease.AbortedEndOffset,
+    };
     private long? _readAt;
     private long? _endConfirmedAt;
     private long _waitedAt;
@@ -79,7 +82,7 @@ internal sealed class FollowedPartition(string topic, Lease lease, Action<Follow
 
     public bool Confirm(Lease row)
     {
-        Advance(row.Epoch, row.LogStartOffset, row.EndOffset);
+        Advance(row.Epoch, row.LogStartOffset, row.EndOffset, (row.FirstOpenOffset, row.AbortedEndOffset));
         return true;
     }
 
@@ -87,18 +90,23 @@ internal sealed class FollowedPartition(string topic, Lease lease, Action<Follow
     /// <param name="epoch">The leader's epoch.</param>
     /// <param name="start">First readable offset.</param>
     /// <param name="end">End of the committed records.</param>
+    /// <param name="transactions">The state of transactions at <paramref name="end"/>.</param>
     /// <param name="isFresh">Whether the marks were read just now.</param>
-    public void Advance(long epoch, long start, long end, bool isFresh = true)
+    public void Advance(long epoch, long start, long end, (long? FirstOpen, long AbortedEnd) transactions, bool isFresh = true)
     {
         lock (_lock)
         {
             _readAt = isFresh ? clock.GetTimestamp() : _readAt;
             bool isNews = start > _marks.Start || end > _marks.HighWatermark;
+            transactions = end > _marks.HighWatermark ? transactions : (_marks.FirstOpen, _marks.AbortedEnd);
             end = Math.Max(end, _marks.HighWatermark);
 
             // A new leader does not have the uncommitted records of the former one.
             long answered = epoch > _marks.Epoch ? end : Math.Max(end, _marks.End);
-            _marks = new LogMarks(Partition, Math.Max(epoch, _marks.Epoch), Math.Max(start, _marks.Start), end, answered);
+            _marks = new LogMarks(Partition, Math.Max(epoch, _marks.Epoch), Math.Max(start, _marks.Start), end, answered)
+            {
+                FirstOpen = transactions.FirstOpen, AbortedEnd = transactions.AbortedEnd,
+            };
             if (isNews)
             {
                 _waiters.ForEach(static w => w.Wake());
@@ -112,7 +120,7 @@ internal sealed class FollowedPartition(string topic, Lease lease, Action<Follow
     {
         lock (_lock)
         {
-            Advance(reported.LeaderEpoch, reported.LogStartOffset, reported.HighWatermark);
+            Advance(reported.LeaderEpoch, reported.LogStartOffset, reported.HighWatermark, (reported.FirstOpenOffset, reported.AbortedEndOffset));
             if (reported.LeaderEpoch == _marks.Epoch)
             {
                 _marks = _marks with { End = Math.Max(_marks.End, reported.LogEndOffset) };
@@ -124,7 +132,10 @@ internal sealed class FollowedPartition(string topic, Lease lease, Action<Follow
     {
         LogMarks marks = Marks;
         return new PartitionStatus(
-            Partition, marks.Epoch, marks.Start, marks.HighWatermark, marks.HighWatermark, marks.End, TailBytes: 0, Online: true);
+            Partition, marks.Epoch, marks.Start, marks.HighWatermark, marks.HighWatermark, marks.End, TailBytes: 0, Online: true)
+        {
+            FirstOpenOffset = marks.FirstOpen, AbortedEndOffset = marks.AbortedEnd,
+        };
     }
 
     public (PartitionStatus Status, SortedDictionary<long, long> Starts) DescribeEpochs() => (Describe(), []);
@@ -134,11 +145,18 @@ internal sealed class FollowedPartition(string topic, Lease lease, Action<Follow
     {
         LogMarks marks = Marks;
         (BrokerErrorCode error, string? message) = marks.Check(request with { LeaderEpoch = -1 });
-        belowTail = error == BrokerErrorCode.None && request.Offset < marks.HighWatermark;
-        return marks.Answer(error, message, hold);
+        PartitionFetch fetch = marks.Answer(error, message, hold, isolation: request.Isolation);
+        belowTail = error == BrokerErrorCode.None && request.Offset < Math.Min(marks.HighWatermark, fetch.ReadEnd);
+        return fetch;
     }
 
-    public bool TryReadOn(PartitionFetch fetch, long offset, int bytesMax) => offset >= Marks.HighWatermark;
+    public bool TryReadOn(PartitionFetch fetch, long offset, int bytesMax) => offset >= Math.Min(Marks.HighWatermark, fetch.ReadEnd);
+
+    public List<AbortedTransaction>? ListAborted(long fromOffset, long toOffset, out long knownFrom)
+    {
+        knownFrom = Marks.AbortedEnd;
+        return null;
+    }
 
     public List<TailBatch> RetainUntiered(out PartitionStatus status)
     {
@@ -196,7 +214,7 @@ internal sealed class FollowedPartition(string topic, Lease lease, Action<Follow
     public void SetLogStart(long logStart)
     {
         LogMarks marks = Marks;
-        Advance(marks.Epoch, logStart, marks.HighWatermark);
+        Advance(marks.Epoch, logStart, marks.HighWatermark, (marks.FirstOpen, marks.AbortedEnd));
     }
 
     private void Follow()

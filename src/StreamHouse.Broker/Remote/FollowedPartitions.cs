@@ -79,7 +79,8 @@ internal sealed class FollowedPartitions(
     public void TakeOver(IReadablePartition led)
     {
         PartitionStatus last = led.Describe();
-        Find(led.Partition)?.Advance(last.LeaderEpoch, last.LogStartOffset, last.HighWatermark, isFresh: false);
+        Find(led.Partition)?.Advance(
+            last.LeaderEpoch, last.LogStartOffset, last.HighWatermark, (last.FirstOpenOffset, last.AbortedEndOffset), isFresh: false);
     }
 
     /// <summary>Forgets deleted topics and processes that have ended.</summary>

@@ -29,6 +29,10 @@ public interface IPeerCalls
     /// <exception cref="BrokerException">The process refused the request, or did not answer.</exception>
     Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(ClusterNode leader, TopicPartition partition, CancellationToken ct);
 
+    /// <summary>See <see cref="PeerRequests.WriteMarkerAsync"/>.</summary>
+    /// <exception cref="BrokerException">The process refused the request, or did not answer.</exception>
+    Task WriteMarkerAsync(ClusterNode leader, TopicPartition partition, TransactionMarker marker, CancellationToken ct);
+
     /// <summary>See <see cref="IPartitions.DeleteRecordsAsync"/>.</summary>
     /// <exception cref="BrokerException">The process refused the request, or did not answer.</exception>
     Task<long> DeleteRecordsAsync(ClusterNode leader, TopicPartition partition, long offset, CancellationToken ct);

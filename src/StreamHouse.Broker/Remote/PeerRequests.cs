@@ -64,6 +64,11 @@ public sealed class PeerRequests
         }
     }
 
+    /// <summary>Appends a marker to a partition that this process leads. Completes when the marker is durable.</summary>
+    /// <exception cref="BrokerException">The marker may not be stored.</exception>
+    public Task WriteMarkerAsync(TopicPartition partition, TransactionMarker marker, CancellationToken ct) =>
+        MarkerSender.AppendAsync(_led.Find(partition), marker, ct);
+
     /// <summary>See <see cref="IPeerCalls.AwaitNewsAsync"/>.</summary>
     public async Task<IReadOnlyList<PartitionNews>> AwaitNewsAsync(IReadOnlyList<KnownEnd> known, TimeSpan wait, CancellationToken ct)
     {

@@ -61,9 +61,11 @@ internal sealed class SharedUploader
     public AppendRequest? Prepare(in AppendRequest request, TopicDescription topic)
     {
         // The other acks are answered before the PUT. The append time and the codec lie inside the batch's checksum.
-        CompressionCodec codec = new RecordBatchView(request.Batch.Span).Codec;
+        // The leader must check a transactional batch before it gives it an offset.
+        RecordBatchView batch = new(request.Batch.Span);
+        CompressionCodec codec = batch.Codec;
         bool isEligible = request.Acks == Acks.All && topic.Durability == Durability.Object && topic.Config.TimestampType == TimestampType.CreateTime
-            && (topic.Config.Compression ?? codec) == codec && _cluster.View.AllReadReferences && !IsPaused;
+            && (topic.Config.Compression ?? codec) == codec && _cluster.View.AllReadReferences && !IsPaused && !batch.IsTransactional;
         return isEligible && _intake.Prepare(request, topic.Config, out AppendRequest prepared) is null
             ? request with { UncompressedBytes = prepared.UncompressedBytes } : null;
     }

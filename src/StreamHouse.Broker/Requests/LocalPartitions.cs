@@ -15,8 +15,8 @@ namespace StreamHouse.Broker.Requests;
 internal sealed class LocalPartitions(
     Guid clusterId, string? agentGroup, BrokerPorts ports, TopicCatalog catalog, LedPartitions led, FetchCoordinator fetches,
     FollowerReads? followerReads, LinearizableReads linearizable, OffsetFinder offsets, EpochHistory epochs, PartitionMarks marks,
-    Func<PartitionWriter, SegmentUploader> uploaderOf)
-    : StoredPartitions(clusterId, agentGroup, ports, catalog), IPartitions
+    Func<PartitionWriter, SegmentUploader> uploaderOf, MarkerSender markers)
+    : StoredPartitions(clusterId, agentGroup, ports, catalog, markers), IPartitions
 {
     private readonly LogStarts _logStarts = new(ports.Metadata);
     private bool _stopping;

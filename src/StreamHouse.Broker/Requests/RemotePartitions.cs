@@ -10,8 +10,8 @@ namespace StreamHouse.Broker.Requests;
 /// <summary>Serves requests for all partitions in a process that leads none: it sends appends to the leaders, and reads objects itself.</summary>
 internal sealed class RemotePartitions(
     Guid clusterId, string? agentGroup, BrokerPorts ports, TopicCatalog catalog, Forwarder forwarder, FollowedPartitions followed,
-    FollowerReads reads, LinearizableReads linearizable, OffsetFinder offsets, EpochHistory epochs, PartitionMarks marks)
-    : StoredPartitions(clusterId, agentGroup, ports, catalog), IPartitions
+    FollowerReads reads, LinearizableReads linearizable, OffsetFinder offsets, EpochHistory epochs, PartitionMarks marks, MarkerSender markers)
+    : StoredPartitions(clusterId, agentGroup, ports, catalog, markers), IPartitions
 {
     private readonly ITracer? _tracer = ports.Tracer;
 

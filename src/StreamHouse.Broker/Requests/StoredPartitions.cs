@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Producers;
+using StreamHouse.Broker.Remote;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
@@ -8,15 +9,18 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Requests;
 
-/// <summary>Serves the requests that need only the metadata and the object store. Every process can do that for all partitions.</summary>
+/// <summary>Serves the requests that every process serves alike for all partitions. Most need only the metadata and the object store.</summary>
 /// <param name="agentGroup">The agent group of this process. Null for a unified server, which serves all groups.</param>
-internal abstract class StoredPartitions(Guid clusterId, string? agentGroup, BrokerPorts ports, TopicCatalog catalog)
+internal abstract class StoredPartitions(Guid clusterId, string? agentGroup, BrokerPorts ports, TopicCatalog catalog, MarkerSender markers)
 {
     private readonly ProducerIds _producerIds = new(ports.Metadata);
     private readonly SharedScan<IReadOnlyDictionary<TopicPartition, long>> _sliceBytes = new(ports.Metadata.ReadSliceBytesAsync, ports.Clock);
 
     /// <summary>See <see cref="IPartitions.NewProducerIdAsync"/>.</summary>
     public Task<long> NewProducerIdAsync(CancellationToken ct) => StorageFaults.TranslateAsync(() => _producerIds.NextAsync(ct));
+
+    /// <summary>See <see cref="IPartitions.WriteMarkerAsync"/>.</summary>
+    public Task WriteMarkerAsync(TopicPartition partition, TransactionMarker marker, CancellationToken ct) => markers.SendAsync(partition, marker, ct);
 
     /// <summary>See <see cref="IPartitions.ReadTieredBytesAsync"/>.</summary>
     public Task<IReadOnlyDictionary<TopicPartition, long>> ReadTieredBytesAsync(CancellationToken ct) =>

@@ -129,6 +129,7 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
                 {
                     Compression = CompressionMeter.Measure(slices[i], services.DecompressedBytesMax),
                     StateSlices = slices[i].Producers.OlderSlices,
+                    Transactions = slices[i].Transactions,
                 }),
             ],
         };

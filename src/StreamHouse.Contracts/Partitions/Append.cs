@@ -44,6 +44,12 @@ public readonly record struct AppendRequest(TopicPartition Partition, BufferSlic
     /// <summary>The batch's trace in this process. The engine sets it for sampled batches.</summary>
     public IAppendTrace? Trace { get; init; }
 
+    /// <summary>The transaction of a transactional batch. Other batches ignore it.</summary>
+    public TransactionClaim? Transaction { get; init; }
+
+    /// <summary>The check of <see cref="Transaction"/>. The leader starts it unless the transaction is already open in the partition.</summary>
+    internal Task<ClaimVerdict>? Verdict { get; init; }
+
     /// <summary>The size that the batch has without compression, header included. The engine measures it.</summary>
     internal int UncompressedBytes { get; init; }
 }

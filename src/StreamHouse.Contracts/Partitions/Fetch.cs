@@ -8,7 +8,11 @@ namespace StreamHouse.Contracts.Partitions;
 /// <param name="Offset">The first offset to read.</param>
 /// <param name="BytesMax">Byte limit for this partition. The first batch of an answer is returned even if it is larger.</param>
 /// <param name="LeaderEpoch">The leader epoch that the caller knows, or -1.</param>
-public readonly record struct FetchPartition(TopicPartition Partition, long Offset, int BytesMax, int LeaderEpoch = -1);
+public readonly record struct FetchPartition(TopicPartition Partition, long Offset, int BytesMax, int LeaderEpoch = -1)
+{
+    /// <summary>The engine copies <see cref="FetchRequest.Isolation"/> here.</summary>
+    internal IsolationLevel Isolation { get; init; }
+}
 
 /// <summary>A read of one or more partitions that may wait for data.</summary>
 /// <param name="Partitions">The partitions to read, most important first.</param>
@@ -22,6 +26,9 @@ public sealed record FetchRequest(IReadOnlyList<FetchPartition> Partitions, int 
 
     /// <summary>Whether the client fetches again by itself, like a Kafka consumer. Then a fetch that does not wait may miss new records.</summary>
     public bool IsPolled { get; init; }
+
+    /// <summary>Whether the reader wants only the records of committed transactions.</summary>
+    public IsolationLevel Isolation { get; init; }
 
     /// <summary>How fresh the answer must be.</summary>
     public ReadConsistency Consistency { get; init; }
@@ -124,6 +131,14 @@ public sealed class PartitionFetch
     /// <summary>Readers of committed records (<c>read_committed</c>) see offsets below this one.</summary>
     public long LastStableOffset { get; set; } = -1;
 
+    /// <summary>
+    /// The aborted transactions that overlap <see cref="Slices"/>, by first offset. Empty unless the fetch has <see cref="IsolationLevel.ReadCommitted"/>.
+    /// </summary>
+    public IReadOnlyList<AbortedTransaction> Aborted { get; set; } = [];
+
+    /// <summary>The read returns no records from this offset on.</summary>
+    internal long ReadEnd { get; init; } = long.MaxValue;
+
     /// <summary>The next offset to assign. At or above <see cref="HighWatermark"/>.</summary>
     public long LogEndOffset { get; set; } = -1;
 
@@ -161,7 +176,7 @@ public sealed class PartitionFetch
 
     /// <summary>Replaces the end offsets by current ones. Records read from objects may lie above the ends at the start of the read.</summary>
     internal void RefreshEnds(PartitionStatus now) =>
-        (HighWatermark, LastStableOffset, LogEndOffset) = (now.HighWatermark, now.HighWatermark, now.LogEndOffset);
+        (HighWatermark, LastStableOffset, LogEndOffset) = (now.HighWatermark, now.LastStableOffset, now.LogEndOffset);
 
     /// <summary>Adds a slice and takes over one reference to its buffer.</summary>
     internal void Add(BufferSlice slice)
@@ -234,6 +249,9 @@ public enum OffsetQuery
 
     /// <summary>The last readable offset that is in objects, or -1.</summary>
     LatestTiered,
+
+    /// <summary>The last stable offset: the end of the log for readers of committed records.</summary>
+    LatestStable,
 }
 
 /// <summary>An offset and the timestamp of its record.</summary>

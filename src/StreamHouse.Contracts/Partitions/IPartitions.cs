@@ -18,6 +18,14 @@ public interface IPartitions
     bool Withdraw(TopicPartition partition, Task<AppendResult> append);
 
     /// <summary>
+    /// Ends a transaction in a partition, wherever its leader is. Completes when the marker is as durable as the topic promises. Repeating it is safe.
+    /// </summary>
+    /// <exception cref="BrokerException">
+    /// <see cref="BrokerErrorCode.UnknownTopic"/>: the topic is deleted, so it needs no marker. After any other error, repeat the call later.
+    /// </exception>
+    Task WriteMarkerAsync(TopicPartition partition, TransactionMarker marker, CancellationToken ct);
+
+    /// <summary>
     /// Reads records, and waits for data as requested. The result has the requested <see cref="FetchRequest.Consistency"/>, or is an error.
     /// </summary>
     ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken ct);
@@ -89,6 +97,15 @@ public sealed record PartitionStatus(
     TopicPartition Partition, long LeaderEpoch, long LogStartOffset, long TieredEndOffset, long HighWatermark, long LogEndOffset,
     long TailBytes, bool Online)
 {
+    /// <summary>The first offset of the oldest transaction without a visible marker. Null if there is none.</summary>
+    public long? FirstOpenOffset { get; init; }
+
+    /// <summary>The offset after the newest abort marker. 0 if there is none.</summary>
+    public long AbortedEndOffset { get; init; }
+
+    /// <summary>Readers of committed records see the offsets below this one.</summary>
+    public long LastStableOffset => Math.Max(LogStartOffset, Math.Min(HighWatermark, FirstOpenOffset ?? HighWatermark));
+
     /// <summary>The state of a partition that this process does not lead: it knows no offsets.</summary>
     public static PartitionStatus Offline(TopicPartition partition) => new(partition, 0, 0, 0, 0, 0, 0, Online: false);
 }

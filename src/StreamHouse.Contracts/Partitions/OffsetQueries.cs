@@ -29,7 +29,7 @@ public static class OffsetQueries
         ArgumentNullException.ThrowIfNull(all);
 
         // Find the end first. In the other order, records appended between the two queries would be skipped.
-        OffsetResult end = await all.FindOffsetAsync(partition, OffsetQuery.Latest, -1, consistency, ct);
+        OffsetResult end = await all.FindOffsetAsync(partition, OffsetQuery.LatestStable, -1, consistency, ct);
         OffsetResult found = await all.FindOffsetAsync(partition, OffsetQuery.ByTimestamp, timestampMs, consistency, ct);
         return found.Offset >= 0 ? found.Offset : end.Offset;
     }

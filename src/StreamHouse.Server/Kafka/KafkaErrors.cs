@@ -52,6 +52,8 @@ internal static class KafkaErrors
         BrokerErrorCode.QuotaExceeded => KafkaErrorCode.ThrottlingQuotaExceeded,
         BrokerErrorCode.UnknownUser => KafkaErrorCode.ResourceNotFound,
         BrokerErrorCode.UserAlreadyExists => KafkaErrorCode.DuplicateResource,
+        BrokerErrorCode.InvalidTransactionState => KafkaErrorCode.InvalidTxnState,
+        BrokerErrorCode.ConcurrentTransactions => KafkaErrorCode.ConcurrentTransactions,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),
     };
 
@@ -59,7 +61,8 @@ internal static class KafkaErrors
     /// Maps the error of a refused batch. The code tells the producer whether the batch may be stored: only with
     /// <see cref="KafkaErrorCode.RequestTimedOut"/> it may.
     /// </summary>
-    public static KafkaErrorCode OfProduce(BrokerErrorCode code) => code == BrokerErrorCode.Overloaded ? KafkaErrorCode.NotEnoughReplicas : Of(code);
+    public static KafkaErrorCode OfProduce(BrokerErrorCode code) =>
+        code is BrokerErrorCode.Overloaded or BrokerErrorCode.ConcurrentTransactions ? KafkaErrorCode.NotEnoughReplicas : Of(code);
 
     /// <summary>
     /// Maps an error of a fetch. Consumers fail on codes that they do not expect there, so temporary errors become one that they retry silently.

@@ -9,7 +9,9 @@ internal static class CommitSql
     private const string AdvanceEnd =
         """
         UPDATE partition_leases SET end_offset = @end, state_slices = coalesce(CAST(@state AS text), state_slices || (
-            SELECT max(s.base_offset) FROM segments s WHERE s.topic_id = @topic AND s.partition = @partition) || ',')
+            SELECT max(s.base_offset) FROM segments s WHERE s.topic_id = @topic AND s.partition = @partition) || ','),
+               open_transactions = coalesce(CAST(@open AS text), open_transactions),
+               aborted_end_offset = coalesce(CAST(@abortedEnd AS bigint), aborted_end_offset)
          WHERE topic_id = @topic AND partition = @partition AND epoch = @epoch AND holder = @me AND end_offset = @base
         """;
 
@@ -61,6 +63,7 @@ internal static class CommitSql
         List<SliceCommit> advanced = AdvanceEnds(session, commit.Holder, absent);
         ManifestSql.Insert(session, commit.ObjectId, MergeLevel.Uploaded, advanced.ConvertAll(slice => (slice, (long?)null)));
         InsertEpochs(session, advanced);
+        PartitionTransactionSql.InsertAborted(session, advanced);
         committed.UnionWith(advanced.Select(slice => slice.Partition));
         if (committed.Count == 0 && !commit.IsShared)
         {
@@ -90,7 +93,7 @@ internal static class CommitSql
     private static List<SliceCommit> AdvanceEnds(SqlSession session, Guid holder, SliceCommit[] slices)
     {
         int[] matched = session.ExecuteMany(
-            AdvanceEnd, slices, ["@end", "@topic", "@partition", "@epoch", "@me", "@base", "@state"],
+            AdvanceEnd, slices, ["@end", "@topic", "@partition", "@epoch", "@me", "@base", "@state", "@open", "@abortedEnd"],
             (slice, values) =>
             {
                 values[0] = slice.EndOffset;
@@ -100,6 +103,8 @@ internal static class CommitSql
                 values[4] = holder;
                 values[5] = slice.BaseOffset;
                 values[6] = slice.StateSlices is { } state ? StateSlices.Format(state) : null;
+                values[7] = slice.Transactions is { } changed ? PartitionTransactionSql.Format(changed.Open) : null;
+                values[8] = slice.Transactions?.AbortedEndOffset;
             });
         List<SliceCommit> advanced = new(slices.Length);
         for (int i = 0; i < slices.Length; i++)

@@ -8,7 +8,8 @@ namespace StreamHouse.Storage.Metadata;
 internal static class LeaseSql
 {
     private const string Columns =
-        "topic_id, partition, group_id, epoch, holder, node_log, end_offset, log_start_offset, successor, preferred_agent";
+        "topic_id, partition, group_id, epoch, holder, node_log, end_offset, log_start_offset, successor, preferred_agent, "
+        + "open_transactions, aborted_end_offset";
 
     private const string LiveTopic = "topic_id IN (SELECT id FROM topics WHERE deleted_at IS NULL)";
 
@@ -30,7 +31,7 @@ internal static class LeaseSql
     private const string WithTopic =
         """
         SELECT l.topic_id, l.partition, l.group_id, l.epoch, l.holder, l.node_log, l.end_offset, l.log_start_offset, l.successor, l.preferred_agent,
-               t.deleted_at
+               l.open_transactions, l.aborted_end_offset, t.deleted_at
           FROM partition_leases l JOIN topics t ON t.id = l.topic_id
         """;
 
@@ -145,7 +146,7 @@ internal static class LeaseSql
         return true;
     }
 
-    private static Lease Any(SqlRow row) => Map(row, deleted: !row.IsNull(10));
+    private static Lease Any(SqlRow row) => Map(row, deleted: !row.IsNull(12));
 
     private static Lease Live(SqlRow row) => Map(row, deleted: false);
 
@@ -154,6 +155,7 @@ internal static class LeaseSql
         row.Long(7), deleted)
     {
         Successor = row.GuidOrNull(8), PreferredAgent = row.TextOrNull(9),
+        OpenTransactions = PartitionTransactionSql.Parse(row.Text(10)), AbortedEndOffset = row.Long(11),
     };
 
     // A lease is free if it has no holder or its holder's session has ended, and if it is not reserved for another process.

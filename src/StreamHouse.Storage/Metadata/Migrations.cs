@@ -12,7 +12,7 @@ internal static class Migrations
     private static readonly Func<SqlDialect, string[]>[] Steps =
     [
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
-        DeletedObjects, Merging, SessionFaults, Usage, References, Access,
+        DeletedObjects, Merging, SessionFaults, Usage, References, Access, PartitionTransactions,
     ];
 
     /// <summary>The schema version of this program.</summary>
@@ -276,5 +276,22 @@ internal static class Migrations
         "CREATE TABLE access_version (only_row integer PRIMARY KEY CHECK (only_row = 1), version bigint NOT NULL)",
         "INSERT INTO access_version (only_row, version) VALUES (1, 0)",
         "ALTER TABLE sessions ADD COLUMN sends_secret integer NOT NULL DEFAULT 0",
+    ];
+
+    // What readers of committed records need, as of the end of each partition's manifest. See PartitionTransactionSql.
+    private static string[] PartitionTransactions(SqlDialect d) =>
+    [
+        "ALTER TABLE partition_leases ADD COLUMN open_transactions text NOT NULL DEFAULT ''",
+        "ALTER TABLE partition_leases ADD COLUMN aborted_end_offset bigint NOT NULL DEFAULT 0",
+        $"""
+        CREATE TABLE aborted_transactions (
+            topic_id {d.UuidType} NOT NULL,
+            partition integer NOT NULL,
+            last_offset bigint NOT NULL,
+            producer_id bigint NOT NULL,
+            first_offset bigint NOT NULL,
+            stable_offset bigint NOT NULL,
+            PRIMARY KEY (topic_id, partition, last_offset))
+        """,
     ];
 }

@@ -47,11 +47,13 @@ internal static class ObjectSql
             "SELECT id FROM objects WHERE shared_until < @now LIMIT @limit", row => row.Guid(0), ("@now", Now(session)), ("@limit", UnsharedMax))];
         ReleaseUnused(session, [.. removed, .. unshared]);
         session.ExecuteMany("UPDATE objects SET shared_until = NULL WHERE id = @id", unshared, ["@id"], BindId);
+        PartitionTransactionSql.Prune(session, limit);
 
         // Record the groups, so that a later start can drop their node-log entries. Leases without a node log have no such entries.
         foreach (Guid topic in session.Query(FinishedTopics, row => row.Guid(0)))
         {
             session.Execute("DELETE FROM leader_epochs WHERE topic_id = @id", ("@id", topic));
+            session.Execute("DELETE FROM aborted_transactions WHERE topic_id = @id", ("@id", topic));
             session.Execute("DELETE FROM group_offsets WHERE topic_id = @id", ("@id", topic));
             session.Execute(
                 $"""

@@ -270,6 +270,14 @@ public sealed class SqlMetadataStore : IMetadataStore, IAccessStore, IAsyncDispo
         await _sql.ReadAsync(s => ManifestSql.List(s, partition, fromOffset, limit), ct);
 
     /// <inheritdoc/>
+    public async Task<IReadOnlyList<AbortedTransaction>> ListAbortedAsync(TopicPartition partition, long fromOffset, long toOffset, CancellationToken ct) =>
+        await _sql.ReadAsync(s => PartitionTransactionSql.ListAborted(s, partition, fromOffset, toOffset), ct);
+
+    /// <inheritdoc/>
+    public async Task<long> ReadStableOffsetAsync(TopicPartition partition, CancellationToken ct) =>
+        await ReadLeasesAsync([partition], ct) is [Lease lease] ? lease.FirstOpenOffset ?? lease.EndOffset : 0;
+
+    /// <inheritdoc/>
     public async Task<IReadOnlyDictionary<TopicPartition, long>> ReadSliceBytesAsync(CancellationToken ct) =>
         await _sql.ReadAsync(ManifestSql.ReadBytes, ct);
 

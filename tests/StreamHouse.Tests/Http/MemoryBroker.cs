@@ -226,6 +226,8 @@ internal sealed class MemoryBroker : IBroker, ITopicCatalog, ITopicAdmin, IParti
         }),
     ];
 
+    public Task WriteMarkerAsync(TopicPartition partition, TransactionMarker marker, CancellationToken ct) => throw new NotSupportedException();
+
     public Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(TopicPartition partition, CancellationToken ct) =>
         Task.FromResult<IReadOnlyList<ProducerEntry>>([]);
 

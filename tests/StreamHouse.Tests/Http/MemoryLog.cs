@@ -64,7 +64,7 @@ internal sealed class MemoryLog
     {
         lock (_batches)
         {
-            if (query is OffsetQuery.Earliest or OffsetQuery.Latest)
+            if (query is OffsetQuery.Earliest or OffsetQuery.Latest or OffsetQuery.LatestStable)
             {
                 return new OffsetResult(query == OffsetQuery.Earliest ? Start : End, -1, 0);
             }

@@ -38,6 +38,9 @@ internal sealed class DirectPeerCalls(Func<ClusterNode, LocalBroker?> find) : IP
     public async Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(ClusterNode leader, TopicPartition partition, CancellationToken ct) =>
         [.. (await Require(leader).Partitions.ListProducersAsync(partition, ct)).Select(p => PeerMessages.Of(PeerMessages.Of(p)))];
 
+    public Task WriteMarkerAsync(ClusterNode leader, TopicPartition partition, TransactionMarker marker, CancellationToken ct) =>
+        Require(leader).Peer.WriteMarkerAsync(partition, PeerMessages.Of(PeerMessages.Of(partition, marker)), ct);
+
     public Task<long> DeleteRecordsAsync(ClusterNode leader, TopicPartition partition, long offset, CancellationToken ct) =>
         Require(leader).Partitions.DeleteRecordsAsync(partition, offset, ct);
 

@@ -276,6 +276,9 @@ public sealed class ErrorTests : IAsyncLifetime
         public Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(ClusterNode leader, TopicPartition partition, CancellationToken ct) =>
             _calls.ListProducersAsync(leader, partition, ct);
 
+        public Task WriteMarkerAsync(ClusterNode leader, TopicPartition partition, TransactionMarker marker, CancellationToken ct) =>
+            _calls.WriteMarkerAsync(leader, partition, marker, ct);
+
         public Task<long> DeleteRecordsAsync(ClusterNode leader, TopicPartition partition, long offset, CancellationToken ct) =>
             _calls.DeleteRecordsAsync(leader, partition, offset, ct);
 

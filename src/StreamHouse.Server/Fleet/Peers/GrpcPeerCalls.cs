@@ -98,6 +98,9 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
         return [.. response.Producers.Select(PeerMessages.Of)];
     }
 
+    public Task WriteMarkerAsync(ClusterNode leader, TopicPartition partition, TransactionMarker marker, CancellationToken ct) =>
+        AskAsync(leader, c => c.WriteMarkerAsync(PeerMessages.Of(partition, marker), OptionsOf(ct)));
+
     public async Task<long> DeleteRecordsAsync(ClusterNode leader, TopicPartition partition, long offset, CancellationToken ct) => (await AskAsync(
         leader, c => c.DeleteRecordsAsync(
             new Rpc.Peer.V1.DeleteRecordsRequest { Partition = PeerMessages.Of(partition), BeforeOffset = offset }, OptionsOf(ct)))).LogStartOffset;

@@ -48,6 +48,10 @@ internal static class PeerMessages
                 UncompressedBytes = stored.UncompressedBytes,
             };
         }
+        if (append.Request.Transaction is { } claim)
+        {
+            request.Transaction = new AppendRequest.Types.Transaction { TransactionalId = claim.TransactionalId, AddsPartition = claim.AddsPartition };
+        }
         if (append.Missing is { } missing)
         {
             request.MissingSequence = missing.Sequence;
@@ -61,6 +65,7 @@ internal static class PeerMessages
         new Contracts.Partitions.AppendRequest(Of(append.Message.Partition), append.Batch, (Contracts.Partitions.Acks)append.Message.Acks)
         {
             Hop = append.Message.Traceparent.Length == 0 ? null : new RemoteSpan(append.Message.Traceparent, append.Message.Tracestate),
+            Transaction = append.Message.Transaction is { } claim ? new TransactionClaim(claim.TransactionalId, claim.AddsPartition) : null,
         },
         append.Message.Attempt, append.Message.Position,
         append.Message.HasMissingSequence
@@ -109,8 +114,12 @@ internal static class PeerMessages
         AwaitNewsResponse.Types.Marks marks = new()
         {
             Partition = Of(status.Partition), IsLed = status.Online, LeaderEpoch = status.LeaderEpoch, LogStartOffset = status.LogStartOffset,
-            EndOffset = status.HighWatermark, AcknowledgedEndOffset = status.LogEndOffset,
+            EndOffset = status.HighWatermark, AcknowledgedEndOffset = status.LogEndOffset, AbortedEndOffset = status.AbortedEndOffset,
         };
+        if (status.FirstOpenOffset is { } open)
+        {
+            marks.FirstOpenOffset = open;
+        }
         marks.Slices.AddRange(news.Slices.Select(s => new AwaitNewsResponse.Types.Slice
         {
             BaseOffset = s.BaseOffset, EndOffset = s.EndOffset, LeaderEpoch = s.Epoch,
@@ -127,7 +136,10 @@ internal static class PeerMessages
         return new PartitionNews(
             new PartitionStatus(
                 partition, marks.LeaderEpoch, marks.LogStartOffset, marks.EndOffset, marks.EndOffset, marks.AcknowledgedEndOffset, TailBytes: 0,
-                marks.IsLed),
+                marks.IsLed)
+            {
+                FirstOpenOffset = marks.HasFirstOpenOffset ? marks.FirstOpenOffset : null, AbortedEndOffset = marks.AbortedEndOffset,
+            },
             [
                 .. marks.Slices.Select(s => new SegmentRow(
                     partition, s.BaseOffset, s.EndOffset, s.LeaderEpoch, IdOf(s.ObjectId), s.ObjectKey, s.ObjectBytes,
@@ -143,12 +155,32 @@ internal static class PeerMessages
         {
             FirstSequence = b.FirstSequence, LastSequence = b.LastSequence, BaseOffset = b.BaseOffset, TimestampMs = b.TimestampMs,
         }));
+        if (entry.Marker is { } marker)
+        {
+            producer.Marker = new ListProducersResponse.Types.Marker { Number = marker.Number, Offset = marker.Offset, TimestampMs = marker.TimestampMs };
+        }
+        if (entry.OpenOffset is { } open)
+        {
+            producer.OpenOffset = open;
+        }
         return producer;
     }
 
     public static ProducerEntry Of(ListProducersResponse.Types.Producer producer) => new(
         producer.ProducerId, (short)producer.Epoch,
-        [.. producer.Batches.Select(b => new ProducedBatch(b.FirstSequence, b.LastSequence, b.BaseOffset, b.TimestampMs))]);
+        [.. producer.Batches.Select(b => new ProducedBatch(b.FirstSequence, b.LastSequence, b.BaseOffset, b.TimestampMs))])
+    {
+        Marker = producer.Marker is { } marker ? new WrittenMarker(marker.Number, marker.Offset, marker.TimestampMs) : null,
+        OpenOffset = producer.HasOpenOffset ? producer.OpenOffset : null,
+    };
+
+    public static WriteMarkerRequest Of(TopicPartition partition, TransactionMarker marker) => new()
+    {
+        Partition = Of(partition), ProducerId = marker.ProducerId, ProducerEpoch = marker.ProducerEpoch, IsCommit = marker.IsCommit, Number = marker.Number,
+    };
+
+    public static TransactionMarker Of(WriteMarkerRequest request) =>
+        new(request.ProducerId, (short)request.ProducerEpoch, request.IsCommit, request.Number);
 
     private static ByteString Bytes(Guid id) => ByteString.CopyFrom(id.ToByteArray(bigEndian: true));
 }

@@ -44,6 +44,7 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
             Rpc.Peer.V1.PeerService.ListProducers, [], static (service, request, call) => service.ListProducersAsync(request, call));
         context.AddUnaryMethod(
             Rpc.Peer.V1.PeerService.DeleteRecords, [], static (service, request, call) => service.DeleteRecordsAsync(request, call));
+        context.AddUnaryMethod(Rpc.Peer.V1.PeerService.WriteMarker, [], static (service, request, call) => service.WriteMarkerAsync(request, call));
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.RefreshTopics, [], static (service, _, _) => service.RefreshTopicsAsync());
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.AppendAudit, [], static (_, request, call) => AppendAuditAsync(request, call));
     }
@@ -141,6 +142,12 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
         response.Producers.AddRange(
             (await broker.Partitions.ListProducersAsync(PeerMessages.Of(request.Partition), context.CancellationToken)).Select(PeerMessages.Of));
         return response;
+    }
+
+    private async Task<WriteMarkerResponse> WriteMarkerAsync(WriteMarkerRequest request, ServerCallContext context)
+    {
+        await peer.WriteMarkerAsync(PeerMessages.Of(request.Partition), PeerMessages.Of(request), context.CancellationToken);
+        return new WriteMarkerResponse();
     }
 
     private async Task<DeleteRecordsResponse> DeleteRecordsAsync(DeleteRecordsRequest request, ServerCallContext context) => new()

@@ -24,7 +24,8 @@ internal static class BrokerErrors
             or BrokerErrorCode.OutOfOrderSequence or BrokerErrorCode.InvalidProducerEpoch
             or BrokerErrorCode.IllegalGeneration or BrokerErrorCode.InconsistentGroupProtocol or BrokerErrorCode.RebalanceInProgress
             or BrokerErrorCode.GroupNotEmpty or BrokerErrorCode.MemberIdRequired or BrokerErrorCode.FencedInstance
-            or BrokerErrorCode.GroupSubscribedToTopic => StatusCode.FailedPrecondition,
+            or BrokerErrorCode.GroupSubscribedToTopic or BrokerErrorCode.InvalidTransactionState => StatusCode.FailedPrecondition,
+        BrokerErrorCode.ConcurrentTransactions => StatusCode.Unavailable,
         BrokerErrorCode.TopicAlreadyExists or BrokerErrorCode.UserAlreadyExists => StatusCode.AlreadyExists,
         BrokerErrorCode.Unauthenticated => StatusCode.Unauthenticated,
         BrokerErrorCode.TopicNotAuthorized or BrokerErrorCode.GroupNotAuthorized

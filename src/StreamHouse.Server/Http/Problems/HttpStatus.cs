@@ -19,7 +19,9 @@ internal static class HttpStatus
             or BrokerErrorCode.OutOfOrderSequence or BrokerErrorCode.InvalidProducerEpoch
             or BrokerErrorCode.IllegalGeneration or BrokerErrorCode.InconsistentGroupProtocol or BrokerErrorCode.RebalanceInProgress
             or BrokerErrorCode.GroupNotEmpty or BrokerErrorCode.MemberIdRequired or BrokerErrorCode.FencedInstance or BrokerErrorCode.GroupFull
-            or BrokerErrorCode.GroupSubscribedToTopic or BrokerErrorCode.UserAlreadyExists => StatusCodes.Status409Conflict,
+            or BrokerErrorCode.GroupSubscribedToTopic or BrokerErrorCode.UserAlreadyExists
+            or BrokerErrorCode.InvalidTransactionState => StatusCodes.Status409Conflict,
+        BrokerErrorCode.ConcurrentTransactions => StatusCodes.Status503ServiceUnavailable,
         BrokerErrorCode.InvalidTopic or BrokerErrorCode.InvalidPartitions or BrokerErrorCode.InvalidConfig or BrokerErrorCode.InvalidRequest
             or BrokerErrorCode.CorruptBatch or BrokerErrorCode.InvalidRecord or BrokerErrorCode.InvalidTimestamp
             or BrokerErrorCode.UnsupportedCompression or BrokerErrorCode.OffsetMetadataTooLarge or BrokerErrorCode.InvalidGroupId

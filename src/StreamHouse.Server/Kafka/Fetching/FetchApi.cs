@@ -99,6 +99,7 @@ internal sealed class FetchApi(
             Budget = _services.Memory,
             ReadsAsFollower = isFromThisZone,
             IsPolled = true,
+            Isolation = limits.IsReadCommitted ? IsolationLevel.ReadCommitted : IsolationLevel.ReadUncommitted,
         };
         if (EventLoop.IsCurrent)
         {
@@ -146,7 +147,8 @@ internal sealed class FetchApi(
         for (int i = 0; i < marks.Partitions.Count; i++)
         {
             PartitionFetch partition = marks.Partitions[i];
-            if (partition.Error != BrokerErrorCode.None || partition.HighWatermark > request.Partitions[i].Offset)
+            long end = request.Isolation == IsolationLevel.ReadCommitted ? partition.LastStableOffset : partition.HighWatermark;
+            if (partition.Error != BrokerErrorCode.None || end > request.Partitions[i].Offset)
             {
                 return false;
             }

@@ -9,11 +9,13 @@ using StreamHouse.Server.Security.Rights;
 namespace StreamHouse.Server.Kafka.Offsets;
 
 /// <summary>
-/// Finds offsets by timestamp, or by a special value for a position in the log. The end is the same for every isolation level, because there are no
-/// transactions.
+/// Finds offsets by timestamp, or by a special value for a position in the log. For a reader of committed records, the log ends at the last
+/// stable offset.
 /// </summary>
 internal sealed class ListOffsetsHandler(IBroker broker) : IKafkaHandler<ListOffsetsRequest, ListOffsetsResponse>
 {
+    private const sbyte ReadCommitted = 1;
+
     public async ValueTask<ListOffsetsResponse> HandleAsync(ListOffsetsRequest request, KafkaCall call)
     {
         List<Question> questions = [];
@@ -37,7 +39,7 @@ internal sealed class ListOffsetsHandler(IBroker broker) : IKafkaHandler<ListOff
         }
         OffsetPatience patience = new();
         ListOffsetsResponse.Partition[] found = await PartitionQuestions.AnswerAsync(
-            questions, q => FindAsync(q, patience, call), call.Client.Closed);
+            questions, q => FindAsync(q, request.IsolationLevel == ReadCommitted, patience, call), call.Client.Closed);
         return new ListOffsetsResponse
         {
             Topics = [.. questions.Zip(found).GroupBy(a => a.First.Name, a => a.Second).Select(t => new ListOffsetsResponse.Topic
@@ -58,7 +60,7 @@ internal sealed class ListOffsetsHandler(IBroker broker) : IKafkaHandler<ListOff
     private static ListOffsetsResponse.Partition Failed(int partition, KafkaErrorCode error) =>
         new() { PartitionIndex = partition, ErrorCode = error };
 
-    private async ValueTask<ListOffsetsResponse.Partition> FindAsync(Question asked, OffsetPatience patience, KafkaCall call)
+    private async ValueTask<ListOffsetsResponse.Partition> FindAsync(Question asked, bool isReadCommitted, OffsetPatience patience, KafkaCall call)
     {
         if (asked.IsRepeated)
         {
@@ -75,9 +77,15 @@ internal sealed class ListOffsetsHandler(IBroker broker) : IKafkaHandler<ListOff
         try
         {
             TopicPartition partition = new(topic, asked.Partition);
+            query = isReadCommitted && query == OffsetQuery.Latest ? OffsetQuery.LatestStable : query;
             LeaderEpochs.Check(asked.CurrentLeaderEpoch, broker.Partitions.Describe(partition));
             OffsetResult found = await broker.Partitions.FindOffsetAsync(
                 partition, query, asked.Timestamp, ReadConsistency.Strong, patience, call.Client.Closed);
+            if (isReadCommitted && query is OffsetQuery.ByTimestamp or OffsetQuery.MaxTimestamp
+                && found.Offset >= broker.Partitions.Describe(partition).LastStableOffset)
+            {
+                found = new OffsetResult(-1, -1, -1);
+            }
             return new ListOffsetsResponse.Partition
             {
                 PartitionIndex = asked.Partition, Offset = found.Offset, Timestamp = found.TimestampMs, LeaderEpoch = (int)found.LeaderEpoch,

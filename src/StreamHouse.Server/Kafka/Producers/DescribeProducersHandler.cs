@@ -8,11 +8,9 @@ using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Producers;
 
-/// <summary>Lists the idempotent producers that partitions remember, each with its last batch.</summary>
+/// <summary>Lists the idempotent producers that partitions remember, each with its last batch and its open transaction.</summary>
 internal sealed class DescribeProducersHandler(IBroker broker) : IKafkaHandler<DescribeProducersRequest, DescribeProducersResponse>
 {
-    private const int NoCoordinator = -1;
-
     public async ValueTask<DescribeProducersResponse> HandleAsync(DescribeProducersRequest request, KafkaCall call)
     {
         await broker.LearnAsync(request.Topics.Select(t => t.Name));
@@ -63,7 +61,8 @@ internal sealed class DescribeProducersHandler(IBroker broker) : IKafkaHandler<D
         ProducerId = producer.ProducerId,
         ProducerEpoch = producer.Epoch,
         LastSequence = producer.Batches.Count == 0 ? -1 : producer.Batches[^1].LastSequence,
-        LastTimestamp = producer.Batches.Count == 0 ? -1 : producer.Batches[^1].TimestampMs,
-        CoordinatorEpoch = NoCoordinator,
+        LastTimestamp = Math.Max(producer.Batches.Count == 0 ? -1 : producer.Batches[^1].TimestampMs, producer.Marker?.TimestampMs ?? -1),
+        CoordinatorEpoch = producer.Marker?.Number ?? -1,
+        CurrentTxnStartOffset = producer.OpenOffset ?? -1,
     };
 }

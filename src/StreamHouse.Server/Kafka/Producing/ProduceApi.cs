@@ -11,6 +11,7 @@ using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Kafka.Connections;
 using StreamHouse.Server.Kafka.Dispatch;
 using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Security;
 using StreamHouse.Server.Security.Limits;
 using StreamHouse.Server.Security.Rights;
 
@@ -20,6 +21,9 @@ namespace StreamHouse.Server.Kafka.Producing;
 internal sealed class ProduceApi(IBroker broker, FrontEndMetrics frontEndMetrics, KafkaMetrics metrics, TimeProvider clock) : KafkaApi
 {
     private const short VersionMin = 3;
+
+    // From this version on, a producer does not add partitions to its transaction by a request of their own (KIP-890).
+    private const short AddsPartitionsVersionMin = 12;
 
     private readonly ConcurrentBag<ProduceRequestView> _views = [];
 
@@ -81,20 +85,25 @@ internal sealed class ProduceApi(IBroker broker, FrontEndMetrics frontEndMetrics
         return false;
     }
 
+    private static (KafkaErrorCode, string)? RefuseTransaction(Caller caller, string? id) =>
+        id is null ? (KafkaErrorCode.TransactionalIdAuthorizationFailed, "A request with a transactional batch must name its transactional id.")
+        : caller.Check(Right.UseTransaction, id) ? null
+        : (KafkaErrorCode.TransactionalIdAuthorizationFailed, caller.ExplainDenial(Right.UseTransaction, id));
+
     private static ReadOnlySpan<byte> RecordsOf(ReadOnlySpan<byte> body, in ProducePartitionView partition) =>
         body.Slice(partition.RecordsPosition, Math.Max(0, partition.RecordsBytes));
 
     private void Append(in RequestFrame frame, ProduceRequestView request, ProduceReply reply, (KafkaErrorCode Code, string Message)? whole)
     {
         short version = frame.Header.ApiVersion;
+        bool hasTransaction = HasTransaction(frame.Body, request);
         whole ??=
             version < VersionMin
                 ? (KafkaErrorCode.UnsupportedForMessageFormat, $"Use Produce version {VersionMin} or later, with record batches of magic 2.")
             : request.Acks is < -1 or > 1 ? (KafkaErrorCode.InvalidRequiredAcks, "acks must be 0, 1 or -1.")
-            : HasTransaction(frame.Body, request)
-                ? (KafkaErrorCode.TransactionalIdAuthorizationFailed,
-                    "This server does not support transactions yet. Remove transactional.id from the producer's settings.")
+            : hasTransaction ? RefuseTransaction(frame.Call.Caller, request.TransactionalId)
             : null;
+        TransactionClaim? claim = hasTransaction && request.TransactionalId is { } id ? new(id, version >= AddsPartitionsVersionMin) : null;
         IZoneTraffic zones = broker.Server.Zones;
         ReadOnlySpan<char> clientZone = zones.Zone.Length == 0 ? [] : ClientZone.InClientId(frame.Header.ClientId);
         int next = 0;
@@ -122,7 +131,7 @@ internal sealed class ProduceApi(IBroker broker, FrontEndMetrics frontEndMetrics
                     zones.Received(found.Id, clientZone, bytes);
                     TopicPartition target = new(found.Id, partition.Index);
                     BufferSlice batch = frame.Bytes.Slice(frame.BodyAt + partition.RecordsPosition, bytes);
-                    reply.Wait(next++, target, broker.Partitions.Append(new AppendRequest(target, batch, (Acks)request.Acks)));
+                    reply.Wait(next++, target, broker.Partitions.Append(new AppendRequest(target, batch, (Acks)request.Acks) { Transaction = claim }));
                 }
             }
         }

@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Storage.Metadata.Postgres;
 
@@ -15,9 +16,10 @@ internal static class PostgresCommit
         """
         WITH given AS (
             SELECT * FROM unnest(
-                @topics, @partitions, @epochs, @bases, @ends, @states, @positions, @lengths, @maxTimestamps, @records, @codecs, @sizes, @producers)
+                @topics, @partitions, @epochs, @bases, @ends, @states, @positions, @lengths, @maxTimestamps, @records, @codecs, @sizes, @producers,
+                @opens, @abortedEnds)
                 AS g (topic_id, partition, epoch, base_offset, end_offset, state, position, length, max_timestamp, records, codecs,
-                      uncompressed_length, producers)),
+                      uncompressed_length, producers, open_transactions, aborted_end_offset)),
         held AS MATERIALIZED (
             SELECT g.*, coalesce(g.state, l.state_slices || before.base_offset || ',') AS state_slices
               FROM given g JOIN partition_leases l ON l.topic_id = g.topic_id AND l.partition = g.partition
@@ -34,7 +36,9 @@ internal static class PostgresCommit
             ON CONFLICT (id) DO UPDATE SET bytes = objects.bytes
              WHERE @shared > 0 AND objects.state = 'live' AND objects.key = excluded.key AND objects.bytes = excluded.bytes RETURNING id),
         advanced AS (
-            UPDATE partition_leases l SET end_offset = h.end_offset, state_slices = h.state_slices
+            UPDATE partition_leases l SET end_offset = h.end_offset, state_slices = h.state_slices,
+                   open_transactions = coalesce(h.open_transactions, l.open_transactions),
+                   aborted_end_offset = coalesce(h.aborted_end_offset, l.aborted_end_offset)
               FROM held h, claimed WHERE l.topic_id = h.topic_id AND l.partition = h.partition),
         stored AS (
             INSERT INTO segments (
@@ -42,6 +46,9 @@ internal static class PostgresCommit
                 producers)
             SELECT h.topic_id, h.partition, h.base_offset, h.end_offset, h.epoch, claimed.id, h.position, h.length, h.max_timestamp, h.records, h.codecs,
                    h.uncompressed_length, h.producers FROM held h, claimed),
+        aborted AS (
+            INSERT INTO aborted_transactions (topic_id, partition, last_offset, producer_id, first_offset, stable_offset)
+            SELECT a.* FROM unnest(@abortedTopics, @abortedPartitions, @lasts, @abortedProducers, @firsts, @stables) a, claimed),
         begun AS (
             INSERT INTO leader_epochs (topic_id, partition, epoch, start_offset)
             SELECT e.* FROM unnest(@epochTopics, @epochPartitions, @batchEpochs, @starts) e, claimed
@@ -54,6 +61,7 @@ internal static class PostgresCommit
     {
         IReadOnlyList<SliceCommit> slices = commit.Slices;
         (SliceCommit Slice, LeaderEpochRow Epoch)[] epochs = [.. slices.SelectMany(s => s.BatchEpochs.Select(e => (s, e)))];
+        (TopicPartition Partition, AbortedRow Row)[] aborted = PartitionTransactionSql.AbortedOf(slices);
         return session.Scalar(
             Sql.Replace("{0}", session.Dialect.Now, StringComparison.Ordinal),
             ("@object", commit.ObjectId), ("@key", commit.Key), ("@bytes", commit.Bytes), ("@me", commit.Holder),
@@ -64,6 +72,13 @@ internal static class PostgresCommit
             ("@records", Column(s => s.Records)), ("@codecs", Column(s => s.Compression?.CodecBits)),
             ("@sizes", Column(s => s.Compression?.UncompressedLength)),
             ("@producers", Column(s => s.Producers)), ("@shared", commit.IsShared ? ObjectSql.SharedForMs : 0),
+            ("@opens", Column(s => s.Transactions is { } changed ? PartitionTransactionSql.Format(changed.Open) : null)),
+            ("@abortedEnds", Column(s => s.Transactions?.AbortedEndOffset)),
+            ("@abortedTopics", Array.ConvertAll(aborted, a => a.Partition.Topic.Value)),
+            ("@abortedPartitions", Array.ConvertAll(aborted, a => a.Partition.Partition)),
+            ("@lasts", Array.ConvertAll(aborted, a => a.Row.Transaction.LastOffset)),
+            ("@abortedProducers", Array.ConvertAll(aborted, a => a.Row.Transaction.ProducerId)),
+            ("@firsts", Array.ConvertAll(aborted, a => a.Row.Transaction.FirstOffset)), ("@stables", Array.ConvertAll(aborted, a => a.Row.StableOffset)),
             ("@epochTopics", Array.ConvertAll(epochs, e => e.Slice.Partition.Topic.Value)),
             ("@epochPartitions", Array.ConvertAll(epochs, e => e.Slice.Partition.Partition)),
             ("@batchEpochs", Array.ConvertAll(epochs, e => e.Epoch.Epoch)), ("@starts", Array.ConvertAll(epochs, e => e.Epoch.StartOffset))) == 1;

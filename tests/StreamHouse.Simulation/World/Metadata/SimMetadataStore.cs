@@ -154,6 +154,12 @@ internal sealed class SimMetadataStore(SimDatabase database, SimProcess process,
     public Task<IReadOnlyList<LeaderEpochRow>> ListLeaderEpochsAsync(TopicPartition partition, CancellationToken ct) =>
         CallAsync(nameof(ListLeaderEpochsAsync), s => s.ListLeaderEpochsAsync(partition, ct), ct);
 
+    public Task<IReadOnlyList<AbortedTransaction>> ListAbortedAsync(TopicPartition partition, long fromOffset, long toOffset, CancellationToken ct) =>
+        CallAsync(nameof(ListAbortedAsync), s => s.ListAbortedAsync(partition, fromOffset, toOffset, ct), ct);
+
+    public Task<long> ReadStableOffsetAsync(TopicPartition partition, CancellationToken ct) =>
+        CallAsync(nameof(ReadStableOffsetAsync), s => s.ReadStableOffsetAsync(partition, ct), ct);
+
     public Task<long?> AdvanceLogStartAsync(TopicPartition partition, Guid holder, long epoch, long logStart, CancellationToken ct) =>
         CallAsync(nameof(AdvanceLogStartAsync), s => s.AdvanceLogStartAsync(partition, holder, epoch, logStart, ct), ct);
 

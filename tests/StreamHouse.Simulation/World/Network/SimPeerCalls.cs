@@ -52,6 +52,13 @@ internal sealed class SimPeerCalls(SimWorld world, SimProcess process) : IPeerCa
     public Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(ClusterNode leader, TopicPartition partition, CancellationToken ct) =>
         AskAsync(leader, broker => broker.Partitions.ListProducersAsync(partition, ct));
 
+    public Task WriteMarkerAsync(ClusterNode leader, TopicPartition partition, TransactionMarker marker, CancellationToken ct) =>
+        AskAsync(leader, async broker =>
+        {
+            await broker.Peer.WriteMarkerAsync(partition, marker, CancellationToken.None);
+            return true;
+        });
+
     public Task<long> DeleteRecordsAsync(ClusterNode leader, TopicPartition partition, long offset, CancellationToken ct) =>
         AskAsync(leader, broker => broker.Partitions.DeleteRecordsAsync(partition, offset, ct));
 
