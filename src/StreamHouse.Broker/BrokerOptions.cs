@@ -8,6 +8,7 @@ using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
+using StreamHouse.Broker.Transactions;
 using StreamHouse.Broker.Uploads;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
@@ -70,6 +71,9 @@ public sealed record BrokerOptions
 
     /// <summary>Limits of consumer groups.</summary>
     public GroupOptions Groups { get; init; } = new();
+
+    /// <summary>Limits of transactions.</summary>
+    public TransactionOptions Transactions { get; init; } = new();
 
     /// <summary>Limits of metrics.</summary>
     public MetricsOptions Metrics { get; init; } = new();

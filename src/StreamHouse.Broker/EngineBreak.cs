@@ -116,6 +116,18 @@ internal enum EngineBreak
     /// <summary>Repeats the request of a group after a timeout, although it may have taken effect.</summary>
     AskGroupsTwice,
 
+    /// <summary>Writes the markers of a transaction before its outcome is stored.</summary>
+    WriteMarkersBeforeDeciding,
+
+    /// <summary>Gives a new producer the epoch of the one that it replaces.</summary>
+    KeepEpochOfFencedProducer,
+
+    /// <summary>Commits the offsets of an aborted transaction.</summary>
+    ShowOffsetsOfAbortedTransaction,
+
+    /// <summary>Leaves a transaction without its markers if another process has decided it.</summary>
+    NeverFinishAfterTakeOver,
+
     /// <summary>Takes a batch from another process although an earlier one of the same attempt was refused.</summary>
     TakeAfterRefusal,
 

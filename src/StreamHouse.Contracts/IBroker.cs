@@ -3,6 +3,7 @@ using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Contracts.Transactions;
 
 namespace StreamHouse.Contracts;
 
@@ -23,6 +24,9 @@ public interface IBroker
 
     /// <summary>Consumer groups: members, generations and committed offsets.</summary>
     IGroupCoordinator Groups { get; }
+
+    /// <summary>Begins and ends the transactions of producers.</summary>
+    ITransactionCoordinator Transactions { get; }
 
     /// <summary>The servers that share the work.</summary>
     ICluster Cluster { get; }

@@ -56,4 +56,7 @@ public enum BrokerGauge
 
     /// <summary>The members of all consumer groups.</summary>
     GroupMembers,
+
+    /// <summary>Transactions that this process coordinates and that are open or not yet complete.</summary>
+    UnfinishedTransactions,
 }

@@ -53,6 +53,7 @@ public sealed class BrokerMetrics : IDisposable
     private readonly Counter<long> _groupGenerations;
     private readonly Counter<long> _groupMembersLost;
     private readonly Counter<long> _committedOffsets;
+    private readonly Counter<long> _endedTransactions;
     private readonly Counter<long> _loopFailures;
 
     /// <summary>Creates the instruments. Create one instance per broker.</summary>
@@ -98,6 +99,7 @@ public sealed class BrokerMetrics : IDisposable
         _groupMembersLost = Meter.CreateCounter<long>(
             "streamhouse.group.members.lost", null, "Members removed from consumer groups because they were silent or late.");
         _committedOffsets = Meter.CreateCounter<long>("streamhouse.group.commits", null, "Offset commits of consumer groups, by outcome.");
+        _endedTransactions = Meter.CreateCounter<long>("streamhouse.transactions.ended", null, "Transactions that have ended, by outcome.");
         _loopFailures = Meter.CreateCounter<long>("streamhouse.background.failures", null, "Exceptions in background work, by loop.");
     }
 
@@ -246,6 +248,9 @@ public sealed class BrokerMetrics : IDisposable
         }
     }
 
+    /// <summary>Counts a transaction whose outcome was stored.</summary>
+    public void TransactionEnded(TransactionOutcome outcome) => _endedTransactions.Add(1, MetricTags.Of(outcome));
+
     /// <summary>Counts an exception that ended a pass of a background loop.</summary>
     public void BackgroundLoopFailed(BackgroundLoop loop) => _loopFailures.Add(1, MetricTags.Of(loop));
 
@@ -301,6 +306,10 @@ public sealed class BrokerMetrics : IDisposable
         foreach (BackgroundLoop loop in Enum.GetValues<BackgroundLoop>())
         {
             _loopFailures.Add(0, MetricTags.Of(loop));
+        }
+        foreach (TransactionOutcome outcome in Enum.GetValues<TransactionOutcome>())
+        {
+            _endedTransactions.Add(0, MetricTags.Of(outcome));
         }
         _failovers.Add(0);
         _waitingFetches.Add(0);

@@ -12,11 +12,18 @@ namespace StreamHouse.Broker.Groups;
 /// <param name="agentGroup">The agent group. The default one is empty, and its groups have no prefix.</param>
 internal sealed class AgentGroupStore(IGroupStore store, string agentGroup) : IGroupStore
 {
-    private readonly string _prefix = agentGroup.Length == 0 ? "" : $"{GroupName.Separator}{agentGroup}{GroupName.Separator}";
+    private readonly string _prefix = PrefixOf(agentGroup);
+
+    /// <summary>What the stored names of an agent group's groups begin with.</summary>
+    public static string PrefixOf(string agentGroup) => agentGroup.Length == 0 ? "" : $"{GroupName.Separator}{agentGroup}{GroupName.Separator}";
 
     public Task<IReadOnlyList<bool>> CommitOffsetsAsync(
         string group, IReadOnlyList<GroupOffset> offsets, CancellationToken ct, CoordinatorLease? lease = null) =>
         store.CommitOffsetsAsync(_prefix + group, offsets, ct, lease);
+
+    public Task<IReadOnlyList<bool>> StageOffsetsAsync(
+        string group, IReadOnlyList<GroupOffset> offsets, OpenTransaction transaction, CancellationToken ct, CoordinatorLease? lease = null) =>
+        store.StageOffsetsAsync(_prefix + group, offsets, transaction, ct, lease);
 
     public Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, CancellationToken ct) => store.FetchOffsetsAsync(_prefix + group, ct);
 

@@ -203,11 +203,11 @@ internal sealed class ConsumerGroup
     }
 
     /// <summary>Runs <paramref name="commit"/> if the caller may commit. The membership cannot change while it runs.</summary>
-    public BrokerErrorCode TryCommit(MemberIdentity? identity, Action commit)
+    public BrokerErrorCode TryCommit(MemberIdentity? identity, bool isTransactional, Action commit)
     {
         lock (_lock)
         {
-            BrokerErrorCode error = HasMoved ? _closed : _sessions.CheckCommitter(identity);
+            BrokerErrorCode error = HasMoved ? _closed : _sessions.CheckCommitter(identity, isTransactional);
             if (error == BrokerErrorCode.None)
             {
                 commit();

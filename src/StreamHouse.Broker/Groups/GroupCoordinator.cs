@@ -163,7 +163,16 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
     public async Task<IReadOnlyList<BrokerErrorCode>> CommitOffsetsAsync(
         string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, CancellationToken ct)
     {
-        IReadOnlyList<BrokerErrorCode> outcomes = await CommitAsync(group, member, offsets);
+        IReadOnlyList<BrokerErrorCode> outcomes = await CommitAsync(group, member, offsets, transaction: null);
+        _metrics.OffsetsCommitted(outcomes);
+        return outcomes;
+    }
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<BrokerErrorCode>> StageOffsetsAsync(
+        string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, OpenTransaction transaction, CancellationToken ct)
+    {
+        IReadOnlyList<BrokerErrorCode> outcomes = await CommitAsync(group, member, offsets, transaction);
         _metrics.OffsetsCommitted(outcomes);
         return outcomes;
     }
@@ -259,7 +268,8 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
 
     private static BrokerException Refused(BrokerErrorCode error) => new(error, GroupErrors.MessageOf(error));
 
-    private Task<IReadOnlyList<BrokerErrorCode>> CommitAsync(string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets)
+    private Task<IReadOnlyList<BrokerErrorCode>> CommitAsync(
+        string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, OpenTransaction? transaction)
     {
         if (!GroupName.IsValidForOffsets(group))
         {
@@ -267,12 +277,12 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
         }
         if (Table.Acquire(group) is not { } found)
         {
-            return member is { Generation: >= 0 } ? RefuseMemberAsync(group, offsets.Count) : _offsets.CommitAsync(group, offsets);
+            return member is { Generation: >= 0 } ? RefuseMemberAsync(group, offsets.Count) : _offsets.CommitAsync(group, offsets, transaction);
         }
         try
         {
             Task<IReadOnlyList<BrokerErrorCode>>? commit = null;
-            BrokerErrorCode error = found.TryCommit(member, () => commit = _offsets.CommitAsync(group, offsets));
+            BrokerErrorCode error = found.TryCommit(member, transaction is not null, () => commit = _offsets.CommitAsync(group, offsets, transaction));
             return commit ?? Task.FromResult<IReadOnlyList<BrokerErrorCode>>(GroupOffsets.All(offsets.Count, error));
         }
         finally

@@ -23,8 +23,8 @@ internal sealed class GroupOffsets(
         return codes;
     }
 
-    /// <summary>Accepts the offsets before it returns. They are durable when the task completes.</summary>
-    public Task<IReadOnlyList<BrokerErrorCode>> CommitAsync(string group, IReadOnlyList<OffsetCommit> commits)
+    /// <summary>Accepts the offsets before it returns. They are durable when the task completes. A transaction only stages them.</summary>
+    public Task<IReadOnlyList<BrokerErrorCode>> CommitAsync(string group, IReadOnlyList<OffsetCommit> commits, OpenTransaction? transaction)
     {
         DateTimeOffset now = clock.GetUtcNow();
         BrokerErrorCode[] outcomes = new BrokerErrorCode[commits.Count];
@@ -49,10 +49,10 @@ internal sealed class GroupOffsets(
         }
         if (space.Options.Break == EngineBreak.LoseGroupCommit)
         {
-            _ = StoreAsync(group, [.. outcomes], valid);
+            _ = StoreAsync(group, [.. outcomes], valid, transaction);
             return Task.FromResult<IReadOnlyList<BrokerErrorCode>>(outcomes);
         }
-        return StoreAsync(group, outcomes, valid);
+        return StoreAsync(group, outcomes, valid, transaction);
     }
 
     /// <summary>See <see cref="IGroupCoordinator.FetchOffsetsAsync"/>.</summary>
@@ -64,6 +64,10 @@ internal sealed class GroupOffsets(
 
         // The new owner of a partition must start after the last commit of the former owner, even if that commit is still being stored.
         await writes.SettledAsync(group);
+        if (partitions is { Count: 0 })
+        {
+            return [];
+        }
         IReadOnlyList<GroupOffset> all = await StorageFaults.TranslateAsync(() => store.FetchOffsetsAsync(group, ct));
         HashSet<TopicPartition>? wanted = partitions is null ? null : [.. partitions];
         List<GroupOffset> found = new(all.Count);
@@ -111,13 +115,14 @@ internal sealed class GroupOffsets(
         return outcomes;
     }
 
-    private async Task<IReadOnlyList<BrokerErrorCode>> StoreAsync(string group, BrokerErrorCode[] outcomes, List<GroupOffset> valid)
+    private async Task<IReadOnlyList<BrokerErrorCode>> StoreAsync(
+        string group, BrokerErrorCode[] outcomes, List<GroupOffset> valid, OpenTransaction? transaction)
     {
         try
         {
             // Call the store before awaiting anything, because it keeps the order of the calls. The write continues if the caller goes away.
             IReadOnlyList<bool> stored = await writes.WriteAsync(
-                group, () => StorageFaults.TranslateAsync(() => store.CommitOffsetsAsync(group, valid, CancellationToken.None)));
+                group, () => StorageFaults.TranslateAsync(() => store.CommitOffsetsAsync(group, valid, transaction, CancellationToken.None)));
             for (int i = 0, next = 0; i < outcomes.Length; i++)
             {
                 // This happens only if the topic was deleted during the commit.

@@ -166,6 +166,11 @@ internal sealed class GroupShards : IGroupCoordinator, IAsyncDisposable
         group, coordinator => coordinator.CommitOffsetsAsync(group, member, offsets, ct), error => GroupOffsets.All(offsets.Count, error));
 
     /// <inheritdoc/>
+    public Task<IReadOnlyList<BrokerErrorCode>> StageOffsetsAsync(
+        string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, OpenTransaction transaction, CancellationToken ct) => RunAsync(
+        group, coordinator => coordinator.StageOffsetsAsync(group, member, offsets, transaction, ct), error => GroupOffsets.All(offsets.Count, error));
+
+    /// <inheritdoc/>
     public Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, IReadOnlyCollection<TopicPartition>? partitions, CancellationToken ct) =>
         RunAsync(group, coordinator => coordinator.FetchOffsetsAsync(group, partitions, ct));
 

@@ -12,8 +12,9 @@ namespace StreamHouse.Broker.Groups;
 /// <param name="lease">The coordinator's lease. Null for a unified server, which coordinates every group.</param>
 internal sealed class GroupStore(IGroupStore store, CoordinatorLease? lease)
 {
-    public Task<IReadOnlyList<bool>> CommitOffsetsAsync(string group, IReadOnlyList<GroupOffset> offsets, CancellationToken ct) =>
-        store.CommitOffsetsAsync(group, offsets, ct, lease);
+    public Task<IReadOnlyList<bool>> CommitOffsetsAsync(
+        string group, IReadOnlyList<GroupOffset> offsets, OpenTransaction? transaction, CancellationToken ct) =>
+        transaction is { } open ? store.StageOffsetsAsync(group, offsets, open, ct, lease) : store.CommitOffsetsAsync(group, offsets, ct, lease);
 
     public Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, CancellationToken ct) => store.FetchOffsetsAsync(group, ct);
 

@@ -20,14 +20,20 @@ internal sealed class Sessions(Rebalance rebalance, GroupTimers timers)
 
     /// <summary>
     /// Checks whether the caller may commit. If the group has members, only they may, and not while the generation waits for its assignments.
+    /// A transaction may commit then too, and without naming a member, because older producers cannot name one.
     /// </summary>
-    public BrokerErrorCode CheckCommitter(MemberIdentity? identity)
+    public BrokerErrorCode CheckCommitter(MemberIdentity? identity, bool isTransactional)
     {
+        if (isTransactional && identity is null)
+        {
+            return BrokerErrorCode.None;
+        }
         bool isEmpty = rebalance.State == GroupState.Empty;
         if (identity is { } claimed && (claimed.Generation >= 0 || !isEmpty))
         {
             BrokerErrorCode error = Hear(claimed);
-            return error == BrokerErrorCode.None && rebalance.State == GroupState.CompletingRebalance ? BrokerErrorCode.RebalanceInProgress : error;
+            bool mustWait = rebalance.State == GroupState.CompletingRebalance && !isTransactional;
+            return error == BrokerErrorCode.None && mustWait ? BrokerErrorCode.RebalanceInProgress : error;
         }
         return isEmpty ? BrokerErrorCode.None : BrokerErrorCode.UnknownMember;
     }

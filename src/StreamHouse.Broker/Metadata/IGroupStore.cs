@@ -19,6 +19,14 @@ public interface IGroupStore
     Task<IReadOnlyList<bool>> CommitOffsetsAsync(
         string group, IReadOnlyList<GroupOffset> offsets, CancellationToken ct, CoordinatorLease? lease = null);
 
+    /// <summary>Stores offsets for an open transaction. Deleting the group or its offsets removes them too.</summary>
+    /// <returns>For each offset, whether it was stored.</returns>
+    /// <exception cref="BrokerException">
+    /// <see cref="BrokerErrorCode.InvalidTransactionState"/> if the transaction has ended, or <see cref="BrokerErrorCode.TransactionLimitReached"/>.
+    /// </exception>
+    Task<IReadOnlyList<bool>> StageOffsetsAsync(
+        string group, IReadOnlyList<GroupOffset> offsets, OpenTransaction transaction, CancellationToken ct, CoordinatorLease? lease = null);
+
     /// <summary>All offsets that a group has committed on live topics.</summary>
     Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, CancellationToken ct);
 

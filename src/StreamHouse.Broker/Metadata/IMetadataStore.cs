@@ -5,7 +5,8 @@ namespace StreamHouse.Broker.Metadata;
 /// <see cref="MetadataUnavailableException"/> the outcome is unknown. Methods can be called concurrently.
 /// </summary>
 public interface IMetadataStore
-    : IClusterStore, ITopicStore, ISessionStore, ILeaseStore, IManifestStore, IMergeStore, IGroupStore, IProducerIdStore, ISettingStore, IUsageStore;
+    : IClusterStore, ITopicStore, ISessionStore, ILeaseStore, IManifestStore, IMergeStore, IGroupStore, IProducerIdStore, ISettingStore, IUsageStore,
+        ITransactionStore;
 
 /// <summary>The store did not respond in time. The outcome of a change is unknown.</summary>
 public sealed class MetadataUnavailableException(string message, Exception? inner = null) : IOException(message, inner);

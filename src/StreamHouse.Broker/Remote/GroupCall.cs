@@ -49,6 +49,15 @@ public sealed record CommitCall(string Group, MemberIdentity? Member, IReadOnlyL
         groups.CommitOffsetsAsync(Group, Member, Offsets, ct);
 }
 
+/// <summary>See <see cref="IGroupCoordinator.StageOffsetsAsync"/>.</summary>
+public sealed record StageCall(string Group, MemberIdentity? Member, IReadOnlyList<OffsetCommit> Offsets, OpenTransaction Transaction)
+    : GroupCall<IReadOnlyList<BrokerErrorCode>>
+{
+    /// <inheritdoc/>
+    public override Task<IReadOnlyList<BrokerErrorCode>> RunAsync(IGroupCoordinator groups, CancellationToken ct) =>
+        groups.StageOffsetsAsync(Group, Member, Offsets, Transaction, ct);
+}
+
 /// <summary>See <see cref="IGroupCoordinator.FetchOffsetsAsync"/>.</summary>
 public sealed record FetchOffsetsCall(string Group, IReadOnlyCollection<TopicPartition>? Partitions) : GroupCall<IReadOnlyList<GroupOffset>>
 {

@@ -15,8 +15,7 @@ namespace StreamHouse.Broker.Remote;
 /// <param name="forwarder">Sends the requests.</param>
 internal sealed class RemoteGroups(GroupShards shards, Forwarder forwarder) : IGroupCoordinator, IAsyncDisposable
 {
-    private readonly Lock _lock = new();
-    private readonly Dictionary<string, AsyncGate> _writing = new(StringComparer.Ordinal);
+    private readonly KeyedGates _writing = new();
 
     public Task<JoinResult> JoinAsync(JoinRequest request, CancellationToken ct) => AskAsync(
         request.Group, new JoinCall(request),
@@ -34,6 +33,10 @@ internal sealed class RemoteGroups(GroupShards shards, Forwarder forwarder) : IG
     public Task<IReadOnlyList<BrokerErrorCode>> CommitOffsetsAsync(
         string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, CancellationToken ct) => AskInOrderAsync(
         group, new CommitCall(group, member, [.. offsets]), e => GroupOffsets.All(offsets.Count, e.Code), ct);
+
+    public Task<IReadOnlyList<BrokerErrorCode>> StageOffsetsAsync(
+        string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, OpenTransaction transaction, CancellationToken ct) =>
+        AskInOrderAsync(group, new StageCall(group, member, [.. offsets], transaction), e => GroupOffsets.All(offsets.Count, e.Code), ct);
 
     public Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, IReadOnlyCollection<TopicPartition>? partitions, CancellationToken ct) =>
         AskInOrderAsync(group, new FetchOffsetsCall(group, partitions), static e => throw e, ct);
@@ -95,34 +98,6 @@ internal sealed class RemoteGroups(GroupShards shards, Forwarder forwarder) : IG
     }
 
     // A group's writes take effect in the order of the calls, so each waits for the one before it.
-    private async Task<T> AskInOrderAsync<T>(string group, GroupCall<T> call, Func<BrokerException, T> refuse, CancellationToken ct)
-    {
-        AsyncGate gate;
-        Task entered;
-        lock (_lock)
-        {
-            if (!_writing.TryGetValue(group, out AsyncGate? known))
-            {
-                known = _writing[group] = new AsyncGate(1);
-            }
-            gate = known;
-            entered = gate.EnterAsync();
-        }
-        await entered;
-        try
-        {
-            return await AskAsync(group, call, refuse, ct);
-        }
-        finally
-        {
-            lock (_lock)
-            {
-                gate.Leave();
-                if (gate.IsIdle)
-                {
-                    _writing.Remove(group);
-                }
-            }
-        }
-    }
+    private Task<T> AskInOrderAsync<T>(string group, GroupCall<T> call, Func<BrokerException, T> refuse, CancellationToken ct) =>
+        _writing.RunAsync(group, () => AskAsync(group, call, refuse, ct));
 }

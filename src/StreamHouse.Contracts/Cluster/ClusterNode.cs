@@ -26,6 +26,9 @@ public sealed record Session(Guid Incarnation, string AgentId, IReadOnlyDictiona
     /// <summary>Whether the program sends the fleet's secret with its calls to other servers. False for older versions.</summary>
     public bool SendsSecret { get; init; } = true;
 
+    /// <summary>Whether the program knows transactions and their markers. False for older versions.</summary>
+    public bool KnowsTransactions { get; init; } = true;
+
     /// <summary>Settings in which all processes must agree, by name.</summary>
     public IReadOnlyDictionary<string, string> SharedSettings { get; init; } = ImmutableDictionary<string, string>.Empty;
 

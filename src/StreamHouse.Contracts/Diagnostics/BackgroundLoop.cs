@@ -42,6 +42,12 @@ public enum BackgroundLoop
     /// <summary>Removes group members that are silent or late.</summary>
     GroupTimers,
 
+    /// <summary>Looks for transactions that have timed out or lack markers, and for unused transactional ids.</summary>
+    TransactionScan,
+
+    /// <summary>Writes the markers of transactions.</summary>
+    TransactionMarkers,
+
     /// <summary>Refuses appends that have waited too long.</summary>
     AppendTimeouts,
 

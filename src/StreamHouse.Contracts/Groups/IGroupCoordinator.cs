@@ -56,6 +56,13 @@ public interface IGroupCoordinator
     /// </returns>
     Task<IReadOnlyList<BrokerErrorCode>> CommitOffsetsAsync(string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, CancellationToken ct);
 
+    /// <summary>
+    /// Like <see cref="CommitOffsetsAsync"/>, but the offsets take effect only if a transaction commits. A caller without membership is not checked.
+    /// Front ends call <see cref="Transactions.ITransactionCoordinator.CommitOffsetsAsync"/> instead.
+    /// </summary>
+    Task<IReadOnlyList<BrokerErrorCode>> StageOffsetsAsync(
+        string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, OpenTransaction transaction, CancellationToken ct);
+
     /// <summary>Returns committed offsets of live topics, including every commit accepted before the call. An unknown group has none.</summary>
     /// <param name="group">The group id.</param>
     /// <param name="partitions">

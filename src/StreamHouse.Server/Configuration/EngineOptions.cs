@@ -8,6 +8,7 @@ using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
+using StreamHouse.Broker.Transactions;
 using StreamHouse.Broker.Uploads;
 
 namespace StreamHouse.Server.Configuration;
@@ -26,6 +27,7 @@ internal static class EngineOptions
         Fetch = settings.Get<FetchOptions>(),
         Topics = settings.Get<TopicOptions>(),
         Groups = settings.Get<GroupOptions>(),
+        Transactions = settings.Get<TransactionOptions>(),
         Merging = settings.Get<MergeOptions>(),
         Metrics = settings.Get<MetricsOptions>(),
         Cost = settings.Get<CostOptions>(),

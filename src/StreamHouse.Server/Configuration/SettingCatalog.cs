@@ -9,6 +9,7 @@ using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
+using StreamHouse.Broker.Transactions;
 using StreamHouse.Broker.Uploads;
 using StreamHouse.Server.Fleet.Peers;
 using StreamHouse.Server.Grpc;
@@ -49,6 +50,7 @@ internal static class SettingCatalog
         OptionSection.Of<BrokerOptions>("Broker"),
         OptionSection.Of<TopicOptions>("Topics"),
         OptionSection.Of<GroupOptions>("Groups"),
+        OptionSection.Of<TransactionOptions>("Transactions"),
         OptionSection.Of<MetricsOptions>("Metrics"),
         OptionSection.Of<CostOptions>("Cost"),
         OptionSection.Of<TailOptions>("Tail"),

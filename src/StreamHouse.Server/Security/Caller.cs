@@ -100,6 +100,7 @@ internal sealed class Caller(AccessControl access, Login login, Origin origin)
             : $"User '{login.User}' lacks the right {right.Operation} on " + right.Type switch
             {
                 ResourceType.Cluster => "the cluster.",
+                ResourceType.TransactionalId => $"the transactional id '{AuditEvent.Shorten(name, TopicName.LengthMax)}'.",
                 _ => $"the {right.Type.ToString().ToLowerInvariant()} '{AuditEvent.Shorten(name, TopicName.LengthMax)}'.",
             };
 

@@ -3,6 +3,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Contracts.Transactions;
 using StreamHouse.Server.Security.Audit;
 using StreamHouse.Server.Security.Limits;
 using StreamHouse.Server.Security.Rights;
@@ -10,7 +11,7 @@ using StreamHouse.Server.Security.Rights;
 namespace StreamHouse.Server.Security;
 
 /// <summary>
-/// Changes topics, partitions, offsets and settings for a caller. Each method demands the right, counts the quota and writes the audit log. Front
+/// Changes topics, partitions, offsets, transactions and settings for a caller. Each method demands the right, counts the quota and writes the audit log. Front
 /// ends make all such changes through it. The methods of <see cref="IBroker"/> describe the parameters.
 /// </summary>
 internal sealed class CheckedBroker(IBroker broker, Caller caller)
@@ -129,31 +130,44 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
         string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, CancellationToken ct)
     {
         caller.Demand(Right.UseGroup, group);
-        DemandConsume(offsets.Select(o => o.Partition));
-        Task<IReadOnlyList<BrokerErrorCode>> commit = broker.Groups.CommitOffsetsAsync(group, member, offsets, ct);
-        return member is null or { Generation: < 0 } && offsets.Count > 0 && caller.Access.Audit.IsEnabled ? RecordAsync() : commit;
+        DemandOnTopics(Right.Consume, offsets.Select(o => o.Partition));
+        return RecordCommitAsync(group, member, offsets, broker.Groups.CommitOffsetsAsync(group, member, offsets, ct));
+    }
 
-        // Consumers that assign their own partitions commit like this too, perhaps after each record.
-        async Task<IReadOnlyList<BrokerErrorCode>> RecordAsync()
-        {
-            BrokerErrorCode outcome = BrokerErrorCode.TimedOut;
-            try
-            {
-                outcome = OutcomeOf(await commit);
-                return await commit;
-            }
-            finally
-            {
-                string details = List(offsets.Select(o => $"{NameOf(o.Partition)}={o.Offset}"));
-                caller.Access.Audit.RecordFrequent(caller.Describe(AuditAction.SetOffsets, group, details).After(outcome));
-            }
-        }
+    public Task<ProducerIdentity> InitTransactionsAsync(string transactionalId, TimeSpan timeout, ProducerIdentity? present, CancellationToken ct)
+    {
+        caller.Demand(Right.UseTransaction, transactionalId);
+        return broker.Transactions.InitAsync(transactionalId, timeout, present, ct);
+    }
+
+    public Task AddToTransactionAsync(
+        string transactionalId, ProducerIdentity producer, IReadOnlyCollection<TopicPartition> partitions, CancellationToken ct)
+    {
+        caller.Demand(Right.UseTransaction, transactionalId);
+        DemandOnTopics(Right.Produce, partitions);
+        return broker.Transactions.AddPartitionsAsync(transactionalId, producer, partitions, ct);
+    }
+
+    /// <summary>Adds offsets to a transaction. Members skip the audit log.</summary>
+    public Task<IReadOnlyList<BrokerErrorCode>> CommitOffsetsAsync(TransactionalCommit commit, CancellationToken ct)
+    {
+        caller.Demand(Right.UseTransaction, commit.TransactionalId);
+        caller.Demand(Right.UseGroup, commit.Group);
+        DemandOnTopics(Right.Consume, commit.Offsets.Select(o => o.Partition));
+        return RecordCommitAsync(commit.Group, commit.Member, commit.Offsets, broker.Transactions.CommitOffsetsAsync(commit, ct));
+    }
+
+    public Task<ProducerIdentity> EndTransactionAsync(
+        string transactionalId, ProducerIdentity producer, bool commits, bool bumpsEpoch, CancellationToken ct)
+    {
+        caller.Demand(Right.UseTransaction, transactionalId);
+        return broker.Transactions.EndAsync(transactionalId, producer, commits, bumpsEpoch, ct);
     }
 
     public async Task<IReadOnlyList<BrokerErrorCode>> DeleteOffsetsAsync(string group, IReadOnlyList<TopicPartition> partitions, CancellationToken ct)
     {
         caller.Demand(Right.DeleteGroup, group);
-        DemandConsume(partitions);
+        DemandOnTopics(Right.Consume, partitions);
         return await RecordAsync(
             [caller.Admit(caller.Describe(AuditAction.DeleteOffsets, group, List(partitions.Select(NameOf))))],
             broker.Groups.DeleteOffsetsAsync(group, partitions, ct), static (outcomes, _) => OutcomeOf(outcomes));
@@ -188,13 +202,40 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
         return await work;
     }
 
+    private Task<IReadOnlyList<BrokerErrorCode>> RecordCommitAsync(
+        string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, Task<IReadOnlyList<BrokerErrorCode>> commit)
+    {
+        return member is null or { Generation: < 0 } && offsets.Count > 0 && caller.Access.Audit.IsEnabled ? RecordAsync() : commit;
+
+        // Consumers that assign their own partitions commit like this too, perhaps after each record.
+        async Task<IReadOnlyList<BrokerErrorCode>> RecordAsync()
+        {
+            BrokerErrorCode outcome = BrokerErrorCode.TimedOut;
+            try
+            {
+                outcome = OutcomeOf(await commit);
+                return await commit;
+            }
+            catch (BrokerException e)
+            {
+                outcome = e.Code;
+                throw;
+            }
+            finally
+            {
+                string details = List(offsets.Select(o => $"{NameOf(o.Partition)}={o.Offset}"));
+                caller.Access.Audit.RecordFrequent(caller.Describe(AuditAction.SetOffsets, group, details).After(outcome));
+            }
+        }
+    }
+
     private string NameOf(TopicPartition partition) => $"{broker.Topics.Find(partition.Topic)?.Name}:{partition.Partition}";
 
-    private void DemandConsume(IEnumerable<TopicPartition> partitions)
+    private void DemandOnTopics(Right right, IEnumerable<TopicPartition> partitions)
     {
         foreach (TopicDescription topic in partitions.Select(p => p.Topic).Distinct().Select(broker.Topics.Find).OfType<TopicDescription>())
         {
-            caller.DemandById(Right.Consume, topic);
+            caller.DemandById(right, topic);
         }
     }
 

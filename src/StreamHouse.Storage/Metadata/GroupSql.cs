@@ -32,6 +32,8 @@ internal static class GroupSql
 
     public static bool[] Commit(SqlSession session, string group, IReadOnlyList<GroupOffset> offsets)
     {
+        // Transactions commit offsets from other processes. All writers lock the rows in the same order, to avoid deadlocks.
+        int[] order = [.. Enumerable.Range(0, offsets.Count).OrderBy(i => offsets[i].Partition, TopicPartition.KeyOrder)];
         int[] stored = session.ExecuteMany(
             """
             INSERT INTO group_offsets (group_id, topic_id, partition, "offset", leader_epoch, metadata, committed_at)
@@ -40,9 +42,10 @@ internal static class GroupSql
             ON CONFLICT (group_id, topic_id, partition) DO UPDATE SET
               "offset" = excluded."offset", leader_epoch = excluded.leader_epoch, metadata = excluded.metadata, committed_at = excluded.committed_at
             """,
-            offsets, ["@group", "@topic", "@partition", "@offset", "@epoch", "@metadata", "@committedAt"],
-            (offset, values) =>
+            order, ["@group", "@topic", "@partition", "@offset", "@epoch", "@metadata", "@committedAt"],
+            (i, values) =>
             {
+                GroupOffset offset = offsets[i];
                 values[0] = group;
                 values[1] = offset.Partition.Topic.Value;
                 values[2] = offset.Partition.Partition;
@@ -51,6 +54,7 @@ internal static class GroupSql
                 values[5] = offset.Metadata;
                 values[6] = offset.CommittedAt.ToUnixTimeMilliseconds();
             });
+        Array.Sort(order, stored);
         return Array.ConvertAll(stored, rows => rows == 1);
     }
 
@@ -77,15 +81,19 @@ internal static class GroupSql
 
     public static bool DeleteOffsets(SqlSession session, string group, IReadOnlyCollection<TopicPartition> partitions)
     {
-        session.ExecuteMany(
-            "DELETE FROM group_offsets WHERE group_id = @group AND topic_id = @topic AND partition = @partition",
-            partitions.ToArray(), ["@group", "@topic", "@partition"],
-            (partition, values) =>
-            {
-                values[0] = group;
-                values[1] = partition.Topic.Value;
-                values[2] = partition.Partition;
-            });
+        TopicPartition[] ordered = [.. partitions.Order(TopicPartition.KeyOrder)];
+        foreach (string table in (string[])["staged_offsets", "group_offsets"])
+        {
+            session.ExecuteMany(
+                $"DELETE FROM {table} WHERE group_id = @group AND topic_id = @topic AND partition = @partition",
+                ordered, ["@group", "@topic", "@partition"],
+                (partition, values) =>
+                {
+                    values[0] = group;
+                    values[1] = partition.Topic.Value;
+                    values[2] = partition.Partition;
+                });
+        }
         return true;
     }
 
@@ -162,7 +170,8 @@ internal static class GroupSql
 
     public static bool DeleteGroup(SqlSession session, string group)
     {
-        bool known = Find(session, group) is not null;
+        bool hadStaged = session.Execute("DELETE FROM staged_offsets WHERE group_id = @group", ("@group", group)) > 0;
+        bool known = hadStaged || Find(session, group) is not null;
         session.Execute("DELETE FROM group_offsets WHERE group_id = @group", ("@group", group));
         session.Execute("DELETE FROM consumer_groups WHERE group_id = @group", ("@group", group));
         return known;

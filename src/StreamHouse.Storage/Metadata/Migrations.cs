@@ -13,6 +13,7 @@ internal static class Migrations
     [
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
         DeletedObjects, Merging, SessionFaults, Usage, References, Access, PartitionTransactions,
+        TransactionalIds,
     ];
 
     /// <summary>The schema version of this program.</summary>
@@ -293,5 +294,41 @@ internal static class Migrations
             stable_offset bigint NOT NULL,
             PRIMARY KEY (topic_id, partition, last_offset))
         """,
+    ];
+
+    // The coordinator's side of transactions, see ADR 0022. Producers can use them only when all sessions know them.
+    private static string[] TransactionalIds(SqlDialect d) =>
+    [
+        $"""
+        CREATE TABLE transactional_ids (
+            agent_group {d.NameType} NOT NULL,
+            id {d.NameType} NOT NULL,
+            producer_id bigint NOT NULL UNIQUE,
+            epoch integer NOT NULL,
+            timeout_ms bigint NOT NULL,
+            changed_at bigint NOT NULL,
+            version bigint NOT NULL,
+            previous_id bigint NOT NULL,
+            previous_epoch integer NOT NULL,
+            state integer NOT NULL,
+            number integer NOT NULL,
+            started_at bigint NOT NULL,
+            partitions {d.BytesType} NOT NULL,
+            PRIMARY KEY (agent_group, id)){d.HotTable}
+        """,
+        "CREATE INDEX transactional_ids_unfinished ON transactional_ids (agent_group, id) WHERE state IN (1, 2, 3)",
+        $"""
+        CREATE TABLE staged_offsets (
+            group_id {d.NameType} NOT NULL,
+            topic_id {d.UuidType} NOT NULL,
+            partition integer NOT NULL,
+            producer_id bigint NOT NULL,
+            "offset" bigint NOT NULL,
+            leader_epoch integer NOT NULL,
+            metadata text,
+            PRIMARY KEY (group_id, topic_id, partition, producer_id))
+        """,
+        "CREATE INDEX staged_offsets_producer ON staged_offsets (producer_id)",
+        "ALTER TABLE sessions ADD COLUMN knows_transactions integer NOT NULL DEFAULT 0",
     ];
 }

@@ -11,7 +11,7 @@ internal static class SessionSql
     private const string Nodes =
         """
         SELECT s.incarnation, s.agent_id, s.endpoints, s.zone, s.agent_group, s.capacity, s.program_version, a.node_id, s.draining, s.expires_at,
-               s.object_written_at, s.unreachable, s.alone, s.fault, a.draining, s.reads_references, s.sends_secret
+               s.object_written_at, s.unreachable, s.alone, s.fault, a.draining, s.reads_references, s.sends_secret, s.knows_transactions
           FROM sessions s JOIN agents a ON a.agent_id = s.agent_id ORDER BY a.node_id
         """;
 
@@ -48,14 +48,15 @@ internal static class SessionSql
             $"""
             INSERT INTO sessions (
                 incarnation, agent_id, endpoints, zone, agent_group, capacity, program_version, shared_settings, alone, expires_at, steady_since,
-                draining, reads_references, sends_secret)
+                draining, reads_references, sends_secret, knows_transactions)
             VALUES (
                 @incarnation, @agent, @endpoints, @zone, @group, @capacity, @version, @settings, @alone, {session.Dialect.Now} + @ttl, {session.Dialect.Now},
-                (SELECT draining FROM agents WHERE agent_id = @agent), @references, @sendsSecret)
+                (SELECT draining FROM agents WHERE agent_id = @agent), @references, @sendsSecret, @transactions)
             """,
             ("@incarnation", process.Incarnation), ("@agent", process.AgentId), ("@endpoints", SqlJson.Write(process.Endpoints)),
             ("@zone", process.Zone), ("@group", process.AgentGroup), ("@capacity", process.Capacity), ("@version", process.Version),
             ("@references", process.ReadsReferences ? 1 : 0), ("@sendsSecret", process.SendsSecret ? 1 : 0),
+            ("@transactions", process.KnowsTransactions ? 1 : 0),
             ("@settings", SqlJson.Write(process.SharedSettings)), ("@alone", process.IsAlone ? 1 : 0), ("@ttl", (long?)timeToLive?.TotalMilliseconds));
         return number;
     }
@@ -223,7 +224,7 @@ internal static class SessionSql
         new Session(row.Guid(0), row.Text(1), SqlJson.Read(row.Text(2)))
         {
             Zone = row.TextOrNull(3) ?? "", AgentGroup = row.TextOrNull(4) ?? "", Capacity = row.Int(5), Version = row.Text(6),
-            IsAlone = row.Int(12) == 1, ReadsReferences = row.Int(15) == 1, SendsSecret = row.Int(16) == 1,
+            IsAlone = row.Int(12) == 1, ReadsReferences = row.Int(15) == 1, SendsSecret = row.Int(16) == 1, KnowsTransactions = row.Int(17) == 1,
         },
         row.Int(7), row.Int(8) == 1, !row.IsNull(9) && row.Long(9) <= now,
         new SessionReport(

@@ -402,6 +402,36 @@ public sealed class SqlMetadataStore : IMetadataStore, IAccessStore, IAsyncDispo
     public Task<bool> DeleteGroupAsync(string group, CancellationToken ct, CoordinatorLease? lease = null) =>
         WriteAsync(group, lease, s => GroupSql.DeleteGroup(s, group), ct);
 
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<bool>> StageOffsetsAsync(
+        string group, IReadOnlyList<GroupOffset> offsets, OpenTransaction transaction, CancellationToken ct, CoordinatorLease? lease = null) =>
+        await WriteAsync(group, lease, s => StagedOffsetSql.Stage(s, group, offsets, transaction), ct);
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<StagedOffset>> ListStagedOffsetsAsync(string group, CancellationToken ct) =>
+        await _sql.QueryAsync(s => StagedOffsetSql.List(s, group), ct);
+
+    /// <inheritdoc/>
+    public Task<StoredTransaction?> FindTransactionAsync(string agentGroup, string transactionalId, CancellationToken ct) =>
+        _sql.QueryAsync(s => TransactionSql.Find(s, agentGroup, transactionalId), ct);
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<StoredTransaction>> ListTransactionsAsync(string agentGroup, bool onlyUnfinished, CancellationToken ct) =>
+        await _sql.QueryAsync(s => TransactionSql.List(s, agentGroup, onlyUnfinished), ct);
+
+    /// <inheritdoc/>
+    public Task<bool> TryAddTransactionAsync(string agentGroup, StoredTransaction added, int idsMax, CancellationToken ct) =>
+        _sql.WriteAsync(s => TransactionSql.TryAdd(s, agentGroup, added, idsMax), ct);
+
+    /// <inheritdoc/>
+    public Task<bool> TryChangeTransactionAsync(string agentGroup, TransactionChange change, CancellationToken ct) =>
+        _sql.WriteAsync(s => TransactionSql.TryChange(s, agentGroup, change), ct);
+
+    /// <inheritdoc/>
+    public async Task<int> ExpireTransactionsAsync(string agentGroup, DateTimeOffset before, CancellationToken ct) =>
+        await _sql.QueryAsync(s => TransactionSql.HasExpired(s, agentGroup, before), ct)
+            ? await _sql.WriteAsync(s => TransactionSql.Expire(s, agentGroup, before), ct) : 0;
+
     private Task<T> WriteAsync<T>(string group, CoordinatorLease? lease, Func<SqlSession, T> work, CancellationToken ct) => _sql.WriteInOrderAsync(
         group,
         session =>

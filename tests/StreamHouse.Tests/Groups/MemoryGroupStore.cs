@@ -45,6 +45,10 @@ internal sealed class MemoryGroupStore : IGroupStore
         return [.. offsets.Select(_ => true)];
     }
 
+    public Task<IReadOnlyList<bool>> StageOffsetsAsync(
+        string group, IReadOnlyList<GroupOffset> offsets, OpenTransaction transaction, CancellationToken ct, CoordinatorLease? lease = null) =>
+        throw new NotSupportedException("Tests of transactions use the SQL store.");
+
     public Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, CancellationToken ct)
     {
         lock (_lock)

@@ -11,6 +11,7 @@ using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Contracts.Transactions;
 using StreamHouse.Records;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Tests.Groups;
@@ -58,6 +59,8 @@ internal sealed class MemoryBroker : IBroker, ITopicCatalog, ITopicAdmin, IParti
 
     /// <summary>The engine's own coordinator.</summary>
     public IGroupCoordinator Groups { get; }
+
+    public ITransactionCoordinator Transactions => throw new NotSupportedException();
 
     public ITopicCatalog Topics => this;
 

@@ -6,6 +6,7 @@ using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Contracts.Transactions;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Connections;
@@ -53,6 +54,8 @@ public sealed class DeleteGroupsTests
     private sealed class GroupsOnly(IGroupCoordinator groups) : IBroker
     {
         public IGroupCoordinator Groups => groups;
+
+        public ITransactionCoordinator Transactions => throw new NotSupportedException();
 
         public ITopicCatalog Topics => throw new NotSupportedException();
 

@@ -17,6 +17,7 @@ internal static class GroupCallCodec
         [nameof(HeartbeatCall)] = RunAsync<HeartbeatCall, Contracts.BrokerErrorCode>,
         [nameof(LeaveCall)] = RunAsync<LeaveCall, LeaveResult>,
         [nameof(CommitCall)] = RunAsync<CommitCall, IReadOnlyList<Contracts.BrokerErrorCode>>,
+        [nameof(StageCall)] = RunAsync<StageCall, IReadOnlyList<Contracts.BrokerErrorCode>>,
         [nameof(FetchOffsetsCall)] = RunAsync<FetchOffsetsCall, IReadOnlyList<GroupOffset>>,
         [nameof(DeleteOffsetsCall)] = RunAsync<DeleteOffsetsCall, IReadOnlyList<Contracts.BrokerErrorCode>>,
         [nameof(DescribeGroupCall)] = RunAsync<DescribeGroupCall, GroupDescription>,

@@ -45,6 +45,7 @@ internal sealed record Right(ResourceType Type, AclOperation Operation, AclOpera
 
     public static Right AlterGroupSettings { get; } = new(ResourceType.Group, AclOperation.AlterConfigs);
 
+    /// <summary>Being the producer of the transactional id.</summary>
     public static Right UseTransaction { get; } = new(ResourceType.TransactionalId, AclOperation.Write);
 
     public static Right DescribeTransaction { get; } = new(ResourceType.TransactionalId, AclOperation.Describe);
@@ -72,6 +73,7 @@ internal sealed record Right(ResourceType Type, AclOperation Operation, AclOpera
     {
         ResourceType.Topic => BrokerErrorCode.TopicNotAuthorized,
         ResourceType.Group => BrokerErrorCode.GroupNotAuthorized,
+        ResourceType.TransactionalId => BrokerErrorCode.TransactionalIdNotAuthorized,
         _ => BrokerErrorCode.ClusterNotAuthorized,
     };
 }

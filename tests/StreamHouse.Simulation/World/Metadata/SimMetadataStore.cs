@@ -22,6 +22,28 @@ internal sealed class SimMetadataStore(SimDatabase database, SimProcess process,
         string group, IReadOnlyList<GroupOffset> offsets, CancellationToken ct, CoordinatorLease? lease = null) =>
         CallAsync(nameof(CommitOffsetsAsync), s => s.CommitOffsetsAsync(group, offsets, ct, database.Mutated.Required(lease)), ct, (group, offsets));
 
+    public Task<IReadOnlyList<bool>> StageOffsetsAsync(
+        string group, IReadOnlyList<GroupOffset> offsets, OpenTransaction transaction, CancellationToken ct, CoordinatorLease? lease = null) =>
+        CallAsync(nameof(StageOffsetsAsync), s => s.StageOffsetsAsync(group, offsets, transaction, ct, database.Mutated.Required(lease)), ct);
+
+    public Task<IReadOnlyList<StagedOffset>> ListStagedOffsetsAsync(string group, CancellationToken ct) =>
+        CallAsync(nameof(ListStagedOffsetsAsync), s => s.ListStagedOffsetsAsync(group, ct), ct);
+
+    public Task<StoredTransaction?> FindTransactionAsync(string agentGroup, string transactionalId, CancellationToken ct) =>
+        CallAsync(nameof(FindTransactionAsync), s => s.FindTransactionAsync(agentGroup, transactionalId, ct), ct);
+
+    public Task<IReadOnlyList<StoredTransaction>> ListTransactionsAsync(string agentGroup, bool onlyUnfinished, CancellationToken ct) =>
+        CallAsync(nameof(ListTransactionsAsync), s => s.ListTransactionsAsync(agentGroup, onlyUnfinished, ct), ct);
+
+    public Task<bool> TryAddTransactionAsync(string agentGroup, StoredTransaction added, int idsMax, CancellationToken ct) =>
+        CallAsync(nameof(TryAddTransactionAsync), s => s.TryAddTransactionAsync(agentGroup, added, idsMax, ct), ct);
+
+    public Task<bool> TryChangeTransactionAsync(string agentGroup, TransactionChange change, CancellationToken ct) =>
+        CallAsync(nameof(TryChangeTransactionAsync), s => s.TryChangeTransactionAsync(agentGroup, change, ct), ct, change);
+
+    public Task<int> ExpireTransactionsAsync(string agentGroup, DateTimeOffset before, CancellationToken ct) =>
+        CallAsync(nameof(ExpireTransactionsAsync), s => s.ExpireTransactionsAsync(agentGroup, before, ct), ct);
+
     public Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, CancellationToken ct) =>
         CallAsync(nameof(FetchOffsetsAsync), s => s.FetchOffsetsAsync(group, ct), ct);
 
@@ -249,7 +271,7 @@ internal sealed class SimMetadataStore(SimDatabase database, SimProcess process,
         MetadataFaults faults = database.Faults;
         TimeSpan pause = faults.PausedUntil - process.Kernel.Now;
         TimeSpan there = database.Random.Duration(faults.Latency.First, faults.Latency.Last) + (pause > TimeSpan.Zero ? pause : TimeSpan.Zero);
-        if (name == nameof(CommitOffsetsAsync))
+        if (name is nameof(CommitOffsetsAsync) or nameof(StageOffsetsAsync))
         {
             // The store gives one guarantee for concurrent calls: the commits of a group take effect in call order.
             there = TimeSpan.FromTicks(Math.Max(there.Ticks, (_lastOffsetCommit - process.Kernel.Now).Ticks + 1));

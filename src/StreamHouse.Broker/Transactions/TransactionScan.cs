@@ -1,0 +1,99 @@
+using StreamHouse.Broker.Clocks;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Transactions;
+
+namespace StreamHouse.Broker.Transactions;
+
+/// <summary>
+/// Does the work that no request does: it aborts transactions that have timed out, finishes those that another process has decided, stores that idle
+/// producers are complete, and removes unused ids. Without transactions it only reads.
+/// </summary>
+internal sealed class TransactionScan(TransactionServices services, TransactionRows rows, MarkerWriter markers, TransactionShards shards)
+{
+    // Other processes can begin transactions without telling this one.
+    private const int PassesPerIdleRead = 10;
+
+    private static readonly TimeSpan ExpiryIntervalMax = TimeSpan.FromMinutes(10);
+
+    private readonly WallClockWatch _wallClock = new(services.Clock);
+    private long _expiredAt = services.Clock.GetTimestamp();
+    private long _led;
+    private int _passesUntilRead;
+    private volatile int _unfinished;
+
+    /// <summary>The open and the decided transactions that this process coordinates, as of the last pass.</summary>
+    public int Unfinished => _unfinished;
+
+    /// <summary>Runs until cancelled. A failed pass is repeated.</summary>
+    public Task RunAsync(CancellationToken ct) =>
+        services.Loops.RepeatAsync(BackgroundLoop.TransactionScan, () => services.Options.CheckInterval, RunOnceAsync, ct);
+
+    /// <summary>Runs one pass.</summary>
+    public async Task RunOnceAsync(CancellationToken ct)
+    {
+        long led = shards.Led;
+        _passesUntilRead = rows.TakeHasWritten() || led != _led ? 0 : Math.Max(0, _passesUntilRead - 1);
+        _led = led;
+        if (led == 0)
+        {
+            _unfinished = 0;
+        }
+        else if (_passesUntilRead == 0)
+        {
+            await EndUnfinishedAsync(ct);
+            _passesUntilRead = _unfinished > 0 ? 1 : PassesPerIdleRead;
+        }
+        await CompleteIdleAsync(ct);
+
+        // The leader of the first shard removes the unused ids of all shards.
+        if ((led & 1) != 0)
+        {
+            await ExpireAsync(ct);
+        }
+    }
+
+    private async Task EndUnfinishedAsync(CancellationToken ct)
+    {
+        StoredTransaction[] mine = [.. (await rows.ListAsync(onlyUnfinished: true, ct)).Where(row => shards.Coordinates(row.Id))];
+        _unfinished = mine.Length;
+        foreach (StoredTransaction listed in mine)
+        {
+            bool isDue = listed.State == TransactionState.Ongoing
+                ? listed.HasTimedOut(services.Clock.GetUtcNow())
+                : !markers.HasFinished(listed) && services.Break != EngineBreak.NeverFinishAfterTakeOver;
+            if (isDue && await rows.FindInTimeAsync(listed.Id, ct) is { } row)
+            {
+                markers.Start(row);
+            }
+        }
+    }
+
+    // The first write of a producer's next transaction completes the last one too. So only producers that pause cost this write.
+    private async Task CompleteIdleAsync(CancellationToken ct)
+    {
+        foreach (StoredTransaction written in markers.FindIdle())
+        {
+            if (await rows.FindAsync(written.Id, ct) is { } row && markers.HasFinished(row))
+            {
+                await rows.TryChangeAsync(row, row.Complete(), ct);
+            }
+            markers.Forget(written);
+        }
+    }
+
+    private async Task ExpireAsync(CancellationToken ct)
+    {
+        TimeSpan retention = services.Options.IdRetention;
+        TimeSpan since = services.Clock.GetElapsedTime(_expiredAt);
+        if ((since < retention && since < ExpiryIntervalMax) || !_wallClock.IsSteady())
+        {
+            return;
+        }
+        _expiredAt = services.Clock.GetTimestamp();
+        if (await services.Store.ExpireTransactionsAsync(services.AgentGroup, services.Clock.GetUtcNow() - retention, ct) is > 0 and var expired)
+        {
+            Log.IdsExpired(services.Logger, expired);
+        }
+    }
+}

@@ -1,0 +1,11 @@
+using Microsoft.Extensions.Logging;
+using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Diagnostics;
+
+namespace StreamHouse.Broker.Transactions;
+
+/// <summary>What the parts of the transaction coordinator share.</summary>
+internal sealed record TransactionServices(
+    IMetadataStore Store, string AgentGroup, TransactionOptions Options, TimeProvider Clock, BrokerMetrics Metrics, BackgroundLoops Loops,
+    EngineBreak Break, ILogger Logger);
