@@ -1,0 +1,32 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Transactions;
+using StreamHouse.Kafka;
+using StreamHouse.Kafka.Messages;
+using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security;
+
+namespace StreamHouse.Server.Kafka.Transactions;
+
+/// <summary>Commits or aborts a transaction.</summary>
+internal sealed class EndTxnHandler(IBroker broker) : IKafkaHandler<EndTxnRequest, EndTxnResponse>
+{
+    private const short FencedVersion = 2;
+    private const short BumpVersion = 5;
+
+    public async ValueTask<EndTxnResponse> HandleAsync(EndTxnRequest request, KafkaCall call)
+    {
+        try
+        {
+            ProducerIdentity next = await new CheckedBroker(broker, call.Caller).EndTransactionAsync(
+                request.TransactionalId, new ProducerIdentity(request.ProducerId, request.ProducerEpoch), request.Committed,
+                bumpsEpoch: call.Version >= BumpVersion, call.Client.Closed);
+            return new EndTxnResponse { ProducerId = next.Id, ProducerEpoch = next.Epoch };
+        }
+        catch (BrokerException e)
+        {
+            return Refuse(request, TransactionErrors.Of(e.Code, call.Version >= FencedVersion), e.Message);
+        }
+    }
+
+    public EndTxnResponse Refuse(EndTxnRequest request, KafkaErrorCode error, string message) => new() { ErrorCode = error };
+}

@@ -1,0 +1,86 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Contracts.Transactions;
+using StreamHouse.Kafka;
+using StreamHouse.Kafka.Messages;
+using StreamHouse.Server.Fleet;
+using StreamHouse.Server.Kafka.Dispatch;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Rights;
+
+namespace StreamHouse.Server.Kafka.Transactions;
+
+/// <summary>Adds a group's offsets to a transaction. Producers send this request to the coordinator of the group.</summary>
+internal sealed class TxnOffsetCommitHandler(IBroker broker) : IKafkaHandler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>
+{
+    private const short BeginsVersion = 5;
+
+    // This version also knows the errors for a group that does not exist.
+    private const short TopicIdVersion = 6;
+
+    public async ValueTask<TxnOffsetCommitResponse> HandleAsync(TxnOffsetCommitRequest request, KafkaCall call)
+    {
+        call.Caller.Demand(Right.UseTransaction, request.TransactionalId);
+        call.Caller.Demand(Right.UseGroup, request.GroupId);
+        bool byId = call.Version >= TopicIdVersion;
+        if (request.Topics.Any(t => (byId ? broker.Topics.Find(new TopicId(t.TopicId)) : broker.Topics.Find(t.Name)) is null))
+        {
+            await broker.ReadTopicsAsync();
+        }
+        (TopicDescription? Topic, KafkaErrorCode Error)[] topics = [.. request.Topics.Select(t => Find(t, byId, call.Caller))];
+        OffsetCommit[] commits =
+        [
+            .. request.Topics.SelectMany((t, i) => topics[i].Topic is not { } topic ? [] : t.Partitions.Select(p => new OffsetCommit(
+                new TopicPartition(topic.Id, p.PartitionIndex), p.CommittedOffset, p.CommittedLeaderEpoch, p.CommittedMetadata))),
+        ];
+        IReadOnlyList<BrokerErrorCode> outcomes = commits.Length == 0 ? [] : await CommitAsync(request, commits, call);
+        int next = 0;
+        return Answer(request, i => topics[i].Topic is null ? topics[i].Error : ErrorOf(outcomes[next++], call.Version));
+    }
+
+    public TxnOffsetCommitResponse Refuse(TxnOffsetCommitRequest request, KafkaErrorCode error, string message) => Answer(request, _ => error);
+
+    private static KafkaErrorCode ErrorOf(BrokerErrorCode outcome, short version) =>
+        outcome == BrokerErrorCode.GroupNotFound && version < TopicIdVersion
+            ? KafkaErrorCode.IllegalGeneration : TransactionErrors.Of(outcome, knowsFenced: false);
+
+    private static TxnOffsetCommitResponse Answer(TxnOffsetCommitRequest request, Func<int, KafkaErrorCode> nextOutcome) => new()
+    {
+        Topics = [.. request.Topics.Select((t, i) => new TxnOffsetCommitResponse.Topic
+        {
+            Name = t.Name,
+            TopicId = t.TopicId,
+            Partitions = [.. t.Partitions.Select(p => new TxnOffsetCommitResponse.Partition
+            {
+                PartitionIndex = p.PartitionIndex, ErrorCode = nextOutcome(i),
+            })],
+        })],
+    };
+
+    private static MemberIdentity? MemberOf(TxnOffsetCommitRequest request) =>
+        request.GenerationIdOrMemberEpoch < 0 && request.MemberId.Length == 0 && request.GroupInstanceId is null
+            ? null : new MemberIdentity(request.MemberId, request.GenerationIdOrMemberEpoch, request.GroupInstanceId);
+
+    private (TopicDescription? Topic, KafkaErrorCode Error) Find(TxnOffsetCommitRequest.Topic asked, bool byId, Caller caller) =>
+        !byId ? broker.Find(asked.Name, caller, Right.Consume)
+        : broker.Topics.Find(new TopicId(asked.TopicId)) is { } topic ? broker.Find(topic.Name, caller, Right.Consume)
+        : (null, KafkaErrorCode.UnknownTopicId);
+
+    private async Task<IReadOnlyList<BrokerErrorCode>> CommitAsync(TxnOffsetCommitRequest request, OffsetCommit[] offsets, KafkaCall call)
+    {
+        TransactionalCommit commit = new(
+            request.TransactionalId, new ProducerIdentity(request.ProducerId, request.ProducerEpoch), request.GroupId, MemberOf(request), offsets)
+        {
+            Begins = call.Version >= BeginsVersion,
+        };
+        try
+        {
+            return await new CheckedBroker(broker, call.Caller).CommitOffsetsAsync(commit, call.Client.Closed);
+        }
+        catch (BrokerException e)
+        {
+            return Array.ConvertAll(offsets, _ => e.Code);
+        }
+    }
+}
