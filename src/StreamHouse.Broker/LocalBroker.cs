@@ -16,6 +16,7 @@ using StreamHouse.Broker.Remote;
 using StreamHouse.Broker.Requests;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
+using StreamHouse.Broker.Transactions;
 using StreamHouse.Broker.Uploads;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
@@ -24,6 +25,7 @@ using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Contracts.Transactions;
 
 namespace StreamHouse.Broker;
 
@@ -90,7 +92,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         ProducerExpiry producers = new(ports.Clock);
         PartitionServices services = new(
             ports.Clock, _nodeLog, new SlabArena(buffers), _memory, new AppendAdmission(_nodeLog, _memory, _storage, timeouts, Uploads.Flush),
-            timeouts, intake, ports.Metrics, new StoredProducers(ports.Metadata, segments, _damagedObjects), producers, () => TransactionCheck,
+            timeouts, intake, ports.Metrics, new StoredProducers(ports.Metadata, segments, _damagedObjects), producers, () => Coordinator!,
             () => _member is not { IsSure: false } && _sole is not { IsSure: false }, shared is null ? null : barrier, options.Break,
             ports.Loggers.CreateLogger<PartitionWriter>());
         _led = new LedPartitions(services, (partition, bytes) => Uploads.Of(partition).NoteReady(partition, bytes), Uploads.Objects.Commit);
@@ -184,6 +186,12 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             markers);
         Partitions = _forwarder is null || followed is null || followerReads is null ? _requests : new RemotePartitions(
             start.ClusterId, shared?.AgentGroup, ports, _catalog, _forwarder, followed, followerReads, linearizable, offsets, _epochs, marks, markers);
+        TransactionServices transactions = new(
+            ports.Metadata, shared?.AgentGroup ?? "", options.Transactions, ports.Clock, ports.Metrics, _loops, options.Break,
+            ports.Loggers.CreateLogger<TransactionCoordinator>());
+        Coordinator = new TransactionCoordinator(
+            transactions, new TransactionShards(Groups, _led.Find, cluster, servesAll: _forwarder is not null), Groups, _catalog.Find,
+            Partitions.WriteMarkerAsync, Partitions.NewProducerIdAsync);
         Peer = new PeerRequests(_requests.AppendForPeer, _led, slices, ports.Clock, options.Break);
         Cluster = new LocalCluster(cluster, _member, admin, _settings);
         HealthMonitor health = new(
@@ -213,6 +221,9 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
 
     /// <inheritdoc/>
     public IGroupCoordinator Groups { get; }
+
+    /// <inheritdoc/>
+    public ITransactionCoordinator Transactions => Coordinator;
 
     /// <inheritdoc/>
     public ICluster Cluster { get; }
@@ -307,6 +318,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
                 shared is null ? null : broker._leadership, broker._loops);
         }
         (broker.Groups as GroupCoordinator)?.Start();
+        broker.Coordinator.Start();
         return broker;
     }
 
@@ -340,6 +352,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         }
         _requests.Stop();
         StopSteps steps = new(_ports.Loggers.CreateLogger<LocalBroker>());
+        await steps.RunAsync("transactions", async () => await Coordinator.DisposeAsync());
         await steps.RunAsync("consumer groups", async () => await ((IAsyncDisposable)Groups).DisposeAsync());
         await steps.RunAsync("changes of topics", () => DoAsync(_topics.Dispose));
         if (Merger is { } merger)
@@ -396,8 +409,8 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         Buffers.DropIdle();
     }
 
-    /// <summary>Tells partitions whether a transaction is open.</summary>
-    internal ITransactionCheck TransactionCheck { get; set; } = null!;
+    /// <summary>Coordinates transactions, and tells partitions whether one is open.</summary>
+    internal TransactionCoordinator Coordinator { get; }
 
     /// <summary>The uploads of this process.</summary>
     internal Uploaders Uploads { get; }

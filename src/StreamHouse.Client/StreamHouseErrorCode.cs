@@ -152,6 +152,21 @@ public enum StreamHouseErrorCode
     /// <summary>The producer's previous transaction is still being finished. Retry.</summary>
     ConcurrentTransactions = 48,
 
+    /// <summary>A newer producer has the same transactional id.</summary>
+    ProducerFenced = 49,
+
+    /// <summary>The transactional id is unknown, or has another producer id.</summary>
+    UnknownProducer = 50,
+
+    /// <summary>The transaction timeout is out of the server's range.</summary>
+    InvalidTransactionTimeout = 51,
+
+    /// <summary>The user lacks a right on the transactional id.</summary>
+    TransactionalIdNotAuthorized = 52,
+
+    /// <summary>The transaction has too many partitions or offsets, or there are too many transactional ids.</summary>
+    TransactionLimitReached = 53,
+
     /// <summary>The server is unreachable, or the connection broke. The outcome of a request in flight is unknown.</summary>
     Unavailable = 100,
 

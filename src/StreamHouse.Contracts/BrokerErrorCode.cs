@@ -151,6 +151,21 @@ public enum BrokerErrorCode
 
     /// <summary>The producer's previous transaction is still being finished. Retry. Kafka's 51.</summary>
     ConcurrentTransactions,
+
+    /// <summary>A newer producer has the same transactional id. Kafka's 90.</summary>
+    ProducerFenced,
+
+    /// <summary>The transactional id is unknown, or has another producer id. Kafka's 49.</summary>
+    UnknownProducer,
+
+    /// <summary>The transaction timeout is out of the server's range. Kafka's 50.</summary>
+    InvalidTransactionTimeout,
+
+    /// <summary>The user lacks a right on the transactional id. Kafka's 53.</summary>
+    TransactionalIdNotAuthorized,
+
+    /// <summary>The transaction has too many partitions or offsets, or there are too many transactional ids. Kafka's 44.</summary>
+    TransactionLimitReached,
 }
 
 /// <summary>Properties of error codes that are the same for every front end.</summary>
@@ -173,6 +188,8 @@ public static class BrokerErrorCodes
             or BrokerErrorCode.MemberIdRequired or BrokerErrorCode.GroupFull or BrokerErrorCode.FencedInstance
             or BrokerErrorCode.GroupSubscribedToTopic or BrokerErrorCode.InvalidTimestamp or BrokerErrorCode.Unauthenticated
             or BrokerErrorCode.TopicNotAuthorized or BrokerErrorCode.GroupNotAuthorized or BrokerErrorCode.ClusterNotAuthorized
+            or BrokerErrorCode.ProducerFenced or BrokerErrorCode.UnknownProducer or BrokerErrorCode.InvalidTransactionTimeout
+            or BrokerErrorCode.TransactionalIdNotAuthorized or BrokerErrorCode.TransactionLimitReached
             or BrokerErrorCode.UnknownUser or BrokerErrorCode.UserAlreadyExists or BrokerErrorCode.InvalidTransactionState => false,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),
     };

@@ -64,6 +64,18 @@ public enum ApiKey : short
     /// <summary>Finds the end offset of a leader epoch. Clients use it to detect truncation.</summary>
     OffsetForLeaderEpoch = 23,
 
+    /// <summary>Adds partitions to a transaction, and begins it if none is open. Only brokers send later versions.</summary>
+    AddPartitionsToTxn = 24,
+
+    /// <summary>Announces that a transaction will commit offsets of a group, and begins it if none is open.</summary>
+    AddOffsetsToTxn = 25,
+
+    /// <summary>Commits or aborts a transaction. From version 5 the producer gets a new epoch each time.</summary>
+    EndTxn = 26,
+
+    /// <summary>Adds offsets of a group to a transaction. From version 5 it begins the transaction if none is open. Topics have ids from version 6.</summary>
+    TxnOffsetCommit = 28,
+
     /// <summary>Lists access control lists (ACLs).</summary>
     DescribeAcls = 29,
 

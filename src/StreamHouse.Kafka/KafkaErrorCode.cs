@@ -350,4 +350,7 @@ public enum KafkaErrorCode : short
 
     /// <summary>The endpoint type is not supported.</summary>
     UnsupportedEndpointType = 115,
+
+    /// <summary>The regular expression is not valid.</summary>
+    InvalidRegularExpression = 128,
 }

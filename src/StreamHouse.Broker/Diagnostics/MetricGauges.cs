@@ -23,6 +23,7 @@ internal static class MetricGauges
         BrokerGauge.Maintainer => ("streamhouse.maintainer", null, "1 if this server prunes, collects and stores milestones, else 0."),
         BrokerGauge.CollectorHalted => (
             "streamhouse.collector.halted", null, "1 while garbage collection is paused and needs an operator (see the log), else 0."),
+        BrokerGauge.UnfinishedTransactions => ("streamhouse.transactions.unfinished", null, "Transactions that are open or not yet complete."),
         BrokerGauge.GroupMembers => ("streamhouse.group.members", null, "Members of all consumer groups."),
         _ => throw new ArgumentOutOfRangeException(nameof(gauge), gauge, "Not a gauge."),
     };

@@ -16,6 +16,7 @@ internal static class MetricTags
     private static readonly EnumTags<MetadataOperation> MetadataOperations = new("operation");
     private static readonly EnumTags<BackgroundLoop> Loops = new("loop");
     private static readonly EnumTags<GroupState> GroupStates = new("state");
+    private static readonly EnumTags<TransactionOutcome> TransactionOutcomes = new("outcome");
 
     /// <summary>The states of groups with members.</summary>
     public static GroupState[] LiveGroups { get; } =
@@ -40,4 +41,6 @@ internal static class MetricTags
     public static KeyValuePair<string, object?> Of(BackgroundLoop value) => Loops[value];
 
     public static KeyValuePair<string, object?> Of(GroupState value) => GroupStates[value];
+
+    public static KeyValuePair<string, object?> Of(TransactionOutcome value) => TransactionOutcomes[value];
 }

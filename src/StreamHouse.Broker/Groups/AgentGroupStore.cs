@@ -22,7 +22,7 @@ internal sealed class AgentGroupStore(IGroupStore store, string agentGroup) : IG
         store.CommitOffsetsAsync(_prefix + group, offsets, ct, lease);
 
     public Task<IReadOnlyList<bool>> StageOffsetsAsync(
-        string group, IReadOnlyList<GroupOffset> offsets, OpenTransaction transaction, CancellationToken ct, CoordinatorLease? lease = null) =>
+        string group, IReadOnlyList<GroupOffset> offsets, StagingTransaction transaction, CancellationToken ct, CoordinatorLease? lease = null) =>
         store.StageOffsetsAsync(_prefix + group, offsets, transaction, ct, lease);
 
     public Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, CancellationToken ct) => store.FetchOffsetsAsync(_prefix + group, ct);

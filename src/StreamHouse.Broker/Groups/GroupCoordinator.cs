@@ -170,7 +170,7 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<BrokerErrorCode>> StageOffsetsAsync(
-        string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, OpenTransaction transaction, CancellationToken ct)
+        string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, StagingTransaction transaction, CancellationToken ct)
     {
         IReadOnlyList<BrokerErrorCode> outcomes = await CommitAsync(group, member, offsets, transaction);
         _metrics.OffsetsCommitted(outcomes);
@@ -269,7 +269,7 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
     private static BrokerException Refused(BrokerErrorCode error) => new(error, GroupErrors.MessageOf(error));
 
     private Task<IReadOnlyList<BrokerErrorCode>> CommitAsync(
-        string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, OpenTransaction? transaction)
+        string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, StagingTransaction? transaction)
     {
         if (!GroupName.IsValidForOffsets(group))
         {

@@ -24,7 +24,7 @@ internal sealed class GroupOffsets(
     }
 
     /// <summary>Accepts the offsets before it returns. They are durable when the task completes. A transaction only stages them.</summary>
-    public Task<IReadOnlyList<BrokerErrorCode>> CommitAsync(string group, IReadOnlyList<OffsetCommit> commits, OpenTransaction? transaction)
+    public Task<IReadOnlyList<BrokerErrorCode>> CommitAsync(string group, IReadOnlyList<OffsetCommit> commits, StagingTransaction? transaction)
     {
         DateTimeOffset now = clock.GetUtcNow();
         BrokerErrorCode[] outcomes = new BrokerErrorCode[commits.Count];
@@ -116,7 +116,7 @@ internal sealed class GroupOffsets(
     }
 
     private async Task<IReadOnlyList<BrokerErrorCode>> StoreAsync(
-        string group, BrokerErrorCode[] outcomes, List<GroupOffset> valid, OpenTransaction? transaction)
+        string group, BrokerErrorCode[] outcomes, List<GroupOffset> valid, StagingTransaction? transaction)
     {
         try
         {

@@ -167,7 +167,7 @@ internal sealed class GroupShards : IGroupCoordinator, IAsyncDisposable
 
     /// <inheritdoc/>
     public Task<IReadOnlyList<BrokerErrorCode>> StageOffsetsAsync(
-        string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, OpenTransaction transaction, CancellationToken ct) => RunAsync(
+        string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, StagingTransaction transaction, CancellationToken ct) => RunAsync(
         group, coordinator => coordinator.StageOffsetsAsync(group, member, offsets, transaction, ct), error => GroupOffsets.All(offsets.Count, error));
 
     /// <inheritdoc/>

@@ -13,7 +13,7 @@ namespace StreamHouse.Broker.Groups;
 internal sealed class GroupStore(IGroupStore store, CoordinatorLease? lease)
 {
     public Task<IReadOnlyList<bool>> CommitOffsetsAsync(
-        string group, IReadOnlyList<GroupOffset> offsets, OpenTransaction? transaction, CancellationToken ct) =>
+        string group, IReadOnlyList<GroupOffset> offsets, StagingTransaction? transaction, CancellationToken ct) =>
         transaction is { } open ? store.StageOffsetsAsync(group, offsets, open, ct, lease) : store.CommitOffsetsAsync(group, offsets, ct, lease);
 
     public Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, CancellationToken ct) => store.FetchOffsetsAsync(group, ct);

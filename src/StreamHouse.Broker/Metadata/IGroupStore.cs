@@ -25,7 +25,7 @@ public interface IGroupStore
     /// <see cref="BrokerErrorCode.InvalidTransactionState"/> if the transaction has ended, or <see cref="BrokerErrorCode.TransactionLimitReached"/>.
     /// </exception>
     Task<IReadOnlyList<bool>> StageOffsetsAsync(
-        string group, IReadOnlyList<GroupOffset> offsets, OpenTransaction transaction, CancellationToken ct, CoordinatorLease? lease = null);
+        string group, IReadOnlyList<GroupOffset> offsets, StagingTransaction transaction, CancellationToken ct, CoordinatorLease? lease = null);
 
     /// <summary>All offsets that a group has committed on live topics.</summary>
     Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, CancellationToken ct);

@@ -50,7 +50,7 @@ public sealed record CommitCall(string Group, MemberIdentity? Member, IReadOnlyL
 }
 
 /// <summary>See <see cref="IGroupCoordinator.StageOffsetsAsync"/>.</summary>
-public sealed record StageCall(string Group, MemberIdentity? Member, IReadOnlyList<OffsetCommit> Offsets, OpenTransaction Transaction)
+public sealed record StageCall(string Group, MemberIdentity? Member, IReadOnlyList<OffsetCommit> Offsets, StagingTransaction Transaction)
     : GroupCall<IReadOnlyList<BrokerErrorCode>>
 {
     /// <inheritdoc/>

@@ -35,7 +35,7 @@ internal sealed class RemoteGroups(GroupShards shards, Forwarder forwarder) : IG
         group, new CommitCall(group, member, [.. offsets]), e => GroupOffsets.All(offsets.Count, e.Code), ct);
 
     public Task<IReadOnlyList<BrokerErrorCode>> StageOffsetsAsync(
-        string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, OpenTransaction transaction, CancellationToken ct) =>
+        string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, StagingTransaction transaction, CancellationToken ct) =>
         AskInOrderAsync(group, new StageCall(group, member, [.. offsets], transaction), e => GroupOffsets.All(offsets.Count, e.Code), ct);
 
     public Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, IReadOnlyCollection<TopicPartition>? partitions, CancellationToken ct) =>

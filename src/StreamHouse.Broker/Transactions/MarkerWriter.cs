@@ -143,34 +143,26 @@ internal sealed class MarkerWriter(TransactionServices services, Func<TopicParti
     private async Task<Exception?> AttemptAsync(TransactionMarker marker, HashSet<TopicPartition> missing)
     {
         Exception? failure = null;
-        bool mayBeDeleted = false;
-        foreach ((TopicPartition partition, Task<Exception?> written) in missing.Select(p => (p, TryAsync(ct => write(p, marker, ct)))).ToList())
+        foreach ((TopicPartition partition, Task<Exception?> written) in missing.Select(p => (p, TryWriteAsync(p, marker))).ToList())
         {
-            if (await written is { } error)
+            // A deleted topic needs no marker.
+            if (await written is { } error and not BrokerException { Code: BrokerErrorCode.UnknownTopic })
             {
                 failure = error;
-                mayBeDeleted |= error is BrokerException { Code: BrokerErrorCode.UnknownTopic or BrokerErrorCode.UnknownPartition };
             }
             else
             {
                 missing.Remove(partition);
             }
         }
-        return (mayBeDeleted ? await TryAsync(ct => RemoveDeletedAsync(missing, ct)) : null) ?? failure;
+        return failure;
     }
 
-    // Only the metadata can tell that a topic is gone. This process may not have heard of a new topic yet.
-    private async Task RemoveDeletedAsync(HashSet<TopicPartition> missing, CancellationToken ct)
-    {
-        HashSet<TopicId> live = [.. (await services.Store.ListTopicsAsync(ct)).Select(topic => topic.Id)];
-        missing.RemoveWhere(partition => !live.Contains(partition.Topic));
-    }
-
-    private async Task<Exception?> TryAsync(Func<CancellationToken, Task> work)
+    private async Task<Exception?> TryWriteAsync(TopicPartition partition, TransactionMarker marker)
     {
         try
         {
-            await work(_stop.Token);
+            await write(partition, marker, _stop.Token);
             return null;
         }
         catch (Exception e)

@@ -104,7 +104,7 @@ internal sealed class TransactionCoordinator : ITransactionCoordinator, ITransac
             ? await AddAsync(commit.TransactionalId, commit.Producer, [], ct)
             : (await _requests.FindOpenAsync(commit.TransactionalId, commit.Producer, ct)).Number;
         IReadOnlyList<BrokerErrorCode> outcomes = await _groups.StageOffsetsAsync(
-            commit.Group, commit.Member, commit.Offsets, new OpenTransaction(commit.Producer.Id, number, _services.Options.PartitionsMax), ct);
+            commit.Group, commit.Member, commit.Offsets, new StagingTransaction(commit.Producer.Id, number, _services.Options.PartitionsMax), ct);
         if (outcomes.Contains(BrokerErrorCode.InvalidTransactionState))
         {
             // The transaction has ended meanwhile. The producer must learn if it was fenced.
@@ -134,7 +134,9 @@ internal sealed class TransactionCoordinator : ITransactionCoordinator, ITransac
         HashSet<TopicPartition> unstable = [];
         foreach (IGrouping<string, StagedOffset> held in staged.Where(s => wanted?.Contains(s.Partition) != false).GroupBy(s => s.TransactionalId))
         {
-            if (await _rows.FindAsync(held.Key, ct) is { } row && !_markers.HasFinished(row) && (row.IsDecided || row.State == TransactionState.Ongoing))
+            // Only the process that has written the markers knows so before the row is complete. Writing them again is faster than waiting.
+            if (await _rows.FindAsync(held.Key, ct) is { } row
+                && (row.State == TransactionState.Ongoing || (row.IsDecided && (unstable.Count > 0 || !await _markers.TryFinishAsync(row, ct)))))
             {
                 unstable.UnionWith(held.Select(s => s.Partition));
             }

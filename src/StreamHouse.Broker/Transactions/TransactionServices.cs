@@ -7,5 +7,5 @@ namespace StreamHouse.Broker.Transactions;
 
 /// <summary>What the parts of the transaction coordinator share.</summary>
 internal sealed record TransactionServices(
-    IMetadataStore Store, string AgentGroup, TransactionOptions Options, TimeProvider Clock, BrokerMetrics Metrics, BackgroundLoops Loops,
+    ITransactionStore Store, string AgentGroup, TransactionOptions Options, TimeProvider Clock, BrokerMetrics Metrics, BackgroundLoops Loops,
     EngineBreak Break, ILogger Logger);

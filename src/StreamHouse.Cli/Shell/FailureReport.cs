@@ -33,7 +33,7 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
         StreamHouseErrorCode.UnknownTopic or StreamHouseErrorCode.UnknownPartition or StreamHouseErrorCode.OffsetOutOfRange
             or StreamHouseErrorCode.GroupNotFound or StreamHouseErrorCode.UnknownUser => Shell.ExitCode.NotFound,
         StreamHouseErrorCode.Unauthenticated or StreamHouseErrorCode.TopicNotAuthorized or StreamHouseErrorCode.GroupNotAuthorized
-            or StreamHouseErrorCode.ClusterNotAuthorized => Shell.ExitCode.NotAllowed,
+            or StreamHouseErrorCode.ClusterNotAuthorized or StreamHouseErrorCode.TransactionalIdNotAuthorized => Shell.ExitCode.NotAllowed,
         StreamHouseErrorCode.Unavailable or StreamHouseErrorCode.ShuttingDown => Shell.ExitCode.Unreachable,
         StreamHouseErrorCode.CorruptBatch or StreamHouseErrorCode.DataDamaged => Shell.ExitCode.Damaged,
         StreamHouseErrorCode.TopicAlreadyExists or StreamHouseErrorCode.UserAlreadyExists => Shell.ExitCode.AlreadyExists,

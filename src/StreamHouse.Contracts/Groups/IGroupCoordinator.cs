@@ -61,7 +61,7 @@ public interface IGroupCoordinator
     /// Front ends call <see cref="Transactions.ITransactionCoordinator.CommitOffsetsAsync"/> instead.
     /// </summary>
     Task<IReadOnlyList<BrokerErrorCode>> StageOffsetsAsync(
-        string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, OpenTransaction transaction, CancellationToken ct);
+        string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, StagingTransaction transaction, CancellationToken ct);
 
     /// <summary>Returns committed offsets of live topics, including every commit accepted before the call. An unknown group has none.</summary>
     /// <param name="group">The group id.</param>

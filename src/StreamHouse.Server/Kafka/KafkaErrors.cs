@@ -54,6 +54,12 @@ internal static class KafkaErrors
         BrokerErrorCode.UserAlreadyExists => KafkaErrorCode.DuplicateResource,
         BrokerErrorCode.InvalidTransactionState => KafkaErrorCode.InvalidTxnState,
         BrokerErrorCode.ConcurrentTransactions => KafkaErrorCode.ConcurrentTransactions,
+        // Only the coordinator's responses have a code of their own for it. See TransactionErrors.
+        BrokerErrorCode.ProducerFenced => KafkaErrorCode.InvalidProducerEpoch,
+        BrokerErrorCode.UnknownProducer => KafkaErrorCode.InvalidProducerIdMapping,
+        BrokerErrorCode.InvalidTransactionTimeout => KafkaErrorCode.InvalidTransactionTimeout,
+        BrokerErrorCode.TransactionalIdNotAuthorized => KafkaErrorCode.TransactionalIdAuthorizationFailed,
+        BrokerErrorCode.TransactionLimitReached => KafkaErrorCode.PolicyViolation,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),
     };
 

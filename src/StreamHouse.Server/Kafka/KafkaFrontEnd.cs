@@ -44,9 +44,9 @@ internal static class KafkaFrontEnd
         handlers.Add(new MetadataHandler(broker, options, directory));
         handlers.Add(new ListOffsetsHandler(broker));
         handlers.Add(new OffsetForLeaderEpochHandler(broker));
-        TransactionRefusal transactions = new(clock, log);
-        handlers.Add(new InitProducerIdHandler(broker, transactions));
-        AddGroups(handlers, broker, clock, directory, transactions);
+        handlers.Add(new InitProducerIdHandler(broker));
+        AddGroups(handlers, broker, clock, directory);
+        AddTransactions(handlers, broker, clock, directory);
         AddAdministration(handlers, broker, clock, options, directory);
         AddOperatorTools(handlers, broker, clock, options);
         AddSecurity(handlers);
@@ -59,10 +59,9 @@ internal static class KafkaFrontEnd
         return new KafkaListener(endpoints, services, access, loops);
     }
 
-    private static void AddGroups(
-        KafkaHandlers handlers, IBroker broker, TimeProvider clock, BrokerDirectory directory, TransactionRefusal transactions)
+    private static void AddGroups(KafkaHandlers handlers, IBroker broker, TimeProvider clock, BrokerDirectory directory)
     {
-        handlers.Add(new FindCoordinatorHandler(broker.Groups, directory, transactions));
+        handlers.Add(new FindCoordinatorHandler(broker, directory));
         handlers.Add(new JoinGroupHandler(broker.Groups));
         handlers.Add(new SyncGroupHandler(broker.Groups));
         handlers.Add(new HeartbeatHandler(broker.Groups));
@@ -73,6 +72,16 @@ internal static class KafkaFrontEnd
         handlers.Add(new DescribeGroupsHandler(broker.Groups));
         handlers.Add(new ListGroupsHandler(broker, directory));
         handlers.Add(new DeleteGroupsHandler(broker, clock));
+    }
+
+    private static void AddTransactions(KafkaHandlers handlers, IBroker broker, TimeProvider clock, BrokerDirectory directory)
+    {
+        handlers.Add(new AddPartitionsToTxnHandler(broker));
+        handlers.Add(new AddOffsetsToTxnHandler(broker));
+        handlers.Add(new TxnOffsetCommitHandler(broker));
+        handlers.Add(new EndTxnHandler(broker));
+        handlers.Add(new ListTransactionsHandler(broker, directory, clock));
+        handlers.Add(new DescribeTransactionsHandler(broker));
     }
 
     private static void AddAdministration(
@@ -97,8 +106,6 @@ internal static class KafkaFrontEnd
         handlers.Add(new ElectLeadersHandler(broker));
         handlers.Add(new DescribeQuorumHandler(options, clock));
         handlers.Add(new DescribeProducersHandler(broker));
-        handlers.Add(new ListTransactionsHandler());
-        handlers.Add(new DescribeTransactionsHandler());
     }
 
     private static void AddSecurity(KafkaHandlers handlers)

@@ -27,8 +27,4 @@ internal static partial class Log
     [LoggerMessage(7, LogLevel.Warning, "Closed the connection from {client}, because it sent a request of {bytes} bytes. The limit is {bytesMax}. "
         + "Make the client's batches smaller (max.request.size, message.max.bytes), or raise Kafka:RequestBytesMax")]
     public static partial void RequestTooLarge(this ILogger logger, KafkaClient client, int bytes, int bytesMax);
-
-    [LoggerMessage(8, LogLevel.Warning, "Refused transactions to the producer {clientId} from {client}, because the server does not support them yet. "
-        + "Remove transactional.id from its settings")]
-    public static partial void TransactionsRefused(this ILogger logger, KafkaClient client, string? clientId);
 }

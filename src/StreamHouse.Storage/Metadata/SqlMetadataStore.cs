@@ -404,7 +404,7 @@ public sealed class SqlMetadataStore : IMetadataStore, IAccessStore, IAsyncDispo
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<bool>> StageOffsetsAsync(
-        string group, IReadOnlyList<GroupOffset> offsets, OpenTransaction transaction, CancellationToken ct, CoordinatorLease? lease = null) =>
+        string group, IReadOnlyList<GroupOffset> offsets, StagingTransaction transaction, CancellationToken ct, CoordinatorLease? lease = null) =>
         await WriteAsync(group, lease, s => StagedOffsetSql.Stage(s, group, offsets, transaction), ct);
 
     /// <inheritdoc/>

@@ -11,7 +11,7 @@ namespace StreamHouse.Storage.Metadata;
 /// </summary>
 internal static class StagedOffsetSql
 {
-    public static bool[] Stage(SqlSession session, string group, IReadOnlyList<GroupOffset> offsets, OpenTransaction transaction)
+    public static bool[] Stage(SqlSession session, string group, IReadOnlyList<GroupOffset> offsets, StagingTransaction transaction)
     {
         // The lock makes the end of the transaction wait. Otherwise these offsets could arrive after it, and become part of the next one.
         if (!session.LockShared(

@@ -46,7 +46,7 @@ internal sealed class MemoryGroupStore : IGroupStore
     }
 
     public Task<IReadOnlyList<bool>> StageOffsetsAsync(
-        string group, IReadOnlyList<GroupOffset> offsets, OpenTransaction transaction, CancellationToken ct, CoordinatorLease? lease = null) =>
+        string group, IReadOnlyList<GroupOffset> offsets, StagingTransaction transaction, CancellationToken ct, CoordinatorLease? lease = null) =>
         throw new NotSupportedException("Tests of transactions use the SQL store.");
 
     public Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, CancellationToken ct)

@@ -41,6 +41,11 @@ public sealed class PostgresSharedObjectTests : SharedObjectContract
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
 
+public sealed class PostgresTransactionTests : TransactionStoreContract
+{
+    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
+}
+
 public sealed class PostgresManifestTests : ManifestStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);

@@ -139,6 +139,11 @@ public sealed class SqliteMemoryMergeTests : MergeStoreContract
     protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
 }
 
+public sealed class SqliteMemoryTransactionTests : TransactionStoreContract
+{
+    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
+}
+
 public sealed class SqliteMemorySharedObjectTests : SharedObjectContract
 {
     protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);

@@ -25,11 +25,14 @@ internal static class BrokerErrors
             or BrokerErrorCode.IllegalGeneration or BrokerErrorCode.InconsistentGroupProtocol or BrokerErrorCode.RebalanceInProgress
             or BrokerErrorCode.GroupNotEmpty or BrokerErrorCode.MemberIdRequired or BrokerErrorCode.FencedInstance
             or BrokerErrorCode.GroupSubscribedToTopic or BrokerErrorCode.InvalidTransactionState => StatusCode.FailedPrecondition,
+        BrokerErrorCode.ProducerFenced or BrokerErrorCode.UnknownProducer => StatusCode.FailedPrecondition,
+        BrokerErrorCode.InvalidTransactionTimeout => StatusCode.InvalidArgument,
+        BrokerErrorCode.TransactionLimitReached => StatusCode.ResourceExhausted,
         BrokerErrorCode.ConcurrentTransactions => StatusCode.Unavailable,
         BrokerErrorCode.TopicAlreadyExists or BrokerErrorCode.UserAlreadyExists => StatusCode.AlreadyExists,
         BrokerErrorCode.Unauthenticated => StatusCode.Unauthenticated,
         BrokerErrorCode.TopicNotAuthorized or BrokerErrorCode.GroupNotAuthorized
-            or BrokerErrorCode.ClusterNotAuthorized => StatusCode.PermissionDenied,
+            or BrokerErrorCode.ClusterNotAuthorized or BrokerErrorCode.TransactionalIdNotAuthorized => StatusCode.PermissionDenied,
         BrokerErrorCode.InvalidTopic or BrokerErrorCode.InvalidPartitions or BrokerErrorCode.InvalidConfig or BrokerErrorCode.InvalidRequest
             or BrokerErrorCode.CorruptBatch or BrokerErrorCode.InvalidRecord or BrokerErrorCode.InvalidTimestamp or BrokerErrorCode.BatchTooLarge
             or BrokerErrorCode.UnsupportedCompression or BrokerErrorCode.OffsetMetadataTooLarge or BrokerErrorCode.InvalidGroupId

@@ -13,7 +13,7 @@ internal static class HttpStatus
             or BrokerErrorCode.UnknownMember or BrokerErrorCode.UnknownUser => StatusCodes.Status404NotFound,
         BrokerErrorCode.Unauthenticated => StatusCodes.Status401Unauthorized,
         BrokerErrorCode.TopicNotAuthorized or BrokerErrorCode.GroupNotAuthorized
-            or BrokerErrorCode.ClusterNotAuthorized => StatusCodes.Status403Forbidden,
+            or BrokerErrorCode.ClusterNotAuthorized or BrokerErrorCode.TransactionalIdNotAuthorized => StatusCodes.Status403Forbidden,
         BrokerErrorCode.NotLeader => StatusCodes.Status421MisdirectedRequest,
         BrokerErrorCode.TopicAlreadyExists or BrokerErrorCode.FencedLeaderEpoch or BrokerErrorCode.UnknownLeaderEpoch
             or BrokerErrorCode.OutOfOrderSequence or BrokerErrorCode.InvalidProducerEpoch
@@ -21,6 +21,8 @@ internal static class HttpStatus
             or BrokerErrorCode.GroupNotEmpty or BrokerErrorCode.MemberIdRequired or BrokerErrorCode.FencedInstance or BrokerErrorCode.GroupFull
             or BrokerErrorCode.GroupSubscribedToTopic or BrokerErrorCode.UserAlreadyExists
             or BrokerErrorCode.InvalidTransactionState => StatusCodes.Status409Conflict,
+        BrokerErrorCode.ProducerFenced or BrokerErrorCode.UnknownProducer or BrokerErrorCode.TransactionLimitReached => StatusCodes.Status409Conflict,
+        BrokerErrorCode.InvalidTransactionTimeout => StatusCodes.Status400BadRequest,
         BrokerErrorCode.ConcurrentTransactions => StatusCodes.Status503ServiceUnavailable,
         BrokerErrorCode.InvalidTopic or BrokerErrorCode.InvalidPartitions or BrokerErrorCode.InvalidConfig or BrokerErrorCode.InvalidRequest
             or BrokerErrorCode.CorruptBatch or BrokerErrorCode.InvalidRecord or BrokerErrorCode.InvalidTimestamp

@@ -1,16 +1,16 @@
-using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Dispatch;
 using StreamHouse.Server.Kafka.Metadata;
-using StreamHouse.Server.Kafka.Transactions;
 using StreamHouse.Server.Security;
 using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Groups;
 
-/// <summary>Returns the coordinators of groups: one group up to version 3, several from version 4.</summary>
-internal sealed class FindCoordinatorHandler(IGroupCoordinator groups, BrokerDirectory directory, TransactionRefusal transactions)
+/// <summary>Returns the coordinators of groups or transactional ids: one key up to version 3, several from version 4.</summary>
+internal sealed class FindCoordinatorHandler(IBroker broker, BrokerDirectory directory)
     : IKafkaHandler<FindCoordinatorRequest, FindCoordinatorResponse>
 {
     private const sbyte Group = 0;
@@ -21,18 +21,19 @@ internal sealed class FindCoordinatorHandler(IGroupCoordinator groups, BrokerDir
     {
         if (request.KeyType is not (Group or Transaction))
         {
-            return Refuse(request, KafkaErrorCode.InvalidRequest, $"Key type {request.KeyType} is not supported. Use 0 for consumer groups.");
+            return Refuse(request, KafkaErrorCode.InvalidRequest, $"Key type {request.KeyType} is not supported. Use 0 (group) or 1 (transaction).");
         }
 
         // Clients send this request after a coordinator has refused them. An old view would send them back to it.
         BrokerList brokers = await directory.ListAsync(call.Client, isFresh: true);
-        FindCoordinatorResponse.Coordinator Find(string key) =>
-            request.KeyType == Group ? FindForGroup(brokers, key, call.Caller) : FindForTransaction(key, call);
+        FindCoordinatorResponse.Coordinator Of(string key) => request.KeyType == Group
+            ? Find(brokers, key, broker.Groups.ShardOf(key), call.Caller, Right.DescribeGroup)
+            : Find(brokers, key, broker.Transactions.ShardOf(key), call.Caller, Right.DescribeTransaction);
         if (call.Version >= SeveralVersion)
         {
-            return new FindCoordinatorResponse { Coordinators = [.. request.CoordinatorKeys.Select(Find)] };
+            return new FindCoordinatorResponse { Coordinators = [.. request.CoordinatorKeys.Select(Of)] };
         }
-        FindCoordinatorResponse.Coordinator only = Find(request.Key);
+        FindCoordinatorResponse.Coordinator only = Of(request.Key);
         return new FindCoordinatorResponse
         {
             ErrorCode = only.ErrorCode,
@@ -55,13 +56,8 @@ internal sealed class FindCoordinatorHandler(IGroupCoordinator groups, BrokerDir
     private static FindCoordinatorResponse.Coordinator Failed(string key, KafkaErrorCode error, string message) =>
         new() { Key = key, NodeId = -1, Port = -1, ErrorCode = error, ErrorMessage = message };
 
-    private FindCoordinatorResponse.Coordinator FindForGroup(BrokerList brokers, string group, Caller caller) =>
-        !caller.Check(Right.DescribeGroup, group)
-            ? Failed(group, KafkaErrorCode.GroupAuthorizationFailed, caller.ExplainDenial(Right.DescribeGroup, group))
-        : brokers.FindCoordinator(groups.ShardOf(group)) is { } found ? new() { Key = group, NodeId = found.Id, Host = found.Host, Port = found.Port }
-        : Failed(group, KafkaErrorCode.CoordinatorNotAvailable, "No server coordinates the group at the moment. Try again soon.");
-
-    private FindCoordinatorResponse.Coordinator FindForTransaction(string id, in KafkaCall call) => call.Caller.Check(Right.DescribeTransaction, id)
-        ? Failed(id, transactions.Refuse(call), TransactionRefusal.Message)
-        : Failed(id, KafkaErrorCode.TransactionalIdAuthorizationFailed, call.Caller.ExplainDenial(Right.DescribeTransaction, id));
+    private static FindCoordinatorResponse.Coordinator Find(BrokerList brokers, string key, TopicPartition? shard, Caller caller, Right right) =>
+        !caller.Check(right, key) ? Failed(key, KafkaErrors.Of(right.Refusal), caller.ExplainDenial(right, key))
+        : brokers.FindCoordinator(shard) is { } found ? new() { Key = key, NodeId = found.Id, Host = found.Host, Port = found.Port }
+        : Failed(key, KafkaErrorCode.CoordinatorNotAvailable, "No server is the coordinator at the moment. Try again soon.");
 }

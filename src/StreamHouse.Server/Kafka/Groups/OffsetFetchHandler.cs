@@ -1,6 +1,8 @@
+using System.Collections.Frozen;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Contracts.Transactions;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Fleet;
@@ -13,7 +15,7 @@ namespace StreamHouse.Server.Kafka.Groups;
 
 /// <summary>
 /// Returns committed offsets: of one group up to version 7, of several from version 8. Partitions without a committed offset, and unknown topics,
-/// have offset -1 and no error. Without transactions all offsets are stable.
+/// have offset -1 and no error. If the client requires stable offsets, those that a transaction may still change have an error.
 /// </summary>
 internal sealed class OffsetFetchHandler(IBroker broker) : IKafkaHandler<OffsetFetchRequest, Response>
 {
@@ -25,13 +27,13 @@ internal sealed class OffsetFetchHandler(IBroker broker) : IKafkaHandler<OffsetF
         if (call.Version < SeveralVersion)
         {
             OffsetFetchRequest.Group only = OnlyGroup(request);
-            Response.Group found = await FetchAsync(only, call);
+            Response.Group found = await FetchAsync(only, request.RequireStable, call);
             return OneGroup(found, call.Version);
         }
         RepeatedAnswers<Response.Group> groups = new(static group => SizeOf(group));
         foreach (OffsetFetchRequest.Group group in request.Groups)
         {
-            await groups.AddAsync(group.GroupId, () => FetchAsync(group, call));
+            await groups.AddAsync(group.GroupId, () => FetchAsync(group, request.RequireStable, call));
         }
         return new Response { Groups = [.. groups.Answers] };
     }
@@ -92,13 +94,16 @@ internal sealed class OffsetFetchHandler(IBroker broker) : IKafkaHandler<OffsetF
         Metadata = offset.Metadata ?? "",
     };
 
-    private async ValueTask<Response.Group> FetchAsync(OffsetFetchRequest.Group asked, KafkaCall call)
+    private async ValueTask<Response.Group> FetchAsync(OffsetFetchRequest.Group asked, bool requiresStable, KafkaCall call)
     {
         try
         {
             call.Caller.Demand(Right.DescribeGroup, asked.GroupId);
             await broker.LearnAsync((asked.Topics ?? []).Select(t => t.Name));
-            IReadOnlyList<GroupOffset> offsets = await broker.Groups.FetchOffsetsAsync(asked.GroupId, PartitionsOf(asked.Topics), call.Client.Closed);
+            List<TopicPartition>? partitions = PartitionsOf(asked.Topics);
+            StableOffsets offsets = requiresStable
+                ? await broker.Transactions.FetchStableOffsetsAsync(asked.GroupId, partitions, call.Client.Closed)
+                : new(await broker.Groups.FetchOffsetsAsync(asked.GroupId, partitions, call.Client.Closed), FrozenSet<TopicPartition>.Empty);
             return new Response.Group
             {
                 GroupId = asked.GroupId, Topics = asked.Topics is { } topics ? Wanted(topics, offsets, call.Caller) : All(offsets, call.Caller),
@@ -131,9 +136,9 @@ internal sealed class OffsetFetchHandler(IBroker broker) : IKafkaHandler<OffsetF
         return partitions;
     }
 
-    private Response.GroupTopic[] Wanted(OffsetFetchRequest.GroupTopic[] topics, IReadOnlyList<GroupOffset> offsets, Caller caller)
+    private Response.GroupTopic[] Wanted(OffsetFetchRequest.GroupTopic[] topics, StableOffsets offsets, Caller caller)
     {
-        var byPartition = offsets.ToDictionary(o => o.Partition);
+        var byPartition = offsets.Offsets.ToDictionary(o => o.Partition);
         return [.. topics.Select(t =>
         {
             (TopicDescription? topic, KafkaErrorCode error) = broker.Find(t.Name, caller, Right.DescribeTopic);
@@ -141,15 +146,23 @@ internal sealed class OffsetFetchHandler(IBroker broker) : IKafkaHandler<OffsetF
             {
                 Name = t.Name,
                 Partitions = [.. t.PartitionIndexes.Select(p =>
-                    topic is not null && byPartition.TryGetValue(new TopicPartition(topic.Id, p), out GroupOffset? offset)
-                        ? Committed(offset) : NotCommitted(p, error == KafkaErrorCode.TopicAuthorizationFailed ? error : KafkaErrorCode.None))],
+                    topic is null ? NotCommitted(p, error == KafkaErrorCode.TopicAuthorizationFailed ? error : KafkaErrorCode.None)
+                    : offsets.Unstable.Contains(new TopicPartition(topic.Id, p)) ? NotCommitted(p, KafkaErrorCode.UnstableOffsetCommit)
+                    : byPartition.TryGetValue(new TopicPartition(topic.Id, p), out GroupOffset? offset) ? Committed(offset)
+                    : NotCommitted(p, KafkaErrorCode.None))],
             };
         })];
     }
 
-    private Response.GroupTopic[] All(IReadOnlyList<GroupOffset> offsets, Caller caller) =>
+    private Response.GroupTopic[] All(StableOffsets offsets, Caller caller) =>
     [
-        .. offsets.GroupBy(o => broker.Topics.Find(o.Partition.Topic)?.Name).Where(t => t.Key is not null && caller.May(Right.DescribeTopic, t.Key))
-            .Select(t => new Response.GroupTopic { Name = t.Key!, Partitions = [.. t.Select(Committed)] }),
+        .. offsets.Offsets.GroupBy(o => broker.Topics.Find(o.Partition.Topic)?.Name)
+            .Where(t => t.Key is not null && caller.May(Right.DescribeTopic, t.Key))
+            .Select(t => new Response.GroupTopic
+            {
+                Name = t.Key!,
+                Partitions = [.. t.Select(o =>
+                    offsets.Unstable.Contains(o.Partition) ? NotCommitted(o.Partition.Partition, KafkaErrorCode.UnstableOffsetCommit) : Committed(o))],
+            }),
     ];
 }

@@ -1,28 +1,34 @@
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Transactions;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Server.Kafka.Dispatch;
 using StreamHouse.Server.Kafka.Transactions;
+using StreamHouse.Server.Security;
 using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Producers;
 
-/// <summary>Assigns ids to idempotent producers. Each request gets a new id with epoch 0, because a restarted producer is a new one.</summary>
-internal sealed class InitProducerIdHandler(IBroker broker, TransactionRefusal transactions) : IKafkaHandler<InitProducerIdRequest, InitProducerIdResponse>
+/// <summary>
+/// Assigns ids to producers. Without a transactional id, each request gets a new id with epoch 0, because a restarted producer is a new one.
+/// </summary>
+internal sealed class InitProducerIdHandler(IBroker broker) : IKafkaHandler<InitProducerIdRequest, InitProducerIdResponse>
 {
+    private const short FencedVersion = 4;
+
     public async ValueTask<InitProducerIdResponse> HandleAsync(InitProducerIdRequest request, KafkaCall call)
     {
-        if (request.TransactionalId is not null)
+        if (request.TransactionalId is null)
         {
-            KafkaErrorCode error = !call.Caller.Check(Right.UseTransaction, request.TransactionalId)
-                ? KafkaErrorCode.TransactionalIdAuthorizationFailed
-                : request.TransactionalId.Length == 0 ? KafkaErrorCode.InvalidRequest : transactions.Refuse(call);
-            return Refuse(request, error, TransactionRefusal.Message);
+            call.Caller.Demand(Right.GetProducerId);
         }
-        call.Caller.Demand(Right.GetProducerId);
         if (request.ProducerId < 0 != request.ProducerEpoch < 0)
         {
             return Refuse(request, KafkaErrorCode.InvalidRequest, "A producer gives both its id and its epoch, or neither.");
+        }
+        if (request.TransactionalId is { } id)
+        {
+            return await InitTransactionsAsync(id, request, call);
         }
         try
         {
@@ -36,4 +42,19 @@ internal sealed class InitProducerIdHandler(IBroker broker, TransactionRefusal t
 
     public InitProducerIdResponse Refuse(InitProducerIdRequest request, KafkaErrorCode error, string message) =>
         new() { ErrorCode = error, ProducerEpoch = -1 };
+
+    private async Task<InitProducerIdResponse> InitTransactionsAsync(string id, InitProducerIdRequest request, KafkaCall call)
+    {
+        try
+        {
+            ProducerIdentity producer = await new CheckedBroker(broker, call.Caller).InitTransactionsAsync(
+                id, TimeSpan.FromMilliseconds(request.TransactionTimeoutMs),
+                request.ProducerId < 0 ? null : new ProducerIdentity(request.ProducerId, request.ProducerEpoch), call.Client.Closed);
+            return new InitProducerIdResponse { ProducerId = producer.Id, ProducerEpoch = producer.Epoch };
+        }
+        catch (BrokerException e)
+        {
+            return Refuse(request, TransactionErrors.Of(e.Code, call.Version >= FencedVersion), e.Message);
+        }
+    }
 }

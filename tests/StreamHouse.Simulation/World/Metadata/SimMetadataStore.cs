@@ -23,7 +23,7 @@ internal sealed class SimMetadataStore(SimDatabase database, SimProcess process,
         CallAsync(nameof(CommitOffsetsAsync), s => s.CommitOffsetsAsync(group, offsets, ct, database.Mutated.Required(lease)), ct, (group, offsets));
 
     public Task<IReadOnlyList<bool>> StageOffsetsAsync(
-        string group, IReadOnlyList<GroupOffset> offsets, OpenTransaction transaction, CancellationToken ct, CoordinatorLease? lease = null) =>
+        string group, IReadOnlyList<GroupOffset> offsets, StagingTransaction transaction, CancellationToken ct, CoordinatorLease? lease = null) =>
         CallAsync(nameof(StageOffsetsAsync), s => s.StageOffsetsAsync(group, offsets, transaction, ct, database.Mutated.Required(lease)), ct);
 
     public Task<IReadOnlyList<StagedOffset>> ListStagedOffsetsAsync(string group, CancellationToken ct) =>

@@ -116,11 +116,11 @@ public sealed class ClusterTests
         Enum.GetValues<BrokerErrorCode>().Select(KafkaErrors.OfSync).ShouldNotContain(KafkaErrorCode.CoordinatorLoadInProgress);
 
     [Theory]
-    [InlineData("tx", -1, -1, KafkaErrorCode.UnsupportedVersion)]
+    [InlineData("tx", 5, -1, KafkaErrorCode.InvalidRequest)]
     [InlineData("", -1, -1, KafkaErrorCode.InvalidRequest)]
     [InlineData(null, 5, -1, KafkaErrorCode.InvalidRequest)]
     [InlineData(null, -1, 5, KafkaErrorCode.InvalidRequest)]
-    public async Task Transactions_and_half_an_identity_are_refused(string? transactionalId, long id, short epoch, KafkaErrorCode error)
+    public async Task Empty_id_and_half_an_identity_are_refused(string? transactionalId, long id, short epoch, KafkaErrorCode error)
     {
         await using KafkaRig rig = await KafkaRig.StartAsync();
 

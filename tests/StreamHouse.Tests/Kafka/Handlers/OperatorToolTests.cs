@@ -98,7 +98,7 @@ public sealed class OperatorToolTests
     }
 
     [Fact]
-    public async Task There_are_no_transactions()
+    public async Task New_server_has_no_transactions()
     {
         await using KafkaRig rig = await KafkaRig.StartAsync();
 

@@ -27,7 +27,15 @@ internal static class KafkaRows
         Row<InitProducerIdRequest, InitProducerIdResponse>(new() { TransactionalId = Transaction }, OnTransaction(Write)),
         Row<DescribeProducersRequest, DescribeProducersResponse>(new() { Topics = [new() { Name = Topic, PartitionIndexes = [0] }] }, OnTopic(Read)),
         Row<DescribeTransactionsRequest, DescribeTransactionsResponse>(new() { TransactionalIds = [Transaction] }, OnTransaction(Describe)),
-        Row<ListTransactionsRequest, ListTransactionsResponse>(new()),
+        Row<ListTransactionsRequest, ListTransactionsResponse>(new(), 2, Transaction, OnTransaction(Describe)),
+        Row<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(
+            new() { TransactionalId = Transaction, Topics = [new() { Name = Topic, Partitions = [0] }] }, OnTransaction(Write), OnTopic(Write)),
+        Row<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(
+            new() { TransactionalId = Transaction, GroupId = Group }, OnTransaction(Write), OnGroup(Read)),
+        Row<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(
+            new() { TransactionalId = Transaction, GroupId = Group, Topics = [new() { Name = Topic, Partitions = [new()] }] }, 5, null,
+            OnTransaction(Write), OnGroup(Read), OnTopic(Read)),
+        Row<EndTxnRequest, EndTxnResponse>(new() { TransactionalId = Transaction }, OnTransaction(Write)),
 
         Row<FindCoordinatorRequest, FindCoordinatorResponse>(new() { CoordinatorKeys = [Group] }, OnGroup(Describe)),
         Row<FindCoordinatorRequest, FindCoordinatorResponse>(new() { Key = Group }, 2, null, OnGroup(Describe)),

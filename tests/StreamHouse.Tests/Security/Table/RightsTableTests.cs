@@ -77,7 +77,8 @@ public sealed class RightsTableTests
     {
         Regex direct = new(
             @"TopicAdmin\.\w+Async|Partitions\.DeleteRecordsAsync|Groups\.(Commit|Delete)\w+Async|Cluster\.ChangeSettingsAsync"
-            + @"|Cluster\.Admin\.(Move|SetDraining|Rebalance)Async|Rules\.ChangeAsync|\.Acls\.Of\(");
+            + @"|Cluster\.Admin\.(Move|SetDraining|Rebalance)Async|Rules\.ChangeAsync|\.Acls\.Of\("
+            + @"|Groups\.StageOffsetsAsync|\.Transactions\.(Init|AddPartitions|CommitOffsets|End)Async");
 
         Directory.GetFiles(Repository.PathOf($"src/StreamHouse.Server/{folder}"), "*.cs", SearchOption.AllDirectories)
             .Where(file => direct.IsMatch(File.ReadAllText(file))).ShouldBeEmpty("Use CheckedBroker or CheckedRules.");
@@ -111,6 +112,10 @@ public sealed class RightsTableTests
             await broker.TopicAdmin.DeleteAsync(changed.Id, CancellationToken.None);
         }
         TopicDescription topic = broker.Topics.Find(RightsRow.Topic) ?? await rig.Engine.CreateTopicAsync(RightsRow.Topic);
+        if (await broker.Transactions.DescribeAsync(RightsRow.Transaction, CancellationToken.None) is null)
+        {
+            await broker.Transactions.InitAsync(RightsRow.Transaction, TimeSpan.FromMinutes(1), null, CancellationToken.None);
+        }
         if (!(await broker.Groups.FetchOffsetsAsync(RightsRow.Group, null, CancellationToken.None)).Any(o => o.Partition.Topic == topic.Id))
         {
             await broker.Groups.CommitOffsetsAsync(RightsRow.Group, null, [new OffsetCommit(new(topic.Id, 0), 0, -1, null)], CancellationToken.None);

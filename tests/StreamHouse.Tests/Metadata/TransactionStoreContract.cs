@@ -1,0 +1,196 @@
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Contracts.Transactions;
+
+namespace StreamHouse.Tests.Metadata;
+
+/// <summary>Transactional ids, and the offsets that their transactions hold.</summary>
+public abstract class TransactionStoreContract : MetadataStoreContract
+{
+    private static readonly DateTimeOffset Time = DateTimeOffset.FromUnixTimeMilliseconds(1_000_000);
+
+    [Fact]
+    public async Task Row_is_read_as_it_was_stored()
+    {
+        StoredTransaction row = Row(new string('€', TransactionalIds.LengthMax), 7, TransactionState.PrepareCommit) with
+        {
+            Producer = new(7, short.MaxValue), Previous = new(6, 3), Version = 1L << 40, Number = int.MaxValue, StartedAt = Time.AddSeconds(-1),
+            Partitions = [new(new TopicId(Guid.NewGuid()), 70_000), new(new TopicId(Id(1)), 0)],
+        };
+
+        await AddAsync(row);
+
+        StoredTransaction found = (await Store.FindTransactionAsync("", row.Id, Ct))!;
+        found.Partitions.ShouldBe(row.Partitions);
+        (found with { Partitions = row.Partitions }).ShouldBe(row);
+        (await Store.FindTransactionAsync("other", row.Id, Ct)).ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task Id_is_added_once_and_only_below_the_limit_of_its_agent_group()
+    {
+        (await Store.TryAddTransactionAsync("", Row("a", 1), 2, Ct)).ShouldBeTrue();
+        (await Store.TryAddTransactionAsync("", Row("a", 2), 2, Ct)).ShouldBeFalse();
+        (await Store.TryAddTransactionAsync("", Row("b", 3), 2, Ct)).ShouldBeTrue();
+        (await Store.TryAddTransactionAsync("", Row("c", 4), 2, Ct)).ShouldBeFalse();
+        (await Store.TryAddTransactionAsync("other", Row("a", 5), 2, Ct)).ShouldBeTrue();
+
+        (await Store.ListTransactionsAsync("", onlyUnfinished: false, Ct)).Select(r => (r.Id, r.Producer.Id)).ShouldBe([("a", 1), ("b", 3)]);
+    }
+
+    [Fact]
+    public async Task One_of_several_concurrent_changes_takes_effect()
+    {
+        StoredTransaction row = await AddAsync(Row("a", 1));
+
+        bool[] changed = await Task.WhenAll(Enumerable.Range(10, 8).Select(
+            number => Store.TryChangeTransactionAsync("", new(row, row with { Version = 1, Number = number }), Ct)));
+
+        changed.Count(c => c).ShouldBe(1);
+        (await Store.FindTransactionAsync("", "a", Ct))!.Number.ShouldBe(10 + Array.IndexOf(changed, true));
+    }
+
+    [Fact]
+    public async Task Only_old_ids_without_an_unfinished_transaction_expire()
+    {
+        foreach (TransactionState state in Enum.GetValues<TransactionState>())
+        {
+            await AddAsync(Row($"{state}", (int)state, state));
+        }
+        await AddAsync(Row("young", 9) with { ChangedAt = Time.AddSeconds(2) });
+
+        (await Store.ExpireTransactionsAsync("other", Time.AddSeconds(1), Ct)).ShouldBe(0);
+        (await Store.ExpireTransactionsAsync("", Time.AddSeconds(1), Ct)).ShouldBe(3);
+
+        (await Store.ListTransactionsAsync("", false, Ct)).Select(r => r.Id).ShouldBe(["Ongoing", "PrepareAbort", "PrepareCommit", "young"]);
+        (await Store.ListTransactionsAsync("", true, Ct)).Select(r => r.Id).ShouldBe(["Ongoing", "PrepareAbort", "PrepareCommit"]);
+    }
+
+    [Fact]
+    public async Task Late_change_misses_an_id_that_has_expired_and_returned()
+    {
+        StoredTransaction old = await AddAsync(Row("a", 1));
+        await Store.ExpireTransactionsAsync("", Time.AddSeconds(1), Ct);
+        await AddAsync(Row("a", 2));
+
+        (await Store.TryChangeTransactionAsync("", new(old, old with { Version = 1 }), Ct)).ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task Staged_offsets_appear_with_the_change_that_publishes_them()
+    {
+        TopicPartition partition = new((await CreateTopicAsync()).Id, 0);
+        StoredTransaction open = await AddAsync(Row("a", 1, TransactionState.Ongoing));
+        await StageAsync(open, Offset(partition, 4));
+        (await StageAsync(open, Offset(partition, 5), Offset(partition with { Partition = 1 }, 6))).ShouldBe([true, false]);
+
+        (await TryEndAsync(open with { Version = 9 }, publishes: true)).ShouldBeFalse();
+        (await Store.FetchOffsetsAsync("g", Ct)).ShouldBeEmpty();
+        (await Store.ListStagedOffsetsAsync("g", Ct)).ShouldBe([new StagedOffset("a", partition)]);
+        (await TryEndAsync(open, publishes: true)).ShouldBeTrue();
+
+        (await Store.FetchOffsetsAsync("g", Ct)).ShouldBe([Offset(partition, 5) with { CommittedAt = Time.AddSeconds(5) }]);
+        (await Store.ListStagedOffsetsAsync("g", Ct)).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Offsets_are_staged_only_for_the_open_transaction_and_within_its_limit()
+    {
+        TopicId topic = (await CreateTopicAsync(partitions: 9)).Id;
+        StoredTransaction open = await AddAsync(Row("a", 1, TransactionState.Ongoing));
+
+        await ShouldRefuseAsync(StageAsync(open with { Number = 2 }, Offset(new(topic, 0), 1)), BrokerErrorCode.InvalidTransactionState);
+        await ShouldRefuseAsync(
+            StageAsync(open, [.. Enumerable.Range(0, 9).Select(p => Offset(new(topic, p), 1))]), BrokerErrorCode.TransactionLimitReached);
+        (await Store.ListStagedOffsetsAsync("g", Ct)).ShouldBeEmpty();
+        await TryEndAsync(open, publishes: false);
+        await ShouldRefuseAsync(StageAsync(open, Offset(new(topic, 0), 1)), BrokerErrorCode.InvalidTransactionState);
+
+        static async Task ShouldRefuseAsync(Task staging, BrokerErrorCode code) => (await staging.ShouldThrowAsync<BrokerException>()).Code.ShouldBe(code);
+    }
+
+    [Theory]
+    [InlineData("group")]
+    [InlineData("offset")]
+    [InlineData("topic")]
+    public async Task Deleted_offsets_do_not_return_with_the_commit(string deleted)
+    {
+        TopicPartition partition = new((await CreateTopicAsync()).Id, 0);
+        StoredTransaction open = await AddAsync(Row("a", 1, TransactionState.Ongoing));
+        await StageAsync(open, Offset(partition, 5));
+
+        await (deleted switch
+        {
+            "group" => Store.DeleteGroupAsync("g", Ct),
+            "offset" => Store.DeleteOffsetsAsync("g", [partition], Ct),
+            _ => Store.DeleteTopicAsync(partition.Topic, Ct),
+        });
+        await TryEndAsync(open, publishes: true);
+
+        (await Store.FindGroupAsync("g", Ct)).ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task Offsets_that_race_with_the_commit_are_published_or_refused()
+    {
+        TopicId topic = (await CreateTopicAsync(partitions: 8)).Id;
+        GroupOffset[] Offsets(long offset) => [.. Enumerable.Range(0, 8).Select(p => Offset(new(topic, p), offset))];
+        for (int round = 1; round <= 15; round++)
+        {
+            StoredTransaction open = await AddAsync(Row($"id-{round}", round, TransactionState.Ongoing));
+            await StageAsync(open, Offsets(0));
+
+            Task<IReadOnlyList<bool>> staging = StageAsync(open, Offsets(round));
+            (await TryEndAsync(open, publishes: true)).ShouldBeTrue();
+            await ((Task)staging).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+            (await Store.FetchOffsetsAsync("g", Ct)).Select(o => o.Offset).Distinct().ShouldBe([staging.IsCompletedSuccessfully ? round : 0]);
+            (await Store.ListStagedOffsetsAsync("g", Ct)).ShouldBeEmpty();
+        }
+    }
+
+    [Fact]
+    public async Task Plain_commit_answers_in_the_order_of_its_request_and_the_last_duplicate_wins()
+    {
+        TopicId topic = (await CreateTopicAsync(partitions: 2)).Id;
+
+        (await Store.CommitOffsetsAsync("g", [Offset(new(topic, 5), 1), Offset(new(topic, 1), 2), Offset(new(topic, 1), 3)], Ct))
+            .ShouldBe([false, true, true]);
+
+        (await Store.FetchOffsetsAsync("g", Ct)).ShouldHaveSingleItem().Offset.ShouldBe(3);
+    }
+
+    [Fact]
+    public async Task Session_tells_whether_it_knows_transactions()
+    {
+        await RegisterAsync(Id(1));
+        await Store.RegisterSessionAsync(new Session(Id(2), "old", new Dictionary<string, string>()) { KnowsTransactions = false }, null, Ct);
+
+        (await Store.ListNodesAsync(Ct)).Select(n => n.Session.KnowsTransactions).ShouldBe([true, false]);
+    }
+
+    private static StoredTransaction Row(string id, long producer, TransactionState state = TransactionState.Empty) =>
+        new(id, new ProducerIdentity(producer, 0), TimeSpan.FromMinutes(1), Time) { State = state, Number = 1 };
+
+    private static GroupOffset Offset(TopicPartition partition, long offset) => new(partition, offset, 3, "text", Time);
+
+    private async Task<StoredTransaction> AddAsync(StoredTransaction row)
+    {
+        (await Store.TryAddTransactionAsync("", row, 100, Ct)).ShouldBeTrue();
+        return row;
+    }
+
+    private Task<IReadOnlyList<bool>> StageAsync(StoredTransaction open, params GroupOffset[] offsets) =>
+        Store.StageOffsetsAsync("g", offsets, new StagingTransaction(open.Producer.Id, open.Number, OffsetsMax: 8), Ct);
+
+    private Task<bool> TryEndAsync(StoredTransaction open, bool publishes) => Store.TryChangeTransactionAsync(
+        "",
+        new(open, open with { Version = open.Version + 1, State = TransactionState.CompleteCommit, ChangedAt = Time.AddSeconds(5) })
+        {
+            PublishesOffsets = publishes, DropsOffsets = true,
+        },
+        Ct);
+}
