@@ -185,7 +185,7 @@ public sealed class GroupShardTests : IAsyncLifetime
         GroupStore store = new(memory, lease);
         StoredGroup group = new(Group, 1, "consumer", null);
 
-        await store.CommitOffsetsAsync(Group, [], Ct);
+        await store.CommitOffsetsAsync(Group, [], transaction: null, Ct);
         await store.SaveGenerationAsync(group, [1], Ct);
         await store.SetEmptiedAsync(Group, null, Ct);
         await store.DeleteOffsetsAsync(Group, [], Ct);

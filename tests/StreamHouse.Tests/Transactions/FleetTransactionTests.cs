@@ -1,0 +1,132 @@
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Transactions;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Contracts.Transactions;
+using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Groups;
+
+namespace StreamHouse.Tests.Transactions;
+
+/// <summary>Whole engines of one cluster.</summary>
+public sealed class FleetTransactionTests : IAsyncLifetime
+{
+    private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
+
+    private ClusterRig _rig = null!;
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        _rig = await ClusterRig.StartAsync();
+        _rig.Options = _rig.Options with { Transactions = new TransactionOptions { CheckInterval = TimeSpan.FromMilliseconds(20) } };
+    }
+
+    public ValueTask DisposeAsync() => _rig.DisposeAsync();
+
+    [Fact]
+    public async Task Leader_of_the_shard_coordinates_and_its_successor_finishes_what_it_has_decided()
+    {
+        ClusterProcess[] agents = [await _rig.AddAsync("a"), await _rig.AddAsync("b")];
+        await _rig.SettleAsync();
+        ClusterProcess first = await _rig.FindCoordinatorAsync("x"), second = agents.Single(a => a != first);
+        TopicPartition partition = await CreateAsync(first);
+        BrokerException refusal = await second.Broker.Transactions.InitAsync("x", Minute, null, Ct).ShouldThrowAsync<BrokerException>();
+        (refusal.Code, refusal.Partition).ShouldBe((BrokerErrorCode.NotLeader, first.Broker.Transactions.ShardOf("x")));
+        ProducerIdentity producer = await first.Broker.Transactions.InitAsync("x", Minute, null, Ct);
+        await first.Broker.Transactions.AddPartitionsAsync("x", producer, [partition], Ct);
+        (await second.Broker.Transactions.ListAsync(Ct)).ShouldBeEmpty();
+
+        // The coordinator stores the outcome, and dies before it learns that.
+        first.Metadata.LosesReplyOf = nameof(ITransactionStore.TryChangeTransactionAsync);
+        first.Metadata.OnCall = _ => first.Metadata.Unavailable |= first.Metadata.LosesReplyOf is null;
+        await first.Broker.Transactions.EndAsync("x", producer, commits: true, bumpsEpoch: false, Ct).ShouldThrowAsync<BrokerException>();
+        await _rig.KillAsync(first);
+        first.Metadata.OnCall = null;
+
+        await EngineRig.UntilAsync(async () => (await _rig.Store.FindTransactionAsync("", "x", Ct))!.State == TransactionState.CompleteCommit);
+        second.Broker.Partitions.Describe(partition).HighWatermark.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Api_server_serves_transactions_and_an_agent_aborts_those_that_time_out()
+    {
+        ClusterProcess agent = await _rig.AddAsync("a"), api = await _rig.AddAsync("api", capacity: 0);
+        await _rig.SettleAsync();
+        TopicPartition partition = await CreateAsync(api);
+        MemberIdentity member = await (await _rig.FindCoordinatorAsync("g")).JoinAsync("g");
+        ITransactionCoordinator transactions = api.Broker.Transactions;
+        ProducerIdentity producer = await transactions.InitAsync("x", Minute, null, Ct);
+
+        await transactions.AddPartitionsAsync("x", producer, [partition], Ct);
+        (await transactions.CommitOffsetsAsync(new("x", producer, "g", member, [new(partition, 5)]), Ct)).ShouldBe([BrokerErrorCode.None]);
+        (await agent.Broker.Transactions.FetchStableOffsetsAsync("g", null, Ct)).Unstable.ShouldBe([partition]);
+        await transactions.EndAsync("x", producer, commits: true, bumpsEpoch: false, Ct);
+        StableOffsets offsets = await agent.Broker.Transactions.FetchStableOffsetsAsync("g", null, Ct);
+        (offsets.Offsets.Single().Offset, offsets.Unstable.Count).ShouldBe((5, 0));
+
+        producer = await transactions.InitAsync("x", TimeSpan.FromMilliseconds(1), null, Ct);
+        await transactions.AddPartitionsAsync("x", producer, [partition], Ct);
+        await EngineRig.UntilAsync(async () => (await transactions.DescribeAsync("x", Ct))!.State == TransactionState.CompleteAbort);
+        agent.Broker.Partitions.Describe(partition).HighWatermark.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task Transaction_over_a_deleted_topic_ends()
+    {
+        ClusterProcess agent = await _rig.AddAsync("a");
+        await _rig.FindCoordinatorAsync("x");
+        TopicPartition deleted = await CreateAsync(agent), kept = await CreateAsync(agent, "kept");
+        ProducerIdentity producer = await agent.Broker.Transactions.InitAsync("x", Minute, null, Ct);
+        await agent.Broker.Transactions.AddPartitionsAsync("x", producer, [deleted, kept], Ct);
+
+        await agent.Broker.TopicAdmin.DeleteAsync(deleted.Topic, Ct);
+        await agent.Broker.Transactions.EndAsync("x", producer, commits: true, bumpsEpoch: false, Ct);
+
+        await EngineRig.UntilAsync(async () => (await agent.Broker.Transactions.DescribeAsync("x", Ct))!.State == TransactionState.CompleteCommit);
+        agent.Broker.Partitions.Describe(kept).HighWatermark.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Transactions_wait_until_no_older_server_has_a_session()
+    {
+        ClusterProcess agent = await _rig.AddAsync("a");
+        await _rig.FindCoordinatorAsync("x");
+        Session old = new(Guid.NewGuid(), "old", new Dictionary<string, string>()) { Capacity = 0, KnowsTransactions = false };
+        await _rig.Store.RegisterSessionAsync(old, null, Ct);
+        await agent.Broker.Cluster.ReadAsync(isFresh: true);
+
+        BrokerException refusal = await agent.Broker.Transactions.InitAsync("x", Minute, null, Ct).ShouldThrowAsync<BrokerException>();
+        await _rig.Store.CloseSessionAsync(old.Incarnation, Ct);
+        await agent.Broker.Cluster.ReadAsync(isFresh: true);
+
+        refusal.Code.IsRetriable().ShouldBeTrue();
+        refusal.Message.ShouldContain("'old' runs a version without transactions");
+        (await agent.Broker.Transactions.InitAsync("x", Minute, null, Ct)).Epoch.ShouldBe((short)0);
+    }
+
+    [Fact]
+    public async Task Each_agent_group_has_its_own_ids_and_offsets()
+    {
+        ClusterProcess[] agents = [await _rig.AddAsync("a"), await _rig.AddAsync("b", group: "east")];
+        await EngineRig.UntilAsync(async () => await agents[0].TryDescribeAsync("x") == 0 && await agents[1].TryDescribeAsync("x") == 0);
+        TopicPartition partition = await CreateAsync(agents[1]);
+        ITransactionCoordinator west = agents[0].Broker.Transactions, east = agents[1].Broker.Transactions;
+        ProducerIdentity producer = await east.InitAsync("x", Minute, null, Ct);
+        await east.CommitOffsetsAsync(new("x", producer, "x", null, [new(partition, 5)]) { Begins = true }, Ct);
+
+        (await west.InitAsync("x", Minute, null, Ct)).Id.ShouldNotBe(producer.Id);
+        (await west.FetchStableOffsetsAsync("x", null, Ct)).Unstable.ShouldBeEmpty();
+        (await east.FetchStableOffsetsAsync("x", null, Ct)).Unstable.ShouldBe([partition]);
+        await east.EndAsync("x", producer, commits: true, bumpsEpoch: false, Ct);
+
+        (await agents[1].FetchAsync("x", partition)).ShouldBe(5);
+        (await agents[0].Groups.FetchOffsetsAsync("x", null, Ct)).ShouldBeEmpty();
+    }
+
+    private static async Task<TopicPartition> CreateAsync(ClusterProcess through, string name = "t") =>
+        new((await through.Broker.TopicAdmin.CreateAsync(name, 1, null, TopicConfig.Default, Ct)).Id, 0);
+}
