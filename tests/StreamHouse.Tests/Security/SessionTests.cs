@@ -5,6 +5,7 @@ using StreamHouse.Contracts.Security;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
+using StreamHouse.Server.Kafka;
 using StreamHouse.Server.Metrics;
 using StreamHouse.Server.Security;
 using StreamHouse.Server.Security.Logins;
@@ -117,17 +118,45 @@ public sealed class SessionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Fetch_session_keeps_no_name_that_its_client_cannot_read()
+    public async Task Fetch_session_serves_a_denied_topic_once_the_right_is_granted()
+    {
+        await _rig.Engine.AppendAsync(await _rig.Engine.CreateTopicAsync("other"), "record");
+        RawClient alice = await _rig.ConnectAsync("alice");
+        FetchRequest first = RawClient.FetchOf("other", 0);
+        first.SessionEpoch = 0;
+        FetchResponse denied = await alice.FetchAsync(first);
+
+        await _rig.SetAclsAsync(SecuredRig.Allow("alice", AclOperation.Read, ResourceType.Topic, "other"));
+        FetchResponse granted = await alice.FetchAsync(new FetchRequest { SessionId = denied.SessionId, SessionEpoch = 1 });
+
+        denied.Responses[0].Partitions[0].ErrorCode.ShouldBe(KafkaErrorCode.TopicAuthorizationFailed);
+        granted.ErrorCode.ShouldBe(KafkaErrorCode.None);
+        granted.Responses[0].Partitions[0].HighWatermark.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Fetch_sessions_keep_few_names_that_their_clients_cannot_read()
     {
         RawClient alice = await _rig.ConnectAsync("alice");
-        FetchRequest allowed = RawClient.FetchOf("t", 0), denied = RawClient.FetchOf("other", 0);
-        allowed.SessionEpoch = denied.SessionEpoch = 0;
+        int room = new KafkaOptions().FetchSessionsMax / 10;
+        async Task<FetchResponse> FetchAsync(string topic, int partitions, int session = 0, int epoch = 0)
+        {
+            FetchRequest request = RawClient.FetchOf(topic, 0);
+            (request.SessionId, request.SessionEpoch) = (session, epoch);
+            request.Topics[0].Partitions = [.. Enumerable.Range(0, partitions).Select(p => new FetchRequest.Partition { PartitionIndex = p })];
+            return await alice.FetchAsync(request);
+        }
 
-        (await alice.FetchAsync(denied)).SessionId.ShouldBe(0);
-        (denied.SessionId, denied.SessionEpoch) = ((await alice.FetchAsync(allowed)).SessionId, 1);
+        (await FetchAsync(new string('x', 300), 1)).SessionId.ShouldBe(0);
+        (await FetchAsync("other", room + 1)).SessionId.ShouldBe(0);
+        int full = (await FetchAsync("other", room)).SessionId;
+        full.ShouldNotBe(0);
+        (await FetchAsync("another", 1)).SessionId.ShouldBe(0);
+        (await FetchAsync("t", 1)).SessionId.ShouldNotBe(0);
 
-        denied.SessionId.ShouldNotBe(0);
-        (await alice.FetchAsync(denied)).ErrorCode.ShouldBe(KafkaErrorCode.FetchSessionIdNotFound);
+        // A session that grows beyond the limit ends, which makes room again.
+        (await FetchAsync("another", 1, full, epoch: 1)).ErrorCode.ShouldBe(KafkaErrorCode.FetchSessionIdNotFound);
+        (await FetchAsync("another", 1)).SessionId.ShouldNotBe(0);
     }
 
     [Fact]

@@ -48,7 +48,7 @@ internal sealed class FetchApi(
             return null;
         }
         FetchPlan plan = _services.Sessions.Begin(
-            request, usesTopicIds: frame.Header.ApiVersion >= TopicIdVersionMin, MayKeepNames(request, frame.Call.Caller));
+            request, usesTopicIds: frame.Header.ApiVersion >= TopicIdVersionMin, CountDenied(request, frame.Call.Caller));
         FetchLimits limits = new(
             Math.Max(0, Math.Min(request.MinBytes, request.MaxBytes)), Math.Max(0, request.MaxBytes),
             request.MinBytes <= 0
@@ -124,17 +124,22 @@ internal sealed class FetchApi(
         return outcome with { Result = result };
     }
 
-    // A session outlives its connection. Clients must not fill it with names that they cannot read.
-    private static bool MayKeepNames(FetchRequestView request, Caller caller)
+    // A session outlives its connection, so it keeps only a few names that its client cannot read, and none that is too long for a topic.
+    private static int CountDenied(FetchRequestView request, Caller caller)
     {
+        int denied = 0;
         foreach (ref readonly FetchTopicView topic in request.Topics)
         {
-            if (topic.Name.Length > TopicName.LengthMax || (topic.Name.Length > 0 && !caller.May(Right.Consume, topic.Name)))
+            if (topic.Name.Length > TopicName.LengthMax)
             {
-                return false;
+                return int.MaxValue;
+            }
+            if (topic.Name.Length > 0 && !caller.May(Right.Consume, topic.Name))
+            {
+                denied += request.PartitionsOf(topic).Length;
             }
         }
-        return true;
+        return denied;
     }
 
     private bool IsAnyDenied(Caller caller, List<FetchPartition> wanted) =>

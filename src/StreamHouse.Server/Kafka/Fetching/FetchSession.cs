@@ -30,6 +30,9 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
     /// <summary>The number of partitions that <see cref="FetchSessions"/> has counted for this session. Guarded by the lock of that class.</summary>
     public int Counted { get; set; }
 
+    /// <summary>How many partitions the session's requests have named without a right. Guarded by the lock of <see cref="FetchSessions"/>.</summary>
+    public int Denied { get; set; }
+
     /// <summary>Applies a request: adds, changes and removes partitions.</summary>
     /// <returns>All partitions of the session, in the order to read them.</returns>
     public FetchTarget[] Update(FetchRequestView request)

@@ -23,6 +23,10 @@ internal readonly record struct FetchTarget(SessionPartition State, FetchPartiti
 /// session, which the protocol always allows. Safe for concurrent use. The lock guards only the count and the order of sessions and is never held
 /// together with a session's own lock.
 /// </summary>
+/// <remarks>
+/// A session keeps partitions that its client cannot read, because the client may get the right later. All sessions together keep few of them, so
+/// that clients without rights can take at most a tenth of the sessions, and little memory.
+/// </remarks>
 internal sealed class FetchSessions(KafkaOptions options, TimeProvider clock)
 {
     private const int InitialEpoch = 0;
@@ -32,6 +36,7 @@ internal sealed class FetchSessions(KafkaOptions options, TimeProvider clock)
     private readonly Dictionary<int, FetchSession> _sessions = [];
     private readonly LinkedList<FetchSession> _byUse = [];
     private int _partitions;
+    private int _denied;
 
     /// <summary>Number of sessions.</summary>
     public int Count
@@ -73,14 +78,17 @@ internal sealed class FetchSessions(KafkaOptions options, TimeProvider clock)
     /// <summary>Applies a request to its session, begins a new session, or serves the request without one.</summary>
     /// <param name="request">The request.</param>
     /// <param name="usesTopicIds">Whether it identifies topics by id.</param>
-    /// <param name="mayKeep">Whether a session may keep its topics. If not, the client continues without a session.</param>
-    public FetchPlan Begin(FetchRequestView request, bool usesTopicIds, bool mayKeep = true) =>
-        request.SessionEpoch is InitialEpoch or FinalEpoch ? BeginFull(request, usesTopicIds, mayKeep)
-        : mayKeep ? BeginIncremental(request, usesTopicIds) : Failed(KafkaErrorCode.FetchSessionIdNotFound);
+    /// <param name="denied">
+    /// How many of its partitions the client cannot read. If there is no room for them, the client continues without a session.
+    /// </param>
+    public FetchPlan Begin(FetchRequestView request, bool usesTopicIds, int denied = 0) =>
+        request.SessionEpoch is InitialEpoch or FinalEpoch
+            ? BeginFull(request, usesTopicIds, denied)
+            : BeginIncremental(request, usesTopicIds, denied);
 
-    private FetchPlan BeginFull(FetchRequestView request, bool usesTopicIds, bool mayKeep)
+    private FetchPlan BeginFull(FetchRequestView request, bool usesTopicIds, int denied)
     {
-        bool wantsSession = mayKeep && request.SessionEpoch == InitialEpoch && request.Partitions.Length > 0;
+        bool wantsSession = request.SessionEpoch == InitialEpoch && request.Partitions.Length > 0;
         FetchSession session;
         lock (_gate)
         {
@@ -91,12 +99,12 @@ internal sealed class FetchSessions(KafkaOptions options, TimeProvider clock)
             session = new FetchSession(wantsSession ? FreeId() : 0, usesTopicIds);
         }
         FetchTarget[] targets = session.Update(request);
-        return wantsSession && TryAdd(session, targets.Length)
+        return wantsSession && TryAdd(session, targets.Length, denied)
             ? new FetchPlan(KafkaErrorCode.None, session.Id, targets, session, IsIncremental: false)
             : new FetchPlan(KafkaErrorCode.None, 0, targets, null, IsIncremental: false);
     }
 
-    private FetchPlan BeginIncremental(FetchRequestView request, bool usesTopicIds)
+    private FetchPlan BeginIncremental(FetchRequestView request, bool usesTopicIds, int denied)
     {
         FetchSession? session;
         lock (_gate)
@@ -117,18 +125,18 @@ internal sealed class FetchSessions(KafkaOptions options, TimeProvider clock)
 
         // If the session was evicted or has grown too large, the client starts again with a full fetch. If there is no room, that is served without a
         // session.
-        return !TryCount(session, targets.Length) ? Failed(KafkaErrorCode.FetchSessionIdNotFound)
+        return !TryCount(session, targets.Length, denied) ? Failed(KafkaErrorCode.FetchSessionIdNotFound)
             : targets.Length == 0 ? new FetchPlan(KafkaErrorCode.None, 0, [], null, IsIncremental: true)
             : new FetchPlan(KafkaErrorCode.None, session.Id, targets, session, IsIncremental: true);
     }
 
     private static FetchPlan Failed(KafkaErrorCode error) => new(error, 0, [], null, IsIncremental: true);
 
-    private bool TryAdd(FetchSession session, int partitions)
+    private bool TryAdd(FetchSession session, int partitions, int denied)
     {
         lock (_gate)
         {
-            if (!TryMakeRoom(partitions) || !_sessions.TryAdd(session.Id, session))
+            if (!HasRoomForDenied(denied) || !TryMakeRoom(partitions) || !_sessions.TryAdd(session.Id, session))
             {
                 return false;
             }
@@ -136,12 +144,13 @@ internal sealed class FetchSessions(KafkaOptions options, TimeProvider clock)
             session.LastUsed = clock.GetTimestamp();
             session.Place = _byUse.AddLast(session);
             _partitions += partitions;
+            CountDenied(session, denied);
             return true;
         }
     }
 
     // Removes a session without partitions.
-    private bool TryCount(FetchSession session, int partitions)
+    private bool TryCount(FetchSession session, int partitions, int denied)
     {
         lock (_gate)
         {
@@ -154,13 +163,25 @@ internal sealed class FetchSessions(KafkaOptions options, TimeProvider clock)
             session.LastUsed = clock.GetTimestamp();
             _byUse.Remove(session.Place);
             _byUse.AddLast(session.Place);
-            bool hasRoom = _partitions <= options.FetchSessionPartitionsMax;
+            bool hasRoom = _partitions <= options.FetchSessionPartitionsMax && HasRoomForDenied(denied);
             if (partitions == 0 || !hasRoom)
             {
                 Remove(session);
             }
+            else
+            {
+                CountDenied(session, denied);
+            }
             return hasRoom;
         }
+    }
+
+    private bool HasRoomForDenied(int denied) => denied <= (options.FetchSessionsMax / 10) - _denied;
+
+    private void CountDenied(FetchSession session, int denied)
+    {
+        session.Denied += denied;
+        _denied += denied;
     }
 
     private bool TryMakeRoom(int partitions)
@@ -186,6 +207,7 @@ internal sealed class FetchSessions(KafkaOptions options, TimeProvider clock)
         _byUse.Remove(session.Place!);
         session.Place = null;
         _partitions -= session.Counted;
+        _denied -= session.Denied;
     }
 
     private int FreeId()
