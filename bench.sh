@@ -12,6 +12,7 @@
 #   telemetry  the server with and without the OTLP export
 #   rights     the server with and without logins and 10,000 ACLs
 #   zones      appends by reference and forwarding, over three zones
+#   txn        syncs of a transaction, and read_committed against read_uncommitted
 # --against measures the server of another checkout in turn with this one and prints the ratios (bench/against.sh).
 # With --only reading it compares reads from objects (bench/reading.sh). That needs 1.5 GB of disk a round.
 set -euo pipefail
@@ -22,7 +23,7 @@ while [ $# -gt 0 ]; do
   case $1 in
     --only)
       case ${2:-} in
-        native | kafka | fleet | api | merging | scaling | puts | telemetry | rights | zones) ;;
+        native | kafka | fleet | api | merging | scaling | puts | telemetry | rights | zones | txn) ;;
         reading) [ -n "$other" ] || usage ;;
         *) usage ;;
       esac

@@ -91,6 +91,7 @@ public sealed class Admin : IAdmin
         ListOffsetsRequest request = new()
         {
             Topic = topic, Kind = offset.Kind, TimestampMs = offset.TimestampMs, Consistency = Conversions.ToConsistency(offset.Consistency),
+            Stable = offset.IsStable,
         };
         request.Partitions.Add(partitions ?? []);
         ListOffsetsResponse answer = await AboutAsync(
@@ -134,6 +135,21 @@ public sealed class Admin : IAdmin
             }
         }
         return committed;
+    }
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<TransactionInfo>> ListTransactionsAsync(CancellationToken ct = default) =>
+    [
+        .. (await _caller.CallAsync(TransactionService.List, new ListTransactionsRequest(), isRepeatable: true, ct)).Transactions
+            .Select(Conversions.ToInfo),
+    ];
+
+    /// <inheritdoc/>
+    public async Task<TransactionInfo?> DescribeTransactionAsync(string transactionalId, CancellationToken ct = default)
+    {
+        DescribeTransactionRequest request = new() { TransactionalId = transactionalId };
+        DescribeTransactionResponse answer = await _caller.CallAsync(TransactionService.Describe, request, isRepeatable: true, ct);
+        return answer.Transaction is { } found ? Conversions.ToInfo(found) : null;
     }
 
     /// <inheritdoc/>
@@ -276,6 +292,13 @@ public sealed class Admin : IAdmin
             request.Set.Add(name, value!);
         }
         return _caller.CallAsync(ClusterService.ChangeSettings, request, isRepeatable: true, ct);
+    }
+
+    /// <summary>Returns a group's committed offsets in a topic. Those that are pending in a transaction are marked as unstable.</summary>
+    internal async Task<IReadOnlyList<Rpc.V1.GroupOffset>> FetchStableOffsetsAsync(string group, string topic, CancellationToken ct)
+    {
+        FetchGroupOffsetsRequest request = new() { Group = group, Topic = topic, RequireStable = true };
+        return (await _caller.CallAsync(AdminService.FetchGroupOffsets, request, isRepeatable: true, ct)).Offsets;
     }
 
     /// <summary>Names the topic in the errors of a call.</summary>

@@ -7,7 +7,7 @@ namespace StreamHouse.Client;
 
 /// <summary>
 /// Received records of one partition. Enumerating them allocates nothing. Their bytes are valid until the next batch is requested. Only one
-/// enumeration may run at a time.
+/// enumeration may run at a time. A batch has no records if it only moves the position past markers or aborted transactions.
 /// </summary>
 public sealed class ConsumedBatch
 {
@@ -61,10 +61,10 @@ public sealed class ConsumedBatch
     /// <summary>The requested offset. Every record is at or above it.</summary>
     public long FirstOffset { get; }
 
-    /// <summary>The offset after the last record: the next one to read.</summary>
+    /// <summary>The next offset to read.</summary>
     public long NextOffset { get; }
 
-    /// <summary>The partition's high watermark when the server sent the batch: the offset after the last readable record.</summary>
+    /// <summary>The partition's high watermark when the server sent the batch: the offset after the last acknowledged record.</summary>
     public long HighWatermark { get; }
 
     /// <summary>The received size in bytes, still compressed.</summary>

@@ -6,6 +6,7 @@ using StreamHouse.Client.Diagnostics;
 using StreamHouse.Client.Groups;
 using StreamHouse.Client.Transport;
 using StreamHouse.Records;
+using CommitTransactionOffsetsRequest = StreamHouse.Rpc.V1.CommitTransactionOffsetsRequest;
 
 namespace StreamHouse.Client;
 
@@ -170,7 +171,7 @@ public sealed class Consumer : IConsumer, IDisposable
                     if (cursors.TryAdvance(item.Cursor!, item.Version, item.Delivery!.NextOffset))
                     {
                         _hand.OnHanded();
-                        ClientMetrics.Consumed(cursors.Topic, item.Cursor!.Partition, _options.Group, item.Delivery.NextOffset - item.From);
+                        ClientMetrics.Consumed(cursors.Topic, item.Cursor!.Partition, _options.Group, item.CountRecords());
                         yield return new ConsumedBatch(cursors.Topic, item, _batchReader);
 
                         // The user requested the next batch, so this one is processed.
@@ -274,6 +275,26 @@ public sealed class Consumer : IConsumer, IDisposable
     /// <summary>Ends the consumer like <see cref="DisposeAsync"/>, but blocks the thread.</summary>
     public void Dispose() => BlockingDispose.Run(this);
 
+    /// <summary>Creates the request that adds the positions of all partitions to a transaction.</summary>
+    /// <param name="onCommitted">Receives what to do if the transaction commits.</param>
+    internal CommitTransactionOffsetsRequest CollectOffsets(List<Action> onCommitted)
+    {
+        CommitTransactionOffsetsRequest request = new() { Group = GroupTo("commit") };
+        if (_member is { } member)
+        {
+            request.Member = !_options.Membership.AutoCommit ? member.Identify() : throw new InvalidOperationException(
+                $"Set {nameof(GroupMemberOptions.AutoCommit)} to false. Automatic commits would include the records of aborted transactions.");
+        }
+        List<OffsetToCommit> offsets = [];
+        _readers.Uncommitted(doneOnly: false, offsets);
+        foreach (OffsetToCommit offset in offsets)
+        {
+            request.Offsets.Add(offset.ToMessage());
+            onCommitted.Add(() => offset.OnCommitted(offset.Offset));
+        }
+        return request;
+    }
+
     private async Task FillUnreadAsync(CancellationToken ct)
     {
         Prefetched item = await NextAsync(ct);
@@ -285,9 +306,10 @@ public sealed class Consumer : IConsumer, IDisposable
                 _unread.Enqueue(new ConsumedRecord(batch.Topic, batch.Partition, record));
             }
             _unreadOf = _unread.Count > 0 ? item : null;
-            if (_unread.Count == 0)
+            if (_unread.Count == 0 && item.Cursors.TryAdvance(item.Cursor!, item.Version, item.Delivery!.NextOffset))
             {
-                item.Cursors.TryAdvance(item.Cursor!, item.Version, item.Delivery!.NextOffset);
+                // Only markers or aborted records were here. Automatic commits must move past them, too.
+                item.Cursors.Finish(item.Cursor!, item.Delivery.NextOffset);
             }
         }
         catch
@@ -322,7 +344,10 @@ public sealed class Consumer : IConsumer, IDisposable
             {
                 TimeSpan wait = _clock.GetElapsedTime(started);
                 ClientMetrics.Took("receive", item.Cursors!.Topic, _options.Group, wait, error: null);
-                ClientSpans.Received(item.Cursors.Topic, item.Cursor!.Partition, _options.Group, item.Delivery!.NextOffset - item.From, wait);
+                if (ClientSpans.AreOn)
+                {
+                    ClientSpans.Received(item.Cursors.Topic, item.Cursor!.Partition, _options.Group, item.CountRecords(), wait);
+                }
                 return item;
             }
             if (item.Cursors is null)

@@ -134,4 +134,10 @@ public interface IAdmin
     /// <param name="ct">Cancels the copy.</param>
     /// <returns>The size of the object. 0 if it does not exist.</returns>
     Task<long> CopyObjectAsync(string key, Stream destination, CancellationToken ct = default);
+
+    /// <summary>Lists the transactional ids with their last transactions, without the partitions. Ordered by id.</summary>
+    Task<IReadOnlyList<TransactionInfo>> ListTransactionsAsync(CancellationToken ct = default);
+
+    /// <summary>Describes a transactional id and its last transaction. Null if the id is unknown.</summary>
+    Task<TransactionInfo?> DescribeTransactionAsync(string transactionalId, CancellationToken ct = default);
 }

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using StreamHouse.Client.Async;
 using StreamHouse.Client.Diagnostics;
 using StreamHouse.Client.Producers;
+using StreamHouse.Client.Transactions;
 using StreamHouse.Client.Transport;
 using StreamHouse.Records;
 
@@ -16,6 +17,7 @@ namespace StreamHouse.Client;
 public sealed class Producer : IProducer, IDisposable
 {
     private readonly ProducerCore _core;
+    private readonly TransactionSession? _session;
     private readonly Lock _gate = new();
 
     // Copied on write, so that reads need no lock. Enumerates topics in the order of their first use.
@@ -28,6 +30,7 @@ public sealed class Producer : IProducer, IDisposable
     {
         options.Validate();
         _core = new ProducerCore(transport, server, options, clock, random, log) { PreferredZone = options.PreferZone ? zone : "" };
+        _session = options.TransactionalId is { } id ? new TransactionSession(_core, id, FlushAllAsync) : null;
     }
 
     /// <inheritdoc/>
@@ -46,14 +49,13 @@ public sealed class Producer : IProducer, IDisposable
         TopicProducer target = Topic(topic);
         if (ct.IsCancellationRequested)
         {
+            _core.Transaction?.Fail(new OperationCanceledException(ct));
             return ValueTask.FromCanceled<RecordMetadata>(ct);
         }
         RecordCompletion completion = _core.Completions.Rent();
         NewRecord record = NewRecord(topic, key, value, headers, timestamp, completion);
         ValueTask<RecordMetadata> acknowledged = completion.AsTask(ct);
-        return target.TryAppend(record, partition)
-            ? acknowledged
-            : WaitAsync(target.Enqueue(record, partition, ct), acknowledged);
+        return Accept(target, record, partition, ct) is { } pending ? WaitAsync(pending, acknowledged) : acknowledged;
     }
 
     /// <inheritdoc/>
@@ -69,10 +71,11 @@ public sealed class Producer : IProducer, IDisposable
         TopicProducer target = Topic(topic);
         if (ct.IsCancellationRequested)
         {
+            _core.Transaction?.Fail(new OperationCanceledException(ct));
             return ValueTask.FromCanceled(ct);
         }
         NewRecord record = NewRecord(topic, key, value, headers, timestamp, completion: null);
-        return target.TryAppend(record, partition) ? default : new ValueTask(target.Enqueue(record, partition, ct).WaitAsync());
+        return Accept(target, record, partition, ct) is { } pending ? new ValueTask(pending.WaitAsync()) : default;
     }
 
     /// <inheritdoc/>
@@ -86,8 +89,27 @@ public sealed class Producer : IProducer, IDisposable
     }
 
     /// <summary>
-    /// Sends all buffered records and closes the producer. Takes at most <see cref="ProducerOptions.DeliveryTimeout"/>. It never throws; call
-    /// <see cref="FlushAsync"/> first to learn of failures.
+    /// Takes <see cref="ProducerOptions.TransactionalId"/> from an earlier producer, and aborts the transaction that it has left open. The first
+    /// transaction does this too. Call it at the start of a program, so that consumers need not wait for the old transaction to time out.
+    /// </summary>
+    /// <exception cref="StreamHouseException">The server refused the id or the timeout, or did not respond.</exception>
+    /// <exception cref="InvalidOperationException">The producer has no transactional id, or has an unfinished transaction.</exception>
+    public Task InitTransactionsAsync(CancellationToken ct = default) => Session().InitAsync(ct);
+
+    /// <summary>
+    /// Begins a transaction. All records belong to it until it ends. Only the first call, and the first one after a failure, waits for the server.
+    /// </summary>
+    /// <exception cref="StreamHouseException">The producer is fenced, or the server did not respond.</exception>
+    /// <exception cref="InvalidOperationException">The producer has no transactional id, or has an unfinished transaction.</exception>
+    public async Task<ProducerTransaction> BeginTransactionAsync(CancellationToken ct = default)
+    {
+        TransactionSession session = Session();
+        return new ProducerTransaction(session, await session.BeginAsync(ct));
+    }
+
+    /// <summary>
+    /// Sends all buffered records and closes the producer. That takes at most <see cref="ProducerOptions.DeliveryTimeout"/>. It also aborts an open
+    /// transaction, which can take as long again. It never throws; call <see cref="FlushAsync"/> first to learn of failures.
     /// </summary>
     public async ValueTask DisposeAsync()
     {
@@ -96,6 +118,7 @@ public sealed class Producer : IProducer, IDisposable
             return;
         }
         _isClosed = true;
+        await (_session?.CloseAsync(null) ?? Task.CompletedTask);
         await FlushAllAsync();
         _core.Close();
         _core.Dispose();
@@ -116,6 +139,28 @@ public sealed class Producer : IProducer, IDisposable
             throw;
         }
         return await acknowledged;
+    }
+
+    /// <returns>Null if the record is in a batch. Otherwise it waits in its topic's line.</returns>
+    private PendingRecord? Accept(TopicProducer target, in NewRecord record, int? partition, CancellationToken ct)
+    {
+        if (_session is null)
+        {
+            return target.TryAppend(record, partition) ? null : target.Enqueue(record, partition, ct);
+        }
+        lock (_session.Sends)
+        {
+            // Another thread may have begun to end the transaction since the first check.
+            _session.AdmitRecord();
+            return target.TryAppend(record, partition) ? null : target.Enqueue(record, partition, ct);
+        }
+    }
+
+    private TransactionSession Session()
+    {
+        ObjectDisposedException.ThrowIf(_isClosed, this);
+        return _session
+            ?? throw new InvalidOperationException($"Set {nameof(ProducerOptions)}.{nameof(ProducerOptions.TransactionalId)} to use transactions.");
     }
 
     private async Task FlushAllAsync()
@@ -142,6 +187,7 @@ public sealed class Producer : IProducer, IDisposable
     {
         ArgumentNullException.ThrowIfNull(topic);
         ObjectDisposedException.ThrowIf(_isClosed, this);
+        _session?.AdmitRecord();
         if (_lastTopic is { } last && (ReferenceEquals(last.Name, topic) || last.Name == topic))
         {
             return last;

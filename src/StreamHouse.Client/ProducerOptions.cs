@@ -44,6 +44,18 @@ public sealed record ProducerOptions
     /// </summary>
     public bool Idempotent { get; init; } = true;
 
+    /// <summary>
+    /// Makes the producer transactional: it then writes only in transactions (see <see cref="Producer.BeginTransactionAsync"/>). A new producer with
+    /// the same id replaces the old one. So each instance of a program needs its own id, and keeps it when it restarts. Default null.
+    /// </summary>
+    public string? TransactionalId { get; init; }
+
+    /// <summary>
+    /// How long a transaction may stay open before the server aborts it. Consumers of its partitions wait that long for a producer that has died
+    /// and does not restart. Default 1 minute.
+    /// </summary>
+    public TimeSpan TransactionTimeout { get; init; } = TimeSpan.FromMinutes(1);
+
     /// <summary>How long to wait for a response before the batch is resent. Default 10 s.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
@@ -81,6 +93,16 @@ public sealed record ProducerOptions
         if (Idempotent)
         {
             ArgumentOutOfRangeException.ThrowIfGreaterThan(InFlightPerPartitionMax, IdempotentInFlightMax);
+        }
+        ArgumentOutOfRangeException.ThrowIfLessThan(TransactionTimeout, TimeSpan.FromMilliseconds(1));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(TransactionTimeout, TimeSpan.FromMilliseconds(int.MaxValue));
+        if (TransactionalId is { Length: 0 })
+        {
+            throw new ArgumentException("The transactional id must not be empty. Use null for no transactions.", nameof(TransactionalId));
+        }
+        if (TransactionalId is not null && (!Idempotent || Acks != ProducerAcks.All))
+        {
+            throw new ArgumentException("Transactions need Idempotent = true and Acks = All.", nameof(TransactionalId));
         }
         Retry.Validate();
     }

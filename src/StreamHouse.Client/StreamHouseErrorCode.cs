@@ -175,4 +175,7 @@ public enum StreamHouseErrorCode
 
     /// <summary>A record was not acknowledged within <see cref="ProducerOptions.DeliveryTimeout"/>.</summary>
     DeliveryTimedOut = 102,
+
+    /// <summary>The transaction is aborted, or can only abort. The inner exception is the cause. The producer can begin another one.</summary>
+    TransactionAborted = 103,
 }

@@ -3,6 +3,7 @@ using StreamHouse.Client;
 namespace StreamHouse.Cli.Consuming;
 
 /// <summary>The end offset of each partition when reading began. Without <c>--follow</c>, reading stops there.</summary>
+/// <remarks>A partition ends where its oldest open transaction begins, so that the command does not wait for it.</remarks>
 internal sealed class PartitionEnds
 {
     private readonly Dictionary<int, long> _ends = [];
@@ -30,13 +31,13 @@ internal sealed class PartitionEnds
     public static async Task<PartitionEnds> FindAsync(Admin admin, ConsumeRequest request, CancellationToken ct)
     {
         PartitionEnds ends = new();
-        foreach (OffsetInfo latest in await ListAsync(admin, request, OffsetSpec.Latest, ct))
+        foreach (OffsetInfo latest in await ListAsync(admin, request, OffsetSpec.LatestStable, ct))
         {
             ends._ends.Add(latest.Partition, latest.Offset);
         }
         if (request.StartOffset is { } start)
         {
-            ends.StartAt(request.Topic, start);
+            ends.StartAt(request.Topic, start, await ListAsync(admin, request, OffsetSpec.Latest, ct));
             return ends;
         }
         OffsetSpec spec = request.StartTime is { } time ? OffsetSpec.At(time) : OffsetSpec.Earliest;
@@ -51,9 +52,9 @@ internal sealed class PartitionEnds
     private static Task<IReadOnlyList<OffsetInfo>> ListAsync(Admin admin, ConsumeRequest request, OffsetSpec spec, CancellationToken ct) =>
         admin.ListOffsetsAsync(request.Topic, spec with { Consistency = request.Consistency }, request.Partitions, ct);
 
-    private void StartAt(string topic, long start)
+    private void StartAt(string topic, long start, IReadOnlyList<OffsetInfo> latest)
     {
-        foreach ((int partition, long end) in _ends.ToArray())
+        foreach ((int partition, long end, _, _) in latest)
         {
             if (start > end)
             {

@@ -13,6 +13,7 @@ using StreamHouse.Cli.Security;
 using StreamHouse.Cli.Segments;
 using StreamHouse.Cli.Status;
 using StreamHouse.Cli.Topics;
+using StreamHouse.Cli.Transactions;
 
 namespace StreamHouse.Cli.Shell;
 
@@ -115,6 +116,7 @@ internal static class Streamctl
             ConsumeCommand.Build(globals, terminal),
             OffsetsCommand.Build(globals, terminal),
             GroupCommands.Build(globals, terminal),
+            TransactionCommands.Build(globals, terminal),
             SegmentCommands.Build(globals, terminal),
             WalCommands.Build(terminal),
             StatusCommand.Build(globals, terminal),

@@ -6,6 +6,12 @@ namespace StreamHouse.Client.Administration;
 /// <summary>Converts between gRPC messages and the client's own types.</summary>
 internal static class Conversions
 {
+    // Both enums have the numbers that the server stores.
+    public static TransactionInfo ToInfo(Transaction found) => new(
+        found.TransactionalId, (TransactionState)(int)found.State, found.Producer.Id, found.Producer.Epoch,
+        TimeSpan.FromMilliseconds(found.TimeoutMs), found.HasStartedMs ? DateTimeOffset.FromUnixTimeMilliseconds(found.StartedMs) : null,
+        [.. found.Topics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Topic, partition)))]);
+
     public static TopicDurability ToDurability(RecordDurability? durability) => durability switch
     {
         null => TopicDurability.Default,

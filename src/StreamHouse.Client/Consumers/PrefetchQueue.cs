@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using StreamHouse.Client.Async;
 using StreamHouse.Client.Transport;
+using StreamHouse.Records;
 
 namespace StreamHouse.Client.Consumers;
 
@@ -81,4 +82,16 @@ internal sealed record Prefetched(
     PartitionCursors? Cursors, PartitionCursor? Cursor, int Version, long From, Delivery? Delivery, StreamHouseException? Error)
 {
     public int Bytes => Delivery?.Batches.Length ?? 0;
+
+    /// <summary>Counts the records from <see cref="From"/> on, by the headers of the batches. Offsets have gaps, so they cannot tell.</summary>
+    public long CountRecords()
+    {
+        long records = 0;
+        RecordBatchWalker batches = new(Delivery!.Batches.Span);
+        while (batches.Read())
+        {
+            records += Math.Max(0, Math.Min(batches.Current.RecordCount, batches.Current.NextOffset - From));
+        }
+        return records;
+    }
 }

@@ -5,12 +5,16 @@ namespace StreamHouse.Client.Consumers;
 /// </summary>
 internal sealed class StartResolver(string topic, Admin admin, ConsumerOptions options)
 {
+    private const long Unstable = long.MinValue;
+
     public async Task<int> PartitionsAsync(CancellationToken ct) => (await admin.GetTopicAsync(topic, ct)).Topic.Partitions;
 
+    /// <returns>False if the offset of a partition is pending in a transaction. That partition has no start yet.</returns>
     /// <exception cref="StreamHouseException">An offset lookup failed.</exception>
-    public async Task ResolveAsync(
+    public async Task<bool> ResolveAsync(
         List<(PartitionCursor Cursor, int Version, ConsumerStart Start)> wanted, Action<PartitionCursor, int, long> resolve, CancellationToken ct)
     {
+        bool areAll = true;
         foreach (IGrouping<ConsumerStart, (PartitionCursor Cursor, int Version, ConsumerStart Start)> group in wanted.GroupBy(item => item.Start))
         {
             Dictionary<int, long> offsets = await FindAsync(group.Key, [.. group.Select(item => item.Cursor.Partition)], ct);
@@ -24,15 +28,21 @@ internal sealed class StartResolver(string topic, Admin admin, ConsumerOptions o
                         Partition = cursor.Partition,
                     };
                 }
+                if (offset == Unstable)
+                {
+                    areAll = false;
+                    continue;
+                }
                 resolve(cursor, version, offset);
             }
         }
+        return areAll;
     }
 
     private Task<Dictionary<int, long>> FindAsync(ConsumerStart start, List<int> partitions, CancellationToken ct) => start.Kind switch
     {
         ConsumerStart.StartKind.Earliest => ListAsync(OffsetSpec.Earliest, partitions, ct),
-        ConsumerStart.StartKind.Latest => ListAsync(OffsetSpec.Latest, partitions, ct),
+        ConsumerStart.StartKind.Latest => ListAsync(OffsetSpec.LatestStable, partitions, ct),
         ConsumerStart.StartKind.Time => AtTimeAsync(start.Value, partitions, ct),
         ConsumerStart.StartKind.Committed => CommittedAsync(partitions, ct),
         ConsumerStart.StartKind.Offset => Task.FromResult(partitions.ToDictionary(partition => partition, _ => start.Value)),
@@ -52,7 +62,7 @@ internal sealed class StartResolver(string topic, Admin admin, ConsumerOptions o
     private async Task<Dictionary<int, long>> AtTimeAsync(long timestampMs, List<int> partitions, CancellationToken ct)
     {
         // Ask for the ends first. In the other order, records appended between the two questions would be skipped.
-        Dictionary<int, long> offsets = await ListAsync(OffsetSpec.Latest, partitions, ct);
+        Dictionary<int, long> offsets = await ListAsync(OffsetSpec.LatestStable, partitions, ct);
         foreach ((int partition, long offset) in await ListAsync(OffsetSpec.At(DateTimeOffset.FromUnixTimeMilliseconds(timestampMs)), partitions, ct))
         {
             if (offset >= 0)
@@ -69,9 +79,12 @@ internal sealed class StartResolver(string topic, Admin admin, ConsumerOptions o
             ?? throw new StreamHouseException(
                 StreamHouseErrorCode.InvalidRequest, $"Set {nameof(ConsumerOptions)}.{nameof(ConsumerOptions.Group)} to start at committed offsets.");
         Dictionary<int, long> offsets = [];
-        foreach (GroupOffset offset in await admin.FetchGroupOffsetsAsync(group, topic, ct))
+        foreach (Rpc.V1.GroupOffset offset in await admin.FetchStableOffsetsAsync(group, topic, ct))
         {
-            offsets[offset.Partition] = offset.Offset;
+            if (offset.Unstable || offset.Offset >= 0)
+            {
+                offsets[offset.Partition] = offset.Unstable ? Unstable : offset.Offset;
+            }
         }
         List<int> missing = [.. partitions.Where(partition => !offsets.ContainsKey(partition))];
         return missing.Count == 0
@@ -79,7 +92,7 @@ internal sealed class StartResolver(string topic, Admin admin, ConsumerOptions o
             : options.OffsetReset switch
             {
                 OffsetReset.Earliest => await AddAsync(offsets, OffsetSpec.Earliest, missing, ct),
-                OffsetReset.Latest => await AddAsync(offsets, OffsetSpec.Latest, missing, ct),
+                OffsetReset.Latest => await AddAsync(offsets, OffsetSpec.LatestStable, missing, ct),
                 _ => throw new StreamHouseException(
                     StreamHouseErrorCode.OffsetOutOfRange, $"Group {group} has no committed offset for {topic}/{missing[0]}.")
                 {

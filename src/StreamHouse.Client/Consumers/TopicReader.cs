@@ -13,6 +13,8 @@ namespace StreamHouse.Client.Consumers;
 /// </summary>
 internal sealed class TopicReader : IAsyncDisposable
 {
+    private static readonly TimeSpan UnstableWaitMax = TimeSpan.FromSeconds(1);
+
     private readonly string _topic;
     private readonly PartitionCursors _cursors;
     private readonly IClientTransport _transport;
@@ -22,6 +24,7 @@ internal sealed class TopicReader : IAsyncDisposable
     private readonly TimeProvider _clock;
     private readonly ILogger _log;
     private readonly Backoff _backoff;
+    private readonly Backoff _unstable;
     private readonly TaskCompletionSource _finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private Task _looking = Task.CompletedTask;
@@ -40,6 +43,7 @@ internal sealed class TopicReader : IAsyncDisposable
         _clock = clock;
         _log = log;
         _backoff = new Backoff(options.Retry, random);
+        _unstable = new Backoff(options.Retry, random);
         _resolver = new StartResolver(topic, admin, options);
     }
 
@@ -105,13 +109,21 @@ internal sealed class TopicReader : IAsyncDisposable
     private async Task ReadAsync(CancellationToken interrupt)
     {
         await LookForPartitionsAsync(interrupt);
-        await _resolver.ResolveAsync(_cursors.Unresolved(), _cursors.TryResolve, interrupt);
+        using StreamEnd end = new(_clock, interrupt);
+        if (await _resolver.ResolveAsync(_cursors.Unresolved(), _cursors.TryResolve, interrupt))
+        {
+            _unstable.Reset();
+        }
+        else
+        {
+            // A transaction may still move the start of a partition. Read the others, and ask again soon.
+            end.Plan(TimeSpan.FromTicks(Math.Min(_unstable.Next().Ticks, UnstableWaitMax.Ticks)));
+        }
         if (NewRequest(out int changes) is not { } request)
         {
-            await Task.Delay(Timeout.InfiniteTimeSpan, _clock, interrupt);
+            await Task.Delay(Timeout.InfiniteTimeSpan, _clock, end.Token);
             return;
         }
-        using StreamEnd end = new(_clock, interrupt);
         await using IDeliveryStream stream = _transport.Subscribe(request);
         while (true)
         {

@@ -25,4 +25,7 @@ internal interface IPartitionOwner
 /// <param name="Partition">The partition.</param>
 /// <param name="Offset">The next offset to read.</param>
 /// <param name="OnCommitted">Called when the offset is committed.</param>
-internal readonly record struct OffsetToCommit(TopicPartition Partition, long Offset, Action<long> OnCommitted);
+internal readonly record struct OffsetToCommit(TopicPartition Partition, long Offset, Action<long> OnCommitted)
+{
+    public Rpc.V1.GroupOffset ToMessage() => new() { Topic = Partition.Topic, Partition = Partition.Partition, Offset = Offset, LeaderEpoch = -1 };
+}

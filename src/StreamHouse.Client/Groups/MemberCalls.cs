@@ -75,15 +75,12 @@ internal sealed class MemberCalls(IClientTransport transport, string group, Grou
         CommitOffsetsRequest request = new() { Group = group, Member = ToMessage(member) };
         foreach (OffsetToCommit offset in offsets)
         {
-            request.Offsets.Add(new Rpc.V1.GroupOffset
-            {
-                Topic = offset.Partition.Topic, Partition = offset.Partition.Partition, Offset = offset.Offset, LeaderEpoch = -1,
-            });
+            request.Offsets.Add(offset.ToMessage());
         }
         return transport.CallAsync(GroupService.Commit, request, timeout, ct);
     }
 
-    private GroupMemberIdentity ToMessage(MemberIdentity member)
+    public GroupMemberIdentity ToMessage(MemberIdentity member)
     {
         GroupMemberIdentity identity = new() { MemberId = member.MemberId, Generation = member.Generation };
         if (options.InstanceId is { } instance)

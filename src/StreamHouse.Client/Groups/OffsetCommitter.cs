@@ -23,6 +23,10 @@ internal sealed class OffsetCommitter(
         set => _member = value;
     }
 
+    /// <summary>Returns <see cref="Member"/>, or throws if there is none.</summary>
+    public MemberIdentity RequireMember() => _member ?? throw new StreamHouseException(
+        StreamHouseErrorCode.UnknownMember, $"The consumer is currently not a member of {group}, so it cannot commit offsets.");
+
     /// <summary>Commits in this interval until it is cancelled.</summary>
     public async Task RunAsync(TimeSpan interval, CancellationToken ct)
     {
@@ -80,8 +84,7 @@ internal sealed class OffsetCommitter(
                 {
                     return;
                 }
-                MemberIdentity member = _member ?? throw new StreamHouseException(
-                    StreamHouseErrorCode.UnknownMember, $"The consumer is currently not a member of {group}, so it cannot commit offsets.");
+                MemberIdentity member = RequireMember();
                 TimeSpan delay;
                 try
                 {

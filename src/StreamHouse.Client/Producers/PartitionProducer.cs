@@ -44,6 +44,10 @@ internal sealed class PartitionProducer
         bool closed;
         lock (_gate)
         {
+            if (_core.Transaction is { } transaction)
+            {
+                _sequence.Follow(transaction);
+            }
             closed = _waiting.Add(record);
             SendLocked(ref work);
             closed |= !_waiting.HasOpen;
@@ -212,7 +216,8 @@ internal sealed class PartitionProducer
         }
         _sent.Add(batch);
         TimeSpan timeout = remaining < _core.Options.RequestTimeout && remaining > TimeSpan.Zero ? remaining : _core.Options.RequestTimeout;
-        batch.Answer = _core.Transport.ProduceAsync(new ProduceCall(_topic.Name, _partition, _core.Acks, batch.Encoded, timeout));
+        batch.Answer = _core.Transport.ProduceAsync(
+            new ProduceCall(_topic.Name, _partition, _core.Acks, batch.Encoded, timeout) { TransactionalId = _core.Options.TransactionalId });
         work.Observe(batch);
     }
 

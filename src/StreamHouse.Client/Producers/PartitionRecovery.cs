@@ -5,7 +5,8 @@ namespace StreamHouse.Client.Producers;
 
 /// <summary>
 /// Recovers a partition after a failure, once nothing is in flight. It waits, fails expired batches, checks whether the topic still exists, takes a
-/// new identity if the sequence has a gap, and resends.
+/// new identity if the sequence has a gap, and resends. In a transaction, a gap fails the remaining batches, because only an abort brings a new
+/// identity.
 /// </summary>
 internal sealed class PartitionRecovery(ProducerCore core, TopicProducer topic, int partition, PartitionProducer owner)
 {
@@ -69,6 +70,10 @@ internal sealed class PartitionRecovery(ProducerCore core, TopicProducer topic, 
             if (error?.Code is StreamHouseErrorCode.UnknownTopic or StreamHouseErrorCode.UnknownPartition && await topic.IsGoneAsync(partition))
             {
                 return new StreamHouseException(error.Code, error.Message) { Topic = topic.Name, Partition = partition };
+            }
+            if (core.Transaction is { } transaction)
+            {
+                return transaction.Failure is not null || owner.Look().IsBroken ? transaction.Refusal() : null;
             }
             if (owner.Look().IsBroken)
             {

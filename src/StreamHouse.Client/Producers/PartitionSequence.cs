@@ -28,7 +28,7 @@ internal sealed class PartitionSequence(ProducerOptions options, ProducerIdentit
     /// <exception cref="Records.RecordFormatException">The codec's library is missing.</exception>
     public void Encode(ProducerBatch batch)
     {
-        batch.Build(options.Compression, _identity, options.Idempotent ? _next : -1);
+        batch.Build(options.Compression, _identity, options.Idempotent ? _next : -1, isTransactional: options.TransactionalId is not null);
 
         // Sequences wrap from 2^31 - 1 to 0.
         _next = (int)(((long)_next + batch.RecordCount) & int.MaxValue);
@@ -40,6 +40,15 @@ internal sealed class PartitionSequence(ProducerOptions options, ProducerIdentit
 
     /// <summary>Notes that an encoded batch is dropped, which leaves a gap.</summary>
     public void Break() => IsBroken |= options.Idempotent;
+
+    /// <summary>Starts again if a new transaction has begun. All batches of the previous one have ended.</summary>
+    public void Follow(OpenTransaction transaction)
+    {
+        if (transaction.Identity != _identity)
+        {
+            Renew(transaction.Identity);
+        }
+    }
 
     /// <summary>Starts again under a new identity.</summary>
     public void Renew(ProducerIdentity identity)

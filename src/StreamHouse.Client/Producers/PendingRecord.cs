@@ -36,6 +36,9 @@ internal sealed class PendingRecord
 
     public long TimestampMs { get; }
 
+    /// <summary>The transaction that fails with the record, or null.</summary>
+    public OpenTransaction? Transaction { get; init; }
+
     /// <summary>The partition that the sender chose, or null.</summary>
     public int? Partition { get; }
 
@@ -77,6 +80,7 @@ internal sealed class PendingRecord
     /// <summary>Reports a failure. Call only after a claim.</summary>
     public void SetFailed(Exception error)
     {
+        Transaction?.Fail(error);
         ClientMetrics.Sent(_topic, partition: null, 1, error);
         if (_span is not null)
         {

@@ -83,7 +83,7 @@ internal sealed class ProducerBatch : IDisposable
 
     /// <summary>Compresses and encodes the batch.</summary>
     /// <exception cref="RecordFormatException">The codec's library is missing.</exception>
-    public void Build(CompressionCodec codec, ProducerIdentity identity, int sequence)
+    public void Build(CompressionCodec codec, ProducerIdentity identity, int sequence, bool isTransactional)
     {
         Encoded = _builder.Build(new RecordBatchOptions
         {
@@ -91,6 +91,7 @@ internal sealed class ProducerBatch : IDisposable
             ProducerId = identity.Id,
             ProducerEpoch = identity.Epoch,
             BaseSequence = sequence,
+            IsTransactional = isTransactional,
         });
         Sequence = sequence;
     }

@@ -17,6 +17,7 @@ internal sealed class ProducerCore : IDisposable
     private readonly CancellationTokenSource _closing = new();
     private readonly ServerState _server;
     private ProducerIdentity? _identity;
+    private volatile OpenTransaction? _transaction;
 
     public ProducerCore(
         IClientTransport transport, ServerState server, ProducerOptions options, TimeProvider clock, Random random, ILogger log)
@@ -55,6 +56,13 @@ internal sealed class ProducerCore : IDisposable
     /// <summary>Failures that the next flush reports.</summary>
     public FailedDeliveries Failures { get; } = new();
 
+    /// <summary>The transaction that all unfinished records belong to. Null if the producer has never begun one.</summary>
+    public OpenTransaction? Transaction
+    {
+        get => _transaction;
+        set => _transaction = value;
+    }
+
     /// <summary>The zone whose partitions get the records without a key. Empty for all zones.</summary>
     public string PreferredZone { get; init; } = "";
 
@@ -80,10 +88,14 @@ internal sealed class ProducerCore : IDisposable
     {
         ClientMetrics.Sent(topic, partition, batch.RecordCount, outcome.Error);
         ClientMetrics.Took("send", topic, group: null, Clock.GetElapsedTime(batch.CreatedAt), outcome.Error);
+        if (outcome.Error is not null)
+        {
+            Transaction?.Fail(outcome.Error);
+        }
         batch.Complete(partition, outcome);
         if (outcome.Error is { } error)
         {
-            if (!_server.TryCountFailed(batch.RecordCount))
+            if (error.Code != StreamHouseErrorCode.TransactionAborted && !_server.TryCountFailed(batch.RecordCount))
             {
                 if (error.IsOutcomeUnknown)
                 {
@@ -133,7 +145,7 @@ internal sealed class ProducerCore : IDisposable
         {
             return ProducerIdentity.None;
         }
-        if (_identity is { } known)
+        if ((Transaction?.Identity ?? _identity) is { } known)
         {
             return known;
         }

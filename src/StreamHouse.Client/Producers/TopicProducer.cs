@@ -43,7 +43,7 @@ internal sealed class TopicProducer(ProducerCore core, string name)
     /// <summary>Adds a copy of a record to the line.</summary>
     public PendingRecord Enqueue(in NewRecord record, int? partition, CancellationToken ct)
     {
-        PendingRecord pending = new(Name, record, partition, core.Clock.GetTimestamp(), ct);
+        PendingRecord pending = new(Name, record, partition, core.Clock.GetTimestamp(), ct) { Transaction = core.Transaction };
         lock (_gate)
         {
             _isOpen = false;

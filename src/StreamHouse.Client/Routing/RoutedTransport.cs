@@ -9,8 +9,8 @@ namespace StreamHouse.Client.Routing;
 
 /// <summary>
 /// Sends each request to the server that can answer it. In a cluster, that is the leader of the partition, or the coordinator of the consumer
-/// group. Other servers name it in their errors. API servers, and a server that runs alone, serve all requests. The client spreads the partitions
-/// over such servers.
+/// group or the transaction. Other servers name it in their errors. API servers, and a server that runs alone, serve all requests. The client spreads
+/// the partitions over such servers.
 /// </summary>
 internal sealed class RoutedTransport : IClientTransport
 {
@@ -18,7 +18,7 @@ internal sealed class RoutedTransport : IClientTransport
 
     private readonly ServerConnections _servers;
     private readonly ServerChecks _checks;
-    private readonly ConcurrentDictionary<string, string> _coordinators = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<Coordinated, string> _coordinators = new();
     private readonly PartitionRoutes _routes;
     private readonly Turn _calls;
     private readonly TimeProvider _clock;
@@ -43,8 +43,8 @@ internal sealed class RoutedTransport : IClientTransport
         where TResponse : class, IMessage<TResponse>, new()
     {
         await _checks.FindZonesAsync(ct);
-        string? group = GroupRequests.GroupOf(request);
-        string? server = group is null ? null : _coordinators.GetValueOrDefault(group);
+        Coordinated? subject = CoordinatorRequests.SubjectOf(request);
+        string? server = subject is null ? null : _coordinators.GetValueOrDefault(subject);
         for (int redirects = 0; ; redirects++)
         {
             try
@@ -55,26 +55,23 @@ internal sealed class RoutedTransport : IClientTransport
                     Learn(topic);
                 }
                 await PartitionRequests.CompleteAsync(request, response, (other, part) => CallAsync(other, method, part, timeout, ct));
-                if (response is ListConsumerGroupsResponse groups)
-                {
-                    await GroupRequests.CompleteAsync(
-                        groups, () => CallAsync(null, ClusterService.Describe, new DescribeClusterRequest { AddressesOnly = true }, timeout, ct),
-                        async other => (ListConsumerGroupsResponse)(IMessage)await CallAsync(other, method, request, timeout, ct));
-                }
+                await CoordinatorRequests.CompleteAsync(
+                    response, () => CallAsync(null, ClusterService.Describe, new DescribeClusterRequest { AddressesOnly = true }, timeout, ct),
+                    async other => await CallAsync(other, method, request, timeout, ct));
                 return response;
             }
             catch (StreamHouseException e) when (e.Server is not null && !e.IsOutcomeUnknown && redirects < RedirectsMax)
             {
                 // The server has refused the request, so it is safe to send it to another one at once.
                 server = e.Server;
-                if (group is not null)
+                if (subject is not null)
                 {
-                    _coordinators[group] = server;
+                    _coordinators[subject] = server;
                 }
             }
-            catch (StreamHouseException) when (group is not null)
+            catch (StreamHouseException) when (subject is not null)
             {
-                _coordinators.TryRemove(group, out _);
+                _coordinators.TryRemove(subject, out _);
                 throw;
             }
         }

@@ -35,7 +35,11 @@ internal interface IClientTransport : IAsyncDisposable
 /// <param name="Acks">When the server responds.</param>
 /// <param name="Batch">One RecordBatch v2 with its producer id, epoch and sequence.</param>
 /// <param name="Timeout">How long to wait for the response.</param>
-internal readonly record struct ProduceCall(string Topic, int Partition, Acks Acks, ReadOnlyMemory<byte> Batch, TimeSpan Timeout);
+internal readonly record struct ProduceCall(string Topic, int Partition, Acks Acks, ReadOnlyMemory<byte> Batch, TimeSpan Timeout)
+{
+    /// <summary>The id whose transaction the batch belongs to, or null.</summary>
+    public string? TransactionalId { get; init; }
+}
 
 /// <summary>The result of sending a batch.</summary>
 /// <param name="Error">Null if the batch was acknowledged.</param>

@@ -245,6 +245,7 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
             Request = new ProduceRequest
             {
                 Topic = Call.Topic, Partition = Call.Partition, Acks = Call.Acks, Batch = UnsafeByteOperations.UnsafeWrap(Call.Batch),
+                TransactionalId = Call.TransactionalId ?? "",
             },
         };
     }

@@ -74,3 +74,12 @@ public static partial class SecurityService
     internal static Method<ListQuotasRequest, ListQuotasResponse> ListQuotas => __Method_ListQuotas;
     internal static Method<ChangeQuotasRequest, ChangeQuotasResponse> ChangeQuotas => __Method_ChangeQuotas;
 }
+
+public static partial class TransactionService
+{
+    internal static Method<InitTransactionsRequest, InitTransactionsResponse> Init => __Method_Init;
+    internal static Method<CommitTransactionOffsetsRequest, CommitTransactionOffsetsResponse> CommitOffsets => __Method_CommitOffsets;
+    internal static Method<EndTransactionRequest, EndTransactionResponse> End => __Method_End;
+    internal static Method<DescribeTransactionRequest, DescribeTransactionResponse> Describe => __Method_Describe;
+    internal static Method<ListTransactionsRequest, ListTransactionsResponse> List => __Method_List;
+}

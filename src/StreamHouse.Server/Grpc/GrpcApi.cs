@@ -13,6 +13,7 @@ using StreamHouse.Server.Grpc.Health;
 using StreamHouse.Server.Grpc.Limits;
 using StreamHouse.Server.Grpc.Producing;
 using StreamHouse.Server.Grpc.Security;
+using StreamHouse.Server.Grpc.Transactions;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Http;
 using StreamHouse.Server.Security;
@@ -56,6 +57,7 @@ internal static class GrpcApi
             .AddServiceOptions<ConsumerService>(Guard)
             .AddServiceOptions<GroupService>(Guard)
             .AddServiceOptions<SecurityService>(Guard)
+            .AddServiceOptions<TransactionService>(Guard)
             .AddServiceOptions<ProducerService>(grpc => grpc.Interceptors.Add<RequestRights>())
             .AddServiceOptions<HealthService>(grpc => grpc.MaxReceiveMessageSize = smallBytesMax);
         services.AddGrpcReflection();
@@ -74,6 +76,7 @@ internal static class GrpcApi
         services.AddSingleton<ClusterService>();
         services.AddSingleton<GroupService>();
         services.AddSingleton<SecurityService>();
+        services.AddSingleton<TransactionService>();
         services.AddSingleton<RequestRights>();
         services.AddSingleton<ProducerService>();
         services.AddSingleton<IServiceMethodProvider<ProducerService>>(static s => s.GetRequiredService<ProducerService>());
@@ -97,6 +100,7 @@ internal static class GrpcApi
         endpoints.MapGrpcService<ClusterService>();
         endpoints.MapGrpcService<GroupService>();
         endpoints.MapGrpcService<SecurityService>();
+        endpoints.MapGrpcService<TransactionService>();
         endpoints.MapGrpcService<ProducerService>().WithMetadata(new Metered(QuotaKind.ProducedBytes));
         endpoints.MapGrpcService<ConsumerService>().WithMetadata(new Metered(QuotaKind.FetchedBytes));
         endpoints.MapGrpcReflectionService();

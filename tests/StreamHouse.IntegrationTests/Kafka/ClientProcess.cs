@@ -28,6 +28,12 @@ internal sealed partial class ClientProcess : IAsyncDisposable
 
     private string Name => _process.StartInfo.ArgumentList[0];
 
+    /// <summary>Whether the process has ended.</summary>
+    public bool HasEnded => _process.HasExited;
+
+    /// <summary>Starts a sample. Its output counts as complaints.</summary>
+    public static ClientProcess StartSample(string name, params string[] arguments) => Start(Path.Combine(AppContext.BaseDirectory, name), arguments);
+
     /// <summary>Starts the driver of confluent-kafka-python.</summary>
     /// <param name="bootstrap">The server's address.</param>
     /// <param name="libraries">As for <see cref="StartScript"/>.</param>

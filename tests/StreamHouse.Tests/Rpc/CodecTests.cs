@@ -70,7 +70,7 @@ public sealed class CodecTests
             List<BufferSlice> slices = [.. Enumerable.Range(0, _random.Next(4)).Select(_ => SliceOf(_random.Bytes()))];
             Output output = new();
 
-            codec.ContextualSerializer(new WithBatches<SubscribeResponse>(message, slices), output);
+            codec.ContextualSerializer(new WithBatches<SubscribeResponse>(message, new(slices, [], 0)), output);
 
             message.Batches = ByteString.CopyFrom([.. slices.SelectMany(s => s.Span.ToArray())]);
             SubscribeResponse.Parser.ParseFrom(output.Written).ShouldBe(message);

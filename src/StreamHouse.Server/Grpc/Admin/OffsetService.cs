@@ -10,7 +10,6 @@ using StreamHouse.Server.Grpc.Groups;
 using StreamHouse.Server.Security;
 using StreamHouse.Server.Security.Rights;
 using GroupOffset = StreamHouse.Rpc.V1.GroupOffset;
-using Stored = StreamHouse.Contracts.Groups.GroupOffset;
 
 namespace StreamHouse.Server.Grpc.Admin;
 
@@ -23,7 +22,7 @@ internal sealed class OffsetService(IBroker broker)
         OffsetQuery query = request.Kind switch
         {
             ListOffsetsRequest.Types.Kind.Earliest => OffsetQuery.Earliest,
-            ListOffsetsRequest.Types.Kind.Latest => OffsetQuery.Latest,
+            ListOffsetsRequest.Types.Kind.Latest => request.Stable ? OffsetQuery.LatestStable : OffsetQuery.Latest,
             ListOffsetsRequest.Types.Kind.Timestamp => OffsetQuery.ByTimestamp,
             ListOffsetsRequest.Types.Kind.MaxTimestamp => OffsetQuery.MaxTimestamp,
             _ => throw new BrokerException(BrokerErrorCode.InvalidRequest, $"kind has the unknown value {(int)request.Kind}."),
@@ -104,20 +103,13 @@ internal sealed class OffsetService(IBroker broker)
         }
         HashSet<int> missing = [.. request.Partitions];
         bool all = missing.Count == 0;
-        foreach (Stored offset in await broker.Groups.FetchOffsetsAsync(request.Group, null, ct))
+        FetchedOffsets offsets = await FetchedOffsets.ReadAsync(broker, request.Group, null, request.RequireStable, ct);
+        foreach (TopicPartition partition in offsets.Partitions)
         {
-            bool asked = (only is null || only == offset.Partition.Topic) && (all || missing.Remove(offset.Partition.Partition));
-            if (asked && broker.Topics.Find(offset.Partition.Topic) is { } topic && caller.May(Right.DescribeTopic, topic.Name))
+            bool asked = (only is null || only == partition.Topic) && (all || missing.Remove(partition.Partition));
+            if (asked && broker.Topics.Find(partition.Topic) is { } topic && caller.May(Right.DescribeTopic, topic.Name))
             {
-                response.Offsets.Add(new GroupOffset
-                {
-                    Topic = topic.Name,
-                    Partition = offset.Partition.Partition,
-                    Offset = offset.Offset,
-                    LeaderEpoch = offset.LeaderEpoch,
-                    Metadata = offset.Metadata ?? "",
-                    CommittedMs = offset.CommittedAt.ToUnixTimeMilliseconds(),
-                });
+                response.Offsets.Add(offsets.ToMessage(topic, partition.Partition));
             }
         }
         response.Offsets.AddRange(missing.Order()

@@ -52,6 +52,7 @@ internal sealed class ConsumerService(
                 wait < options.WaitMax ? wait : options.WaitMax)
             {
                 Budget = memory,
+                Isolation = IsolationLevel.ReadCommitted,
                 Consistency = ConsistencyLevels.FromWire(request.Consistency),
             },
             context);
@@ -72,10 +73,11 @@ internal sealed class ConsumerService(
             HighWatermark = fetched.HighWatermark,
             LogStartOffset = fetched.LogStartOffset,
             LogEndOffset = fetched.LogEndOffset,
+            LastStableOffset = fetched.LastStableOffset,
             LeaderEpoch = fetched.LeaderEpoch,
             Consistency = request.Consistency,
         };
-        return new WithBatches<FetchResponse>(response, fetched.Slices);
+        return new WithBatches<FetchResponse>(response, CommittedBatches.Of(fetched, request.Offset));
     }
 
     private async Task SubscribeAsync(

@@ -46,13 +46,17 @@ internal sealed class Subscription(
             }
             if (!await _caller.WaitForQuotaAsync(QuotaKind.FetchedBytes, heartbeat, ct))
             {
-                await responses.AddAsync(new(new SubscribeResponse { Heartbeat = true }, []));
+                await responses.AddAsync(new(new SubscribeResponse { Heartbeat = true }, CommittedBatches.None));
                 await responses.FlushAsync();
                 continue;
             }
             long began = clock.GetTimestamp();
             TimeSpan wait = _errors.Count > 0 ? TimeSpan.Zero : heartbeat;
-            FetchRequest next = new([.. _followed], BytesMin: 1, _caller.FitFetch(bytesMax), wait) { Budget = memory };
+            FetchRequest next = new([.. _followed], BytesMin: 1, _caller.FitFetch(bytesMax), wait)
+            {
+                Budget = memory,
+                Isolation = IsolationLevel.ReadCommitted,
+            };
             using FetchResult result = await broker.Partitions.FetchAsync(next, ct);
             long bytes = result.Partitions.Sum(static p => (long)p.Bytes);
             _caller.DemandStill(Right.Consume, topic.Name);
@@ -61,7 +65,7 @@ internal sealed class Subscription(
             bool sent = await SendAsync(result, began);
             if (!sent)
             {
-                await responses.AddAsync(new(new SubscribeResponse { Heartbeat = true }, []));
+                await responses.AddAsync(new(new SubscribeResponse { Heartbeat = true }, CommittedBatches.None));
                 FollowNewPartitions();
             }
             result.ReleaseBuffers();
@@ -84,17 +88,17 @@ internal sealed class Subscription(
             }
             else if (fetched.Bytes > 0)
             {
-                long next = FetchedBatches.NextOffset(fetched, _followed[i].Offset);
+                CommittedBatches batches = CommittedBatches.Of(fetched, _followed[i].Offset);
                 SubscribeResponse delivery = new()
                 {
                     Partition = fetched.Partition.Partition,
                     HighWatermark = fetched.HighWatermark,
                     LogStartOffset = fetched.LogStartOffset,
-                    NextOffset = next,
+                    NextOffset = batches.NextOffset,
                     LeaderEpoch = fetched.LeaderEpoch,
                 };
-                await responses.AddAsync(new(delivery, fetched.Slices));
-                _followed[i] = _followed[i] with { Offset = next };
+                await responses.AddAsync(new(delivery, batches));
+                _followed[i] = _followed[i] with { Offset = batches.NextOffset };
                 sent = true;
             }
         }
@@ -120,7 +124,7 @@ internal sealed class Subscription(
     {
         foreach (SubscribeResponse error in _errors)
         {
-            await responses.AddAsync(new(error, []));
+            await responses.AddAsync(new(error, CommittedBatches.None));
         }
         bool isAny = _errors.Count > 0;
         _errors.Clear();
@@ -168,7 +172,8 @@ internal sealed class Subscription(
     {
         null or StartPosition.Types.Kind.Offset => start?.Offset ?? 0,
         StartPosition.Types.Kind.Earliest => (await broker.Partitions.FindOffsetAsync(id, OffsetQuery.Earliest, 0, ReadConsistency.Strong, ct)).Offset,
-        StartPosition.Types.Kind.Latest => (await broker.Partitions.FindOffsetAsync(id, OffsetQuery.Latest, 0, ReadConsistency.Strong, ct)).Offset,
+        StartPosition.Types.Kind.Latest =>
+            (await broker.Partitions.FindOffsetAsync(id, OffsetQuery.LatestStable, 0, ReadConsistency.Strong, ct)).Offset,
         StartPosition.Types.Kind.Timestamp => await broker.Partitions.FindStartAsync(id, start.TimestampMs, ReadConsistency.Strong, ct),
         _ => throw new BrokerException(BrokerErrorCode.InvalidRequest, $"This server does not know the kind {(int)start.Kind} of start."),
     };

@@ -1,15 +1,14 @@
 using System.Buffers;
 using Google.Protobuf;
 using Grpc.Core;
-using StreamHouse.Contracts.Buffers;
 
 namespace StreamHouse.Server.Grpc.Consuming;
 
 /// <summary>A response whose batches stay in the engine's memory until they are copied to the connection.</summary>
 /// <param name="Message">The response without its batches.</param>
-/// <param name="Batches">Slices of whole batches, in order. They must stay valid until the response is written.</param>
+/// <param name="Batches">The batches. Their slices must stay valid until the response is written.</param>
 /// <typeparam name="T">The generated message.</typeparam>
-internal sealed record WithBatches<T>(T Message, IReadOnlyList<BufferSlice> Batches)
+internal sealed record WithBatches<T>(T Message, CommittedBatches Batches)
     where T : class, IMessage<T>
 {
     private const int HeadBytesMax = 10;
@@ -21,10 +20,10 @@ internal sealed record WithBatches<T>(T Message, IReadOnlyList<BufferSlice> Batc
 
     private void Write(SerializationContext context, int field)
     {
-        int bytes = 0;
-        for (int i = 0; i < Batches.Count; i++)
+        int bytes = Batches.Filler.Length;
+        for (int i = 0; i < Batches.Slices.Count; i++)
         {
-            bytes = checked(bytes + Batches[i].Length);
+            bytes = checked(bytes + Batches.Slices[i].Length);
         }
         byte[] head = [];
         int headBytes = 0;
@@ -39,10 +38,11 @@ internal sealed record WithBatches<T>(T Message, IReadOnlyList<BufferSlice> Batc
         IBufferWriter<byte> output = context.GetBufferWriter();
         Message.WriteTo(output);
         output.Write(head.AsSpan(0, headBytes));
-        for (int i = 0; i < Batches.Count; i++)
+        for (int i = 0; i < Batches.Slices.Count; i++)
         {
-            output.Write(Batches[i].Span);
+            output.Write(Batches.Slices[i].Span);
         }
+        output.Write(Batches.Filler);
         context.Complete();
     }
 }

@@ -9,7 +9,6 @@ using StreamHouse.Server.Security;
 using StreamHouse.Server.Security.Rights;
 using GroupOffset = StreamHouse.Rpc.V1.GroupOffset;
 using State = StreamHouse.Contracts.Groups.GroupState;
-using Stored = StreamHouse.Contracts.Groups.GroupOffset;
 
 namespace StreamHouse.Server.Grpc.Groups;
 
@@ -59,29 +58,16 @@ internal sealed class GroupOffsetService(IBroker broker)
         await broker.LearnAsync(request.Topics.Select(t => t.Topic));
         FetchOffsetsResponse response = new();
         List<(TopicDescription Topic, int Partition)>? named = request.Topics.Count == 0 ? null : PartitionsOf(request.Topics);
-        Dictionary<TopicPartition, Stored> committed = [];
-        foreach (Stored offset in await broker.Groups.FetchOffsetsAsync(
-            request.Group, named?.ConvertAll(n => new TopicPartition(n.Topic.Id, n.Partition)), ct))
-        {
-            committed.Add(offset.Partition, offset);
-        }
+        FetchedOffsets offsets = await FetchedOffsets.ReadAsync(
+            broker, request.Group, named?.ConvertAll(n => new TopicPartition(n.Topic.Id, n.Partition)), request.RequireStable, ct);
         IEnumerable<(TopicDescription? Topic, int Partition)> wanted = named is null
-            ? committed.Keys.Select(p => (broker.Topics.Find(p.Topic), p.Partition))
+            ? offsets.Partitions.Select(p => (broker.Topics.Find(p.Topic), p.Partition))
             : named.Select(n => ((TopicDescription?)n.Topic, n.Partition));
         foreach ((TopicDescription? topic, int partition) in wanted)
         {
             if (topic is not null && caller.May(Right.DescribeTopic, topic.Name))
             {
-                Stored? offset = committed.GetValueOrDefault(new TopicPartition(topic.Id, partition));
-                response.Offsets.Add(new GroupOffset
-                {
-                    Topic = topic.Name,
-                    Partition = partition,
-                    Offset = offset?.Offset ?? -1,
-                    LeaderEpoch = offset?.LeaderEpoch ?? -1,
-                    Metadata = offset?.Metadata ?? "",
-                    CommittedMs = offset?.CommittedAt.ToUnixTimeMilliseconds() ?? 0,
-                });
+                response.Offsets.Add(offsets.ToMessage(topic, partition));
             }
         }
         return response;

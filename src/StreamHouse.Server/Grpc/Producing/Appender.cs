@@ -2,6 +2,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Contracts.Transactions;
 using StreamHouse.Records;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Server.Fleet;
@@ -34,6 +35,7 @@ internal sealed class Appender(IBroker broker, Caller caller, TimeProvider clock
         try
         {
             ProduceRequest message = request.Message;
+            TransactionClaim? claim = ClaimOf(request);
             TopicDescription topic = Require(message);
             if (message.AnyPartition)
             {
@@ -45,14 +47,14 @@ internal sealed class Appender(IBroker broker, Caller caller, TimeProvider clock
             {
                 bytes = received.Owner.Capacity;
                 Count(topic, received.Length);
-                return broker.Partitions.Append(new AppendRequest(partition, received, acks));
+                return broker.Partitions.Append(new AppendRequest(partition, received, acks) { Transaction = claim });
             }
             BufferSlice batch = (_encoder ??= new RecordEncoder(broker.Buffers, clock, TraceContext)).Encode(message);
             bytes = batch.Owner.Capacity;
             Count(topic, batch.Length);
             try
             {
-                return broker.Partitions.Append(new AppendRequest(partition, batch, acks));
+                return broker.Partitions.Append(new AppendRequest(partition, batch, acks) { Transaction = claim });
             }
             finally
             {
@@ -86,6 +88,27 @@ internal sealed class Appender(IBroker broker, Caller caller, TimeProvider clock
     };
 
     public void Dispose() => _encoder?.Dispose();
+
+    private TransactionClaim? ClaimOf(IncomingProduce request)
+    {
+        string id = request.Message.TransactionalId;
+        if (id.Length == 0)
+        {
+            return null;
+        }
+        caller.Demand(Right.UseTransaction, id);
+        TransactionalIds.ThrowIfInvalid(id);
+
+        // Other records would be visible at once, and would stay after an abort.
+        bool isTransactional = request.Batch is { } batch
+            ? batch.Length >= RecordBatchLayout.Records && new RecordBatchView(batch.Span).IsTransactional
+            : request.Message.HasProducerId;
+        return isTransactional && request.Message.Acks == Rpc.V1.Acks.All
+            ? new TransactionClaim(id, AddsPartition: true)
+            : throw new BrokerException(
+                BrokerErrorCode.InvalidRequest,
+                "transactional_id needs ACKS_ALL, and either `records` with producer_id or a batch with the transactional flag.");
+    }
 
     // A caller without the right does not learn whether a name exists.
     private TopicDescription Require(ProduceRequest message)

@@ -41,7 +41,7 @@ internal sealed class ProducerService(
         if (request.TransactionalId.Length > 0)
         {
             throw new BrokerException(BrokerErrorCode.InvalidRequest,
-                "transactional_id must be empty, because this server does not support transactions yet.");
+                "transactional_id must be empty. A transactional producer calls TransactionService.Init instead.");
         }
         return new InitProducerResponse { ProducerId = await broker.Partitions.NewProducerIdAsync(context.CancellationToken), ProducerEpoch = 0 };
     }

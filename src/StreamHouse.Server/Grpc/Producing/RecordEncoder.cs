@@ -48,7 +48,13 @@ internal sealed class RecordEncoder(BufferPool buffers, TimeProvider clock, Reco
             throw new BrokerException(
                 BrokerErrorCode.InvalidRequest, "producer_id, producer_epoch (at most 32767) and base_sequence must not be negative.");
         }
-        return new RecordBatchOptions { ProducerId = request.ProducerId, ProducerEpoch = (short)request.ProducerEpoch, BaseSequence = request.BaseSequence };
+        return new RecordBatchOptions
+        {
+            ProducerId = request.ProducerId,
+            ProducerEpoch = (short)request.ProducerEpoch,
+            BaseSequence = request.BaseSequence,
+            IsTransactional = request.TransactionalId.Length > 0,
+        };
     }
 
     private void Add(Record record, long timestampMs)

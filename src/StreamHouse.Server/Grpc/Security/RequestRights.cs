@@ -57,6 +57,12 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         DescribeGroupRequest r => [new(Right.DescribeGroup, r.Group)],
         DeleteGroupRequest r => [new(Right.DeleteGroup, r.Group)],
 
+        InitTransactionsRequest r => [new(Right.UseTransaction, r.TransactionalId)],
+        CommitTransactionOffsetsRequest r => OfGroup(Right.UseGroup, r.Group, Right.Consume, r.Offsets.Select(o => o.Topic))
+            .Prepend(new(Right.UseTransaction, r.TransactionalId)),
+        EndTransactionRequest r => [new(Right.UseTransaction, r.TransactionalId)],
+        DescribeTransactionRequest r => [new(Right.DescribeTransaction, r.TransactionalId)],
+
         // Clients need these to route requests and check their login. The handlers return only the fields for that.
         GetStatusRequest { WithoutUsage: true } or DescribeClusterRequest { AddressesOnly: true } or WhoAmIRequest => [],
         GetStatusRequest or GetCostRequest or DescribeClusterRequest or ListAssignmentsRequest or WatchClusterRequest => [new(Right.DescribeCluster)],
@@ -67,7 +73,7 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         AddUserRequest or RemoveUserRequest or AddAclsRequest or RemoveAclsRequest => [new(Right.AlterCluster)],
 
         // Lists leave out what the caller may not see.
-        ListTopicsRequest or ListGroupsRequest or ListConsumerGroupsRequest => [],
+        ListTopicsRequest or ListGroupsRequest or ListConsumerGroupsRequest or ListTransactionsRequest => [],
 
         // Appender checks each batch, also those of streams. CheckedRules knows who may change which password.
         ProduceRequest or ChangePasswordRequest => [],

@@ -7,10 +7,12 @@ namespace StreamHouse.Server.Http.Consume;
 /// <param name="Partition">The partition.</param>
 /// <param name="Records">The records, in offset order.</param>
 /// <param name="NextOffset">The next offset to read.</param>
-/// <param name="HighWatermark">Consumers can read the records below this offset.</param>
+/// <param name="HighWatermark">The offset after the last acknowledged record.</param>
+/// <param name="LastStableOffset">Consumers can read the records below this offset. The others wait for an open transaction.</param>
 /// <param name="LogStartOffset">The first readable offset.</param>
 internal sealed record FetchAnswer(
-    string Topic, int Partition, IReadOnlyList<ConsumedRecord> Records, long NextOffset, long HighWatermark, long LogStartOffset);
+    string Topic, int Partition, IReadOnlyList<ConsumedRecord> Records, long NextOffset, long HighWatermark, long LastStableOffset,
+    long LogStartOffset);
 
 /// <summary>A record in the response of a read.</summary>
 internal sealed record ConsumedRecord

@@ -23,6 +23,9 @@ internal sealed class ConsumeEndpoint(
     private const int LimitDefault = 100;
     private const int BytesDefault = 1024 * 1024;
 
+    // Limits the work of one request in a long run of aborted transactions.
+    private const int ReadsMax = 8;
+
     public static void Map(RouteGroupBuilder api) =>
         api.MapGet("/topics/{topic}/partitions/{partition}/records", HandleAsync).Needs(Right.Consume)
             .WithMetadata(new Metered(QuotaKind.FetchedBytes))
@@ -57,32 +60,37 @@ internal sealed class ConsumeEndpoint(
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
             long offset = await start.FindAsync(broker, partition, ending.Token);
             Caller caller = context.Caller();
-            using var answer = new PooledWriter();
             bool raw = WantsRaw(context.Request);
-            RawSink rawSink = new(context.Response, answer);
-            using FetchResult result = await FetchAsync(partition, offset, caller.FitFetch(bytesMax), wait, start.Consistency, ending.Token);
-            PartitionFetch fetch = result.Partitions[0];
-            caller.DemandStill(Right.Consume, topic);
-            if (fetch.Error != BrokerErrorCode.None)
+            for (int reads = 1; ; reads++)
             {
-                throw new BrokerException(fetch.Error, fetch.Message ?? $"Partition {partitionNumber} of '{topic}' cannot be read.") { Partition = partition };
-            }
-            if (raw)
-            {
-                using var reader = new RecordBatchReader(broker.Server.Limits.DecompressedBatchBytesMax);
-                FetchedRecords.ReadInto(fetch, offset, reader, rawSink);
-            }
-            else
-            {
-                WriteJson(answer, topic, fetch, offset, limit, encodings);
-            }
+                using var answer = new PooledWriter();
+                TimeSpan left = reads == 1 ? wait : TimeSpan.FromTicks(Math.Max(0, (wait - clock.GetElapsedTime(arrivedAt)).Ticks));
+                using FetchResult result = await FetchAsync(partition, offset, caller.FitFetch(bytesMax), left, start.Consistency, ending.Token);
+                PartitionFetch fetch = result.Partitions[0];
+                caller.DemandStill(Right.Consume, topic);
+                if (fetch.Error != BrokerErrorCode.None)
+                {
+                    string message = fetch.Message ?? $"Partition {partitionNumber} of '{topic}' cannot be read.";
+                    throw new BrokerException(fetch.Error, message) { Partition = partition };
+                }
+                (long next, bool isFound) = raw
+                    ? WriteRaw(answer, context.Response, fetch, offset)
+                    : WriteJson(answer, topic, fetch, offset, limit, encodings);
+                if (!isFound && next > offset && reads < ReadsMax)
+                {
+                    // The batches were markers or aborted. The client waits for a record, so read on.
+                    offset = next;
+                    continue;
+                }
 
-            // The broker's buffers are released before the response is sent, so that a slow client does not hold them.
-            using IDisposable copies = memory.Hold(answer.BytesWhileSent, context);
-            result.Dispose();
-            caller.Charge(QuotaKind.FetchedBytes, answer.Length);
-            code = BrokerErrorCode.None;
-            await SendAsync(context, answer, raw, rawSink.Found);
+                // The broker's buffers are released before the response is sent, so that a slow client does not hold them.
+                using IDisposable copies = memory.Hold(answer.BytesWhileSent, context);
+                result.Dispose();
+                caller.Charge(QuotaKind.FetchedBytes, answer.Length);
+                code = BrokerErrorCode.None;
+                await SendAsync(context, answer, raw, isFound);
+                return;
+            }
         }
         catch (BrokerException e)
         {
@@ -102,6 +110,7 @@ internal sealed class ConsumeEndpoint(
         {
             Consistency = consistency,
             Budget = memory,
+            Isolation = IsolationLevel.ReadCommitted,
         };
         try
         {
@@ -113,7 +122,17 @@ internal sealed class ConsumeEndpoint(
         }
     }
 
-    private void WriteJson(PooledWriter answer, string topic, PartitionFetch fetch, long offset, int limit, FieldEncodings encodings)
+    private (long Next, bool IsFound) WriteRaw(PooledWriter answer, HttpResponse response, PartitionFetch fetch, long offset)
+    {
+        using var reader = new RecordBatchReader(broker.Server.Limits.DecompressedBatchBytesMax);
+        RawSink sink = new(response, answer);
+        long next = FetchedRecords.ReadInto(fetch, offset, reader, sink);
+        response.Headers["Streamhouse-Next-Offset"] = next.ToString(CultureInfo.InvariantCulture);
+        return (next, sink.Found);
+    }
+
+    private (long Next, bool IsFound) WriteJson(
+        PooledWriter answer, string topic, PartitionFetch fetch, long offset, int limit, FieldEncodings encodings)
     {
         using var json = new Utf8JsonWriter(answer, RecordJson.Options);
         using var reader = new RecordBatchReader(broker.Server.Limits.DecompressedBatchBytesMax);
@@ -121,12 +140,15 @@ internal sealed class ConsumeEndpoint(
         json.WriteString("topic"u8, topic);
         json.WriteNumber("partition"u8, fetch.Partition.Partition);
         json.WriteStartArray("records"u8);
-        long next = FetchedRecords.ReadInto(fetch, offset, reader, new JsonSink(json, limit, options.FetchBytesMax, encodings));
+        JsonSink sink = new(json, limit, options.FetchBytesMax, encodings);
+        long next = FetchedRecords.ReadInto(fetch, offset, reader, sink);
         json.WriteEndArray();
         json.WriteNumber("nextOffset"u8, next);
         json.WriteNumber("highWatermark"u8, fetch.HighWatermark);
+        json.WriteNumber("lastStableOffset"u8, fetch.LastStableOffset);
         json.WriteNumber("logStartOffset"u8, fetch.LogStartOffset);
         json.WriteEndObject();
+        return (next, sink.Found);
     }
 
     private static async Task SendAsync(HttpContext context, PooledWriter answer, bool raw, bool rawFound)
@@ -148,6 +170,8 @@ internal sealed class ConsumeEndpoint(
     {
         private int _taken;
 
+        public bool Found => _taken > 0;
+
         public bool Take(in Record record)
         {
             RecordJson.Write(json, record, encodings);
@@ -167,7 +191,6 @@ internal sealed class ConsumeEndpoint(
             Found = true;
             body.Write(record.Value.Span);
             response.Headers["Streamhouse-Offset"] = record.Offset.ToString(CultureInfo.InvariantCulture);
-            response.Headers["Streamhouse-Next-Offset"] = (record.Offset + 1).ToString(CultureInfo.InvariantCulture);
             response.Headers["Streamhouse-Timestamp"] = record.Timestamp.ToString(CultureInfo.InvariantCulture);
             if (!record.IsKeyNull)
             {

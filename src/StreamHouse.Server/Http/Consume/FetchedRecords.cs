@@ -15,8 +15,8 @@ internal interface IRecordSink
 /// <summary>Reads the records in fetched batches, decompressing them if needed.</summary>
 internal static class FetchedRecords
 {
-    /// <summary>Passes the records from <paramref name="offset"/> on to the sink.</summary>
-    /// <returns>The next offset to read. It also skips batches without records for consumers.</returns>
+    /// <summary>Passes the committed records from <paramref name="offset"/> on to the sink.</summary>
+    /// <returns>The next offset to read. It also skips markers and aborted transactions.</returns>
     /// <exception cref="BrokerException">
     /// <see cref="BrokerErrorCode.DataDamaged"/> or <see cref="BrokerErrorCode.UnsupportedCompression"/>. The message names the batch.
     /// </exception>
@@ -25,10 +25,11 @@ internal static class FetchedRecords
         using var bytes = new FetchedBytes(fetch);
         long next = offset;
         var batches = new RecordBatchWalker(bytes.Memory.Span);
+        AbortedFilter filter = new(fetch.Aborted);
         while (batches.Read())
         {
             RecordBatchView batch = batches.Current;
-            if (!batch.IsControl && !ReadBatch(batch, fetch.Partition.ToString(), reader, sink, ref next))
+            if (!filter.Hides(batch) && !ReadBatch(batch, fetch.Partition.ToString(), reader, sink, ref next))
             {
                 return next;
             }

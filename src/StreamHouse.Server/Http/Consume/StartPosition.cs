@@ -39,7 +39,7 @@ internal readonly record struct StartPosition
         {
             null => fallback,
             "earliest" => OffsetQuery.Earliest,
-            "latest" => OffsetQuery.Latest,
+            "latest" => OffsetQuery.LatestStable,
             _ => throw Arguments.Invalid($"'from' is '{from}'. It must be earliest or latest."),
         };
         return new StartPosition(offset, timestamp is null ? null : Arguments.TimestampMs(nameof(timestamp), timestamp), end);

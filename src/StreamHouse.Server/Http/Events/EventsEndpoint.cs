@@ -40,7 +40,7 @@ internal sealed class EventsEndpoint(
         string topic, string? partitions, string? from, string? timestamp, string? encoding, string? keyEncoding, HttpContext context,
         EventsEndpoint endpoint)
     {
-        StartPosition start = StartPosition.Parse(null, timestamp, from, OffsetQuery.Latest);
+        StartPosition start = StartPosition.Parse(null, timestamp, from, OffsetQuery.LatestStable);
         return endpoint.FollowAsync(context, topic, partitions, start, FieldEncodings.Parse(encoding, keyEncoding));
     }
 
@@ -157,7 +157,11 @@ internal sealed class EventsEndpoint(
             int index = positions.Followed[i];
             wanted[i] = new FetchPartition(new TopicPartition(topic.Id, positions.Partition(index)), positions[index], options.EventFetchBytesMax);
         }
-        return new FetchRequest(wanted, 1, caller.FitFetch(options.EventFetchBytesMax), options.EventHeartbeatInterval) { Budget = memory };
+        return new FetchRequest(wanted, 1, caller.FitFetch(options.EventFetchBytesMax), options.EventHeartbeatInterval)
+        {
+            Budget = memory,
+            Isolation = IsolationLevel.ReadCommitted,
+        };
     }
 
     // Returns false when the stream must end.

@@ -78,7 +78,8 @@ internal static class OffsetEndpoints
     {
         "earliest" => OffsetQuery.Earliest,
         "latest" or null => OffsetQuery.Latest,
+        "stable" => OffsetQuery.LatestStable,
         "max-timestamp" => OffsetQuery.MaxTimestamp,
-        _ => throw Arguments.Invalid($"'at' is '{at}'. It must be earliest, latest or max-timestamp."),
+        _ => throw Arguments.Invalid($"'at' is '{at}'. It must be earliest, latest, stable or max-timestamp."),
     };
 }

@@ -10,7 +10,7 @@ namespace StreamHouse.Tests.Security.Table;
 /// <summary>The rights of all gRPC methods.</summary>
 internal static class GrpcRows
 {
-    private const string Topic = RightsRow.Topic;
+    private const string Topic = RightsRow.Topic, Id = RightsRow.Transaction;
 
     private static readonly Marshaller<byte[]> Bytes = new(bytes => bytes, bytes => bytes);
     private static readonly ProduceRequest Produce = new() { Topic = Topic, Records = new() { Records = { new StreamHouse.Rpc.V1.Record() } } };
@@ -58,6 +58,7 @@ internal static class GrpcRows
         Row("Producer/Produce", Produce, OnTopic(Write)),
         Row("Producer/Produce", rig => new ProduceRequest(Produce) { Topic = "other", TopicId = IdOf(rig) }, null, OnTopic(Write)),
         Row("Producer/ProduceStream", new ProduceStreamRequest { Request = Produce }, OnTopic(Write)),
+        Row("Producer/Produce", new ProduceRequest(Produce) { TransactionalId = Id, ProducerId = 1 }, OnTopic(Write), OnTransaction(Write)),
         Row("Producer/InitProducer", new InitProducerRequest(), OnTopic(Write, "*") | OnCluster(IdempotentWrite)),
 
         Row("Group/Join", new JoinGroupRequest { Group = Group }, OnGroup(Read)),
@@ -74,6 +75,14 @@ internal static class GrpcRows
         Row("Group/Delete", new DeleteGroupRequest { Group = Group }, OnGroup(Delete)),
         Row("Group/DeleteOffsets", new DeleteOffsetsRequest { Group = Group, Topics = { new TopicPartitions { Topic = Topic } } }, OnGroup(Delete),
             OnTopic(Read)),
+
+        Row("Transaction/Init", new InitTransactionsRequest { TransactionalId = Id, TimeoutMs = 1000 }, OnTransaction(Write)),
+        Row("Transaction/CommitOffsets",
+            new CommitTransactionOffsetsRequest { TransactionalId = Id, Group = Group, Offsets = { new GroupOffset { Topic = Topic } } },
+            OnTransaction(Write), OnGroup(Read), OnTopic(Read)),
+        Row("Transaction/End", new EndTransactionRequest { TransactionalId = Id }, OnTransaction(Write)),
+        Row("Transaction/Describe", new DescribeTransactionRequest { TransactionalId = Id }, OnTransaction(Describe)),
+        Row("Transaction/List", _ => new ListTransactionsRequest(), Id, OnTransaction(Describe)),
 
         Row("Security/WhoAmI", new WhoAmIRequest()),
         Row("Security/ListUsers", new ListUsersRequest(), OnCluster(Describe)),

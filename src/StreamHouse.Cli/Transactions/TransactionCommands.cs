@@ -1,0 +1,121 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json;
+using StreamHouse.Cli.Shell;
+using StreamHouse.Client;
+
+namespace StreamHouse.Cli.Transactions;
+
+/// <summary><c>streamctl transaction</c>.</summary>
+internal static class TransactionCommands
+{
+    public static Command Build(GlobalOptions globals, Terminal terminal) =>
+        new HelpfulCommand("transaction", "Lists and describes the transactions of producers")
+        {
+            List(globals, terminal),
+            Describe(globals, terminal),
+        };
+
+    private static HelpfulCommand List(GlobalOptions globals, Terminal terminal)
+    {
+        Option<OutputFormat> output = Output.Option();
+        HelpfulCommand command = new("list", "Lists the transactional ids, and the state of their last transactions", "streamctl transaction list")
+        {
+            output,
+        };
+        command.SetAction(async (parse, ct) =>
+        {
+            await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
+            WriteList(terminal, parse.GetValue(output), await client.Admin.ListTransactionsAsync(ct));
+            return ExitCode.Success;
+        });
+        return command;
+    }
+
+    private static HelpfulCommand Describe(GlobalOptions globals, Terminal terminal)
+    {
+        Argument<string> id = new("ID") { Description = "The transactional id" };
+        Option<OutputFormat> output = Output.Option();
+        HelpfulCommand command = new(
+            "describe", "Shows the last transaction of an id, and the partitions that wait for it", "streamctl transaction describe billing-1")
+        {
+            id, output,
+        };
+        command.SetAction(async (parse, ct) =>
+        {
+            await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
+            TransactionInfo found = await client.Admin.DescribeTransactionAsync(parse.GetValue(id)!, ct) ?? throw new CommandException(
+                ExitCode.NotFound, $"No producer has the transactional id {parse.GetValue(id)}.", "See 'streamctl transaction list'.");
+            WriteDetails(terminal, parse.GetValue(output), found);
+            return ExitCode.Success;
+        });
+        return command;
+    }
+
+    private static void WriteList(Terminal terminal, OutputFormat format, IReadOnlyList<TransactionInfo> all)
+    {
+        if (format == OutputFormat.Json)
+        {
+            Output.Json(terminal, json =>
+            {
+                json.WriteStartArray();
+                foreach (TransactionInfo transaction in all)
+                {
+                    json.WriteStartObject();
+                    WriteFields(json, transaction);
+                    json.WriteEndObject();
+                }
+                json.WriteEndArray();
+            });
+        }
+        else if (all.Count == 0)
+        {
+            terminal.Error.WriteLine("There are no transactional ids. An id appears when a transactional producer starts.");
+        }
+        else
+        {
+            Output.Table(terminal, ["ID", "STATE", "STARTED"], all.Select(t => new[] { t.TransactionalId, t.State.ToString(), StartOf(t) }));
+        }
+    }
+
+    private static void WriteDetails(Terminal terminal, OutputFormat format, TransactionInfo found)
+    {
+        if (format != OutputFormat.Json)
+        {
+            Output.Text(terminal, string.Create(
+                CultureInfo.InvariantCulture,
+                $"id          {found.TransactionalId}\nstate       {found.State}\nproducer    {found.ProducerId}, epoch {found.ProducerEpoch}\n"
+                + $"started     {StartOf(found)}\ntimeout     {TimeText.FormatDuration(found.Timeout)}\n"
+                + $"partitions  {(found.Partitions.Count == 0 ? "none" : string.Join(", ", found.Partitions))}\n"));
+            return;
+        }
+        Output.Json(terminal, json =>
+        {
+            json.WriteStartObject();
+            WriteFields(json, found);
+            json.WriteStartArray("partitions");
+            foreach (TopicPartition partition in found.Partitions)
+            {
+                json.WriteStartObject();
+                json.WriteString("topic", partition.Topic);
+                json.WriteNumber("partition", partition.Partition);
+                json.WriteEndObject();
+            }
+            json.WriteEndArray();
+            json.WriteEndObject();
+        });
+    }
+
+    private static void WriteFields(Utf8JsonWriter json, TransactionInfo transaction)
+    {
+        json.WriteString("id", transaction.TransactionalId);
+        json.WriteString("state", transaction.State.ToString());
+        json.WriteNumber("producerId", transaction.ProducerId);
+        json.WriteNumber("producerEpoch", transaction.ProducerEpoch);
+        json.WriteNumber("timeoutMs", (long)transaction.Timeout.TotalMilliseconds);
+        json.WriteString("started", transaction.StartedAt is null ? null : StartOf(transaction));
+    }
+
+    private static string StartOf(TransactionInfo transaction) =>
+        transaction.StartedAt is { } at ? TimeText.Format(at.ToUnixTimeMilliseconds()) : "never";
+}

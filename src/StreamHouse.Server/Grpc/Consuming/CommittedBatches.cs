@@ -1,0 +1,107 @@
+using System.Buffers.Binary;
+using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Records;
+
+namespace StreamHouse.Server.Grpc.Consuming;
+
+/// <summary>The batches of a fetch without markers and aborted transactions. They stay in the fetch's buffers.</summary>
+/// <param name="Slices">The batches that remain, in order.</param>
+/// <param name="Filler">
+/// If the last fetched batches were left out: a batch without records that ends where they end. It moves the position of a client that knows nothing
+/// of transactions. Otherwise empty.
+/// </param>
+/// <param name="NextOffset">The offset after the last fetched batch.</param>
+internal readonly record struct CommittedBatches(IReadOnlyList<BufferSlice> Slices, byte[] Filler, long NextOffset)
+{
+    /// <summary>No batches.</summary>
+    public static CommittedBatches None { get; } = new([], [], -1);
+
+    /// <summary>Walks the headers of the fetched batches. A header may span several slices.</summary>
+    /// <param name="fetch">The fetched partition.</param>
+    /// <param name="offset">The requested offset. It is the next offset if no batch was read.</param>
+    public static CommittedBatches Of(PartitionFetch fetch, long offset)
+    {
+        Span<byte> joined = stackalloc byte[RecordBatchLayout.Records];
+        AbortedFilter filter = new(fetch.Aborted);
+        SliceCursor cursor = new(fetch.Slices);
+        List<BufferSlice>? kept = null;
+        bool isHidden = false;
+        long next = offset;
+        for (long at = 0; at + RecordBatchLayout.Records <= fetch.Bytes;)
+        {
+            RecordBatchView batch = new(cursor.Peek(joined));
+            if (batch.SizeBytes < RecordBatchLayout.Records || batch.SizeBytes > fetch.Bytes - at)
+            {
+                throw new InvalidDataException($"The broker returned a batch of {batch.SizeBytes} bytes, with {fetch.Bytes - at} bytes left.");
+            }
+            isHidden = filter.Hides(batch);
+            if (isHidden && kept is null)
+            {
+                SliceCursor start = new(fetch.Slices);
+                start.Advance(at, kept = []);
+            }
+            next = batch.NextOffset;
+            at += batch.SizeBytes;
+            cursor.Advance(batch.SizeBytes, isHidden ? null : kept);
+        }
+        return new CommittedBatches(kept ?? fetch.Slices, isHidden ? FillerAt(next - 1) : [], next);
+    }
+
+    private static byte[] FillerAt(long offset)
+    {
+        byte[] batch = new byte[RecordBatchLayout.Records];
+        Span<byte> bytes = batch;
+        BinaryPrimitives.WriteInt64BigEndian(bytes[RecordBatchLayout.BaseOffset..], offset);
+        BinaryPrimitives.WriteInt32BigEndian(bytes[RecordBatchLayout.BatchLength..], RecordBatchLayout.BatchLengthMin);
+        BinaryPrimitives.WriteInt32BigEndian(bytes[RecordBatchLayout.PartitionLeaderEpoch..], -1);
+        bytes[RecordBatchLayout.Magic] = RecordBatchLayout.MagicV2;
+
+        // The timestamps, the producer and the sequence are all -1.
+        bytes[RecordBatchLayout.BaseTimestamp..RecordBatchLayout.RecordCount].Fill(0xff);
+        BinaryPrimitives.WriteUInt32BigEndian(bytes[RecordBatchLayout.Crc..], new RecordBatchView(bytes).ComputeCrc());
+        return batch;
+    }
+
+    /// <summary>A position in a list of slices.</summary>
+    private struct SliceCursor(IReadOnlyList<BufferSlice> slices)
+    {
+        private int _slice;
+        private int _at;
+
+        /// <summary>Returns at least as many of the next bytes as fit in <paramref name="joined"/>. Copies them there only if they span slices.</summary>
+        public readonly ReadOnlySpan<byte> Peek(Span<byte> joined)
+        {
+            ReadOnlySpan<byte> first = slices[_slice].Span[_at..];
+            if (first.Length >= joined.Length)
+            {
+                return first;
+            }
+            for (int filled = 0, slice = _slice, at = _at; filled < joined.Length; slice++, at = 0)
+            {
+                ReadOnlySpan<byte> part = slices[slice].Span[at..];
+                part = part[..Math.Min(part.Length, joined.Length - filled)];
+                part.CopyTo(joined[filled..]);
+                filled += part.Length;
+            }
+            return joined;
+        }
+
+        /// <summary>Moves over bytes, and adds them to <paramref name="kept"/> unless that is null.</summary>
+        public void Advance(long bytes, List<BufferSlice>? kept)
+        {
+            while (bytes > 0)
+            {
+                BufferSlice slice = slices[_slice];
+                int length = (int)Math.Min(bytes, slice.Length - _at);
+                kept?.Add(slice.Slice(_at, length));
+                bytes -= length;
+                _at += length;
+                if (_at == slice.Length)
+                {
+                    (_slice, _at) = (_slice + 1, 0);
+                }
+            }
+        }
+    }
+}

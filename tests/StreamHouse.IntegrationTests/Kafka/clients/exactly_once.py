@@ -1,0 +1,75 @@
+"""Copies a topic in upper case with librdkafka's transactions, until it is killed. Arguments: bootstrap address.
+
+    copy  {"op": "copy", "source", "target"}  ->  no answer, unless it fails for good
+"""
+import os
+import sys
+import time
+
+from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+
+from lines import serve
+
+COMMON = {
+    "bootstrap.servers": sys.argv[1], "reconnect.backoff.ms": 20, "reconnect.backoff.max.ms": 200, "topic.metadata.refresh.interval.ms": 2000,
+}
+
+
+def until_answered(call, *arguments):
+    while True:
+        try:
+            return call(*arguments)
+        except KafkaException as e:
+            if not e.args[0].retriable():
+                raise
+
+
+def copy_until_abort(producer, source, target):
+    consumer = Consumer({
+        **COMMON, "group.id": target, "group.instance.id": "only", "enable.auto.commit": False, "auto.offset.reset": "earliest",
+        "isolation.level": "read_committed", "session.timeout.ms": 10000, "heartbeat.interval.ms": 500, "fetch.error.backoff.ms": 50,
+    })
+    messages = []
+
+    def forget(*_):
+        # The next owner of the partitions reads these records again.
+        messages.clear()
+
+    consumer.subscribe([source], on_revoke=forget, on_lost=forget)
+    while True:
+        messages.clear()
+        message = consumer.poll(0.1)
+        while message is not None:
+            if not message.error():
+                messages.append(message)
+            message = consumer.poll(0) if len(messages) < 500 else None
+        if not messages:
+            continue
+        ends = {m.partition(): m.offset() + 1 for m in messages}
+        try:
+            producer.begin_transaction()
+            for m in messages:
+                producer.produce(target, m.value().upper(), m.key())
+            offsets = [TopicPartition(source, partition, end) for partition, end in ends.items()]
+            until_answered(producer.send_offsets_to_transaction, offsets, consumer.consumer_group_metadata(), 10)
+            time.sleep(0.05)  # Most kills should meet an open transaction.
+            until_answered(producer.commit_transaction, 10)
+        except KafkaException as e:
+            print(f"aborting: {e}", file=sys.stderr)
+            until_answered(producer.abort_transaction, 10)  # Raises after a fatal error.
+            consumer.close()
+            return
+
+
+def copy(command):
+    try:
+        producer = Producer({**COMMON, "transactional.id": command["target"], "transaction.timeout.ms": 60000, "retry.backoff.ms": 20})
+        until_answered(producer.init_transactions, 10)
+        while True:
+            copy_until_abort(producer, command["source"], command["target"])
+    except Exception as e:  # The test notices the end, and reports this.
+        print(f"giving up: {e}", file=sys.stderr, flush=True)
+        os._exit(1)
+
+
+serve({"copy": copy})
