@@ -39,13 +39,9 @@ needs() {
     0045) scenarios=(default noautocreate) tools=1 ;;
     # The suite skips producers before 0.10 unless the SASL mechanism is GSSAPI. The clients here connect without SASL.
     0052) tools=1 conf=sasl.mechanisms=PLAIN ;;
-    # All subtests except transactions.
-    0055) parts=(standard 'linger.ms (' 'linger.ms <' 'no acks' idempotence) ;;
-    # For brokers before 0.11 the suite leaves out transactions.
-    0061) kafka=0.10.2 ;;
     0047 | 0079) options=-k ;;
-    # Only the subtests without a server. The others need SSL or transactions.
-    0097 | 0103) options=-l ;;
+    # Only the subtests without a server. The others need SSL.
+    0097) options=-l ;;
     # All subtests except AlterConfigs.
     0081) scenarios=(secured) parts=(unclean_destroy Topics Partitions DescribeConfigs Records Groups Offsets Acls) ;;
     # Outside quick mode, do_test_txn_concurrent_operations allows 5 s for a mock broker that responds after 5 s.

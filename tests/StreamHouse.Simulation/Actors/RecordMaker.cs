@@ -15,7 +15,8 @@ internal static class RecordMaker
 
     /// <summary>Creates a batch that is ready to send, with the hashes of its records.</summary>
     public static MadeBatch Make(
-        string producer, ref long next, int count, int paddingMax, long timestamp, SimRandom random, long producerId, int sequence, short epoch = 0)
+        string producer, ref long next, int count, int paddingMax, long timestamp, SimRandom random, long producerId, int sequence, short epoch = 0,
+        bool isTransactional = false)
     {
         using RecordBatchBuilder builder = new();
         ulong[] hashes = new ulong[count];
@@ -34,6 +35,7 @@ internal static class RecordMaker
             ProducerId = producerId,
             ProducerEpoch = producerId < 0 ? (short)-1 : epoch,
             BaseSequence = producerId < 0 ? -1 : sequence,
+            IsTransactional = isTransactional,
         }).ToArray();
         return new MadeBatch(batch, hashes, sequence);
     }

@@ -10,13 +10,13 @@ namespace StreamHouse.Simulation.Actors;
 internal static class Requests
 {
     /// <summary>Copies the batch from the request and appends it.</summary>
-    public static Task<AppendResult> AppendAsync(LocalBroker broker, TopicPartition partition, byte[] batch, Acks acks)
+    public static Task<AppendResult> AppendAsync(LocalBroker broker, TopicPartition partition, byte[] batch, Acks acks, TransactionClaim? claim = null)
     {
         SharedBuffer buffer = broker.Buffers.Rent(batch.Length);
         try
         {
             batch.CopyTo(buffer.Span);
-            return broker.Partitions.Append(new AppendRequest(partition, new BufferSlice(buffer, 0, batch.Length), acks));
+            return broker.Partitions.Append(new AppendRequest(partition, new BufferSlice(buffer, 0, batch.Length), acks) { Transaction = claim });
         }
         finally
         {
@@ -27,11 +27,11 @@ internal static class Requests
     /// <summary>Reads one partition and copies the result to the response.</summary>
     public static async Task<Fetched> FetchAsync(
         LocalBroker broker, TopicPartition partition, long offset, int bytesMax, TimeSpan wait, long leaderEpoch = -1,
-        ReadConsistency consistency = ReadConsistency.Strong, bool asFollower = false)
+        ReadConsistency consistency = ReadConsistency.Strong, bool asFollower = false, IsolationLevel isolation = default)
     {
         FetchRequest request = new([new FetchPartition(partition, offset, bytesMax, (int)leaderEpoch)], 1, bytesMax, wait)
         {
-            Consistency = consistency, ReadsAsFollower = asFollower,
+            Consistency = consistency, ReadsAsFollower = asFollower, Isolation = isolation,
         };
         using FetchResult result = await broker.Partitions.FetchAsync(request, CancellationToken.None);
         PartitionFetch fetch = result.Partitions[0];
@@ -42,10 +42,16 @@ internal static class Requests
             slice.Span.CopyTo(bytes.AsSpan(at));
             at += slice.Length;
         }
-        return new Fetched(fetch.Error, fetch.Message, fetch.HighWatermark, fetch.LogStartOffset, fetch.LogEndOffset, fetch.LeaderEpoch, bytes);
+        return new Fetched(fetch.Error, fetch.Message, fetch.HighWatermark, fetch.LogStartOffset, fetch.LogEndOffset, fetch.LeaderEpoch, bytes)
+        {
+            Aborted = fetch.Aborted,
+        };
     }
 }
 
 /// <summary>A fetch response as the client receives it.</summary>
 internal sealed record Fetched(
-    BrokerErrorCode Error, string? Message, long HighWatermark, long LogStart, long LogEnd, long LeaderEpoch, byte[] Batches);
+    BrokerErrorCode Error, string? Message, long HighWatermark, long LogStart, long LogEnd, long LeaderEpoch, byte[] Batches)
+{
+    public IReadOnlyList<AbortedTransaction> Aborted { get; init; } = [];
+}

@@ -7,7 +7,7 @@ internal static class AllScenarios
     public static IReadOnlyList<Scenario> Every { get; } =
     [
         new SingleNode(), new SharedCluster(), new ManyProducers(), new Moves(), new AbsentMetadata(), new ApiServers(), new ZoneReaders(),
-        new Forwarding(), new References(),
+        new Forwarding(), new References(), new Transactions(isLocal: false), new Transactions(isLocal: true),
     ];
 
     /// <summary>Finds a scenario by name, including those that run only in tests or on request.</summary>

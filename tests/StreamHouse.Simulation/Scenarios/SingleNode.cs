@@ -14,12 +14,7 @@ internal sealed class SingleNode : Scenario
 
     public override async Task RunAsync(SimRun run)
     {
-        SimNode node = run.World.AddNode(EngineOptions.Small);
-        run.Watch(alone: true);
-        node.Start();
-        await run.UntilAsync(() => node.Broker is not null, "the first start");
-        run.Supervise();
-
+        SimNode node = await StartAsync(run);
         int topics = run.Random.Between(1, 3);
         for (int i = 0; i < topics; i++)
         {
@@ -47,6 +42,17 @@ internal sealed class SingleNode : Scenario
         node.LosePower();
         await run.UntilAsync(() => node.Broker is not null, "the start after the last power failure");
         await AuditAsync(run, node);
+    }
+
+    /// <summary>Starts a unified server, and restarts it when it ends.</summary>
+    public static async Task<SimNode> StartAsync(SimRun run)
+    {
+        SimNode node = run.World.AddNode(EngineOptions.Small);
+        run.Watch(alone: true);
+        node.Start();
+        await run.UntilAsync(() => node.Broker is not null, "the first start");
+        run.Supervise();
+        return node;
     }
 
     private static async Task AddTopicAsync(SimRun run, SimNode node, string name)

@@ -218,4 +218,33 @@ public abstract class ManifestStoreContract : MetadataStoreContract
 
     private async Task<long[]> BasesAsync(TopicPartition partition, long from, int limit) =>
         [.. (await Store.ListSegmentsAsync(partition, from, limit, Ct)).Select(s => s.BaseOffset)];
+
+    [Fact]
+    public async Task Open_and_aborted_transactions_are_committed_with_their_slices()
+    {
+        Lease lease = await LedPartitionAsync();
+        (AbortedTransaction brief, AbortedTransaction lasting, AbortedTransaction late) = (new(1, 3, 5), new(2, 2, 25), new(1, 27, 28));
+        OpenTransaction open = new(2, 7, 2);
+        ObjectCommit first = Commit(Id(1), Slice(lease.Partition, lease.Epoch, 0, 10) with { Transactions = new([open], [new AbortedRow(brief, 2)]) });
+        await Store.CommitAsync(first, Ct);
+        await Store.CommitAsync(first, Ct);
+        await CommitRunAsync(lease, 10, 20);
+
+        Lease read = await TakeAsync(lease.Partition, Id(1));
+        read.OpenTransactions.ShouldBe([open], "a slice without transactions changes nothing");
+        (read.AbortedEndOffset, await Store.ReadStableOffsetAsync(lease.Partition, Ct)).ShouldBe((6, 2));
+
+        SliceTransactions ended = new([], [new AbortedRow(lasting, 2), new AbortedRow(late, 27)]);
+        await Store.CommitAsync(Commit(Id(1), Slice(lease.Partition, lease.Epoch, 20, 30) with { Transactions = ended }), Ct);
+        (await Store.ListAbortedAsync(lease.Partition, 0, 30, Ct)).ShouldBe([brief], "the slice was fenced");
+
+        await Store.CommitAsync(Commit(Id(1), Slice(lease.Partition, read.Epoch, 20, 30) with { Transactions = ended }), Ct);
+        (await Store.ReadStableOffsetAsync(lease.Partition, Ct)).ShouldBe(30);
+        (await Store.ListAbortedAsync(lease.Partition, 0, 4, Ct)).ShouldBe([lasting, brief]);
+        (await Store.ListAbortedAsync(lease.Partition, 6, 27, Ct)).ShouldBe([lasting]);
+
+        await Store.AdvanceLogStartAsync(lease.Partition, Id(1), read.Epoch, 25, Ct);
+        await Store.PruneAsync(100, Ct);
+        (await Store.ListAbortedAsync(lease.Partition, 0, 30, Ct)).ShouldBe([lasting, late]);
+    }
 }
