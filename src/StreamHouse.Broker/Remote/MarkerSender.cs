@@ -16,16 +16,7 @@ internal sealed class MarkerSender(LedPartitions led, IManifestStore manifest, C
 {
     /// <summary>Appends a marker in this process.</summary>
     /// <exception cref="BrokerException">There is no writer, or the marker may not be stored.</exception>
-    public static async Task AppendAsync(PartitionWriter? writer, TransactionMarker marker, CancellationToken ct)
-    {
-        AppendResult result = writer is null
-            ? AppendResult.Refused(BrokerErrorCode.NotLeader, "The leader of the partition is not known. Retry.")
-            : await writer.AppendMarker(marker).WaitAsync(ct);
-        if (result.Error != BrokerErrorCode.None)
-        {
-            throw new BrokerException(result.Error, result.Message!);
-        }
-    }
+    public static Task AppendAsync(PartitionWriter? writer, TransactionMarker marker, CancellationToken ct) => AppendAsync(writer, marker).WaitAsync(ct);
 
     /// <summary>See <see cref="IPartitions.WriteMarkerAsync"/>.</summary>
     public Task SendAsync(TopicPartition partition, TransactionMarker marker, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
@@ -46,6 +37,17 @@ internal sealed class MarkerSender(LedPartitions led, IManifestStore manifest, C
         }
         return true;
     });
+
+    private static async Task AppendAsync(PartitionWriter? writer, TransactionMarker marker)
+    {
+        AppendResult result = writer is null
+            ? AppendResult.Refused(BrokerErrorCode.NotLeader, "The leader of the partition is not known. Retry.")
+            : await writer.AppendMarker(marker);
+        if (result.Error != BrokerErrorCode.None)
+        {
+            throw new BrokerException(result.Error, result.Message!);
+        }
+    }
 
     private Task SendOnceAsync(TopicPartition partition, TransactionMarker marker, CancellationToken ct)
     {

@@ -52,7 +52,7 @@ internal sealed class ProducerActor(SimWorld world, LogModel model, string name,
     private readonly List<Sent> _open = [];
     private long _nextRecord;
     private int _nextBatch;
-    private ProducerIdentity _identity = null!;
+    private ProducerSequences _identity = null!;
     private SimConnection? _ordered;
     private List<ulong> _order = [];
     private bool _unknown;
@@ -70,7 +70,7 @@ internal sealed class ProducerActor(SimWorld world, LogModel model, string name,
 
     protected override async Task RunAsync()
     {
-        _identity = new ProducerIdentity(Name, plan.Client ?? Random.Pick(Enum.GetValues<ProducerClient>()));
+        _identity = new ProducerSequences(Name, plan.Client ?? Random.Pick(Enum.GetValues<ProducerClient>()));
         int inFlightMax = plan.InFlightMax;
         if (plan.Idempotent)
         {

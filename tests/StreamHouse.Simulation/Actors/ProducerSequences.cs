@@ -22,7 +22,7 @@ internal enum ProducerClient
 /// The identity of an idempotent producer, and what its client does when the server refuses a sequence: it takes a new epoch and sends everything again,
 /// or stops for good. This follows the sources of the clients.
 /// </summary>
-internal sealed class ProducerIdentity(string name, ProducerClient client)
+internal sealed class ProducerSequences(string name, ProducerClient client)
 {
     // librdkafka's idea of the sequence that the server acknowledges next.
     private int _expected;
