@@ -70,10 +70,13 @@ internal static class RecordMaker
         {
             int size = (int)new RecordBatchView(batches[at..]).SizeBytes;
             RecordReader records = reader.Open(batches.Slice(at, size));
+            bool isMarker = new RecordBatchView(batches[at..]).IsControl;
             while (records.Read())
             {
                 ref readonly StreamHouse.Records.Record record = ref records.Current;
-                found.Add((record.Offset, Hash(record.Key.Span, record.Value.Span)));
+
+                // Markers of different producers look alike.
+                found.Add((record.Offset, Hash(record.Key.Span, record.Value.Span) + (isMarker ? (ulong)record.Offset : 0)));
             }
             at += size;
         }
