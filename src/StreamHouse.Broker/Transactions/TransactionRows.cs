@@ -22,12 +22,18 @@ internal sealed class TransactionRows(TransactionServices services, MarkerWriter
         StoredTransaction? row;
         while ((row = await FindAsync(id, ct)) is not null && row.HasTimedOut(services.Clock.GetUtcNow()))
         {
-            if (await TryEndAsync(row, row.Decide(commits: false).Bump(mayContinue: true), TransactionOutcome.TimedOut, ct))
-            {
-                Log.TimedOut(services.Logger, id, row.Timeout);
-            }
+            await TimeOutAsync(row, ct);
         }
         return row;
+    }
+
+    /// <summary>Aborts an open transaction that has timed out, unless its row has changed meanwhile.</summary>
+    public async Task TimeOutAsync(StoredTransaction open, CancellationToken ct)
+    {
+        if (await TryEndAsync(open, open.Decide(commits: false).Bump(mayContinue: true), TransactionOutcome.TimedOut, ct))
+        {
+            Log.TimedOut(services.Logger, open.Id, open.Timeout);
+        }
     }
 
     public Task<IReadOnlyList<StoredTransaction>> ListAsync(bool onlyUnfinished, CancellationToken ct) =>

@@ -18,6 +18,7 @@ internal sealed class TransactionScan(TransactionServices services, TransactionR
 
     private readonly WallClockWatch _wallClock = new(services.Clock);
     private long _expiredAt = services.Clock.GetTimestamp();
+    private Dictionary<(long ProducerId, int Number), long> _firstSeen = [];
     private long _led;
     private int _passesUntilRead;
     private volatile int _unfinished;
@@ -57,6 +58,7 @@ internal sealed class TransactionScan(TransactionServices services, TransactionR
     {
         StoredTransaction[] mine = [.. (await rows.ListAsync(onlyUnfinished: true, ct)).Where(row => shards.Coordinates(row.Id))];
         _unfinished = mine.Length;
+        await TimeOutWatchedAsync(mine, ct);
         foreach (StoredTransaction listed in mine)
         {
             bool isDue = listed.State == TransactionState.Ongoing
@@ -67,6 +69,23 @@ internal sealed class TransactionScan(TransactionServices services, TransactionR
                 markers.Start(row);
             }
         }
+    }
+
+    // A transaction that began while the wall clock was ahead would stay open until the clock catches up. So the scan also measures the time itself.
+    private async Task TimeOutWatchedAsync(StoredTransaction[] unfinished, CancellationToken ct)
+    {
+        StoredTransaction[] open = Array.FindAll(unfinished, static row => row.State == TransactionState.Ongoing);
+        long now = services.Clock.GetTimestamp();
+        _firstSeen = open.ToDictionary(KeyOf, row => _firstSeen.GetValueOrDefault(KeyOf(row), now));
+        foreach (StoredTransaction listed in open.Where(row => services.Clock.GetElapsedTime(_firstSeen[KeyOf(row)], now) > row.Timeout))
+        {
+            if (await rows.FindAsync(listed.Id, ct) is { State: TransactionState.Ongoing } row && KeyOf(row) == KeyOf(listed))
+            {
+                await rows.TimeOutAsync(row, ct);
+            }
+        }
+
+        static (long, int) KeyOf(StoredTransaction row) => (row.Producer.Id, row.Number);
     }
 
     // The first write of a producer's next transaction completes the last one too. So only producers that pause cost this write.
