@@ -6,7 +6,7 @@ internal static class ApiTable
 {
     public static readonly ApiSupport[] Rows =
     [
-        new(ApiKey.Produce, 0, 11, 3, 9),
+        new(ApiKey.Produce, 0, 12, 3, 9),
         new(ApiKey.Fetch, 4, 17, 4, 12),
         new(ApiKey.ListOffsets, 1, 9, 1, 6),
         new(ApiKey.Metadata, 0, 12, 0, 9),

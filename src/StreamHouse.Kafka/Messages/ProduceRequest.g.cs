@@ -3,13 +3,13 @@
 
 namespace StreamHouse.Kafka.Messages;
 
-/// <summary>Request of <see cref="ApiKey.Produce"/>, versions 0 to 11. Appends record batches. Versions 0-2 carry an older batch format and always fail; they are advertised because clients test for version 0.</summary>
+/// <summary>Request of <see cref="ApiKey.Produce"/>, versions 0 to 12. Appends record batches. Versions 0-2 carry an older batch format and always fail; they are advertised because clients test for version 0.</summary>
 public sealed class ProduceRequest : IKafkaMessage<ProduceRequest>
 {
     /// <inheritdoc/>
     public static ApiKey Api => ApiKey.Produce;
 
-    /// <summary>The producer's transactional id. Versions 3 to 11.</summary>
+    /// <summary>The producer's transactional id. Versions 3 to 12.</summary>
     public string? TransactionalId { get; set; }
 
     /// <summary>When to respond: 0 never, 1 once the leader has the batch, -1 once the batch is durable.</summary>
@@ -24,7 +24,7 @@ public sealed class ProduceRequest : IKafkaMessage<ProduceRequest>
     /// <inheritdoc/>
     public static ProduceRequest Read(ref KafkaReader reader, short version)
     {
-        MessageVersion.CheckRead(Api, version, 0, 11);
+        MessageVersion.CheckRead(Api, version, 0, 12);
         bool flexible = version >= 9;
         var value = new ProduceRequest();
         if (version >= 3)
@@ -44,7 +44,7 @@ public sealed class ProduceRequest : IKafkaMessage<ProduceRequest>
     /// <inheritdoc/>
     public void Write(ref KafkaWriter writer, short version)
     {
-        MessageVersion.CheckWrite(Api, version, 0, 11);
+        MessageVersion.CheckWrite(Api, version, 0, 12);
         bool flexible = version >= 9;
         if (version >= 3)
         {

@@ -86,7 +86,7 @@ public sealed class SupportedApisTests
         string[] lines = SupportedApis.ToMarkdown().TrimEnd('\n').Split('\n');
 
         lines.Length.ShouldBe(SupportedApis.All.Count + 2);
-        lines.ShouldContain("| 0 | Produce | 0–11 | 3–11 | 9 |");
+        lines.ShouldContain("| 0 | Produce | 0–12 | 3–12 | 9 |");
         lines.ShouldContain("| 47 | OffsetDelete | 0 | 0 |  |");
     }
 }

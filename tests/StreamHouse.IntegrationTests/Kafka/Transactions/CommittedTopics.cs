@@ -1,0 +1,63 @@
+using Confluent.Kafka;
+using Confluent.Kafka.Admin;
+
+namespace StreamHouse.IntegrationTests.Kafka.Transactions;
+
+/// <summary>Fills and reads topics of texts through Confluent.Kafka.</summary>
+internal sealed class CommittedTopics(string bootstrap)
+{
+    public const int Partitions = 2;
+
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    public async Task CreateAsync(params string[] topics)
+    {
+        using IAdminClient admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = bootstrap }).Build();
+        await admin.CreateTopicsAsync(topics.Select(name => new TopicSpecification { Name = name, NumPartitions = Partitions }));
+    }
+
+    public async Task WriteAsync(string topic, IEnumerable<Message<string, string>> messages)
+    {
+        using IProducer<string, string> producer = new ProducerBuilder<string, string>(
+            new ProducerConfig { BootstrapServers = bootstrap, EnableIdempotence = true }).Build();
+        await Task.WhenAll(messages.Select(message => producer.ProduceAsync(topic, message)));
+    }
+
+    /// <summary>Reads all partitions to their end, which is the last stable offset for a reader of committed records.</summary>
+    public List<Message<string, string>> Read(string topic, IsolationLevel isolation = IsolationLevel.ReadCommitted)
+    {
+        using IConsumer<string, string> consumer = new ConsumerBuilder<string, string>(new ConsumerConfig
+        {
+            BootstrapServers = bootstrap, GroupId = "audit", EnableAutoCommit = false, EnablePartitionEof = true, IsolationLevel = isolation,
+            FetchWaitMaxMs = 20,
+        }).Build();
+        consumer.Assign(Enumerable.Range(0, Partitions).Select(p => new TopicPartitionOffset(topic, p, Offset.Beginning)));
+        List<Message<string, string>> read = [];
+        HashSet<int> ended = [];
+        while (ended.Count < Partitions)
+        {
+            ConsumeResult<string, string> next = consumer.Consume(Patience) ?? throw new TimeoutException($"{topic} does not end.");
+            if (next.IsPartitionEOF)
+            {
+                ended.Add(next.Partition);
+            }
+            else
+            {
+                read.Add(next.Message);
+            }
+        }
+        return read;
+    }
+
+    /// <summary>Reads the committed records until there are enough.</summary>
+    public async Task<List<Message<string, string>>> ReadAsync(string topic, Func<List<Message<string, string>>, bool> isEnough)
+    {
+        using CancellationTokenSource patience = new(Patience);
+        List<Message<string, string>> read;
+        while (!isEnough(read = Read(topic)) && !patience.IsCancellationRequested)
+        {
+            await Task.Delay(200);
+        }
+        return read;
+    }
+}
