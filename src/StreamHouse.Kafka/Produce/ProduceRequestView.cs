@@ -35,7 +35,7 @@ public sealed class ProduceRequestView
     /// <exception cref="KafkaFormatException">The bytes are not a valid request. The view's content is undefined then.</exception>
     public void Read(ref KafkaReader reader, short version)
     {
-        MessageVersion.CheckRead(ApiKey.Produce, version, 0, 11);
+        MessageVersion.CheckRead(ApiKey.Produce, version, 0, 12);
         bool flexible = version >= 9;
         _topics.Clear();
         _partitions.Clear();

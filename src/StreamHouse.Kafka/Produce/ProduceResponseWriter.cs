@@ -21,7 +21,7 @@ public ref struct ProduceResponseWriter
     /// <param name="topicCount">Number of topics that follow.</param>
     public ProduceResponseWriter(KafkaBuffer buffer, short version, int correlationId, int topicCount)
     {
-        MessageVersion.CheckWrite(ApiKey.Produce, version, 0, 11);
+        MessageVersion.CheckWrite(ApiKey.Produce, version, 0, 12);
         _version = version;
         _flexible = version >= 9;
         _writer = new KafkaWriter(buffer);

@@ -98,7 +98,8 @@ internal static class RecordedBatches
             ["epoch"] = (long)batch.ProducerEpoch,
             ["seq"] = (long)batch.BaseSequence,
             ["count"] = (long)batch.RecordCount,
-            ["data"] = $"{batch.Payload.Length} bytes, {Crc32C.Compute(batch.Payload):x8}",
+            ["data"] = batch.IsControl ? ControlRecord.Read(batch).Type.ToString().ToLowerInvariant()
+                : $"{batch.Payload.Length} bytes, {Crc32C.Compute(batch.Payload):x8}",
         };
         if (batch.Crc != batch.ComputeCrc())
         {

@@ -25,10 +25,10 @@ public sealed class StreamizTests
 
         for (int run = 1; run <= 2; run++)
         {
-            // The words are grouped by value, so they pass through a repartition topic. Half of them are an hour old.
+            // Half of the words are an hour old.
             await topics.WriteAsync("words", Enumerable.Range(0, Rounds).SelectMany(round => Words.Select(word => new Message<string, string>
             {
-                Key = $"{round}", Value = word, Timestamp = new Timestamp((hour - (round % 2)) * 3_600_000, TimestampType.CreateTime),
+                Key = word, Value = word, Timestamp = new Timestamp((hour - (round % 2)) * 3_600_000, TimestampType.CreateTime),
             })));
             int expected = run * Rounds * Words.Length;
             await RunAsync(server.Bootstrap, async () =>
@@ -60,11 +60,15 @@ public sealed class StreamizTests
             AutoOffsetReset = AutoOffsetReset.Earliest, Logger = NullLoggerFactory.Instance,
         };
         StreamBuilder builder = new();
-        IKGroupedStream<string, string> words = builder.Stream<string, string>("words").GroupBy<string, StringSerDes>((_, word, _) => word);
-        words.Count(RocksDb.As<string, long>("totals").WithKeySerdes<StringSerDes>().WithValueSerdes<Int64SerDes>()).ToStream()
+        IKStream<string, string> words = builder.Stream<string, string>("words");
+
+        // Grouping by value sends the words through a repartition topic.
+        words.GroupBy<string, StringSerDes>((_, word, _) => word)
+            .Count(RocksDb.As<string, long>("totals").WithKeySerdes<StringSerDes>().WithValueSerdes<Int64SerDes>()).ToStream()
             .MapValues((count, _) => count.ToString(CultureInfo.InvariantCulture)).To<StringSerDes, StringSerDes>("totals");
         TumblingWindowOptions hours = TumblingWindowOptions.Of(TimeSpan.FromHours(1));
-        words.WindowedBy(hours).Count(RocksDbWindows.As<string, long>("hourly").WithKeySerdes<StringSerDes>().WithValueSerdes<Int64SerDes>())
+        words.GroupByKey().WindowedBy(hours)
+            .Count(RocksDbWindows.As<string, long>("hourly").WithKeySerdes<StringSerDes>().WithValueSerdes<Int64SerDes>())
             .ToStream()
             .Map((word, count, _) => KeyValuePair.Create($"{word.Key}@{word.Window.StartMs / 3_600_000}", $"{count}"))
             .To<StringSerDes, StringSerDes>("hourly");

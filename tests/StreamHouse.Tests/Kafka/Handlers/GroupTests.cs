@@ -250,7 +250,6 @@ public sealed class GroupTests
     }
 
     [Theory]
-    [InlineData(1, KafkaErrorCode.UnsupportedVersion)]
     [InlineData(2, KafkaErrorCode.InvalidRequest)]
     [InlineData(-1, KafkaErrorCode.InvalidRequest)]
     public async Task Coordinators_of_other_things_are_refused_with_a_reason(sbyte type, KafkaErrorCode error)
