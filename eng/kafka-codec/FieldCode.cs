@@ -43,6 +43,7 @@ internal static class FieldCode
             "string" when field.Default is null && field.Nullable is not null => "",
             "string" => $" = \"{field.Default?.Trim('"')}\";",
             "bytes" => field.Nullable is null ? " = [];" : "",
+            _ when field is { Struct: not null, Nullable: null, Tag: null } => " = new();",
             _ when field.Default is not null => $" = {DefaultValue(field)};",
             _ => "",
         };
@@ -89,6 +90,7 @@ internal static class FieldCode
         {
             "string" => $"{reader}.Read{nullable}String({flexible})",
             "bytes" => $"{reader}.Read{nullable}Bytes({flexible})",
+            _ when IsNullableStruct(field) => $"{reader}.ReadInt8() < 0 ? null : {field.Type}.Read(ref {reader}, version)",
             _ when field.Struct is not null => $"{field.Type}.Read(ref {reader}, version)",
             _ => $"{reader}.Read{PrimitiveName(field.Type)}()",
         };
@@ -113,6 +115,7 @@ internal static class FieldCode
             "string" when field.Name.EndsWith("ErrorMessage", StringComparison.Ordinal) => $"writer.WriteErrorMessage({field.Name}, {flexible});",
             "string" => $"writer.Write{nullable}String({field.Name}, {flexible});",
             "bytes" => $"writer.Write{nullable}Bytes({field.Name}, {flexible});",
+            _ when IsNullableStruct(field) => $"writer.WriteNullableStruct({field.Name}, version);",
             _ when field.Struct is not null => $"{field.Name}.Write(ref writer, version);",
             _ => $"writer.Write{PrimitiveName(field.Type)}({field.Name});",
         };
@@ -126,6 +129,9 @@ internal static class FieldCode
         "ThrottleTimeMs" => "How long the client should wait before its next request, in ms.",
         _ => throw new InvalidOperationException($"{field.Name} needs words that say what it means."),
     };
+
+    /// <summary>Whether a byte precedes the struct: -1 for null, otherwise 1.</summary>
+    public static bool IsNullableStruct(FieldSchema field) => field is { Struct: not null, Nullable: not null, IsArray: false };
 
     public static bool IsTaggedStruct(FieldSchema field) => field.Tag is not null && field.Struct is not null && !field.IsArray;
 

@@ -41,6 +41,18 @@ internal enum EngineBreak
     /// <summary>Acknowledges group offsets before they are stored, so that a restart loses them.</summary>
     LoseGroupCommit,
 
+    /// <summary>Gives a partition to its next owner while the former one has not given it up.</summary>
+    AssignBeforeRevocation,
+
+    /// <summary>Does not store which members of a group own which partitions, unless the group's epoch has changed.</summary>
+    StoreOnlyGroupEpochs,
+
+    /// <summary>Never removes a member of the consumer protocol that has stopped its heartbeats.</summary>
+    KeepSilentMembers,
+
+    /// <summary>Forgets what classic members own when the server takes over the assignment.</summary>
+    ConvertWithoutOwners,
+
     /// <summary>Treats everything in the node log as synced during recovery, and copies none of it.</summary>
     RecoverWithoutSync,
 

@@ -136,7 +136,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             GroupShards shards = new(
                 groups,
                 lease => new GroupCoordinator(
-                    new GroupStore(groups, lease), space, _catalog.Find, ports.Clock, ports.Random, ports.Metrics,
+                    new GroupStore(groups, lease), space, _catalog, ports.Clock, ports.Random, ports.Metrics,
                     ports.Loggers.CreateLogger<GroupCoordinator>())
                 {
                     IsOfThisLog = IsOfThisLogAsync,
@@ -154,7 +154,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         else
         {
             Groups = new GroupCoordinator(
-                groups, _catalog.Find, options.Groups, ports.Clock, ports.Random, ports.Metrics, ports.Loggers.CreateLogger<GroupCoordinator>())
+                groups, _catalog, options.Groups, ports.Clock, ports.Random, ports.Metrics, ports.Loggers.CreateLogger<GroupCoordinator>())
             {
                 IsOfThisLog = IsOfThisLogAsync,
             };

@@ -17,6 +17,12 @@ public enum ConsumerGroupState
 
     /// <summary>The server reported a state that this client does not know.</summary>
     Unknown,
+
+    /// <summary>The server assigns the partitions, and has not computed the targets since the last change.</summary>
+    Assigning,
+
+    /// <summary>The server assigns the partitions, and members are moving towards their targets.</summary>
+    Reconciling,
 }
 
 /// <summary>A consumer group in a list.</summary>
@@ -35,7 +41,11 @@ public sealed record ConsumerGroupInfo(string Group, ConsumerGroupState State, s
 /// <param name="Members">The members.</param>
 public sealed record ConsumerGroupDetails(
     string Group, ConsumerGroupState State, string ProtocolType, string Protocol, int Generation, string LeaderId,
-    IReadOnlyList<ConsumerGroupMember> Members);
+    IReadOnlyList<ConsumerGroupMember> Members)
+{
+    /// <summary>Whether the server assigns the partitions, because members use Kafka's consumer protocol (KIP-848). Then there is no leader.</summary>
+    public bool ServerAssigns { get; init; }
+}
 
 /// <summary>A member of a consumer group.</summary>
 /// <param name="MemberId">The id that the server gave the member.</param>

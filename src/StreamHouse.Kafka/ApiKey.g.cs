@@ -145,6 +145,15 @@ public enum ApiKey : short
     /// <summary>Lists transactions.</summary>
     ListTransactions = 66,
 
+    /// <summary>Joins, stays in or leaves a group whose partitions the server assigns (KIP-848).</summary>
+    ConsumerGroupHeartbeat = 68,
+
+    /// <summary>Describes groups whose partitions the server assigns (KIP-848).</summary>
+    ConsumerGroupDescribe = 69,
+
     /// <summary>Lists resources that have settings. Version 0 lists only those for client metrics.</summary>
     ListConfigResources = 74,
+
+    /// <summary>Joins a share group (KIP-932). The server refuses it.</summary>
+    ShareGroupHeartbeat = 76,
 }

@@ -53,6 +53,9 @@ internal static class ApiTable
         new(ApiKey.DescribeProducers, 0, 0, 0, 0),
         new(ApiKey.DescribeTransactions, 0, 0, 0, 0),
         new(ApiKey.ListTransactions, 0, 2, 0, 0),
+        new(ApiKey.ConsumerGroupHeartbeat, 0, 1, 0, 0),
+        new(ApiKey.ConsumerGroupDescribe, 0, 1, 0, 0),
         new(ApiKey.ListConfigResources, 0, 1, 0, 0),
+        new(ApiKey.ShareGroupHeartbeat, 1, 1, 1, 0),
     ];
 }

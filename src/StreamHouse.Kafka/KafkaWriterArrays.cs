@@ -1,6 +1,6 @@
 namespace StreamHouse.Kafka;
 
-/// <summary>Writes the arrays of the generated messages.</summary>
+/// <summary>Writes the arrays and nullable structs of the generated messages.</summary>
 internal static class KafkaWriterArrays
 {
     public static void WriteNullableArray<T>(this ref KafkaWriter writer, T[]? elements, short version, bool flexible)
@@ -16,6 +16,13 @@ internal static class KafkaWriterArrays
     public static void WriteArray<T>(this ref KafkaWriter writer, T[]? elements, short version, bool flexible)
         where T : IKafkaStruct<T> =>
         writer.WriteNullableArray(elements ?? [], version, flexible);
+
+    public static void WriteNullableStruct<T>(this ref KafkaWriter writer, T? value, short version)
+        where T : class, IKafkaStruct<T>
+    {
+        writer.WriteInt8(value is null ? (sbyte)-1 : (sbyte)1);
+        value?.Write(ref writer, version);
+    }
 
     public static void WriteInt8Array(this ref KafkaWriter writer, sbyte[]? values, bool flexible)
     {

@@ -20,7 +20,7 @@ internal static class MetricTags
 
     /// <summary>The states of groups with members.</summary>
     public static GroupState[] LiveGroups { get; } =
-        [GroupState.PreparingRebalance, GroupState.CompletingRebalance, GroupState.Stable];
+        [GroupState.PreparingRebalance, GroupState.CompletingRebalance, GroupState.Stable, GroupState.Assigning, GroupState.Reconciling];
 
     public static KeyValuePair<string, object?> Succeeded { get; } = new("outcome", "succeeded");
 

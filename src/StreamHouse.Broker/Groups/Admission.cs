@@ -30,6 +30,13 @@ internal sealed class Admission(string group, Rebalance rebalance, GroupOptions 
     // Pending ids do not count. Otherwise clients that only request ids could keep members out.
     private bool IsFull => Members.Count >= options.MembersMax;
 
+    public static string NewMemberId(JoinRequest request, IRandomSource random) =>
+        $"{Shorten(request.InstanceId ?? request.ClientId)}-{random.NextGuid():D}";
+
+    /// <summary>How long the id for a new member stays reserved.</summary>
+    public static TimeSpan PendingTimeoutOf(JoinRequest request) =>
+        request.SessionTimeout < PendingTimeoutMax ? request.SessionTimeout : PendingTimeoutMax;
+
     /// <summary>See <see cref="IGroupCoordinator.JoinAsync"/>. The group takes ownership of the protocols' metadata.</summary>
     public JoinStep Join(JoinRequest request, IReadOnlyList<GroupProtocol> protocols)
     {
@@ -84,12 +91,10 @@ internal sealed class Admission(string group, Rebalance rebalance, GroupOptions 
         {
             return Full(request);
         }
-        string name = Shorten(request.InstanceId ?? request.ClientId);
-        string id = $"{name}-{random.NextGuid():D}";
+        string id = NewMemberId(request, random);
         if (request.RequireMemberId && request.InstanceId is null)
         {
-            TimeSpan timeout = request.SessionTimeout < PendingTimeoutMax ? request.SessionTimeout : PendingTimeoutMax;
-            if (!rebalance.Pending.TryAdd(id, timers.After(timeout)))
+            if (!rebalance.Pending.TryAdd(id, timers.After(PendingTimeoutOf(request))))
             {
                 return NoMemory(request);
             }
@@ -151,7 +156,7 @@ internal sealed class Admission(string group, Rebalance rebalance, GroupOptions 
             return NoMemory(request);
         }
         member.Refuse(BrokerErrorCode.FencedInstance, $"Another member has taken over '{member.InstanceId}'.");
-        Members.Rename(member, $"{Shorten(member.InstanceId!)}-{random.NextGuid():D}");
+        Members.Rename(member, NewMemberId(request, random));
         if (!keepsAssignment)
         {
             return Wait(member, isAdded: false);

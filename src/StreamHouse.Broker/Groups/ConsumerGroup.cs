@@ -8,7 +8,8 @@ namespace StreamHouse.Broker.Groups;
 
 /// <summary>
 /// One consumer group. <see cref="Sessions"/> checks the caller; <see cref="Admission"/>, <see cref="Assignments"/>, <see cref="Departures"/> and
-/// <see cref="Rebalance"/> decide what follows. <see cref="Administration"/> is for tools. Safe for concurrent use.
+/// <see cref="Rebalance"/> decide what follows. If the server assigns the partitions, <see cref="ProtocolSwitch"/> has the members instead.
+/// <see cref="Administration"/> is for tools. Safe for concurrent use.
 /// </summary>
 internal sealed class ConsumerGroup
 {
@@ -20,29 +21,25 @@ internal sealed class ConsumerGroup
     private readonly Assignments _assignments;
     private readonly Departures _departures;
     private readonly Sessions _sessions;
+    private readonly ProtocolSwitch _protocols;
     private long _lookAt = long.MaxValue;
     private BrokerErrorCode _closed;
 
     /// <param name="name">The group id.</param>
     /// <param name="number">Distinguishes this object from earlier groups with the same id.</param>
-    /// <param name="options">Limits.</param>
-    /// <param name="timers">Calls <see cref="OnTime"/> at the next deadline.</param>
     /// <param name="records">Stores the group.</param>
-    /// <param name="memory">Memory shared by all groups.</param>
-    /// <param name="random">Generates member ids.</param>
-    /// <param name="metrics">Metrics.</param>
-    /// <param name="logger">Log.</param>
-    public ConsumerGroup(
-        string name, long number, GroupOptions options, GroupTimers timers, GroupRecords records, GroupMemory memory,
-        IRandomSource random, BrokerMetrics metrics, ILogger logger)
+    /// <param name="services">What all groups share. Its timers call <see cref="OnTime"/> at the next deadline.</param>
+    public ConsumerGroup(string name, long number, GroupRecords records, GroupServices services)
     {
+        (_, GroupOptions options, GroupTimers timers, GroupMemory memory, IRandomSource random, BrokerMetrics metrics, ILogger logger) = services;
         Name = name;
         Number = number;
         _timers = timers;
         string shown = GroupName.Shorten(name);
         _rebalance = new Rebalance(shown, timers, memory, options, metrics, logger);
-        _existence = new GroupExistence(name, _rebalance, records);
-        Administration = new GroupAdministration(name, _lock, _rebalance, _existence, AfterChange);
+        _protocols = new ProtocolSwitch(name, _rebalance, services);
+        _existence = new GroupExistence(name, _rebalance, _protocols, records, _lock);
+        Administration = new GroupAdministration(name, _lock, _rebalance, _protocols, _existence, AfterChange);
         _admission = new Admission(name, _rebalance, options, timers, memory, random);
         _assignments = new Assignments(_rebalance, timers, memory);
         _departures = new Departures(shown, _rebalance, logger);
@@ -70,7 +67,7 @@ internal sealed class ConsumerGroup
         {
             lock (_lock)
             {
-                return _rebalance.State;
+                return _protocols.State;
             }
         }
     }
@@ -85,7 +82,7 @@ internal sealed class ConsumerGroup
         {
             lock (_lock)
             {
-                return new GroupOccupancy(Members.Count, _rebalance.Pending.Bytes, _existence.IsKnown);
+                return new GroupOccupancy(_protocols.Assigned?.Members.Count ?? Members.Count, _rebalance.Pending.Bytes, _existence.IsKnown);
             }
         }
     }
@@ -116,6 +113,46 @@ internal sealed class ConsumerGroup
         }
     }
 
+    /// <summary>Continues a stored group whose partitions the server assigns.</summary>
+    public void Continue(StoredGroup stored, StoredAssignments assignments)
+    {
+        lock (_lock)
+        {
+            _existence.TakeOver(stored);
+            _existence.IsKnown = true;
+            _protocols.Continue(stored.Generation, assignments);
+            AfterChange();
+        }
+    }
+
+    /// <summary>See <see cref="IGroupCoordinator.MemberHeartbeatAsync"/>.</summary>
+    public async Task<MemberHeartbeatResult> HeartbeatAsync(MemberHeartbeat request)
+    {
+        MemberHeartbeatResult answer;
+        Task<BrokerException?> saved;
+        lock (_lock)
+        {
+            if (_closed != BrokerErrorCode.None)
+            {
+                return MemberHeartbeatResult.Refused(_closed, GroupErrors.MessageOf(_closed));
+            }
+            answer = _protocols.Heartbeat(request);
+            _existence.IsKnown |= answer.MemberId is not null;
+            AfterChange();
+            saved = _existence.DeparturesSaved;
+        }
+        return answer.MemberId is not null && await saved is { } failure ? MemberHeartbeatResult.Refused(failure.Code, failure.Message) : answer;
+    }
+
+    /// <summary>See <see cref="IGroupCoordinator.CheckEpochAsync"/>.</summary>
+    public BrokerErrorCode CheckEpoch(MemberIdentity identity)
+    {
+        lock (_lock)
+        {
+            return HasMoved ? _closed : _protocols.CheckEpoch(identity);
+        }
+    }
+
     /// <summary>See <see cref="IGroupCoordinator.JoinAsync"/>. The group takes ownership of the protocols' metadata.</summary>
     public async Task<JoinResult> JoinAsync(JoinRequest request, IReadOnlyList<GroupProtocol> protocols, CancellationToken ct)
     {
@@ -128,7 +165,7 @@ internal sealed class ConsumerGroup
             }
             // As in Kafka, the first request of a new member creates the group, whatever the answer.
             _existence.IsKnown |= request.MemberId.Length == 0;
-            step = _admission.Join(request, protocols);
+            step = _protocols.Classic is { } classic ? new(classic.Join(request, protocols)) : _admission.Join(request, protocols);
             AfterChange();
         }
         JoinResult answer = step.Answer
@@ -144,6 +181,12 @@ internal sealed class ConsumerGroup
     {
         lock (_lock)
         {
+            if (_closed == BrokerErrorCode.None && _protocols.Classic is { } classic)
+            {
+                SyncResult assignment = classic.Sync(request);
+                AfterChange();
+                return new(WhenSavedAsync(assignment, _existence.DeparturesSaved));
+            }
             Member? member = null;
             BrokerErrorCode error = _closed != BrokerErrorCode.None ? _closed : _sessions.Check(request.Member, out member);
             error = error == BrokerErrorCode.None ? _assignments.Check(request) : error;
@@ -182,7 +225,13 @@ internal sealed class ConsumerGroup
     {
         lock (_lock)
         {
-            return HasMoved ? _closed : _sessions.Heartbeat(identity);
+            if (HasMoved || _protocols.Classic is not { } classic)
+            {
+                return HasMoved ? _closed : _sessions.Heartbeat(identity);
+            }
+            BrokerErrorCode error = classic.Heartbeat(identity);
+            AfterChange();
+            return error;
         }
     }
 
@@ -196,7 +245,7 @@ internal sealed class ConsumerGroup
             {
                 return new LeaveResult(_closed, GroupOffsets.All(leaving.Count, _closed));
             }
-            outcomes = _departures.Leave(leaving);
+            outcomes = _protocols.Classic is { } classic ? [.. leaving.Select(classic.Leave)] : _departures.Leave(leaving);
             AfterChange();
         }
         return new LeaveResult((await _existence.DeparturesSaved)?.Code ?? BrokerErrorCode.None, outcomes);
@@ -207,7 +256,9 @@ internal sealed class ConsumerGroup
     {
         lock (_lock)
         {
-            BrokerErrorCode error = HasMoved ? _closed : _sessions.CheckCommitter(identity, isTransactional);
+            BrokerErrorCode error = HasMoved ? _closed
+                : _protocols.Assigned is null || (isTransactional && identity is null) ? _sessions.CheckCommitter(identity, isTransactional)
+                : _protocols.CheckCommitter(identity);
             if (error == BrokerErrorCode.None)
             {
                 commit();
@@ -228,6 +279,7 @@ internal sealed class ConsumerGroup
             long now = _timers.Now;
             _departures.RemoveSilent(now);
             _rebalance.OnTime(now);
+            _protocols.Assigned?.OnTime(now);
             _lookAt = long.MaxValue;
             AfterChange();
         }
@@ -249,7 +301,7 @@ internal sealed class ConsumerGroup
     {
         lock (_lock)
         {
-            _closed = reason;
+            _closed = _existence.Closed = reason;
             foreach (Member member in Members.All)
             {
                 member.Refuse(reason, GroupErrors.MessageOf(reason));
@@ -257,12 +309,16 @@ internal sealed class ConsumerGroup
             if (HasMoved)
             {
                 _rebalance.ReturnMemory();
+                _protocols.Assigned?.ReturnMemory();
             }
         }
     }
 
     private static JoinResult Refuse(JoinRequest request, BrokerErrorCode error, string message) =>
         new() { Error = error, Message = message, MemberId = request.MemberId };
+
+    private static async Task<SyncResult> WhenSavedAsync(SyncResult answer, Task<BrokerException?> saved) =>
+        await saved is { } failure ? new SyncResult { Error = failure.Code, Message = failure.Message } : answer;
 
     private void Abandon(JoinStep step)
     {
@@ -282,7 +338,7 @@ internal sealed class ConsumerGroup
         }
     }
 
-    // Heartbeats only postpone deadlines, and a check that comes too early is harmless. So they do not call this.
+    // Heartbeats of a classic group only postpone deadlines, and a check that comes too early is harmless. So they do not call this.
     private void AfterChange()
     {
         if (HasMoved)
@@ -290,7 +346,7 @@ internal sealed class ConsumerGroup
             return;
         }
         _existence.AfterChange();
-        long next = _rebalance.NextDue;
+        long next = Math.Min(_rebalance.NextDue, _protocols.Assigned?.NextDue ?? long.MaxValue);
         if (next < _lookAt || next == long.MaxValue)
         {
             _lookAt = next;

@@ -6,18 +6,20 @@ namespace StreamHouse.Broker.Groups;
 /// <param name="name">The group id.</param>
 /// <param name="groupLock">Guards the group.</param>
 /// <param name="rebalance">The group's members.</param>
+/// <param name="protocols">The group's members if the server assigns their partitions.</param>
 /// <param name="existence">What clients and the store know of the group.</param>
 /// <param name="afterChange">Called under the lock after a change.</param>
-internal sealed class GroupAdministration(string name, Lock groupLock, Rebalance rebalance, GroupExistence existence, Action afterChange)
+internal sealed class GroupAdministration(
+    string name, Lock groupLock, Rebalance rebalance, ProtocolSwitch protocols, GroupExistence existence, Action afterChange)
 {
-    private bool IsShown => existence.IsKnown || rebalance.State != GroupState.Empty;
+    private bool IsShown => existence.IsKnown || protocols.State != GroupState.Empty;
 
     /// <summary>Starts <paramref name="change"/> if the group is empty, otherwise returns null. No member can join until the change is accepted.</summary>
     public Task<T>? IfEmpty<T>(Func<Task<T>> change)
     {
         lock (groupLock)
         {
-            return rebalance.State == GroupState.Empty ? change() : null;
+            return protocols.State == GroupState.Empty ? change() : null;
         }
     }
 
@@ -29,7 +31,7 @@ internal sealed class GroupAdministration(string name, Lock groupLock, Rebalance
         lock (groupLock)
         {
             existed = existence.IsKnown;
-            if (rebalance.State != GroupState.Empty)
+            if (protocols.State != GroupState.Empty)
             {
                 return null;
             }
@@ -50,7 +52,7 @@ internal sealed class GroupAdministration(string name, Lock groupLock, Rebalance
         lock (groupLock)
         {
             existence.IsKnown = true;
-            return Subscriptions.TestFor(rebalance) is { } isSubscribed ? delete(isSubscribed) : null;
+            return TestSubscriptions() is { } isSubscribed ? delete(isSubscribed) : null;
         }
     }
 
@@ -59,7 +61,7 @@ internal sealed class GroupAdministration(string name, Lock groupLock, Rebalance
     {
         lock (groupLock)
         {
-            return rebalance.State == GroupState.Stable && Subscriptions.TestFor(rebalance) is { } isSubscribed ? expire(isSubscribed) : null;
+            return protocols.State == GroupState.Stable && TestSubscriptions() is { } isSubscribed ? expire(isSubscribed) : null;
         }
     }
 
@@ -68,7 +70,7 @@ internal sealed class GroupAdministration(string name, Lock groupLock, Rebalance
     {
         lock (groupLock)
         {
-            return IsShown ? GroupView.Describe(name, rebalance) : null;
+            return IsShown ? protocols.Describe() : null;
         }
     }
 
@@ -77,7 +79,10 @@ internal sealed class GroupAdministration(string name, Lock groupLock, Rebalance
     {
         lock (groupLock)
         {
-            return IsShown ? new GroupListing(name, rebalance.State, rebalance.ProtocolType) : null;
+            return IsShown ? new GroupListing(name, protocols.State, rebalance.ProtocolType, protocols.Type) : null;
         }
     }
+
+    private Predicate<string>? TestSubscriptions() =>
+        protocols.Assigned is { } assigned ? assigned.SubscribedTopics().Contains : Subscriptions.TestFor(rebalance);
 }

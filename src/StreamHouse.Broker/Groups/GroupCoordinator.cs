@@ -22,9 +22,9 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
 
     /// <summary>Coordinates all groups.</summary>
     public GroupCoordinator(
-        IGroupStore store, Func<TopicId, TopicDescription?> findTopic, GroupOptions options, TimeProvider clock, IRandomSource random,
+        IGroupStore store, ITopicCatalog topics, GroupOptions options, TimeProvider clock, IRandomSource random,
         BrokerMetrics metrics, ILogger<GroupCoordinator> logger)
-        : this(new GroupStore(store, lease: null), new GroupSpace(options), findTopic, clock, random, metrics, logger)
+        : this(new GroupStore(store, lease: null), new GroupSpace(options), topics, clock, random, metrics, logger)
     {
         metrics.ObserveGroups(Table.CountIn);
         metrics.Observe(BrokerGauge.GroupMembers, () => Table.MemberCount);
@@ -32,17 +32,17 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
 
     /// <summary>Coordinates the groups of a store. All coordinators of a process share the same space.</summary>
     public GroupCoordinator(
-        GroupStore store, GroupSpace space, Func<TopicId, TopicDescription?> findTopic, TimeProvider clock, IRandomSource random,
+        GroupStore store, GroupSpace space, ITopicCatalog topics, TimeProvider clock, IRandomSource random,
         BrokerMetrics metrics, ILogger<GroupCoordinator> logger)
     {
         _store = store;
         _options = space.Options;
         BackgroundLoops loops = new(metrics.BackgroundLoopFailed, clock, logger);
         _records = new GroupRecords(store, _writes, clock, logger);
-        Table = new GroupTable(store, _records, space, clock, random, metrics, loops, logger);
-        _offsets = new GroupOffsets(store, findTopic, space, clock, _writes);
+        Table = new GroupTable(store, _records, space, topics, clock, random, metrics, loops, logger);
+        _offsets = new GroupOffsets(store, topics.Find, space, clock, _writes);
         _metrics = metrics;
-        Expiry = new OffsetExpiry(store, Table, _writes, findTopic, _options, clock, random, loops, logger);
+        Expiry = new OffsetExpiry(store, Table, _writes, topics.Find, _options, clock, random, loops, logger);
     }
 
     /// <summary>
@@ -137,6 +137,39 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask<BrokerErrorCode> HeartbeatAsync(string group, MemberIdentity member, CancellationToken ct) =>
         new(GroupName.IsValid(group) ? With(group, BrokerErrorCode.UnknownMember, g => g.Heartbeat(member)) : BrokerErrorCode.InvalidGroupId);
+
+    /// <inheritdoc/>
+    public async Task<MemberHeartbeatResult> MemberHeartbeatAsync(MemberHeartbeat request, CancellationToken ct)
+    {
+        try
+        {
+            HeartbeatMembers.ThrowIfInvalid(request);
+            bool joins = request.Epoch == MemberHeartbeat.JoinEpoch;
+            if ((joins ? Table.AcquireOrAdd(request.Group) : Table.Acquire(request.Group)) is not { } group)
+            {
+                // Clients join again after the first error, and give up after the second.
+                return (await DescribeAsync(request.Group, ct)).State != GroupState.Dead
+                    ? HeartbeatMembers.Unknown() : throw Refused(BrokerErrorCode.GroupNotFound);
+            }
+            try
+            {
+                await (joins ? Table.LoadAsync(group) : Task.CompletedTask);
+                return await group.HeartbeatAsync(request);
+            }
+            finally
+            {
+                Table.Release(group);
+            }
+        }
+        catch (BrokerException e)
+        {
+            return MemberHeartbeatResult.Refused(e.Code, e.Message);
+        }
+    }
+
+    /// <inheritdoc/>
+    public Task<BrokerErrorCode> CheckEpochAsync(string group, MemberIdentity member, CancellationToken ct) =>
+        Task.FromResult(With(group, BrokerErrorCode.None, g => g.CheckEpoch(member)));
 
     /// <inheritdoc/>
     public async ValueTask<LeaveResult> LeaveAsync(string group, IReadOnlyList<LeavingMember> members, CancellationToken ct)

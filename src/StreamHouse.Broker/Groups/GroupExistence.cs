@@ -10,19 +10,26 @@ namespace StreamHouse.Broker.Groups;
 /// </summary>
 /// <param name="group">The group id.</param>
 /// <param name="rebalance">The group.</param>
+/// <param name="protocols">The group while the server assigns its partitions.</param>
 /// <param name="records">Stores the group.</param>
-internal sealed class GroupExistence(string group, Rebalance rebalance, GroupRecords records)
+/// <param name="groupLock">Guards the group.</param>
+internal sealed class GroupExistence(string group, Rebalance rebalance, ProtocolSwitch protocols, GroupRecords records, Lock groupLock)
 {
     private volatile Task<BrokerException?> _departuresSaved = Task.FromResult<BrokerException?>(null);
     private bool _hasStoredMembers;
     private int _storedIdsGone;
+    private SharedSaves? _shared;
 
     /// <summary>Whether clients know the group, even if nothing of it is stored.</summary>
     public bool IsKnown { get; set; }
 
+    /// <summary>Why the coordinator has stopped, or none. It then starts no write that was waiting.</summary>
+    public BrokerErrorCode Closed { get; set; }
+
     /// <summary>
     /// Completes when the members that have gone are removed from the store, with the error if that failed. Wait for it before responding to a member that
-    /// leaves or replaces another. Otherwise the next coordinator would still expect the old member. Can be read without the lock.
+    /// leaves or replaces another. Otherwise the next coordinator would still expect the old member. While the server assigns, it covers every
+    /// change, and every answer waits for it. Can be read without the lock.
     /// </summary>
     public Task<BrokerException?> DeparturesSaved => _departuresSaved;
 
@@ -49,11 +56,29 @@ internal sealed class GroupExistence(string group, Rebalance rebalance, GroupRec
     public void AfterChange()
     {
         bool hasFailed = _departuresSaved is { IsCompletedSuccessfully: true, Result: not null };
-        if (hasFailed || (_hasStoredMembers && (rebalance.State == GroupState.Empty || rebalance.Members.IdsGone != _storedIdsGone)))
+        if (protocols.TryHandBack())
+        {
+            _departuresSaved = Save(isRebalancing: true);
+        }
+        else if (protocols.Assigned is { } assigned)
+        {
+            if (hasFailed || assigned.HasChanged)
+            {
+                assigned.HasChanged = false;
+                _departuresSaved = (_shared ??= new SharedSaves(groupLock, SaveAssigned)).SaveAsync();
+            }
+        }
+        else if (hasFailed || (_hasStoredMembers && (rebalance.State == GroupState.Empty || rebalance.Members.IdsGone != _storedIdsGone)))
         {
             _departuresSaved = Save(isRebalancing: rebalance.State != GroupState.Stable);
         }
     }
+
+    // If the group has become classic or empty while this write waited, that state is being stored already.
+    private Task<BrokerException?> SaveAssigned() =>
+        protocols.Assigned is not { } assigned ? _departuresSaved
+        : Closed != BrokerErrorCode.None ? Task.FromResult<BrokerException?>(new BrokerException(Closed, GroupErrors.MessageOf(Closed)))
+        : records.SaveAsync(new StoredGroup(group, assigned.Epoch, ConsumerProtocol.ProtocolType, null), StoredAssignments.Encode(assigned));
 
     private Task<BrokerException?> Save(bool isRebalancing)
     {
@@ -61,6 +86,6 @@ internal sealed class GroupExistence(string group, Rebalance rebalance, GroupRec
         _hasStoredMembers = !isEmpty;
         _storedIdsGone = rebalance.Members.IdsGone;
         StoredGroup stored = new(group, rebalance.Generation, rebalance.ProtocolType, null);
-        return isEmpty ? records.SaveEmptyAsync(stored) : records.SaveAsync(stored, StoredMembership.Write(rebalance, isRebalancing));
+        return isEmpty ? records.SaveEmptyAsync(stored) : records.SaveAsync(stored, StoredMembership.Encode(rebalance, isRebalancing));
     }
 }

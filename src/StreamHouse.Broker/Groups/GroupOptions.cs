@@ -3,7 +3,7 @@ using System.ComponentModel.DataAnnotations;
 namespace StreamHouse.Broker.Groups;
 
 /// <summary>Limits and timeouts of consumer groups.</summary>
-public sealed record GroupOptions
+public sealed record GroupOptions : IValidatableObject
 {
     /// <summary>
     /// How long the first generation of a group waits for more members. Each join restarts the wait; it never exceeds the rebalance timeout. Members
@@ -19,6 +19,14 @@ public sealed record GroupOptions
     /// <summary>The longest session timeout a member may request.</summary>
     [Range(typeof(TimeSpan), "00:00:00.001", "1.00:00:00")]
     public TimeSpan SessionTimeoutMax { get; init; } = TimeSpan.FromMinutes(30);
+
+    /// <summary>How often members of the consumer protocol (KIP-848) send heartbeats. They learn of a new assignment with the next one.</summary>
+    [Range(typeof(TimeSpan), "00:00:00.001", "01:00:00")]
+    public TimeSpan ConsumerHeartbeatInterval { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>A member of the consumer protocol is removed after this time without a heartbeat. At least twice the heartbeat interval.</summary>
+    [Range(typeof(TimeSpan), "00:00:00.002", "1.00:00:00")]
+    public TimeSpan ConsumerSessionTimeout { get; init; } = TimeSpan.FromSeconds(45);
 
     /// <summary>Members per group: 1 to 100,000. A group also keeps up to this many pending member ids, the newest.</summary>
     [Range(1, 100_000)]
@@ -58,4 +66,15 @@ public sealed record GroupOptions
 
     /// <summary>See <see cref="BrokerOptions.BrokenBy"/>.</summary>
     internal EngineBreak Break { get; init; }
+
+    /// <inheritdoc/>
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
+    {
+        if (ConsumerSessionTimeout < 2 * ConsumerHeartbeatInterval)
+        {
+            yield return new ValidationResult(
+                "Groups:ConsumerSessionTimeout must be at least twice Groups:ConsumerHeartbeatInterval. Otherwise healthy members are removed.",
+                [nameof(ConsumerSessionTimeout)]);
+        }
+    }
 }

@@ -156,6 +156,15 @@ internal sealed class GroupShards : IGroupCoordinator, IAsyncDisposable
         error => error == BrokerErrorCode.Overloaded ? BrokerErrorCode.None : error, waits: false);
 
     /// <inheritdoc/>
+    public Task<MemberHeartbeatResult> MemberHeartbeatAsync(MemberHeartbeat request, CancellationToken ct) => RunAsync(
+        request.Group, coordinator => coordinator.MemberHeartbeatAsync(request, ct),
+        error => MemberHeartbeatResult.Refused(error, Explain(request.Group, error)));
+
+    /// <inheritdoc/>
+    public Task<BrokerErrorCode> CheckEpochAsync(string group, MemberIdentity member, CancellationToken ct) =>
+        RunAsync(group, coordinator => coordinator.CheckEpochAsync(group, member, ct), error => error);
+
+    /// <inheritdoc/>
     public async ValueTask<LeaveResult> LeaveAsync(string group, IReadOnlyList<LeavingMember> members, CancellationToken ct) => await RunAsync(
         group, async coordinator => await coordinator.LeaveAsync(group, members, ct),
         error => new LeaveResult(error, GroupOffsets.All(members.Count, error)));

@@ -4,6 +4,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Groups;
 
@@ -20,8 +21,7 @@ internal sealed class GroupTable : IDisposable
     private readonly GroupSpace _space;
     private readonly GroupStore _store;
     private readonly GroupOptions _options;
-    private readonly IRandomSource _random;
-    private readonly BrokerMetrics _metrics;
+    private readonly GroupServices _services;
     private readonly ILogger _logger;
     private readonly GroupTimers _timers;
     private readonly GroupRecords _records;
@@ -29,18 +29,17 @@ internal sealed class GroupTable : IDisposable
     private BrokerErrorCode _closed;
 
     public GroupTable(
-        GroupStore store, GroupRecords records, GroupSpace space, TimeProvider clock, IRandomSource random, BrokerMetrics metrics,
-        BackgroundLoops loops, ILogger logger)
+        GroupStore store, GroupRecords records, GroupSpace space, ITopicCatalog topics, TimeProvider clock, IRandomSource random,
+        BrokerMetrics metrics, BackgroundLoops loops, ILogger logger)
     {
         _lock = space.Lock;
         _records = records;
         _store = store;
         _space = space;
         _options = space.Options;
-        _random = random;
-        _metrics = metrics;
         _logger = logger;
         _timers = new GroupTimers(clock, loops, OnTime);
+        _services = new GroupServices(topics, _options, _timers, space.Memory, random, metrics, logger);
     }
 
     /// <summary>Number of groups that have members or pending ids.</summary>
@@ -134,6 +133,11 @@ internal sealed class GroupTable : IDisposable
             {
                 try
                 {
+                    if (StoredAssignments.TryRead(members) is { } assignments)
+                    {
+                        Add(group.Group).Continue(group, assignments);
+                        continue;
+                    }
                     StoredMembership membership = StoredMembership.Read(group.Group, group.ProtocolType, members);
                     if (membership.Members.Count > 0)
                     {
@@ -237,7 +241,7 @@ internal sealed class GroupTable : IDisposable
 
     private ConsumerGroup Add(string name)
     {
-        ConsumerGroup group = new(name, _nextNumber++, _options, _timers, _records, _space.Memory, _random, _metrics, _logger) { Table = this };
+        ConsumerGroup group = new(name, _nextNumber++, _records, _services) { Table = this };
         _groups.Add(name, group);
         _space.Groups++;
         return group;

@@ -1,4 +1,6 @@
+using StreamHouse.Broker.Assigning;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Groups;
 
@@ -23,6 +25,33 @@ internal static class GroupView
             Generation = rebalance.Generation,
             LeaderId = rebalance.Leader?.Id ?? "",
             Members = members,
+        };
+    }
+
+    public static GroupDescription Describe(string name, AssignedGroup group, ITopicCatalog topics) => new()
+    {
+        Group = name,
+        State = group.State,
+        Type = GroupType.Consumer,
+        ProtocolType = ConsumerProtocol.ProtocolType,
+        Protocol = Assignors.Choose(group.Members),
+        Generation = group.Epoch,
+        TargetEpoch = group.TargetEpoch,
+        Members = [.. group.Members.Select(member => Describe(member, topics))],
+    };
+
+    // Subscription and assignment are also given in the classic format, so that tools show the members of both types of groups alike.
+    private static GroupMember Describe(AssignedMember member, ITopicCatalog topics)
+    {
+        (MemberProfile profile, Subscription subscription) = (member.Profile, member.Subscription);
+        List<TopicAssignment> owned = ClassicFormat.ByTopic(member.Held, topics);
+        return new GroupMember(
+            member.Id, member.InstanceId, profile.ClientId, profile.ClientHost,
+            ConsumerProtocol.WriteSubscription(Subscription.Sort(subscription.Topics)), ConsumerProtocol.WriteAssignment(owned))
+        {
+            Progress = new MemberProgress(
+                member.Epoch, member.IsClassic, profile.RackId.Length > 0 ? profile.RackId : null, subscription.Names, subscription.Pattern, owned,
+                ClassicFormat.ByTopic(member.Target, topics)),
         };
     }
 }

@@ -13,6 +13,12 @@ internal static partial class Log
     [LoggerMessage(Level = LogLevel.Information, Message = "Removed member {Member} from group {Group}: it {Why}.")]
     public static partial void MemberRemoved(ILogger logger, string group, string member, string why);
 
+    [LoggerMessage(Level = LogLevel.Information, Message = "Group {Group} starts epoch {Epoch} with {Members} members. The server assigns.")]
+    public static partial void TargetsComputed(ILogger logger, string group, int epoch, int members);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The new partitions of group {Group} cannot be assigned. Raise Groups:MemoryBytesMax.")]
+    public static partial void NoMemoryToAssign(ILogger logger, string group);
+
     [LoggerMessage(Level = LogLevel.Debug, Message = "Member {Member} of group {Group} leaves: {Reason}.")]
     public static partial void MemberLeaves(ILogger logger, string group, string member, string reason);
 

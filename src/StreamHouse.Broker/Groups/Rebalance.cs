@@ -50,7 +50,7 @@ internal sealed class Rebalance(string group, GroupTimers timers, GroupMemory me
         State = GroupState.Stable;
         if (stored.IsRebalancing)
         {
-            Begin("a member had left before the restart");
+            Begin("a member had left before the group was taken over");
         }
     }
 
@@ -116,6 +116,16 @@ internal sealed class Rebalance(string group, GroupTimers timers, GroupMemory me
         {
             Leader = Members.Count > 0 ? Members.All[0] : null;
         }
+    }
+
+    /// <summary>Drops all members, because the server assigns their partitions from now on. Waiting calls are told to join again.</summary>
+    public void Dissolve()
+    {
+        foreach (Member member in Members.All.Reverse().ToList())
+        {
+            Remove(member, BrokerErrorCode.RebalanceInProgress, "The server assigns the group's partitions from now on. Join again.");
+        }
+        Reset();
     }
 
     /// <summary>Returns the memory of all members and pending ids. The group must not be used any more.</summary>
@@ -274,12 +284,17 @@ internal sealed class Rebalance(string group, GroupTimers timers, GroupMemory me
     private void BecomeEmpty()
     {
         BeginGeneration();
+        Reset();
+        Log.GroupEmpty(logger, group, Generation);
+    }
+
+    private void Reset()
+    {
         State = GroupState.Empty;
         Protocol = null;
         Leader = null;
         JoinDue = SyncDue = long.MaxValue;
         _isInitial = false;
-        Log.GroupEmpty(logger, group, Generation);
     }
 
     private void BeginGeneration() => Generation = Generation == int.MaxValue ? 1 : Generation + 1;

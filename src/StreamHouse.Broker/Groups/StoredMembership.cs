@@ -1,7 +1,6 @@
 using System.Buffers;
-using System.Buffers.Binary;
-using System.Text;
 using StreamHouse.Contracts.Groups;
+using static StreamHouse.Broker.Groups.MembershipFields;
 
 namespace StreamHouse.Broker.Groups;
 
@@ -24,11 +23,10 @@ internal sealed record StoredMembership(bool IsRebalancing, string Protocol, str
 
     /// <summary>Writes all members that have been part of a generation.</summary>
     /// <returns>Null if they need more than <see cref="BytesMax"/>.</returns>
-    public static byte[]? Write(Rebalance rebalance, bool isRebalancing)
+    public static byte[]? Encode(Rebalance rebalance, bool isRebalancing)
     {
         ArrayBufferWriter<byte> output = new(1024);
-        BinaryPrimitives.WriteUInt16BigEndian(output.GetSpan(sizeof(ushort)), Version);
-        output.Advance(sizeof(ushort));
+        WriteVersion(output, Version);
         Write(output, isRebalancing ? 1 : 0);
         Write(output, rebalance.Protocol ?? "");
         Write(output, rebalance.Leader is { IsNew: false } leader ? leader.Id : "");
@@ -36,7 +34,7 @@ internal sealed record StoredMembership(bool IsRebalancing, string Protocol, str
         {
             if (!member.IsNew)
             {
-                Write(output, member);
+                WriteMember(output, member);
             }
             if (output.WrittenCount > BytesMax)
             {
@@ -46,14 +44,14 @@ internal sealed record StoredMembership(bool IsRebalancing, string Protocol, str
         return output.WrittenSpan.ToArray();
     }
 
-    /// <summary>Reads what <see cref="Write(Rebalance, bool)"/> has written.</summary>
+    /// <summary>Reads what <see cref="Encode"/> has written.</summary>
     /// <exception cref="InvalidDataException">The bytes are damaged, or of a newer version.</exception>
     public static StoredMembership Read(string group, string protocolType, ReadOnlyMemory<byte> stored)
     {
-        Reader input = new(stored);
+        MembershipReader input = new(stored);
         if (input.UInt16() is var version && version != Version)
         {
-            throw new InvalidDataException($"Its version is {version}; this server knows version {Version}.");
+            throw new InvalidDataException($"Its version is {version}; this server knows versions 1 and 2.");
         }
         bool isRebalancing = input.Int32() != 0;
         string protocol = input.Text();
@@ -66,7 +64,7 @@ internal sealed record StoredMembership(bool IsRebalancing, string Protocol, str
         return new(isRebalancing, protocol, leader, members);
     }
 
-    private static void Write(ArrayBufferWriter<byte> output, Member member)
+    private static void WriteMember(ArrayBufferWriter<byte> output, Member member)
     {
         Write(output, member.Id);
         Write(output, member.InstanceId ?? "");
@@ -74,16 +72,11 @@ internal sealed record StoredMembership(bool IsRebalancing, string Protocol, str
         Write(output, member.ClientHost);
         Write(output, (int)member.SessionTimeout.TotalMilliseconds);
         Write(output, (int)member.RebalanceTimeout.TotalMilliseconds);
-        Write(output, member.Protocols.Count);
-        foreach (GroupProtocol protocol in member.Protocols)
-        {
-            Write(output, protocol.Name);
-            Write(output, protocol.Metadata.Span);
-        }
+        Write(output, member.Protocols);
         Write(output, member.Assignment.Span);
     }
 
-    private static Member ReadMember(ref Reader input, string group, string protocolType)
+    private static Member ReadMember(ref MembershipReader input, string group, string protocolType)
     {
         string id = input.Text();
         string instance = input.Text();
@@ -97,54 +90,9 @@ internal sealed record StoredMembership(bool IsRebalancing, string Protocol, str
             ProtocolType = protocolType,
             Protocols = [],
         };
-        List<GroupProtocol> protocols = [];
-        for (int left = input.Int32(); left > 0; left--)
-        {
-            protocols.Add(new GroupProtocol(input.Text(), input.Bytes()));
-        }
         Member member = new(id, instance.Length > 0 ? instance : null, group) { IsNew = false, IsKnown = true };
-        member.Update(request, protocols);
+        member.Update(request, input.Protocols());
         member.Assignment = input.Bytes();
         return member;
-    }
-
-    private static void Write(ArrayBufferWriter<byte> output, int value)
-    {
-        BinaryPrimitives.WriteInt32BigEndian(output.GetSpan(sizeof(int)), value);
-        output.Advance(sizeof(int));
-    }
-
-    private static void Write(ArrayBufferWriter<byte> output, string text) => Write(output, Encoding.UTF8.GetBytes(text));
-
-    private static void Write(ArrayBufferWriter<byte> output, ReadOnlySpan<byte> bytes)
-    {
-        Write(output, bytes.Length);
-        output.Write(bytes);
-    }
-
-    private struct Reader(ReadOnlyMemory<byte> left)
-    {
-        private ReadOnlyMemory<byte> _left = left;
-
-        public readonly bool IsAtEnd => _left.IsEmpty;
-
-        public ushort UInt16() => BinaryPrimitives.ReadUInt16BigEndian(Take(sizeof(ushort)).Span);
-
-        public int Int32() => BinaryPrimitives.ReadInt32BigEndian(Take(sizeof(int)).Span);
-
-        public ReadOnlyMemory<byte> Bytes() => Take(Int32());
-
-        public string Text() => Encoding.UTF8.GetString(Bytes().Span);
-
-        private ReadOnlyMemory<byte> Take(int bytes)
-        {
-            if (bytes < 0 || bytes > _left.Length)
-            {
-                throw new InvalidDataException("It ends too early.");
-            }
-            ReadOnlyMemory<byte> taken = _left[..bytes];
-            _left = _left[bytes..];
-            return taken;
-        }
     }
 }

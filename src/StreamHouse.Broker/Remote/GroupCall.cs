@@ -34,6 +34,20 @@ public sealed record HeartbeatCall(string Group, MemberIdentity Member) : GroupC
         await groups.HeartbeatAsync(Group, Member, ct);
 }
 
+/// <summary>See <see cref="IGroupCoordinator.MemberHeartbeatAsync"/>.</summary>
+public sealed record MemberHeartbeatCall(MemberHeartbeat Request) : GroupCall<MemberHeartbeatResult>
+{
+    /// <inheritdoc/>
+    public override Task<MemberHeartbeatResult> RunAsync(IGroupCoordinator groups, CancellationToken ct) => groups.MemberHeartbeatAsync(Request, ct);
+}
+
+/// <summary>See <see cref="IGroupCoordinator.CheckEpochAsync"/>.</summary>
+public sealed record CheckEpochCall(string Group, MemberIdentity Member) : GroupCall<BrokerErrorCode>
+{
+    /// <inheritdoc/>
+    public override Task<BrokerErrorCode> RunAsync(IGroupCoordinator groups, CancellationToken ct) => groups.CheckEpochAsync(Group, Member, ct);
+}
+
 /// <summary>See <see cref="IGroupCoordinator.LeaveAsync"/>.</summary>
 public sealed record LeaveCall(string Group, IReadOnlyList<LeavingMember> Members) : GroupCall<LeaveResult>
 {

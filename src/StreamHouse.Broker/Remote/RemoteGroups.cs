@@ -27,6 +27,12 @@ internal sealed class RemoteGroups(GroupShards shards, Forwarder forwarder) : IG
     public async ValueTask<BrokerErrorCode> HeartbeatAsync(string group, MemberIdentity member, CancellationToken ct) =>
         await AskAsync(group, new HeartbeatCall(group, member), static e => e.Code, ct);
 
+    public Task<MemberHeartbeatResult> MemberHeartbeatAsync(MemberHeartbeat request, CancellationToken ct) =>
+        AskAsync(request.Group, new MemberHeartbeatCall(request), static e => MemberHeartbeatResult.Refused(e.Code, e.Message), ct);
+
+    public Task<BrokerErrorCode> CheckEpochAsync(string group, MemberIdentity member, CancellationToken ct) =>
+        AskAsync(group, new CheckEpochCall(group, member), static e => e.Code, ct);
+
     public async ValueTask<LeaveResult> LeaveAsync(string group, IReadOnlyList<LeavingMember> members, CancellationToken ct) => await AskInOrderAsync(
         group, new LeaveCall(group, members), e => new LeaveResult(e.Code, GroupOffsets.All(members.Count, e.Code)), ct);
 

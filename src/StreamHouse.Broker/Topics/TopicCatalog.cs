@@ -10,7 +10,9 @@ internal sealed class TopicCatalog(TimeProvider clock) : ITopicCatalog
     private readonly Lock _lock = new();
     private readonly DeletedTopics _deleted = new(clock);
     private volatile State _state = new(
-        ImmutableSortedDictionary.Create<string, TopicDescription>(StringComparer.Ordinal), ImmutableDictionary<TopicId, TopicDescription>.Empty);
+        ImmutableSortedDictionary.Create<string, TopicDescription>(StringComparer.Ordinal), ImmutableDictionary<TopicId, TopicDescription>.Empty, 0);
+
+    public long Version => _state.Version;
 
     /// <summary>Live topics in name order.</summary>
     public IEnumerable<TopicDescription> All => _state.ByName.Values;
@@ -54,7 +56,7 @@ internal sealed class TopicCatalog(TimeProvider clock) : ITopicCatalog
                 byName[topic.Name] = topic;
                 byId[topic.Id] = topic;
             }
-            _state = new State(byName.ToImmutable(), byId.ToImmutable());
+            _state = new State(byName.ToImmutable(), byId.ToImmutable(), _state.Version + topics.Count);
         }
     }
 
@@ -66,9 +68,10 @@ internal sealed class TopicCatalog(TimeProvider clock) : ITopicCatalog
         lock (_lock)
         {
             State state = _state;
-            _state = new State(state.ByName.Remove(topic.Name), state.ById.Remove(topic.Id));
+            _state = new State(state.ByName.Remove(topic.Name), state.ById.Remove(topic.Id), state.Version + 1);
         }
     }
 
-    private sealed record State(ImmutableSortedDictionary<string, TopicDescription> ByName, ImmutableDictionary<TopicId, TopicDescription> ById);
+    private sealed record State(
+        ImmutableSortedDictionary<string, TopicDescription> ByName, ImmutableDictionary<TopicId, TopicDescription> ById, long Version);
 }

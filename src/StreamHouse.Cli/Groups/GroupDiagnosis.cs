@@ -36,6 +36,7 @@ internal sealed record GroupDiagnosis(IReadOnlyList<PartitionTrend> Partitions, 
     private static IEnumerable<string> Explain(ConsumerGroupDetails before, ConsumerGroupDetails group, List<PartitionTrend> trends)
     {
         if (group.State is ConsumerGroupState.PreparingRebalance or ConsumerGroupState.CompletingRebalance
+            or ConsumerGroupState.Assigning or ConsumerGroupState.Reconciling
             || (group.Members.Count > 0 && group.Generation != before.Generation))
         {
             yield return $"The group rebalances (generation {before.Generation}, then {group.Generation}). If this lasts, a member restarts "

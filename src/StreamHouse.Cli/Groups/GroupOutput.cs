@@ -37,7 +37,8 @@ internal static class GroupOutput
         }
         Output.Text(terminal, string.Create(
             CultureInfo.InvariantCulture,
-            $"group       {group.Group}\nstate       {NameOf(group.State)}\nprotocol    {(group.Protocol.Length > 0 ? group.Protocol : "none")}\n"
+            $"group       {group.Group}\nstate       {NameOf(group.State)}\nprotocol    {(group.Protocol.Length > 0 ? group.Protocol : "none")}"
+            + $"{(group is { ServerAssigns: true, Members.Count: > 0 } ? ", on the server" : "")}\n"
             + $"generation  {group.Generation}\nmembers     {group.Members.Count}\n"));
         if (group.Members.Count > 0)
         {
@@ -129,6 +130,7 @@ internal static class GroupOutput
         json.WriteString("protocol", group.Protocol);
         json.WriteNumber("generation", group.Generation);
         json.WriteString("leader", group.LeaderId);
+        json.WriteBoolean("serverAssigns", group.ServerAssigns);
         json.WriteStartArray("members");
         foreach (ConsumerGroupMember member in group.Members)
         {
@@ -189,6 +191,8 @@ internal static class GroupOutput
         ConsumerGroupState.PreparingRebalance => "preparing-rebalance",
         ConsumerGroupState.CompletingRebalance => "completing-rebalance",
         ConsumerGroupState.Stable => "stable",
+        ConsumerGroupState.Assigning => "assigning",
+        ConsumerGroupState.Reconciling => "reconciling",
         _ => "unknown",
     };
 

@@ -25,7 +25,10 @@ internal static class GroupConversions
         {
             Subscribed = group.ProtocolType == ConsumerProtocol.ProtocolType
                 ? ConsumerProtocol.ReadSubscription(member.Metadata.Span)?.Topics ?? [] : [],
-        })]);
+        })])
+    {
+        ServerAssigns = group.ServerAssigns,
+    };
 
     private static ConsumerGroupState ToState(GroupState state) => state switch
     {
@@ -33,6 +36,8 @@ internal static class GroupConversions
         GroupState.PreparingRebalance => ConsumerGroupState.PreparingRebalance,
         GroupState.CompletingRebalance => ConsumerGroupState.CompletingRebalance,
         GroupState.Stable => ConsumerGroupState.Stable,
+        GroupState.Assigning => ConsumerGroupState.Assigning,
+        GroupState.Reconciling => ConsumerGroupState.Reconciling,
         _ => ConsumerGroupState.Unknown,
     };
 }

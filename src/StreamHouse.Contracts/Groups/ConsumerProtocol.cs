@@ -1,10 +1,11 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
 
 namespace StreamHouse.Contracts.Groups;
 
 /// <summary>
-/// Reads the format that consumers in every language use for subscriptions and assignments: <c>version i16 | count i32 | topics</c>. A topic is a
+/// The format that consumers in every language use for subscriptions and assignments: <c>version i16 | count i32 | topics</c>. A topic is a
 /// length (i16) and UTF-8 text. In assignments its partitions follow (count i32, each i32). Fields of later versions come at the end and are ignored.
 /// </summary>
 public static class ConsumerProtocol
@@ -16,16 +17,89 @@ public static class ConsumerProtocol
 
     /// <summary>Reads the topics a member subscribes to.</summary>
     /// <returns>Null if the bytes are not a subscription.</returns>
-    public static List<string>? ReadSubscription(ReadOnlySpan<byte> metadata)
+    public static List<string>? ReadSubscription(ReadOnlySpan<byte> metadata) => ReadTopics(ref metadata);
+
+    /// <summary>Reads the partitions assigned to a member.</summary>
+    /// <returns>Null if the bytes are not an assignment.</returns>
+    public static List<(string Topic, List<int> Partitions)>? ReadAssignment(ReadOnlySpan<byte> assignment) =>
+        ReadPartitions(ref assignment, skip: VersionBytes);
+
+    /// <summary>Reads a subscription with the assignor's data (i32 length, -1 for none) and, from version 1, the owned partitions.</summary>
+    /// <returns>Null if the bytes are not a subscription.</returns>
+    internal static ConsumerSubscription? ReadWholeSubscription(ReadOnlySpan<byte> metadata)
+    {
+        ReadOnlySpan<byte> rest = metadata;
+        if (ReadTopics(ref rest) is not { } topics || rest.Length < sizeof(int))
+        {
+            return null;
+        }
+        int userBytes = Math.Max(0, BinaryPrimitives.ReadInt32BigEndian(rest));
+        if (userBytes > rest.Length - sizeof(int))
+        {
+            return null;
+        }
+        return (BinaryPrimitives.ReadInt16BigEndian(metadata) < 1 ? [] : ReadPartitions(ref rest, skip: sizeof(int) + userBytes)) is { } owned
+            ? new ConsumerSubscription(topics, userBytes > 0, owned) : null;
+    }
+
+    /// <summary>Whether data of the assignor follows the partitions of an assignment.</summary>
+    internal static bool HasUserData(ReadOnlySpan<byte> assignment) =>
+        ReadPartitions(ref assignment, skip: VersionBytes) is not null && TryReadCount(ref assignment, skip: 0, out int bytes) && bytes > 0;
+
+    /// <summary>Writes a subscription of version 0.</summary>
+    internal static byte[] WriteSubscription(IReadOnlyCollection<string> topics) => Write(topics, WriteText);
+
+    /// <summary>Writes an assignment of version 0.</summary>
+    internal static byte[] WriteAssignment(IReadOnlyCollection<TopicAssignment> topics) => Write(topics, static (output, topic) =>
+    {
+        WriteText(output, topic.Name);
+        WriteInt32(output, topic.Partitions.Count);
+        foreach (int partition in topic.Partitions)
+        {
+            WriteInt32(output, partition);
+        }
+    });
+
+    private static byte[] Write<T>(IReadOnlyCollection<T> topics, Action<ArrayBufferWriter<byte>, T> write)
+    {
+        ArrayBufferWriter<byte> output = new();
+        output.Write<byte>([0, 0]);
+        WriteInt32(output, topics.Count);
+        foreach (T topic in topics)
+        {
+            write(output, topic);
+        }
+
+        // The assignor has no data.
+        WriteInt32(output, -1);
+        return output.WrittenSpan.ToArray();
+    }
+
+    private static void WriteInt32(ArrayBufferWriter<byte> output, int value)
+    {
+        BinaryPrimitives.WriteInt32BigEndian(output.GetSpan(sizeof(int)), value);
+        output.Advance(sizeof(int));
+    }
+
+    private static void WriteText(ArrayBufferWriter<byte> output, string text)
+    {
+        // Only a name that no topic can have is cut.
+        byte[] bytes = Encoding.UTF8.GetBytes(GroupName.Shorten(text));
+        BinaryPrimitives.WriteInt16BigEndian(output.GetSpan(sizeof(short)), (short)bytes.Length);
+        output.Advance(sizeof(short));
+        output.Write(bytes);
+    }
+
+    private static List<string>? ReadTopics(ref ReadOnlySpan<byte> bytes)
     {
         List<string> topics = [];
-        if (!TryReadCount(ref metadata, skip: VersionBytes, out int count))
+        if (!TryReadCount(ref bytes, skip: VersionBytes, out int count))
         {
             return null;
         }
         for (int i = 0; i < count; i++)
         {
-            if (ReadText(ref metadata) is not { } topic)
+            if (ReadText(ref bytes) is not { } topic)
             {
                 return null;
             }
@@ -34,28 +108,26 @@ public static class ConsumerProtocol
         return topics;
     }
 
-    /// <summary>Reads the partitions assigned to a member.</summary>
-    /// <returns>Null if the bytes are not an assignment.</returns>
-    public static List<(string Topic, List<int> Partitions)>? ReadAssignment(ReadOnlySpan<byte> assignment)
+    private static List<(string Topic, List<int> Partitions)>? ReadPartitions(ref ReadOnlySpan<byte> bytes, int skip)
     {
         List<(string, List<int>)> topics = [];
-        if (!TryReadCount(ref assignment, skip: VersionBytes, out int count))
+        if (!TryReadCount(ref bytes, skip, out int count))
         {
             return null;
         }
         for (int i = 0; i < count; i++)
         {
-            if (ReadText(ref assignment) is not { } topic || !TryReadCount(ref assignment, skip: 0, out int partitionCount)
-                || partitionCount > assignment.Length / sizeof(int))
+            if (ReadText(ref bytes) is not { } topic || !TryReadCount(ref bytes, skip: 0, out int partitionCount)
+                || partitionCount > bytes.Length / sizeof(int))
             {
                 return null;
             }
             List<int> partitions = new(partitionCount);
             for (int p = 0; p < partitionCount; p++)
             {
-                partitions.Add(BinaryPrimitives.ReadInt32BigEndian(assignment[(p * sizeof(int))..]));
+                partitions.Add(BinaryPrimitives.ReadInt32BigEndian(bytes[(p * sizeof(int))..]));
             }
-            assignment = assignment[(partitionCount * sizeof(int))..];
+            bytes = bytes[(partitionCount * sizeof(int))..];
             topics.Add((topic, partitions));
         }
         return topics;
@@ -84,3 +156,9 @@ public static class ConsumerProtocol
         return text;
     }
 }
+
+/// <summary>The subscription of a classic consumer.</summary>
+/// <param name="Topics">The subscribed topics.</param>
+/// <param name="HasUserData">Whether its assignor has added data.</param>
+/// <param name="Owned">The partitions that it owns while it joins.</param>
+internal sealed record ConsumerSubscription(List<string> Topics, bool HasUserData, List<(string Topic, List<int> Partitions)> Owned);

@@ -1,3 +1,5 @@
+using StreamHouse.Contracts.Topics;
+
 namespace StreamHouse.Contracts.Groups;
 
 /// <summary>The state of a group.</summary>
@@ -17,13 +19,37 @@ public enum GroupState
 
     /// <summary>The group does not exist: no members and no offsets.</summary>
     Dead,
+
+    /// <summary>The server assigns the partitions, and has not computed the targets since the last change.</summary>
+    Assigning,
+
+    /// <summary>The server assigns the partitions, and members are moving towards their targets.</summary>
+    Reconciling,
+}
+
+/// <summary>Who assigns the partitions of a group. The names are Kafka's.</summary>
+public enum GroupType
+{
+    /// <summary>A member, the leader.</summary>
+    Classic,
+
+    /// <summary>The server (KIP-848).</summary>
+    Consumer,
+}
+
+/// <summary>The names of group types.</summary>
+public static class GroupTypes
+{
+    /// <summary>The name in all front ends: <c>classic</c> or <c>consumer</c>.</summary>
+    public static string Name(this GroupType type) => type == GroupType.Consumer ? "consumer" : "classic";
 }
 
 /// <summary>A group in a list.</summary>
 /// <param name="Group">The group id.</param>
 /// <param name="State">Its state.</param>
 /// <param name="ProtocolType"><c>consumer</c> for consumers; empty if the group never had members.</param>
-public sealed record GroupListing(string Group, GroupState State, string ProtocolType);
+/// <param name="Type">Who assigns its partitions.</param>
+public sealed record GroupListing(string Group, GroupState State, string ProtocolType, GroupType Type = GroupType.Classic);
 
 /// <summary>Selects groups. Null properties match every group.</summary>
 public sealed record GroupFilter
@@ -53,13 +79,19 @@ public sealed record GroupDescription
     /// <summary><c>consumer</c> for consumers; empty if the group never had members.</summary>
     public string ProtocolType { get; init; } = "";
 
-    /// <summary>The assignment protocol of the current generation; empty if none is chosen.</summary>
+    /// <summary>Who assigns the partitions.</summary>
+    public GroupType Type { get; init; }
+
+    /// <summary>The epoch for which the server has computed the members' targets; 0 in a classic group.</summary>
+    public int TargetEpoch { get; init; }
+
+    /// <summary>The assignment protocol of the current generation, or the server's assignor; empty if none is chosen.</summary>
     public string Protocol { get; init; } = "";
 
-    /// <summary>The current generation; 0 before the first.</summary>
+    /// <summary>The current generation or group epoch; 0 before the first.</summary>
     public int Generation { get; init; }
 
-    /// <summary>The member that computes assignments; empty without members.</summary>
+    /// <summary>The member that computes assignments; empty without members, and if the server computes them.</summary>
     public string LeaderId { get; init; } = "";
 
     /// <summary>Members in the order they joined.</summary>
@@ -74,4 +106,26 @@ public sealed record GroupDescription
 /// <param name="Metadata">Its subscription for the chosen protocol; empty if none is chosen.</param>
 /// <param name="Assignment">Its last assignment, also while the group rebalances. Empty before the first.</param>
 public sealed record GroupMember(
-    string MemberId, string? InstanceId, string ClientId, string ClientHost, ReadOnlyMemory<byte> Metadata, ReadOnlyMemory<byte> Assignment);
+    string MemberId, string? InstanceId, string ClientId, string ClientHost, ReadOnlyMemory<byte> Metadata, ReadOnlyMemory<byte> Assignment)
+{
+    /// <summary>How far the member has come, if the server assigns its partitions. Otherwise null.</summary>
+    public MemberProgress? Progress { get; init; }
+}
+
+/// <summary>A member whose partitions the server assigns.</summary>
+/// <param name="Epoch">The member's epoch.</param>
+/// <param name="IsClassic">Whether it uses the classic protocol.</param>
+/// <param name="RackId">Its rack, or null.</param>
+/// <param name="Topics">The topics that it subscribes to by name.</param>
+/// <param name="Pattern">Its regular expression for topics; empty for none.</param>
+/// <param name="Owned">Its partitions, including those that it must give up.</param>
+/// <param name="Target">The partitions that it will own.</param>
+public sealed record MemberProgress(
+    int Epoch, bool IsClassic, string? RackId, IReadOnlyList<string> Topics, string Pattern, IReadOnlyList<TopicAssignment> Owned,
+    IReadOnlyList<TopicAssignment> Target);
+
+/// <summary>Partitions of one topic.</summary>
+/// <param name="Id">The topic's id.</param>
+/// <param name="Name">The topic's name.</param>
+/// <param name="Partitions">The partitions, ascending.</param>
+public sealed record TopicAssignment(TopicId Id, string Name, IReadOnlyList<int> Partitions);

@@ -2,9 +2,13 @@ namespace StreamHouse.Contracts.Groups;
 
 /// <summary>How a member identifies itself.</summary>
 /// <param name="MemberId">The id from <see cref="JoinResult.MemberId"/>.</param>
-/// <param name="Generation">The generation from <see cref="JoinResult.Generation"/>.</param>
+/// <param name="Generation">The generation from <see cref="JoinResult.Generation"/>, or the epoch from <see cref="MemberHeartbeatResult.Epoch"/>.</param>
 /// <param name="InstanceId">The static member's <c>group.instance.id</c>, or null.</param>
-public readonly record struct MemberIdentity(string MemberId, int Generation, string? InstanceId = null);
+public readonly record struct MemberIdentity(string MemberId, int Generation, string? InstanceId = null)
+{
+    /// <summary>Whether the request is too old to tell of a stale member epoch. Members of the consumer protocol must not use such requests.</summary>
+    public bool IsClassic { get; init; }
+}
 
 /// <summary>An assignment protocol that a member supports, with its subscription in that protocol's format.</summary>
 /// <param name="Name">The protocol's name, for example <c>range</c>.</param>

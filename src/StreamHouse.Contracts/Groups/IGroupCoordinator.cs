@@ -3,8 +3,8 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Contracts.Groups;
 
 /// <summary>
-/// Consumer groups: their members, generations and committed offsets. The rules are those of Kafka's classic protocol. Subscriptions and assignments
-/// are opaque. Results that tell a member what to do next carry their error; all other methods throw <see cref="BrokerException"/>.
+/// Consumer groups: their members, generations and committed offsets. The rules are those of Kafka's classic protocol and of its consumer
+/// protocol (KIP-848). Results that tell a member what to do next carry their error; all other methods throw <see cref="BrokerException"/>.
 /// </summary>
 /// <remarks>
 /// In a cluster, a process coordinates only some groups. For the others it returns <see cref="BrokerErrorCode.NotLeader"/>; clients must send the
@@ -34,6 +34,15 @@ public interface IGroupCoordinator
     /// <see cref="BrokerErrorCode.IllegalGeneration"/> or <see cref="BrokerErrorCode.FencedInstance"/> if it is no longer a member.
     /// </returns>
     ValueTask<BrokerErrorCode> HeartbeatAsync(string group, MemberIdentity member, CancellationToken ct);
+
+    /// <summary>Serves a member whose partitions the server assigns. The group is stored before the member learns of a change.</summary>
+    /// <param name="request">The member and the group.</param>
+    /// <param name="ct">Ends the wait. The request still takes effect.</param>
+    Task<MemberHeartbeatResult> MemberHeartbeatAsync(MemberHeartbeat request, CancellationToken ct);
+
+    /// <summary>Checks the epoch of a member of the consumer protocol. Classic members and classic groups always pass.</summary>
+    /// <returns>None, <see cref="BrokerErrorCode.UnknownMember"/>, or <see cref="BrokerErrorCode.IllegalGeneration"/> for a stale epoch.</returns>
+    Task<BrokerErrorCode> CheckEpochAsync(string group, MemberIdentity member, CancellationToken ct);
 
     /// <summary>Removes members from a group.</summary>
     /// <param name="group">The group id.</param>

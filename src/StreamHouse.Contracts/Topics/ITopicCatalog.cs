@@ -3,6 +3,9 @@ namespace StreamHouse.Contracts.Topics;
 /// <summary>The topics. Reads memory only.</summary>
 public interface ITopicCatalog
 {
+    /// <summary>Grows after each change of the topics.</summary>
+    long Version { get; }
+
     /// <summary>Returns a topic by name, or null.</summary>
     TopicDescription? Find(string name);
 

@@ -63,7 +63,7 @@ public sealed class ListGroupsResponse : IKafkaMessage<ListGroupsResponse>, IThr
         /// <summary>The group's protocol type, such as consumer.</summary>
         public string ProtocolType { get; set; } = "";
 
-        /// <summary>Empty, PreparingRebalance, CompletingRebalance, Stable or Dead. Versions 4 to 5.</summary>
+        /// <summary>Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling or Stable. Versions 4 to 5.</summary>
         public string GroupState { get; set; } = "";
 
         /// <summary>The group's type: classic or consumer. Versions 5 to 5.</summary>

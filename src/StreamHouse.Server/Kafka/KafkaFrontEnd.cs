@@ -66,6 +66,9 @@ internal static class KafkaFrontEnd
         handlers.Add(new SyncGroupHandler(broker.Groups));
         handlers.Add(new HeartbeatHandler(broker.Groups));
         handlers.Add(new LeaveGroupHandler(broker.Groups));
+        handlers.Add(new ConsumerGroupHeartbeatHandler(broker, new TopicPatterns(broker.Topics, clock)));
+        handlers.Add(new ConsumerGroupDescribeHandler(broker.Groups));
+        handlers.Add(new ShareGroupHeartbeatHandler());
         handlers.Add(new OffsetCommitHandler(broker));
         handlers.Add(new OffsetFetchHandler(broker));
         handlers.Add(new OffsetDeleteHandler(broker));

@@ -85,7 +85,10 @@ internal sealed class GroupMember : IGroupMember, IAsyncDisposable
     /// <param name="ledger">Takes the member's reports.</param>
     /// <param name="group">The group id.</param>
     /// <param name="topic">The topics to subscribe to, separated by commas.</param>
-    /// <param name="assignor"><c>range</c>, <c>roundrobin</c> or <c>cooperative-sticky</c>, if the client has it.</param>
+    /// <param name="assignor">
+    /// <c>range</c>, <c>roundrobin</c> or <c>cooperative-sticky</c>, if the client has it. <c>server:uniform</c> and <c>server:range</c> select the
+    /// consumer protocol.
+    /// </param>
     /// <param name="instance">The <c>group.instance.id</c>, or null.</param>
     /// <param name="sessionMs">The session timeout.</param>
     public static async Task<GroupMember> JoinAsync(

@@ -8,6 +8,7 @@ internal static class AllScenarios
     [
         new SingleNode(), new SharedCluster(), new ManyProducers(), new Moves(), new AbsentMetadata(), new ApiServers(), new ZoneReaders(),
         new Forwarding(), new References(), new Transactions(isLocal: false), new Transactions(isLocal: true),
+        new GroupProtocols(),
     ];
 
     /// <summary>Finds a scenario by name, including those that run only in tests or on request.</summary>

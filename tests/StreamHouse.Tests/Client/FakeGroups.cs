@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Groups;
+using StreamHouse.Broker.Topics;
 using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
@@ -19,11 +20,11 @@ namespace StreamHouse.Tests.Client;
 internal sealed class FakeGroups(FakeCluster cluster, TimeProvider clock)
 {
     private readonly MemoryGroupStore _store = new();
-    private readonly Dictionary<string, TopicDescription> _topics = [];
+    private readonly TopicCatalog _topics = new(clock);
     private GroupCoordinator? _coordinator;
 
     public GroupCoordinator Coordinator => _coordinator ??= new GroupCoordinator(
-        _store, id => _topics.Values.FirstOrDefault(topic => topic.Id == id), new GroupOptions { InitialRebalanceDelay = TimeSpan.Zero }, clock,
+        _store, _topics, new GroupOptions { InitialRebalanceDelay = TimeSpan.Zero }, clock,
         new SystemRandomSource(), new BrokerMetrics(), NullLogger<GroupCoordinator>.Instance);
 
     public int Heartbeats { get; private set; }
@@ -143,11 +144,11 @@ internal sealed class FakeGroups(FakeCluster cluster, TimeProvider clock)
 
     private TopicDescription Topic(string name)
     {
-        if (!_topics.TryGetValue(name, out TopicDescription? topic))
+        if (_topics.Find(name) is not { } topic)
         {
             topic = new TopicDescription(
                 new TopicId(Guid.NewGuid()), name, 100, Durability.Local, TopicConfig.Parse([]), clock.GetUtcNow());
-            _topics.Add(name, topic);
+            _topics.Put(topic);
         }
         return topic;
     }

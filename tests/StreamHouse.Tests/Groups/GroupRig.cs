@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Groups;
+using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
@@ -18,7 +19,6 @@ internal sealed class GroupRig : IAsyncDisposable
     public static readonly TimeSpan Session = TimeSpan.FromSeconds(10);
     public static readonly TimeSpan RebalanceTimeout = TimeSpan.FromSeconds(60);
 
-    private readonly Dictionary<TopicId, TopicDescription> _topics = [];
     private readonly GroupOptions _options;
     private readonly ILogger<GroupCoordinator> _logger;
 
@@ -27,8 +27,11 @@ internal sealed class GroupRig : IAsyncDisposable
         Store = store ?? new MemoryGroupStore();
         _options = options ?? new GroupOptions { InitialRebalanceDelay = TimeSpan.Zero };
         _logger = logger ?? NullLogger<GroupCoordinator>.Instance;
+        Topics = new TopicCatalog(Clock);
         Coordinator = Create();
     }
+
+    public TopicCatalog Topics { get; }
 
     public ManualTimeProvider Clock { get; } = new();
 
@@ -41,11 +44,11 @@ internal sealed class GroupRig : IAsyncDisposable
     public TopicDescription AddTopic(string name, int partitions = 4)
     {
         TopicDescription topic = new(new TopicId(Guid.NewGuid()), name, partitions, Durability.Local, TopicConfig.Parse([]), Clock.GetUtcNow());
-        _topics.Add(topic.Id, topic);
+        Topics.Put(topic);
         return topic;
     }
 
-    public void RemoveTopic(TopicDescription topic) => _topics.Remove(topic.Id);
+    public void RemoveTopic(TopicDescription topic) => Topics.Remove(topic);
 
     public async ValueTask DisposeAsync()
     {
@@ -137,7 +140,7 @@ internal sealed class GroupRig : IAsyncDisposable
     }
 
     private GroupCoordinator Create() => new(
-        Store, id => _topics.GetValueOrDefault(id), _options, Clock, new SystemRandomSource(), Metrics, _logger);
+        Store, Topics, _options, Clock, new SystemRandomSource(), Metrics, _logger);
 
     public static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 }

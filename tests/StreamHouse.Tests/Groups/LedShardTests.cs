@@ -74,7 +74,7 @@ public sealed class LedShardTests : IAsyncDisposable
     {
         _rig.Store.BeforeList = () => _read.Task;
         GroupCoordinator coordinator = new(
-            new GroupStore(_rig.Store, lease: null), new GroupSpace(new GroupOptions()), _ => null, _rig.Clock, new SystemRandomSource(),
+            new GroupStore(_rig.Store, lease: null), new GroupSpace(new GroupOptions()), _rig.Topics, _rig.Clock, new SystemRandomSource(),
             _rig.Metrics, NullLogger<GroupCoordinator>.Instance);
         return _shard = new LedShard(null!, coordinator, new BackgroundLoops(_rig.Metrics.BackgroundLoopFailed, _rig.Clock, NullLogger.Instance));
     }

@@ -28,7 +28,7 @@ internal sealed class MemoryBroker : IBroker, ITopicCatalog, ITopicAdmin, IParti
     private readonly ConcurrentDictionary<TopicPartition, MemoryLog> _logs = new();
 
     public MemoryBroker() => Groups = new GroupCoordinator(
-        new MemoryGroupStore(), Find, new GroupOptions(), TimeProvider.System, new SystemRandomSource(), new BrokerMetrics(), NullLogger<GroupCoordinator>.Instance);
+        new MemoryGroupStore(), this, new GroupOptions(), TimeProvider.System, new SystemRandomSource(), new BrokerMetrics(), NullLogger<GroupCoordinator>.Instance);
 
     /// <summary>If set, every append fails with this error.</summary>
     public BrokerErrorCode AppendError { get; set; }
@@ -168,6 +168,8 @@ internal sealed class MemoryBroker : IBroker, ITopicCatalog, ITopicAdmin, IParti
     public TopicDescription? Find(string name) => _topics.GetValueOrDefault(name);
 
     public TopicDescription? Find(TopicId id) => _topics.Values.FirstOrDefault(t => t.Id == id);
+
+    long ITopicCatalog.Version => _topics.Values.Sum(t => (long)HashCode.Combine(t.Id, t.Partitions));
 
     public TopicDescription? FindDeleted(string name) => null;
 

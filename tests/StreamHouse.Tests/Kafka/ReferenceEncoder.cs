@@ -104,6 +104,13 @@ internal sealed class ReferenceEncoder(ApiSchema api, int version)
             case "int8" or "int16" or "uint16" or "int32" or "int64" or "error":
                 Integer(bytes, Convert.ToInt64(value, null), field.Type switch { "int8" => 1, "int32" => 4, "int64" => 8, _ => 2 });
                 break;
+            case var _ when field is { Nullable: not null, IsArray: false }:
+                bytes.Add(value is null ? (byte)0xFF : (byte)1);
+                if (value is not null)
+                {
+                    Struct(bytes, field.Struct!, value);
+                }
+                break;
             default:
                 Struct(bytes, field.Struct!, value!);
                 break;

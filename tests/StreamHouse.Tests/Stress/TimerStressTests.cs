@@ -26,7 +26,8 @@ public sealed class TimerStressTests : IDisposable
         using GroupTimers timers = new(_time, new BackgroundLoops(metrics.BackgroundLoopFailed, _time, NullLogger.Instance), group => looks += group.Number == 2 ? 1 : 0);
         GroupRecords records = new(new GroupStore(new MemoryGroupStore(), lease: null), new GroupWrites(), _time, NullLogger.Instance);
         ConsumerGroup[] groups = [.. Enumerable.Range(1, 2).Select(number => new ConsumerGroup(
-            "g", number, new GroupOptions(), timers, records, new GroupMemory(1 << 20), new NoRandom(), metrics, NullLogger.Instance)
+            "g", number, records,
+            new GroupServices(null!, new GroupOptions(), timers, new GroupMemory(1 << 20), new NoRandom(), metrics, NullLogger.Instance))
         {
             Table = null!,
         })];

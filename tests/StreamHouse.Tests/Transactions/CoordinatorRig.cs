@@ -4,6 +4,7 @@ using StreamHouse.Broker;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Topics;
 using StreamHouse.Broker.Transactions;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
@@ -56,8 +57,10 @@ public abstract class CoordinatorRig : IAsyncLifetime
         Metadata = FaultyMetadata.Over(Store);
         _topic = new TopicDescription(new TopicId(Guid.NewGuid()), "t", 4, Durability.Local, TopicConfig.Default, Clock.GetUtcNow());
         await Store.CreateTopicAsync(_topic, Ct);
+        TopicCatalog topics = new(Clock);
+        topics.Put(_topic);
         Groups = new GroupCoordinator(
-            (IMetadataStore)(object)Metadata, Find, new GroupOptions { InitialRebalanceDelay = TimeSpan.Zero }, Clock, new SystemRandomSource(),
+            (IMetadataStore)(object)Metadata, topics, new GroupOptions { InitialRebalanceDelay = TimeSpan.Zero }, Clock, new SystemRandomSource(),
             Metrics, NullLogger<GroupCoordinator>.Instance);
         Coordinator = AddCoordinator(new TransactionOptions());
     }

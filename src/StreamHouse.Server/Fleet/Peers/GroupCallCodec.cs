@@ -15,6 +15,8 @@ internal static class GroupCallCodec
         [nameof(JoinCall)] = RunAsync<JoinCall, JoinResult>,
         [nameof(SyncCall)] = RunAsync<SyncCall, SyncResult>,
         [nameof(HeartbeatCall)] = RunAsync<HeartbeatCall, Contracts.BrokerErrorCode>,
+        [nameof(MemberHeartbeatCall)] = RunAsync<MemberHeartbeatCall, MemberHeartbeatResult>,
+        [nameof(CheckEpochCall)] = RunAsync<CheckEpochCall, Contracts.BrokerErrorCode>,
         [nameof(LeaveCall)] = RunAsync<LeaveCall, LeaveResult>,
         [nameof(CommitCall)] = RunAsync<CommitCall, IReadOnlyList<Contracts.BrokerErrorCode>>,
         [nameof(StageCall)] = RunAsync<StageCall, IReadOnlyList<Contracts.BrokerErrorCode>>,

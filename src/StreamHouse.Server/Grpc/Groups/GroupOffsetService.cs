@@ -88,6 +88,7 @@ internal sealed class GroupOffsetService(IBroker broker)
             Protocol = group.Protocol,
             Generation = group.Generation,
             LeaderId = group.LeaderId,
+            ServerAssigns = group.Type == GroupType.Consumer,
         };
         foreach (StreamHouse.Contracts.Groups.GroupMember member in group.Members)
         {
@@ -190,6 +191,8 @@ internal sealed class GroupOffsetService(IBroker broker)
         State.PreparingRebalance => Rpc.V1.GroupState.PreparingRebalance,
         State.CompletingRebalance => Rpc.V1.GroupState.CompletingRebalance,
         State.Stable => Rpc.V1.GroupState.Stable,
+        State.Assigning => Rpc.V1.GroupState.Assigning,
+        State.Reconciling => Rpc.V1.GroupState.Reconciling,
         State.Dead => Rpc.V1.GroupState.Unspecified,
         _ => throw new ArgumentOutOfRangeException(nameof(state), state, "Not a state of a group."),
     };
@@ -200,6 +203,8 @@ internal sealed class GroupOffsetService(IBroker broker)
         Rpc.V1.GroupState.PreparingRebalance => State.PreparingRebalance,
         Rpc.V1.GroupState.CompletingRebalance => State.CompletingRebalance,
         Rpc.V1.GroupState.Stable => State.Stable,
+        Rpc.V1.GroupState.Assigning => State.Assigning,
+        Rpc.V1.GroupState.Reconciling => State.Reconciling,
         _ => throw new BrokerException(BrokerErrorCode.InvalidRequest, $"states contains {(int)state}, which is not a known group state."),
     };
 }

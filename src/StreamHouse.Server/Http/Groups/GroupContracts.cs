@@ -5,20 +5,22 @@ internal sealed record GroupList(IReadOnlyList<GroupSummary> Groups);
 
 /// <summary>A group in a list.</summary>
 /// <param name="Group">The group id.</param>
-/// <param name="State">Empty, PreparingRebalance, CompletingRebalance or Stable.</param>
+/// <param name="State">Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling or Stable.</param>
 /// <param name="ProtocolType"><c>consumer</c> for consumers; empty if the group never had members.</param>
 internal sealed record GroupSummary(string Group, string State, string ProtocolType);
 
 /// <summary>A group and its members.</summary>
 /// <param name="Group">The group id.</param>
-/// <param name="State">Empty, PreparingRebalance, CompletingRebalance or Stable.</param>
+/// <param name="State">Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling or Stable.</param>
 /// <param name="ProtocolType"><c>consumer</c> for consumers; empty if the group never had members.</param>
 /// <param name="Protocol">The assignment protocol; empty until one is chosen.</param>
 /// <param name="Generation">Grows with every rebalance.</param>
-/// <param name="Leader">The member that computes assignments; empty without members.</param>
+/// <param name="Leader">The member that computes assignments; empty without members, and if the server computes them.</param>
+/// <param name="ServerAssigns">Whether the server assigns the partitions (KIP-848).</param>
 /// <param name="Members">Members in the order they joined.</param>
 internal sealed record GroupDetails(
-    string Group, string State, string ProtocolType, string Protocol, int Generation, string Leader, IReadOnlyList<MemberDetails> Members);
+    string Group, string State, string ProtocolType, string Protocol, int Generation, string Leader, bool ServerAssigns,
+    IReadOnlyList<MemberDetails> Members);
 
 /// <summary>A member of a group.</summary>
 /// <param name="MemberId">The member id.</param>

@@ -43,6 +43,7 @@ internal static class GroupEndpoints
         return Results.Json(
             new GroupDetails(
                 found.Group, found.State.ToString(), found.ProtocolType, found.Protocol, found.Generation, found.LeaderId,
+                found.Type == GroupType.Consumer,
                 [.. found.Members.Select(m => new MemberDetails(m.MemberId, m.InstanceId, m.ClientId, m.ClientHost, AssignmentOf(m, found.ProtocolType)))]),
             ApiJson.Context.GroupDetails);
     }

@@ -7,7 +7,10 @@ using StreamHouse.Server.Security.Rights;
 
 namespace StreamHouse.Server.Kafka.Groups;
 
-/// <summary>Describes groups and their members. An unknown group is <c>Dead</c>, which is not an error.</summary>
+/// <summary>
+/// Describes classic groups and their members. An unknown group is <c>Dead</c>, which is not an error. As in Kafka, so is a group whose members use the
+/// consumer protocol: see <see cref="ConsumerGroupDescribeHandler"/>.
+/// </summary>
 internal sealed class DescribeGroupsHandler(IGroupCoordinator groups) : IKafkaHandler<DescribeGroupsRequest, DescribeGroupsResponse>
 {
     public async ValueTask<DescribeGroupsResponse> HandleAsync(DescribeGroupsRequest request, KafkaCall call)
@@ -35,6 +38,10 @@ internal sealed class DescribeGroupsHandler(IGroupCoordinator groups) : IKafkaHa
         {
             call.Caller.Demand(Right.DescribeGroup, name);
             GroupDescription group = await groups.DescribeAsync(name, call.Client.Closed);
+            if (group is { Type: GroupType.Consumer, Members.Count: > 0 })
+            {
+                group = new GroupDescription { Group = name, State = GroupState.Dead };
+            }
             return new DescribeGroupsResponse.Group
             {
                 GroupId = group.Group,

@@ -55,5 +55,6 @@ internal sealed class JoinGroupHandler(IGroupCoordinator groups) : IKafkaHandler
 
     public JoinGroupResponse Refuse(JoinGroupRequest request, KafkaErrorCode error, string message) => new() { ErrorCode = error, MemberId = request.MemberId };
 
-    private static string HostOf(IPEndPoint remote) => (remote.Address.IsIPv4MappedToIPv6 ? remote.Address.MapToIPv4() : remote.Address).ToString();
+    public static string HostOf(IPEndPoint remote) =>
+        (remote.Address.IsIPv4MappedToIPv6 ? remote.Address.MapToIPv4() : remote.Address).ToString();
 }

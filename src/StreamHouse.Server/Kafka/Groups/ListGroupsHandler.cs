@@ -9,18 +9,12 @@ using StreamHouse.Server.Security.Rights;
 namespace StreamHouse.Server.Kafka.Groups;
 
 /// <summary>
-/// Lists the groups that this server coordinates, because clients ask every server of a cluster. All use the classic group protocol.
+/// Lists the groups that this server coordinates, because clients ask every server of a cluster.
 /// </summary>
 internal sealed class ListGroupsHandler(IBroker broker, BrokerDirectory directory) : IKafkaHandler<ListGroupsRequest, ListGroupsResponse>
 {
-    private const string Classic = "classic";
-
     public async ValueTask<ListGroupsResponse> HandleAsync(ListGroupsRequest request, KafkaCall call)
     {
-        if (request.TypesFilter.Length > 0 && !request.TypesFilter.Contains(Classic, StringComparer.OrdinalIgnoreCase))
-        {
-            return new ListGroupsResponse();
-        }
         BrokerList brokers = await directory.ListAsync(call.Client);
         if (broker.Server.ForwardsAll && brokers.Forwarders is null)
         {
@@ -41,11 +35,16 @@ internal sealed class ListGroupsHandler(IBroker broker, BrokerDirectory director
             // An API server knows all groups. It lists those for which FindCoordinator names it.
             listed = [.. listed.Where(g => brokers.FindCoordinator(broker.Groups.ShardOf(g.Group))?.Id == brokers.Self.Id)];
         }
+        if (request.TypesFilter.Length > 0)
+        {
+            HashSet<string> types = new(request.TypesFilter, StringComparer.OrdinalIgnoreCase);
+            listed = [.. listed.Where(g => types.Contains(g.Type.Name()))];
+        }
         return new ListGroupsResponse
         {
             Groups = [.. listed.Where(g => call.Caller.May(Right.ListGroup, g.Group)).Select(g => new ListGroupsResponse.Group
             {
-                GroupId = g.Group, ProtocolType = g.ProtocolType, GroupState = g.State.ToString(), GroupType = Classic,
+                GroupId = g.Group, ProtocolType = g.ProtocolType, GroupState = g.State.ToString(), GroupType = g.Type.Name(),
             })],
         };
     }

@@ -13,8 +13,8 @@ namespace StreamHouse.Server.Kafka.Groups;
 /// <summary>Commits a group's offsets. The retention time in old request versions is ignored; the server's setting applies.</summary>
 internal sealed class OffsetCommitHandler(IBroker broker) : IKafkaHandler<OffsetCommitRequest, OffsetCommitResponse>
 {
-    // Clients of this version or later know the error for a group that does not exist.
-    private const short GroupNotFoundVersion = 9;
+    // Clients of this version or later know member epochs, and the error for a group that does not exist.
+    private const short EpochVersion = 9;
 
     public async ValueTask<OffsetCommitResponse> HandleAsync(OffsetCommitRequest request, KafkaCall call)
     {
@@ -36,21 +36,30 @@ internal sealed class OffsetCommitHandler(IBroker broker) : IKafkaHandler<Offset
             }
         }
         // Await nothing else before this call, so that commits are stored in arrival order.
+        MemberIdentity? member = MemberOf(request, call.Version);
         IReadOnlyList<BrokerErrorCode> outcomes =
-            await new CheckedBroker(broker, call.Caller).CommitOffsetsAsync(request.GroupId, MemberOf(request), commits, call.Client.Closed);
+            await new CheckedBroker(broker, call.Caller).CommitOffsetsAsync(request.GroupId, member, commits, call.Client.Closed);
+
+        // The same refusal has two names: a classic member must join again, but a member of the consumer protocol only needs its new epoch.
+        bool isStale = member is { IsClassic: false } named && outcomes.Contains(BrokerErrorCode.IllegalGeneration)
+            && await broker.Groups.CheckEpochAsync(request.GroupId, named, call.Client.Closed) == BrokerErrorCode.IllegalGeneration;
         int next = 0;
         return new OffsetCommitResponse
         {
             Topics = [.. request.Topics.Select((t, i) => Answer(t, () => topics[i].Topic is null
-                ? topics[i].Error : ErrorOf(outcomes[next++], call.Version)))],
+                ? topics[i].Error : isStale ? KafkaErrorCode.StaleMemberEpoch : ErrorOf(outcomes[next++], call.Version)))],
         };
     }
 
     public OffsetCommitResponse Refuse(OffsetCommitRequest request, KafkaErrorCode error, string message) =>
         new() { Topics = [.. request.Topics.Select(t => Answer(t, () => error))] };
 
-    private static KafkaErrorCode ErrorOf(BrokerErrorCode outcome, short version) =>
-        outcome == BrokerErrorCode.GroupNotFound && version < GroupNotFoundVersion ? KafkaErrorCode.IllegalGeneration : KafkaErrors.OfGroup(outcome);
+    private static KafkaErrorCode ErrorOf(BrokerErrorCode outcome, short version) => outcome switch
+    {
+        BrokerErrorCode.GroupNotFound when version < EpochVersion => KafkaErrorCode.IllegalGeneration,
+        BrokerErrorCode.InconsistentGroupProtocol => KafkaErrorCode.UnsupportedVersion,
+        _ => KafkaErrors.OfGroup(outcome),
+    };
 
     private static OffsetCommitResponse.Topic Answer(OffsetCommitRequest.Topic topic, Func<KafkaErrorCode> nextOutcome) => new()
     {
@@ -60,7 +69,8 @@ internal sealed class OffsetCommitHandler(IBroker broker) : IKafkaHandler<Offset
 
     // A request without generation and member comes from a tool, or from a consumer that assigns its own partitions. If only the member is named, the
     // group decides.
-    private static MemberIdentity? MemberOf(OffsetCommitRequest request) =>
+    private static MemberIdentity? MemberOf(OffsetCommitRequest request, short version) =>
         request.GenerationIdOrMemberEpoch < 0 && request.MemberId.Length == 0 && request.GroupInstanceId is null
-            ? null : new MemberIdentity(request.MemberId, request.GenerationIdOrMemberEpoch, request.GroupInstanceId);
+            ? null
+            : new MemberIdentity(request.MemberId, request.GenerationIdOrMemberEpoch, request.GroupInstanceId) { IsClassic = version < EpochVersion };
 }

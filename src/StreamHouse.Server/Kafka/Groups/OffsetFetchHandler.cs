@@ -99,6 +99,12 @@ internal sealed class OffsetFetchHandler(IBroker broker) : IKafkaHandler<OffsetF
         try
         {
             call.Caller.Demand(Right.DescribeGroup, asked.GroupId);
+            if (await CheckMemberAsync(asked, call.Client.Closed) is var refusal and not KafkaErrorCode.None)
+            {
+                return new Response.Group { GroupId = asked.GroupId, ErrorCode = refusal };
+            }
+
+            // A topic may be so new that this server does not know it yet.
             await broker.LearnAsync((asked.Topics ?? []).Select(t => t.Name));
             List<TopicPartition>? partitions = PartitionsOf(asked.Topics);
             StableOffsets offsets = requiresStable
@@ -118,6 +124,16 @@ internal sealed class OffsetFetchHandler(IBroker broker) : IKafkaHandler<OffsetF
             return Failed(asked, KafkaErrors.OfOffsetFetch(e.Code));
         }
     }
+
+    // Only members of the consumer protocol name themselves.
+    private async ValueTask<KafkaErrorCode> CheckMemberAsync(OffsetFetchRequest.Group asked, CancellationToken ct) =>
+        string.IsNullOrEmpty(asked.MemberId) && asked.MemberEpoch < 0
+            ? KafkaErrorCode.None
+            : await broker.Groups.CheckEpochAsync(asked.GroupId, new MemberIdentity(asked.MemberId ?? "", asked.MemberEpoch), ct) switch
+            {
+                BrokerErrorCode.IllegalGeneration => KafkaErrorCode.StaleMemberEpoch,
+                var error => KafkaErrors.OfOffsetFetch(error),
+            };
 
     private List<TopicPartition>? PartitionsOf(OffsetFetchRequest.GroupTopic[]? topics)
     {

@@ -80,6 +80,7 @@ internal sealed class ResponseReader(ApiSchema api, short version)
         "int32" => (long)reader.ReadInt32(),
         "int64" => reader.ReadInt64(),
         "float64" => reader.ReadFloat64(),
+        _ when field is { Nullable: not null, IsArray: false } && reader.ReadInt8() < 0 => null,
         _ => Struct(ref reader, field.Struct!),
     };
 }

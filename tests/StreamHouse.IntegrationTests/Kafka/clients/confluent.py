@@ -47,7 +47,8 @@ def consume(command):
 
 
 def join(command):
-    cooperative = command["assignor"].startswith("cooperative")
+    remote = command["assignor"].startswith("server:")
+    cooperative = remote or command["assignor"].startswith("cooperative")
 
     def places(partitions):
         return [[p.topic, p.partition] for p in partitions]
@@ -74,10 +75,11 @@ def join(command):
         else:
             consumer.unassign()
 
+    protocol = {"group.protocol": "consumer", "group.remote.assignor": command["assignor"].removeprefix("server:")} if remote else {
+        "partition.assignment.strategy": command["assignor"], "session.timeout.ms": command["session"], "heartbeat.interval.ms": 500}
     consumer = Consumer({
-        "bootstrap.servers": BOOTSTRAP, "group.id": command["group"], "partition.assignment.strategy": command["assignor"],
-        "session.timeout.ms": command["session"], "heartbeat.interval.ms": 500, "enable.auto.commit": False, "auto.offset.reset": "earliest",
-        "reconnect.backoff.max.ms": 500,
+        "bootstrap.servers": BOOTSTRAP, "group.id": command["group"], "enable.auto.commit": False, "auto.offset.reset": "earliest",
+        "reconnect.backoff.max.ms": 500, **protocol,
         **({"group.instance.id": command["instance"]} if command.get("instance") else {}),
     })
     consumer.subscribe(command["topics"], on_assign=assigned, on_revoke=revoked, on_lost=lost)

@@ -43,6 +43,10 @@ internal static class KafkaRows
         Row<JoinGroupRequest, JoinGroupResponse>(new() { GroupId = Group }, OnGroup(Read)),
         Row<SyncGroupRequest, SyncGroupResponse>(new() { GroupId = Group }, OnGroup(Read)),
         Row<HeartbeatRequest, HeartbeatResponse>(new() { GroupId = Group }, OnGroup(Read)),
+        Row<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
+            new() { GroupId = Group, MemberId = "m", MemberEpoch = 5, SubscribedTopicNames = [Topic] }, OnGroup(Read), OnTopic(Describe)),
+        Row<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(new() { GroupIds = [Group] }, OnGroup(Describe)),
+        Row<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>(new() { GroupId = Group }),
         Row<LeaveGroupRequest, LeaveGroupResponse>(new() { GroupId = Group }, 1, null, OnGroup(Read)),
         Row<OffsetCommitRequest, OffsetCommitResponse>(
             new() { GroupId = Group, Topics = [new() { Name = Topic, Partitions = [new()] }] }, OnGroup(Read), OnTopic(Read)),

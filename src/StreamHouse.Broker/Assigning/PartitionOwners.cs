@@ -1,0 +1,78 @@
+using System.Diagnostics;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Assigning;
+
+/// <summary>
+/// Moves members towards their targets so that no partition has two owners. A member first gives up what it must. Then it gets the new epoch, and the
+/// partitions of its target as they become free. Guarded by the group's lock.
+/// </summary>
+/// <param name="broken">See <see cref="EngineBreak"/>.</param>
+internal sealed class PartitionOwners(EngineBreak broken)
+{
+    private readonly HashSet<TopicPartition> _held = [];
+
+    /// <summary>Number of partitions that have an owner.</summary>
+    public int Count => _held.Count;
+
+    public bool IsFree(TopicPartition partition) => !_held.Contains(partition);
+
+    /// <summary>Reserves those of some partitions that are free, and returns them sorted.</summary>
+    public TopicPartition[] Take(IEnumerable<TopicPartition> partitions) => [.. partitions.Where(_held.Add).Order(TopicPartition.KeyOrder)];
+
+    public void Release(IEnumerable<TopicPartition> partitions) => _held.ExceptWith(partitions);
+
+    /// <summary>Frees the partitions that a member had to give up.</summary>
+    public void EndRevocation(AssignedMember member)
+    {
+        if (member.Revoking.Length > 0)
+        {
+            Release(member.Revoking);
+            member.Revoking = [];
+            member.RevokeDue = member.UnclaimedDue = long.MaxValue;
+            member.KeptSince = member.Epoch + 1;
+        }
+    }
+
+    /// <summary>Moves a member as far as is safe.</summary>
+    /// <param name="member">The member.</param>
+    /// <param name="owned">The partitions that it says it owns; null if it does not say.</param>
+    /// <param name="targetEpoch">The epoch of its target.</param>
+    /// <returns>Whether the member has changed.</returns>
+    public bool Reconcile(AssignedMember member, HashSet<TopicPartition>? owned, int targetEpoch)
+    {
+        if (MayOwnAny(member.Revoking, owned))
+        {
+            return false;
+        }
+        if (member.Revoking.Length == 0 && member.Epoch == targetEpoch && member.Assigned.Length == member.Target.Length)
+        {
+            return false;
+        }
+        bool hasChanged = member.Revoking.Length > 0 || member.Epoch != targetEpoch;
+        EndRevocation(member);
+        TopicPartition[] lost = [.. member.Assigned.Except(member.Target)];
+        if (lost.Length > 0)
+        {
+            Debug.Assert(member.Epoch != targetEpoch, "A member with the target's epoch has only partitions of its target.");
+            member.Assigned = [.. member.Assigned.Except(lost)];
+            member.Revoking = lost;
+            if (MayOwnAny(lost, owned))
+            {
+                Release(broken == EngineBreak.AssignBeforeRevocation ? lost : []);
+                return true;
+            }
+            EndRevocation(member);
+        }
+        TopicPartition[] gained = Take(member.Target);
+        if (gained.Length > 0)
+        {
+            member.Assigned = [.. member.Assigned.Union(gained).Order(TopicPartition.KeyOrder)];
+        }
+        member.Epoch = targetEpoch;
+        return hasChanged || gained.Length > 0;
+    }
+
+    private static bool MayOwnAny(TopicPartition[] partitions, HashSet<TopicPartition>? owned) =>
+        partitions.Length > 0 && (owned is null || owned.Overlaps(partitions));
+}

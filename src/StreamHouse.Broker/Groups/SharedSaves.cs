@@ -1,0 +1,31 @@
+using StreamHouse.Contracts;
+
+namespace StreamHouse.Broker.Groups;
+
+/// <summary>
+/// Lets the changes that happen during a write share the next one. Each write has the whole group, so a write for each heartbeat of a large group would
+/// flood the store. Guarded by the group's lock.
+/// </summary>
+/// <param name="groupLock">Guards the group.</param>
+/// <param name="save">Starts to store the group as it is now. Called under the lock.</param>
+internal sealed class SharedSaves(Lock groupLock, Func<Task<BrokerException?>> save)
+{
+    private Task<BrokerException?> _latest = Task.FromResult<BrokerException?>(null);
+    private bool _isWaiting;
+
+    /// <summary>Completes when the current state or a later one is stored, with the error if that failed.</summary>
+    public Task<BrokerException?> SaveAsync() => _isWaiting ? _latest : _latest = _latest.IsCompleted ? save() : SaveAfterAsync(_latest);
+
+    private async Task<BrokerException?> SaveAfterAsync(Task before)
+    {
+        _isWaiting = true;
+        await before;
+        Task<BrokerException?> saved;
+        lock (groupLock)
+        {
+            _isWaiting = false;
+            saved = save();
+        }
+        return await saved;
+    }
+}

@@ -1,0 +1,77 @@
+using StreamHouse.Broker.Topics;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Kafka;
+using StreamHouse.Server.Kafka;
+using StreamHouse.Server.Kafka.Groups;
+using StreamHouse.Tests.Support;
+
+namespace StreamHouse.Tests.Kafka.Handlers;
+
+public sealed class TopicPatternsTests
+{
+    private readonly TopicCatalog _topics = new(TimeProvider.System);
+    private readonly TopicPatterns _patterns;
+
+    public TopicPatternsTests()
+    {
+        _patterns = new TopicPatterns(_topics, new ManualTimeProvider());
+        Array.ForEach(["a.b", "axb", "orders", "orders-1", "Orders-eu"], name => Add(name));
+    }
+
+    [Theory]
+    [InlineData("orders", "orders")]
+    [InlineData("^orders", "orders")]
+    [InlineData("rder", "")]
+    [InlineData("orders|a", "orders")]
+    [InlineData("(^orders-.*)|(^a\\.b$)", "a.b orders-1")]
+    [InlineData("(?i)ORDERS-\\w+", "Orders-eu orders-1")]
+    [InlineData("(?P<kind>orders)\\-[[:digit:]]", "orders-1")]
+    [InlineData("a[[:^alpha:]]b", "a.b")]
+    [InlineData("\\Qa.b\\E", "a.b")]
+    [InlineData("(?U)\\p{Lu}\\pL+-e\\x{75}", "Orders-eu")]
+    [InlineData("a[]x(]b|\\_", "axb")]
+    public async Task A_pattern_in_RE2_matches_whole_names(string pattern, string expected) =>
+        string.Join(' ', await _patterns.MatchAsync(pattern, default)).ShouldBe(expected);
+
+    [Theory]
+    [InlineData("(")]
+    [InlineData("a)|(b")]
+    [InlineData("[a")]
+    [InlineData("*")]
+    [InlineData("a\\")]
+    [InlineData("(a)\\1")]
+    [InlineData("(?=a)a")]
+    [InlineData("(?x)a#")]
+    [InlineData("[[:nothing:]]")]
+    [InlineData("((a{1000}){1000}){1000}")]
+    public async Task An_invalid_or_huge_pattern_is_refused(string pattern) =>
+        (await Should.ThrowAsync<PartRefusedException>(() => _patterns.MatchAsync(pattern, default))).Code
+            .ShouldBe(KafkaErrorCode.InvalidRegularExpression);
+
+    [Fact]
+    public async Task A_pattern_that_would_backtrack_for_years_is_answered()
+    {
+        Add(new string('a', 249));
+        (await _patterns.MatchAsync("(a|aa)+(a*)*c", default)).ShouldBeEmpty();
+        await Should.ThrowAsync<PartRefusedException>(() => _patterns.MatchAsync(new string('a', 5000), default));
+    }
+
+    [Fact]
+    public async Task A_result_is_shared_until_the_topics_change()
+    {
+        IReadOnlyList<string> first = await _patterns.MatchAsync("orders.*", default);
+        (await _patterns.MatchAsync("orders.*", default)).ShouldBeSameAs(first);
+
+        TopicDescription added = Add("orders-2");
+        (await _patterns.MatchAsync("orders.*", default)).ShouldContain("orders-2");
+        _topics.Remove(added);
+        (await _patterns.MatchAsync("orders.*", default)).ShouldBe(first);
+    }
+
+    private TopicDescription Add(string name)
+    {
+        TopicDescription topic = new(new TopicId(Guid.NewGuid()), name, 1, Durability.Local, TopicConfig.Default, DateTimeOffset.UnixEpoch);
+        _topics.Put(topic);
+        return topic;
+    }
+}
