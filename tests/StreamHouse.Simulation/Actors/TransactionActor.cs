@@ -31,8 +31,11 @@ internal sealed class TransactionActor(SimWorld world, TransactionModel model, s
     /// <summary>The pause between two transactions.</summary>
     public (TimeSpan First, TimeSpan Last) Pause { get; init; } = (TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(2));
 
-    /// <summary>Number of acknowledged commits.</summary>
-    public int Commits { get; private set; }
+    /// <summary>The probability that it dies after a failed call.</summary>
+    public double DeathAfterFailure { get; init; } = 0.3;
+
+    /// <summary>Called in a server that begins to end a transaction.</summary>
+    public Action<LocalBroker>? Ending { get; set; }
 
     /// <summary>The transactional ids that it has used.</summary>
     public HashSet<string> Ids { get; } = [];
@@ -111,9 +114,12 @@ internal sealed class TransactionActor(SimWorld world, TransactionModel model, s
             return false;
         }
         bool commits = transaction.MayCommit = Random.Chance(0.7);
-        _producer = await CallAsync("coordinator", b => b.Transactions.EndAsync(id, producer, commits, bumpsEpoch, CancellationToken.None));
+        _producer = await CallAsync("coordinator", b =>
+        {
+            Ending?.Invoke(b);
+            return b.Transactions.EndAsync(id, producer, commits, bumpsEpoch, CancellationToken.None);
+        });
         transaction.IsCommitted = commits;
-        Commits += commits ? 1 : 0;
         if (_producer != producer)
         {
             _sequences.Clear();
@@ -160,7 +166,7 @@ internal sealed class TransactionActor(SimWorld world, TransactionModel model, s
                 bool isLost = e is not BrokerException { Code: BrokerErrorCode.NotLeader or BrokerErrorCode.ConcurrentTransactions };
                 _hasLostCall |= isLost;
                 await link.AfterFailureAsync();
-                if (isLost && Random.Chance(0.3))
+                if (isLost && Random.Chance(DeathAfterFailure))
                 {
                     throw;
                 }

@@ -72,7 +72,7 @@ internal sealed record DeliberateBreak(string Name, string Rule, string Scenario
         Engine(EngineBreak.WriteMarkersBeforeDeciding, "write a marker before the decision is stored", "local transactions", 60),
         Engine(EngineBreak.KeepEpochOfFencedProducer, "leave a replaced producer its epoch", "local transactions", 20),
         Engine(EngineBreak.ShowOffsetsOfAbortedTransaction, "show the offsets of an aborted transaction", "local transactions", 5),
-        Engine(EngineBreak.NeverFinishAfterTakeOver, "leave a decided transaction unfinished after a take-over", "transactions", 60),
+        Engine(EngineBreak.NeverFinishAfterTakeOver, "leave a decided transaction unfinished after a take-over", "local transactions", 60),
         Store(Mutation.LoseProducerStates, "take a lease without the producers' state", "cluster", 40),
         Store(Mutation.JudgeDeathWithoutSteadyTime, "judge a death without steady time", "absent metadata", 10),
         Store(Mutation.ReviveWithoutLeases, "revive a session without checking its leases", "unnoticed moves", 10),

@@ -5,6 +5,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 using StreamHouse.Simulation.Actors;
 using StreamHouse.Simulation.Checkers;
+using StreamHouse.Simulation.Kernel;
 using StreamHouse.Simulation.World.Nodes;
 
 namespace StreamHouse.Simulation.Scenarios;
@@ -43,28 +44,49 @@ internal sealed class Transactions(bool isLocal) : Scenario
         [
             new(run.World, model, "steady", topic, () => "shared"),
             new(run.World, model, "rival", topic, () => "shared") { Pause = (TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(30)) },
-            new(run.World, model, "passing", topic, () => $"passing{starts++}"),
+            new(run.World, model, "passing", topic, () => $"passing{starts++}") { DeathAfterFailure = 1 },
         ];
         Array.ForEach(producers, run.Add);
         Array.ForEach(partitions, p => run.Add(new CommittedReaderActor(run.World, model, $"{p.Partition}.r", p)));
         TimeSpan length = TimeSpan.FromSeconds(run.Random.Between(20, 80));
-        await run.WorkAsync(FaultPlan.Draw(run.Random.Fork(), run.World.Nodes.Count, length), length);
+        List<Fault> faults = FaultPlan.Draw(run.Random.Fork(), run.World.Nodes.Count, length);
+        faults.AddRange(Enumerable.Range(0, run.Random.Between(0, 4)).Select(_ => PowerLossAtTheEnd(run.Random, length, producers)));
+        await run.WorkAsync([.. faults.OrderBy(f => f.At)], length);
 
         // The producers leave while faults still last, so the servers must end their transactions.
         Array.ForEach(producers, p => p.Finishing = true);
         await run.HealAsync();
         await run.FinishAsync(TimeSpan.FromMinutes(3));
-        foreach (string id in producers.SelectMany(p => p.Ids).Distinct())
-        {
-            StableOffsets stable = await SettledAsync(run, $"transaction of {id}", b => FetchOffsetsAsync(b, id));
-            model.ReadOffset(id, model.Newest, stable.Offsets is [var offset] ? offset.Offset : 0);
-        }
+
+        // The logs come first, because a request for stable offsets writes missing markers.
         Dictionary<TopicPartition, List<(long, ulong)>> logs = [];
         foreach (TopicPartition partition in partitions)
         {
             logs[partition] = await SettledAsync(run, $"transaction in {partition}", b => ReadAsync(b, partition));
         }
+        foreach (string id in producers.SelectMany(p => p.Ids).Distinct())
+        {
+            StableOffsets stable = await SettledAsync(run, $"transaction of {id}", b => FetchOffsetsAsync(b, id));
+            model.ReadOffset(id, model.Newest, stable.Offsets is [var offset] ? offset.Offset : 0);
+        }
         model.Check(logs);
+    }
+
+    // Random faults rarely meet the few milliseconds between a decision and its markers.
+    private static Fault PowerLossAtTheEnd(SimRandom random, TimeSpan length, TransactionActor[] producers)
+    {
+        TimeSpan delay = random.Duration(TimeSpan.FromMilliseconds(0.2), TimeSpan.FromMilliseconds(8));
+        return new Fault(length * random.NextDouble(), $"power loss {delay} after the next request to end a transaction", world =>
+        {
+            Array.ForEach(producers, p => p.Ending = broker =>
+            {
+                Array.ForEach(producers, other => other.Ending = null);
+                if (!world.IsHealed && world.Nodes.FirstOrDefault(n => n.Broker == broker) is { } node)
+                {
+                    world.Kernel.Schedule(world.Kernel.World, delay, _ => node.LosePower(), null);
+                }
+            });
+        });
     }
 
     // Asks all processes until one returns a result.
