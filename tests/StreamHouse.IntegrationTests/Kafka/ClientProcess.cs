@@ -31,8 +31,9 @@ internal sealed partial class ClientProcess : IAsyncDisposable
     /// <summary>Whether the process has ended.</summary>
     public bool HasEnded => _process.HasExited;
 
-    /// <summary>Starts a sample. Its output counts as complaints.</summary>
-    public static ClientProcess StartSample(string name, params string[] arguments) => Start(Path.Combine(AppContext.BaseDirectory, name), arguments);
+    /// <summary>Starts a sample in its own build folder, which has its libraries. Its output counts as complaints.</summary>
+    public static ClientProcess StartSample(string name, params string[] arguments) => Start(
+        Path.Combine(AppContext.BaseDirectory.Replace("tests/StreamHouse.IntegrationTests", $"samples/{name}", StringComparison.Ordinal), name), arguments);
 
     /// <summary>Starts the driver of confluent-kafka-python.</summary>
     /// <param name="bootstrap">The server's address.</param>
