@@ -7,6 +7,7 @@
 #   fleet      how several servers move partitions
 #   api        the way through an API server
 #   merging    producers and consumers with and without merging
+#   compaction the bytes that a processor compacts in a second
 #   scaling    1, 2 and 4 servers
 #   puts       the latency on a slow store
 #   telemetry  the server with and without the OTLP export
@@ -23,7 +24,7 @@ while [ $# -gt 0 ]; do
   case $1 in
     --only)
       case ${2:-} in
-        native | kafka | fleet | api | merging | scaling | puts | telemetry | rights | zones | txn) ;;
+        native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn) ;;
         reading) [ -n "$other" ] || usage ;;
         *) usage ;;
       esac

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using StreamHouse.Broker.Compaction;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Merging;
@@ -56,6 +57,9 @@ public sealed record BrokerOptions
 
     /// <summary>Merging of small objects.</summary>
     public MergeOptions Merging { get; init; } = new();
+
+    /// <summary>Compaction of topics.</summary>
+    public CompactionOptions Compaction { get; init; } = new();
 
     /// <summary>Cache of manifest rows.</summary>
     public ManifestCacheOptions Manifest { get; init; } = new();

@@ -20,6 +20,27 @@ internal enum EngineBreak
     /// </summary>
     AdvanceSequenceBeforeDurability,
 
+    /// <summary>Removes tombstones in the pass after their first one, whatever delete.retention.ms says.</summary>
+    DropTombstonesEarly,
+
+    /// <summary>Removes records after the end of a full key map if the map has their key.</summary>
+    CompactBeyondKeyMap,
+
+    /// <summary>Goes on when the key map is full, so that old values outlive their tombstones.</summary>
+    SkipKeysOfFullMap,
+
+    /// <summary>Takes keys that differ only in their last byte for the same key.</summary>
+    CompareKeyPrefixes,
+
+    /// <summary>Stores a compacted slice without the state of the partition's producers.</summary>
+    CompactWithoutProducers,
+
+    /// <summary>Compacts above the stable offset.</summary>
+    CompactOpenTransactions,
+
+    /// <summary>Lets records of aborted transactions replace older values.</summary>
+    MapAbortedRecords,
+
     /// <summary>Drops the batches of a failed upload.</summary>
     DropFailedUpload,
 

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Buffers;
 using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Compaction;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Health;
 using StreamHouse.Broker.Leases;
@@ -73,7 +74,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             id => _catalog!.Find(id)?.Name, ports.Clock, ports.Loggers.CreateLogger<DamagedObjects>());
         SegmentReader segments = new(_cache, buffers, options.SegmentCache, options.DecompressedBatchBytesMax);
         ReadBarrier barrier = new(ports.Metadata, ports.Clock, options.Fetch);
-        ManifestCache manifest = new(ports.Metadata, options.Manifest);
+        ManifestCache manifest = new(ports.Metadata, options.Manifest, ports.Clock, id => _catalog!.Find(id)?.Config);
         TieredReader tiered = new(ports.Metadata, manifest, segments, _damagedObjects, barrier);
         AbortedFinder aborted = new(ports.Metadata, barrier, options.Break);
         _storage = new StorageHealth(ports.Clock, ports.Loggers.CreateLogger<StorageHealth>());
@@ -98,19 +99,21 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         _led = new LedPartitions(services, (partition, bytes) => Uploads.Of(partition).NoteReady(partition, bytes), Uploads.Objects.Commit);
         _catalog = new TopicCatalog(ports.Clock);
         _leadership = new Leadership(start.Incarnation);
-        if (options.Merging.Enabled && shared is not { Capacity: 0 })
+        if (shared is not { Capacity: 0 })
         {
             RecentUploads recent = new(buffers, options.Merging.ObjectBytesMax, ports.Clock);
-            Merger = new Merger(_led, options.Merging, new MergeServices(
+            MergeServices merging = new(
                 start.ClusterId, ports, buffers, recent, _damagedObjects, _leadership, options.ObjectUploads.UploadTimeout,
-                Uploads.Objects.NoteExtraPuts));
+                Uploads.Objects.NoteExtraPuts);
+            Merger = options.Merging.Enabled ? new Merger(_led, options.Merging, merging) : null;
+            Compactor = !options.Compaction.Enabled ? null : new Compactor(
+                _led, new CompactionServices(options.Compaction, options.Merging, merging, manifest, options.DecompressedBatchBytesMax, options.Break));
         }
         ClusterFollower? cluster = shared is null ? null : new ClusterFollower(ports.Metadata, ports.Clock, shared.AgentGroup, shared.ViewWaitMax);
         _gauges = new EngineGauges(_memory, _nodeLog, _cache, _damagedObjects, Uploads, _catalog, _led, cluster);
         _settings = new SettingsKeeper(ports.Metadata, cluster, options.Topics.PartitionsPerTopicMax);
         _topics = new TopicAdmin(
-            ports.Metadata, _catalog, _led, options.Topics, _settings, _leadership, cluster, ports.Random, ports.Clock, ports.Metrics,
-            _loops, ports.Loggers.CreateLogger<TopicAdmin>());
+            ports.Metadata, _catalog, _led, options.Topics, _settings, _leadership, cluster, ports.Random, ports.Clock, ports.Metrics, _loops);
         _zones = new ZoneTraffic(shared?.Zone ?? "", ports.Metrics);
         AgentCheck? agents = null;
         if (shared is { Capacity: 0 } && cluster is not null)
@@ -311,6 +314,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             _ = broker._loops.RunOrFailAsync(BackgroundLoop.Uploads, uploader.RunAsync, broker.OnFault);
         }
         broker.Merger?.Start(broker._loops);
+        broker.Compactor?.Start(broker._loops, start.Milestones.LastSeen);
         if (broker._forwarder is null)
         {
             broker._gauges.Lifecycle = new LifecycleWorkers(
@@ -355,6 +359,10 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         await steps.RunAsync("transactions", async () => await Coordinator.DisposeAsync());
         await steps.RunAsync("consumer groups", async () => await ((IAsyncDisposable)Groups).DisposeAsync());
         await steps.RunAsync("changes of topics", () => DoAsync(_topics.Dispose));
+        if (Compactor is { } compactor)
+        {
+            await steps.RunAsync("compaction", async () => await compactor.DisposeAsync());
+        }
         if (Merger is { } merger)
         {
             await steps.RunAsync("merging", async () => await merger.DisposeAsync());
@@ -417,6 +425,9 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
 
     /// <summary>Merges small objects. Null if this process does not.</summary>
     internal Merger? Merger { get; }
+
+    /// <summary>Compacts topics. Null if this process does not.</summary>
+    internal Compactor? Compactor { get; }
 
     /// <summary>Uploads what a partition has now. See <see cref="SegmentUploader.FlushAsync"/>.</summary>
     internal Task FlushAsync(TopicPartition partition, CancellationToken ct) => _requests.FlushAsync(partition, ct);

@@ -69,7 +69,7 @@ public static class RecordBatchLayout
     /// <summary>Attribute bit 5: the batch holds control records, which consumers hide from their callers.</summary>
     public const int ControlFlag = 0x20;
 
-    /// <summary>Attribute bit 6: baseTimestamp holds a delete horizon. Only compaction sets this.</summary>
+    /// <summary>Attribute bit 6: baseTimestamp holds the time at which compaction first kept the batch's tombstones.</summary>
     public const int DeleteHorizonFlag = 0x40;
 
     /// <summary>All attribute bits with a meaning. Producers may set others, which readers ignore.</summary>

@@ -41,6 +41,10 @@ public sealed class BrokerMetrics : IDisposable
     private readonly Counter<long> _mergePuts;
     private readonly Counter<long> _mergedBytes;
     private readonly Counter<long> _mergedSlices;
+    private readonly Counter<long> _compactionPasses;
+    private readonly Counter<long> _compactionFailures;
+    private readonly Counter<long> _compactionBytes;
+    private readonly Counter<long> _compactedRecords;
     private readonly Counter<long> _expiredRecords;
     private readonly Counter<long> _prunedSegments;
     private readonly Counter<long> _deletedObjects;
@@ -82,10 +86,15 @@ public sealed class BrokerMetrics : IDisposable
         _cacheMisses = Meter.CreateCounter<long>("streamhouse.segment_cache.misses", null, "Blocks that had to be read from the object store.");
         _cacheReadBytes = Meter.CreateCounter<long>("streamhouse.segment_cache.filled", "By", "Bytes read into the segment cache.");
         _objectStoreDuration = Duration("streamhouse.object_store.duration", "Time of requests to the object store, including retries.");
-        _mergeGets = Meter.CreateCounter<long>("streamhouse.merge.gets", null, "GETs for merging.");
-        _mergePuts = Meter.CreateCounter<long>("streamhouse.merge.puts", null, "Merged objects stored.");
-        _mergedBytes = Meter.CreateCounter<long>("streamhouse.merge", "By", "Bytes of merged objects stored.");
+        _mergeGets = Meter.CreateCounter<long>("streamhouse.merge.gets", null, "GETs for merging and compaction.");
+        _mergePuts = Meter.CreateCounter<long>("streamhouse.merge.puts", null, "Merged and compacted objects stored.");
+        _mergedBytes = Meter.CreateCounter<long>("streamhouse.merge", "By", "Bytes of merged and compacted objects stored.");
         _mergedSlices = Meter.CreateCounter<long>("streamhouse.merge.slices", null, "Manifest rows that merging has replaced.");
+        _compactionPasses = Meter.CreateCounter<long>("streamhouse.compaction.passes", null, "Completed compaction passes over a partition.");
+        _compactionFailures = Meter.CreateCounter<long>(
+            "streamhouse.compaction.failures", null, "Compaction passes that could not read or store an object.");
+        _compactionBytes = Meter.CreateCounter<long>("streamhouse.compaction.read", "By", "Bytes of slices that compaction has read.");
+        _compactedRecords = Meter.CreateCounter<long>("streamhouse.compaction.records", null, "Records that compaction has removed.");
         _expiredRecords = Meter.CreateCounter<long>("streamhouse.retention.records", null, "Records that retention moved below the log start.");
         _prunedSegments = Meter.CreateCounter<long>("streamhouse.retention.segments", null, "Manifest rows removed.");
         _deletedObjects = Meter.CreateCounter<long>("streamhouse.collector.objects", null, "Objects deleted from the object store.");
@@ -163,6 +172,18 @@ public sealed class BrokerMetrics : IDisposable
 
     /// <summary>Counts the manifest rows that a merge has replaced.</summary>
     public void SlicesMerged(int rows) => _mergedSlices.Add(rows);
+
+    /// <summary>Counts a completed compaction pass.</summary>
+    public void CompactionPassed() => _compactionPasses.Add(1);
+
+    /// <summary>Counts a failed compaction pass.</summary>
+    public void CompactionFailed() => _compactionFailures.Add(1);
+
+    /// <summary>Counts the bytes of slices that compaction has read.</summary>
+    public void CompactionRead(long bytes) => _compactionBytes.Add(bytes);
+
+    /// <summary>Counts the records that compaction has removed.</summary>
+    public void RecordsCompacted(long records) => _compactedRecords.Add(records);
 
     /// <summary>Records a stored object.</summary>
     public void UploadSucceeded(TimeSpan duration, long bytes)

@@ -13,11 +13,8 @@ internal static class RetentionPolicy
     /// </summary>
     public static long AgeMax(TopicConfig config) => config.CleanupPolicy.HasFlag(CleanupPolicy.Delete) ? config.RetentionMs : -1;
 
-    /// <summary>
-    /// The size in bytes above which the oldest records expire; negative if there is no limit. Compacted topics have none: until compaction removes
-    /// old values of a key, they count towards the size, and the limit would delete the only value of other keys.
-    /// </summary>
-    public static long BytesMax(TopicConfig config) => config.CleanupPolicy == CleanupPolicy.Delete ? config.RetentionBytes : -1;
+    /// <summary>The size in bytes above which the oldest records expire; negative if there is no limit.</summary>
+    public static long BytesMax(TopicConfig config) => config.CleanupPolicy.HasFlag(CleanupPolicy.Delete) ? config.RetentionBytes : -1;
 
     /// <summary>The new log start, from <paramref name="logStart"/> to <paramref name="highWatermark"/>.</summary>
     /// <param name="segments">

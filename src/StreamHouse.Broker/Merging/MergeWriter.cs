@@ -1,8 +1,10 @@
 using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Producers;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Broker.Merging;
 
@@ -32,6 +34,52 @@ internal sealed class MergeWriter(MergeServices services)
         return true;
     }
 
+    /// <summary>Describes the slice that replaces consecutive rows.</summary>
+    public static SliceInput InputOf(
+        PartitionWriter partition, IReadOnlyList<SegmentRow> rows, IReadOnlyList<BufferSlice> batches, ProducerSnapshot producers) => new()
+    {
+        Partition = partition.Partition,
+        TopicName = partition.Topic,
+        Epoch = rows[^1].Epoch,
+        BaseOffset = rows[0].BaseOffset,
+        EndOffset = rows[^1].EndOffset,
+        LogStartOffset = partition.Describe().LogStartOffset,
+        Batches = batches,
+        Producers = producers,
+    };
+
+    /// <summary>Builds an object under a key that <see cref="MergeRecovery"/> finds.</summary>
+    public SegmentObject Build(IEnumerable<SliceInput> slices)
+    {
+        Guid id = _ports.Random.NextGuid();
+        DateTimeOffset now = _ports.Clock.GetUtcNow();
+        SegmentBuilder builder = new(id, services.ClusterId, services.Leadership.Incarnation, now);
+        foreach (SliceInput slice in slices)
+        {
+            builder.AddSlice(slice);
+        }
+        return builder.Build() with { Key = SegmentKeys.Merged(services.ClusterId, now, id) };
+    }
+
+    /// <summary>Stores an object, and counts its cost.</summary>
+    /// <exception cref="ObjectStoreException">The store failed, or made no progress.</exception>
+    public async Task PutAsync(SegmentObject merged, CancellationToken ct)
+    {
+        int requests = _ports.Objects.RequestsToPut(merged.Bytes);
+        services.NotePuts(requests);
+        using ProgressLimit limit = new(services.PutTimeout, _ports.Clock, next: null, ct);
+        try
+        {
+            await _ports.Objects.PutAsync(merged.Key, merged.Content, limit, limit.Token);
+            _ports.Metrics.MergeStored(merged.Bytes);
+            _ports.Metrics.Usage.CountPut(merged.Slices.Select(s => (s.Partition.Topic, s.Length)), requests);
+        }
+        catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
+        {
+            throw new ObjectStoreException($"{_ports.Objects.Location} made no progress for {services.PutTimeout.TotalSeconds} s.", e);
+        }
+    }
+
     private async Task<MergeCommit?> StoreAsync(MergePlan plan, CancellationToken ct)
     {
         SharedBuffer buffer = services.Buffers.Rent(plan.Bytes);
@@ -49,7 +97,7 @@ internal sealed class MergeWriter(MergeServices services)
             {
                 return null;
             }
-            SegmentObject merged = Build(runs);
+            SegmentObject merged = Build(runs.Select(run => InputOf(run.Partition.Writer, run.Rows, [run.Batches], run.Producers)));
             await PutAsync(merged, ct);
             return new MergeCommit(
                 merged.Id, merged.Key, merged.Bytes, plan.Level,
@@ -58,46 +106,6 @@ internal sealed class MergeWriter(MergeServices services)
         finally
         {
             buffer.Release();
-        }
-    }
-
-    private SegmentObject Build(SliceRun[] runs)
-    {
-        Guid id = _ports.Random.NextGuid();
-        DateTimeOffset now = _ports.Clock.GetUtcNow();
-        SegmentBuilder builder = new(id, services.ClusterId, services.Leadership.Incarnation, now);
-        foreach (SliceRun run in runs)
-        {
-            PartitionWriter partition = run.Partition.Writer;
-            builder.AddSlice(new SliceInput
-            {
-                Partition = partition.Partition,
-                TopicName = partition.Topic,
-                Epoch = run.Rows[^1].Epoch,
-                BaseOffset = run.Rows[0].BaseOffset,
-                EndOffset = run.Rows[^1].EndOffset,
-                LogStartOffset = partition.Describe().LogStartOffset,
-                Batches = [run.Batches],
-                Producers = run.Producers,
-            });
-        }
-        return builder.Build() with { Key = SegmentKeys.Merged(services.ClusterId, now, id) };
-    }
-
-    private async Task PutAsync(SegmentObject merged, CancellationToken ct)
-    {
-        int requests = _ports.Objects.RequestsToPut(merged.Bytes);
-        services.NotePuts(requests);
-        using ProgressLimit limit = new(services.PutTimeout, _ports.Clock, next: null, ct);
-        try
-        {
-            await _ports.Objects.PutAsync(merged.Key, merged.Content, limit, limit.Token);
-            _ports.Metrics.MergeStored(merged.Bytes);
-            _ports.Metrics.Usage.CountPut(merged.Slices.Select(s => (s.Partition.Topic, s.Length)), requests);
-        }
-        catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
-        {
-            throw new ObjectStoreException($"{_ports.Objects.Location} made no progress for {services.PutTimeout.TotalSeconds} s.", e);
         }
     }
 }

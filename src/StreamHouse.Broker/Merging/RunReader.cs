@@ -19,7 +19,9 @@ internal sealed class RunReader(MergeServices services)
     private readonly HashSet<Guid> _refused = [];
     private readonly ILogger _logger = services.Ports.Loggers.CreateLogger<Merger>();
 
-    /// <summary>Reads all runs. A slice that cannot be read is reported, and noted in its run.</summary>
+    /// <summary>
+    /// Reads all runs. A run without memory for its batches gets only its producers. A slice that cannot be read is reported, and noted in its run.
+    /// </summary>
     /// <exception cref="ObjectStoreException">The store failed.</exception>
     public async Task ReadAsync(IReadOnlyList<SliceRun> runs, CancellationToken ct)
     {
@@ -34,12 +36,18 @@ internal sealed class RunReader(MergeServices services)
             ct);
     }
 
+    /// <summary>Reads the batches of a run, without its producers.</summary>
+    /// <exception cref="ObjectStoreException">The store failed.</exception>
+    public Task ReadBatchesAsync(SliceRun run, CancellationToken ct) =>
+        ReadObjectsAsync(PartsOf(run).Select(part => part with { NeedsProducers = false }), ct);
+
     private static IEnumerable<Part> PartsOf(SliceRun run)
     {
         int at = 0;
         foreach (SegmentRow row in run.Rows)
         {
-            yield return new Part(run, row, run.Batches.Memory.Slice(at, (int)row.Length), NeedsProducers: row.EndOffset == run.Rows[^1].EndOffset);
+            Memory<byte> batches = run.Batches.Length == 0 ? default : run.Batches.Memory.Slice(at, (int)row.Length);
+            yield return new Part(run, row, batches, NeedsProducers: row.EndOffset == run.Rows[^1].EndOffset);
             at += (int)row.Length;
         }
     }

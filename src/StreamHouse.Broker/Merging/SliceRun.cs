@@ -2,13 +2,14 @@ using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Merging;
 
 /// <summary>Consecutive slices of one partition that become one slice.</summary>
 internal sealed class SliceRun(MergedPartition partition)
 {
-    // Retention removes whole slices. So a run covers at most a tenth of what the topic retains.
+    // Retention removes whole slices. So a run covers at most a tenth of what the topic retains, and of max.compaction.lag.ms.
     private const int RetentionShares = 10;
 
     private readonly Lock _lock = new();
@@ -45,6 +46,15 @@ internal sealed class SliceRun(MergedPartition partition)
 
     /// <summary>The producer state of the merged slice: the newest entry of each producer in the added snapshots.</summary>
     public ProducerSnapshot Producers => new([.. _producers.Values.OrderBy(LastOffset)], isPartial: !HasAllProducers);
+
+    /// <summary>Makes a run of the given slices, in offset order.</summary>
+    public static SliceRun Of(MergedPartition partition, IEnumerable<SegmentRow> rows)
+    {
+        SliceRun run = new(partition);
+        run._rows.AddRange(rows);
+        run.Bytes = (int)Math.Min(run._rows.Sum(r => r.Length), int.MaxValue);
+        return run;
+    }
 
     /// <summary>Cuts slices, in offset order, into runs. A run ends once it has <paramref name="fullBytes"/>.</summary>
     public static List<SliceRun> Cut(MergedPartition partition, IEnumerable<SegmentRow> rows, int fullBytes)
@@ -88,18 +98,22 @@ internal sealed class SliceRun(MergedPartition partition)
         }
     }
 
-    private static long LastOffset(ProducerEntry entry) => entry.Batches.Count == 0 ? -1 : entry.Batches[^1].BaseOffset;
+    private static long LastOffset(ProducerEntry entry) =>
+        Math.Max(entry.Batches.Count == 0 ? -1 : entry.Batches[^1].BaseOffset, entry.Marker?.Offset ?? -1);
 
     // Slices without timestamps expire by their commit time. Merged with old timestamps, they would expire too early.
     private bool CanTake(SegmentRow row)
     {
         long ageMax = partition.AgeMax;
-        long bytesMax = RetentionPolicy.BytesMax(partition.Writer.Config);
+        TopicConfig config = partition.Writer.Config;
+        long bytesMax = RetentionPolicy.BytesMax(config);
         SegmentRow first = _rows[0];
+        double span = (row.CommittedAt - first.CommittedAt).TotalMilliseconds;
         return row.BaseOffset == _rows[^1].EndOffset
             && row.EndOffset - first.BaseOffset <= uint.MaxValue
             && (row.MaxTimestamp < 0) == (first.MaxTimestamp < 0)
-            && (ageMax < 0 || (row.CommittedAt - first.CommittedAt).TotalMilliseconds * RetentionShares <= ageMax)
+            && (ageMax < 0 || span * RetentionShares <= ageMax)
+            && (!config.CleanupPolicy.HasFlag(CleanupPolicy.Compact) || span * RetentionShares <= config.MaxCompactionLagMs)
             && (bytesMax < 0 || (Bytes + row.Length) * RetentionShares <= bytesMax);
     }
 }

@@ -39,11 +39,19 @@ internal sealed class SourceObject(SegmentRow first, MergeServices services) : I
         {
             (await ReadAsync(row.Position, (int)row.Length, row.ObjectBytes <= TrailerBytes ? row.ObjectBytes : neededUntil, ct)).CopyTo(destination);
         }
-        if (row.ByReference)
-        {
-            Shift(row, destination.Span);
-        }
-        Verify(row, destination.Span);
+        Verify(row, destination.Span, row.BaseOffset, isLast: true);
+    }
+
+    /// <summary>Copies the next batches of a slice that is too large to read at once.</summary>
+    /// <param name="row">The slice.</param>
+    /// <param name="from">The position of the first batch in the slice, and its offset.</param>
+    /// <param name="destination">Gets the batches. It is no longer than the rest of the slice.</param>
+    /// <returns>The length of the whole batches, and the offset after them. The length is 0 if the first batch does not fit.</returns>
+    public async Task<(int Length, long NextOffset)> ReadSomeBatchesAsync(
+        SegmentRow row, (long Position, long Offset) from, Memory<byte> destination, CancellationToken ct)
+    {
+        await FillAsync(row.Position + from.Position, destination, ct);
+        return Verify(row, destination.Span, from.Offset, isLast: from.Position + destination.Length == row.Length);
     }
 
     /// <summary>Reads the producer snapshot of a slice.</summary>
@@ -65,35 +73,32 @@ internal sealed class SourceObject(SegmentRow first, MergeServices services) : I
         (_window, _start, _end) = (null, 0, 0);
     }
 
-    // It adds to the stored offsets, so that Verify still detects a wrong one.
-    private static void Shift(SegmentRow row, Span<byte> batches)
+    // The new object gets new checksums, and the old object is deleted. So damage must be found now.
+    private static (int Length, long NextOffset) Verify(SegmentRow row, Span<byte> batches, long next, bool isLast)
     {
         RecordBatchWalker walker = new(batches);
-        while (walker.Read())
-        {
-            RecordBatchStamp.SetOffset(batches[walker.Position..], walker.Current.BaseOffset + row.BaseOffset, (int)row.Epoch);
-        }
-    }
-
-    // The merged object gets new checksums, and the old object is deleted. So damage must be found now.
-    private static void Verify(SegmentRow row, ReadOnlySpan<byte> batches)
-    {
-        RecordBatchWalker walker = new(batches);
-        long next = row.BaseOffset;
         while (walker.Read())
         {
             RecordBatchView batch = walker.Current;
+            if (row.ByReference)
+            {
+                // Add to the stored offset, so that a wrong one is still detected.
+                RecordBatchStamp.SetOffset(batches[walker.Position..], batch.BaseOffset + row.BaseOffset, (int)row.Epoch);
+            }
             if (batch.BaseOffset != next || batch.PartitionLeaderEpoch > row.Epoch || batch.Crc != batch.ComputeCrc())
             {
-                break;
+                throw Damaged(row, next);
             }
             next = batch.NextOffset;
         }
-        if (next != row.EndOffset || walker.Error != RecordBatchError.None)
-        {
-            throw new SegmentFormatException($"The batch at offset {next} of partition {row.Partition} is damaged.");
-        }
+        bool isSound = isLast
+            ? next == row.EndOffset && walker.Error == RecordBatchError.None
+            : next < row.EndOffset && walker.Error is RecordBatchError.None or RecordBatchError.Truncated;
+        return isSound ? (walker.NextPosition, next) : throw Damaged(row, next);
     }
+
+    private static SegmentFormatException Damaged(SegmentRow row, long offset) =>
+        new($"The batch at offset {offset} of partition {row.Partition} is damaged.");
 
     private async Task<SegmentTable> ReadTableAsync(CancellationToken ct)
     {

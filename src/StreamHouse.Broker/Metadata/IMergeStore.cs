@@ -35,7 +35,7 @@ public enum MergeLevel
     /// <summary>The slice replaces uploaded slices.</summary>
     First = 1,
 
-    /// <summary>The slice replaces slices of the first level. It stays until retention removes it.</summary>
+    /// <summary>The slice replaces slices of the first level. Compacted slices have this level too. It is not merged again.</summary>
     Last = 2,
 }
 

@@ -58,12 +58,14 @@ internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, 
                 {
                     fetch.Hold!.Cut();
                 }
-                if (read.NextOffset < row.EndOffset || fetch.Bytes >= bytesMax)
+                if (read.NextOffset < row.EndOffset || (fetch.Bytes >= bytesMax && read.Bytes > 0))
                 {
                     return fetch;
                 }
                 offset = read.NextOffset;
-                slices++;
+
+                // Slices that compaction has emptied do not count. A response without records would not move the reader.
+                slices += read.Bytes > 0 ? 1 : 0;
                 if (offset >= end || time.IsReached(fetch.Bytes))
                 {
                     return fetch;
@@ -71,7 +73,7 @@ internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, 
             }
             catch (Exception e) when (e is BrokerException { Code: BrokerErrorCode.DataDamaged } && !refreshed)
             {
-                // The cached row may refer to an object that was deleted after retention or a merge. Read the manifest again.
+                // The cached row may refer to an object that was deleted after retention, a merge or compaction. Read the manifest again.
                 refreshed = true;
                 rows.Forget(wanted.Partition);
             }

@@ -3,7 +3,7 @@ using StreamHouse.Records;
 namespace StreamHouse.Broker.Segments;
 
 /// <summary>The fields of a batch header that segment reads need.</summary>
-internal readonly record struct BatchHead(long BaseOffset, long NextOffset, int Size, int LeaderEpoch, long MaxTimestamp, uint Crc)
+internal readonly record struct BatchHead(long BaseOffset, long NextOffset, int Size, int LeaderEpoch, long MaxTimestamp, uint Crc, bool IsEmpty)
 {
     /// <summary>Reads a header that may continue in a second piece.</summary>
     /// <returns>False if the bytes cannot be a batch header.</returns>
@@ -27,7 +27,8 @@ internal readonly record struct BatchHead(long BaseOffset, long NextOffset, int 
             && view.SizeBytes <= int.MaxValue
             && view.LastOffsetDelta >= 0;
         head = possible
-            ? new BatchHead(view.BaseOffset, view.NextOffset, (int)view.SizeBytes, view.PartitionLeaderEpoch, view.MaxTimestamp, view.Crc)
+            ? new BatchHead(
+                view.BaseOffset, view.NextOffset, (int)view.SizeBytes, view.PartitionLeaderEpoch, view.MaxTimestamp, view.Crc, view.RecordCount == 0)
             : default;
         return possible;
     }

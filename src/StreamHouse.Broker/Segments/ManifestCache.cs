@@ -6,11 +6,16 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Segments;
 
 /// <summary>
-/// Caches manifest pages of the most recently read partitions. A cached row becomes stale when retention or a merge removes it. A reader
-/// whose object is gone calls <see cref="Forget"/> and looks again.
+/// Caches manifest pages of the most recently read partitions. A cached row becomes stale when retention, a merge or compaction removes it.
+/// A reader whose object is gone calls <see cref="Forget"/> and looks again.
 /// </summary>
-internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions options)
+internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions options, TimeProvider clock, Func<TopicId, TopicConfig?> findConfig)
 {
+    // Pages of compacted topics expire after a tenth of delete.retention.ms, within these limits. A stale row could otherwise serve an old value
+    // from the segment cache long after its tombstone is gone.
+    private const double CompactedAgeMinMs = 1000;
+    private const double CompactedAgeMaxMs = 60_000;
+
     private readonly Lock _lock = new();
     private readonly Dictionary<TopicPartition, LinkedListNode<Page>> _pages = [];
     private readonly LinkedList<Page> _recent = [];
@@ -22,6 +27,7 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
         {
             return cached;
         }
+        long readAt = clock.GetTimestamp();
         IReadOnlyList<SegmentRow> rows = await store.ListSegmentsAsync(partition, offset, options.RowsPerPage, ct);
         if (rows.Count == 0)
         {
@@ -29,7 +35,7 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
         }
         lock (_lock)
         {
-            Put(new Page(partition, rows));
+            Put(new Page(partition, rows, readAt));
         }
         return rows[0];
     }
@@ -44,11 +50,14 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
         lock (_lock)
         {
             IEnumerable<SegmentRow> rows = slices;
-            if (_pages.TryGetValue(partition, out LinkedListNode<Page>? node) && node.Value.Rows[^1].EndOffset == slices[0].BaseOffset)
+            long readAt = clock.GetTimestamp();
+            if (_pages.TryGetValue(partition, out LinkedListNode<Page>? node) && node.Value.Rows[^1].EndOffset == slices[0].BaseOffset
+                && !IsExpired(node.Value))
             {
+                readAt = node.Value.ReadAt;
                 rows = node.Value.Rows.Concat(slices).TakeLast(options.RowsPerPage);
             }
-            Put(new Page(partition, [.. rows]));
+            Put(new Page(partition, [.. rows], readAt));
         }
     }
 
@@ -57,7 +66,7 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
     {
         lock (_lock)
         {
-            if (_pages.TryGetValue(partition, out LinkedListNode<Page>? node) && node.Value.Find(offset) is { } cached)
+            if (_pages.TryGetValue(partition, out LinkedListNode<Page>? node) && node.Value.Find(offset) is { } cached && !IsExpired(node.Value))
             {
                 _recent.Remove(node);
                 _recent.AddFirst(node);
@@ -75,6 +84,11 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
             Remove(partition);
         }
     }
+
+    private bool IsExpired(Page page) =>
+        clock.GetElapsedTime(page.ReadAt).TotalMilliseconds is var age and > CompactedAgeMinMs
+        && findConfig(page.Partition.Topic) is { } config && (config.CleanupPolicy & CleanupPolicy.Compact) != 0
+        && age > Math.Min(config.DeleteRetentionMs / 10, CompactedAgeMaxMs);
 
     private void Put(Page page)
     {
@@ -94,7 +108,7 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
         }
     }
 
-    private sealed record Page(TopicPartition Partition, IReadOnlyList<SegmentRow> Rows)
+    private sealed record Page(TopicPartition Partition, IReadOnlyList<SegmentRow> Rows, long ReadAt)
     {
         public SegmentRow? Find(long offset)
         {

@@ -68,6 +68,10 @@ public sealed class SegmentReader
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(offset, row.EndOffset);
         using var cursor = new SegmentCursor(_cache, row);
         await MoveToOffsetAsync(cursor, row, offset, ct);
+        if (cursor.Head.IsEmpty && target.Bytes == 0 && !await TrySkipEmptyAsync(cursor, end, ct))
+        {
+            return new SegmentReadResult(0, row.EndOffset);
+        }
         long first = cursor.Position;
         if (cursor.Head.Size > bytesMax && !wholeFirstBatch)
         {
@@ -205,6 +209,27 @@ public sealed class SegmentReader
         {
             await cursor.HoldAsync(cursor.Position, ct);
         }
+    }
+
+    // Some clients make no progress with a response that has no record. So a response does not begin with the empty batches of compaction.
+    // Returns false at the end of the slice.
+    private static async ValueTask<bool> TrySkipEmptyAsync(SegmentCursor cursor, long end, CancellationToken ct)
+    {
+        while (cursor.Head.IsEmpty && cursor.Head.NextOffset < end)
+        {
+            // A damaged count must not hide records.
+            while (!cursor.TryVerify())
+            {
+                await cursor.HoldAsync(cursor.Position, ct);
+            }
+            cursor.MoveNext();
+            if (cursor.IsAtEnd)
+            {
+                return false;
+            }
+            await ReadHeadAsync(cursor, ct);
+        }
+        return true;
     }
 
     private static bool TrySkipTo(SegmentCursor cursor, long offset)

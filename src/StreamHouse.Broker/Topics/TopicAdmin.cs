@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
@@ -16,7 +15,7 @@ namespace StreamHouse.Broker.Topics;
 /// </summary>
 internal sealed class TopicAdmin(
     IMetadataStore metadata, TopicCatalog catalog, LedPartitions partitions, TopicOptions options, SettingsKeeper settings, Leadership leadership,
-    ClusterFollower? cluster, IRandomSource random, TimeProvider clock, BrokerMetrics metrics, BackgroundLoops loops, ILogger logger) : ITopicAdmin, IDisposable
+    ClusterFollower? cluster, IRandomSource random, TimeProvider clock, BrokerMetrics metrics, BackgroundLoops loops) : ITopicAdmin, IDisposable
 {
     private static readonly TimeSpan CatchUpInterval = TimeSpan.FromSeconds(1);
 
@@ -126,7 +125,6 @@ internal sealed class TopicAdmin(
         };
         await metadata.CreateTopicAsync(topic, CancellationToken.None);
         await _sync.OpenAsync(topic);
-        WarnIfCompacted(topic);
         return topic;
     }
 
@@ -139,10 +137,6 @@ internal sealed class TopicAdmin(
             TopicConfig config = await metadata.ChangeTopicConfigAsync(id, stored => Claim(change(stored)), CancellationToken.None);
             TopicDescription changed = present with { Config = config };
             _sync.Configure(changed);
-            if (config.CleanupPolicy != present.Config.CleanupPolicy)
-            {
-                WarnIfCompacted(changed);
-            }
             return changed;
         }),
         ct);
@@ -236,17 +230,6 @@ internal sealed class TopicAdmin(
 
     private TopicDescription Require(TopicId id) =>
         catalog.Find(id) ?? throw new BrokerException(BrokerErrorCode.UnknownTopic, $"There is no topic {id}.");
-
-    private void WarnIfCompacted(TopicDescription topic)
-    {
-        TopicConfig config = topic.Config;
-        if (config.CleanupPolicy.HasFlag(CleanupPolicy.Compact))
-        {
-            bool expires = config.CleanupPolicy.HasFlag(CleanupPolicy.Delete) && config.RetentionMs >= 0;
-            Log.CompactedTopicGrows(
-                logger, topic.Name, config["cleanup.policy"], expires ? "until retention.ms has passed" : "forever, and the topic grows");
-        }
-    }
 
     private void ThrowIfTooMany(int partitionsOfTopic, int added)
     {

@@ -18,12 +18,6 @@ internal static class TopicOutput
         Output.Text(terminal, string.Create(
             CultureInfo.InvariantCulture,
             $"{done} topic {topic.Name} with {Plural.Of(topic.Partitions, "partition")}, durability {NameOf(topic.Durability)}.\n"));
-        if (topic.Config.TryGetValue("cleanup.policy", out string? policy) && policy.Contains("compact", StringComparison.Ordinal))
-        {
-            terminal.Error.WriteLine(policy.Contains("delete", StringComparison.Ordinal)
-                ? "This server does not compact topics yet. Records stay until retention.ms has passed."
-                : "This server does not compact topics yet. The topic keeps all records, so it grows.");
-        }
     }
 
     public static void WriteList(Terminal terminal, OutputFormat format, List<TopicInfo> topics)

@@ -24,6 +24,9 @@ public enum BackgroundLoop
     /// <summary>Merges small objects.</summary>
     Merging,
 
+    /// <summary>Compacts topics.</summary>
+    Compaction,
+
     /// <summary>Moves log starts.</summary>
     Retention,
 

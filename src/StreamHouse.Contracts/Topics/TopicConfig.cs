@@ -43,6 +43,11 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
         AgentGroup = this[AgentGroupName];
         RetentionMs = Number("retention.ms");
         RetentionBytes = Number("retention.bytes");
+        DeleteRetentionMs = Number("delete.retention.ms");
+        MinCompactionLagMs = Number("min.compaction.lag.ms");
+        MaxCompactionLagMs = Number("max.compaction.lag.ms");
+        MinCleanableDirtyRatio = double.Parse(this["min.cleanable.dirty.ratio"], CultureInfo.InvariantCulture);
+        SegmentMs = Number("segment.ms");
         MaxMessageBytes = (int)Number("max.message.bytes");
         MaxDecompressedMessageBytes = (int)Number("max.decompressed.message.bytes");
         TimestampType = Enum.Parse<TimestampType>(this["message.timestamp.type"]);
@@ -76,6 +81,21 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
 
     /// <summary><c>retention.bytes</c>: partition size above which the oldest records may be deleted; negative for no limit.</summary>
     public long RetentionBytes { get; }
+
+    /// <summary><c>delete.retention.ms</c>: how long a tombstone stays after it was first compacted.</summary>
+    public long DeleteRetentionMs { get; }
+
+    /// <summary><c>min.compaction.lag.ms</c>: younger records are not compacted.</summary>
+    public long MinCompactionLagMs { get; }
+
+    /// <summary><c>max.compaction.lag.ms</c>: older records are compacted, whatever the dirty ratio is.</summary>
+    public long MaxCompactionLagMs { get; }
+
+    /// <summary><c>min.cleanable.dirty.ratio</c>: the share of uncompacted bytes above which a partition is compacted.</summary>
+    public double MinCleanableDirtyRatio { get; }
+
+    /// <summary><c>segment.ms</c>: the longest time for which compaction waits for more dirty records.</summary>
+    public long SegmentMs { get; }
 
     /// <summary><c>max.message.bytes</c>: largest accepted record batch, including its header.</summary>
     public int MaxMessageBytes { get; }
@@ -192,7 +212,7 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
 
     private void ThrowIfContradictory()
     {
-        if (Number("min.compaction.lag.ms") > Number("max.compaction.lag.ms"))
+        if (MinCompactionLagMs > MaxCompactionLagMs)
         {
             throw Invalid(
                 $"Setting 'min.compaction.lag.ms' is {this["min.compaction.lag.ms"]}. It must not be larger than 'max.compaction.lag.ms', which is "

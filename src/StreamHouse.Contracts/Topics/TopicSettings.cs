@@ -12,7 +12,6 @@ public static class TopicSettings
 {
     private const string Never = "9223372036854775807";
     private const string Layout = "The server chooses the layout of its files and objects.";
-    private const string Compaction = "Compaction is not available yet.";
     private const string Replication = "Each partition has one broker, and the object store replicates.";
     private const string Tiering = "The server moves all records to the object store.";
     private const string Format = "There is one message format, version 2.";
@@ -21,7 +20,7 @@ public static class TopicSettings
     /// <summary>All settings, ordered by name.</summary>
     public static ImmutableArray<TopicSetting> All { get; } =
     [
-        new("cleanup.policy", List, "delete", "delete removes old records. compact keeps every record until compaction is available.")
+        new("cleanup.policy", List, "delete", "delete removes old records. compact keeps the newest record of each key.")
         {
             Choices = ["compact", "delete"], BrokerName = "log.cleanup.policy",
         },
@@ -38,7 +37,10 @@ public static class TopicSettings
         {
             Min = -131_072, Max = 22, BrokerName = "compression.zstd.level",
         },
-        NoEffect("delete.retention.ms", Long, "86400000", 0, Compaction, "log.cleaner.delete.retention.ms"),
+        new("delete.retention.ms", Long, "86400000", "How long a tombstone stays after it was first compacted, in milliseconds.")
+        {
+            Min = 0, BrokerName = "log.cleaner.delete.retention.ms",
+        },
         NoEffect("errors.deadletterqueue.group.enable", Flag, "false", 0, "Share groups are not available."),
         NoEffect("file.delete.delay.ms", Long, "60000", 0, Layout, "log.segment.delete.delay.ms"),
         NoEffect("flush.messages", Long, Never, 1, Synced, "log.flush.interval.messages"),
@@ -48,7 +50,10 @@ public static class TopicSettings
         NoEffect("leader.replication.throttled.replicas", Replicas, "", 0, Replication),
         NoEffect("local.retention.bytes", Long, "-2", -2, Tiering, "log.local.retention.bytes"),
         NoEffect("local.retention.ms", Long, "-2", -2, Tiering, "log.local.retention.ms"),
-        NoEffect("max.compaction.lag.ms", Long, Never, 1, Compaction, "log.cleaner.max.compaction.lag.ms"),
+        new("max.compaction.lag.ms", Long, Never, "Age in milliseconds above which records are compacted, whatever the dirty ratio is.")
+        {
+            Min = 1, BrokerName = "log.cleaner.max.compaction.lag.ms",
+        },
         new(
             "max.decompressed.message.bytes", Int, "2147483639",
             "Largest size of a batch's records after decompression, in bytes. The server's own limit applies as well.")
@@ -77,8 +82,14 @@ public static class TopicSettings
         {
             Choices = ["CreateTime", "LogAppendTime"], BrokerName = "log.message.timestamp.type",
         },
-        NoEffect("min.cleanable.dirty.ratio", Ratio, "0.5", 0, Compaction, "log.cleaner.min.cleanable.ratio"),
-        NoEffect("min.compaction.lag.ms", Long, "0", 0, Compaction, "log.cleaner.min.compaction.lag.ms"),
+        new("min.cleanable.dirty.ratio", Ratio, "0.5", "Share of uncompacted bytes above which a partition is compacted.")
+        {
+            Min = 0, BrokerName = "log.cleaner.min.cleanable.ratio",
+        },
+        new("min.compaction.lag.ms", Long, "0", "Age in milliseconds below which records are not compacted.")
+        {
+            Min = 0, BrokerName = "log.cleaner.min.compaction.lag.ms",
+        },
         NoEffect("min.insync.replicas", Int, "1", 1, Replication, "min.insync.replicas"),
         NoEffect("preallocate", Flag, "false", 0, Layout, "log.preallocate"),
         NoEffect("remote.copy.lag.bytes", Long, "-1", -1, Tiering),
@@ -97,12 +108,20 @@ public static class TopicSettings
         NoEffect("segment.bytes", Int, "1073741824", 14, Layout, "log.segment.bytes"),
         NoEffect("segment.index.bytes", Int, "10485760", 0, Layout, "log.index.size.max.bytes"),
         NoEffect("segment.jitter.ms", Long, "0", 0, Layout, "log.roll.jitter.ms"),
-        NoEffect("segment.ms", Long, "604800000", 1, Layout, "log.roll.ms"),
+        new("segment.ms", Long, "604800000", "Longest time in milliseconds for which compaction waits for more records.")
+        {
+            Min = 1, BrokerName = "log.roll.ms",
+        },
         new("streamhouse.agent.group", Text, "", "The Cluster:AgentGroup of the server that created the topic. A fleet refuses to change it."),
         NoEffect("unclean.leader.election.enable", Flag, "false", 0, Replication, "unclean.leader.election.enable"),
     ];
 
     private static readonly ImmutableArray<string> NeverUsed = [.. All.Where(s => !s.HasEffect).Select(s => s.Name)];
+
+    private static readonly ImmutableArray<string> OfRetention = ["retention.bytes", "retention.ms"];
+
+    private static readonly ImmutableArray<string> OfCompaction =
+        ["delete.retention.ms", "max.compaction.lag.ms", "min.cleanable.dirty.ratio", "min.compaction.lag.ms", "segment.ms"];
 
     private static readonly FrozenDictionary<string, TopicSetting> ByName = All.ToFrozenDictionary(s => s.Name, StringComparer.Ordinal);
 
@@ -112,9 +131,10 @@ public static class TopicSettings
         ArgumentNullException.ThrowIfNull(config);
         return config.CleanupPolicy switch
         {
-            CleanupPolicy.Delete => NeverUsed,
-            CleanupPolicy.Delete | CleanupPolicy.Compact => [.. NeverUsed, "retention.bytes"],
-            _ => [.. NeverUsed, "retention.bytes", "retention.ms"],
+            CleanupPolicy.Delete | CleanupPolicy.Compact => NeverUsed,
+            CleanupPolicy.Delete => [.. NeverUsed, .. OfCompaction],
+            CleanupPolicy.Compact => [.. NeverUsed, .. OfRetention],
+            _ => [.. NeverUsed, .. OfCompaction, .. OfRetention],
         };
     }
 

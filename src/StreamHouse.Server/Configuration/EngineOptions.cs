@@ -1,4 +1,5 @@
 using StreamHouse.Broker;
+using StreamHouse.Broker.Compaction;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Merging;
@@ -29,6 +30,7 @@ internal static class EngineOptions
         Groups = settings.Get<GroupOptions>(),
         Transactions = settings.Get<TransactionOptions>(),
         Merging = settings.Get<MergeOptions>(),
+        Compaction = settings.Get<CompactionOptions>(),
         Metrics = settings.Get<MetricsOptions>(),
         Cost = settings.Get<CostOptions>(),
         Lifecycle = settings.Get<LifecycleOptions>(),

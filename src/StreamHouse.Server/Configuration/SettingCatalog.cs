@@ -1,5 +1,6 @@
 using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Compaction;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Merging;
@@ -60,6 +61,7 @@ internal static class SettingCatalog
         new("ObjectUploads", static () => UploadOptions.ForObject),
         OptionSection.Of<ManifestCacheOptions>("Manifest"),
         OptionSection.Of<MergeOptions>("Merging"),
+        OptionSection.Of<CompactionOptions>("Compaction"),
         OptionSection.Of<LifecycleOptions>("Lifecycle"),
         new("SegmentCache", static () => new SegmentCacheOptions()) { Problems = static o => ((SegmentCacheOptions)o).Validate() },
         new("Metadata", static () => new SqliteOptions { Path = "metadata.db" }) { Hidden = [nameof(SqliteOptions.Path)] },

@@ -6,13 +6,16 @@ namespace StreamHouse.Storage.Metadata;
 /// <summary>Transactions that replace rows of <c>segments</c> by merged ones. A merge locks no lease row, so no commit waits for it.</summary>
 internal static class MergeSql
 {
+    /// <summary>1 if a new leader would load producer state from the slice <c>s</c> of the lease row <c>l</c>, otherwise 0.</summary>
+    public const string HasProducerState =
+        "CASE WHEN s.end_offset < l.end_offset AND l.state_slices NOT LIKE '%,' || s.base_offset || ',%' THEN 0 ELSE 1 END";
+
     private const string OnePartition = "topic_id = @topic AND partition = @partition";
 
     public static List<SmallSlice> ListSmall(SqlSession session, TopicPartition partition, long fromOffset, long largeBytes, int limit) =>
         session.Query(
             $"""
-            SELECT {ManifestSql.Columns}, s.level,
-                   CASE WHEN s.end_offset < l.end_offset AND l.state_slices NOT LIKE '%,' || s.base_offset || ',%' THEN 0 ELSE 1 END
+            SELECT {ManifestSql.Columns}, s.level, {HasProducerState}
               FROM partition_leases l CROSS JOIN segments s JOIN objects o ON o.id = s.object_id
              WHERE l.topic_id = @topic AND l.partition = @partition AND s.topic_id = @topic AND s.partition = @partition AND s.base_offset >= @from
                AND s.end_offset > l.log_start_offset AND s.level < @last AND s.length > 0 AND s.length < @large
@@ -65,9 +68,11 @@ internal static class MergeSql
                 row => row.Guid(0), RangeOf(slice)));
 
             // The slices with producer state may be among the replaced ones. Without a list, the next leader reads back to a complete snapshot.
+            // The slice may have been compacted less than the replaced ones, so it counts as dirty.
             session.Execute(
                 $"""
-                UPDATE partition_leases SET state_slices = NULL, end_offset = CASE WHEN end_offset < @end THEN @end ELSE end_offset END
+                UPDATE partition_leases SET state_slices = NULL, end_offset = CASE WHEN end_offset < @end THEN @end ELSE end_offset END,
+                       compacted_offset = CASE WHEN compacted_offset > @base THEN @base ELSE compacted_offset END
                  WHERE {OnePartition} AND end_offset > @base
                 """,
                 RangeOf(slice));
@@ -79,16 +84,19 @@ internal static class MergeSql
     }
 
     // A slice fits if it covers whole rows of other objects. A row with a higher epoch was written after an earlier restore, and has other records.
+    // A row with fewer records was compacted later.
     private static bool Fits(SqlSession session, Guid objectId, SliceCommit slice) =>
         session.Query(
             $"""
-            SELECT base_offset, end_offset, epoch, object_id FROM segments
+            SELECT base_offset, end_offset, epoch, object_id, records FROM segments
              WHERE {OnePartition} AND base_offset < @end AND end_offset > @base
                AND base_offset >= coalesce((SELECT max(base_offset) FROM segments WHERE {OnePartition} AND base_offset <= @base), 0)
             """,
-            row => row.Long(0) >= slice.BaseOffset && row.Long(1) <= slice.EndOffset && row.Long(2) <= slice.Epoch && row.Guid(3) != objectId,
-            RangeOf(slice)) is { Count: > 0 } covered
-        && !covered.Contains(false);
+            row => (
+                IsCovered: row.Long(0) >= slice.BaseOffset && row.Long(1) <= slice.EndOffset && row.Long(2) <= slice.Epoch && row.Guid(3) != objectId,
+                Removed: row.Long(1) - row.Long(0) - row.Long(4)),
+            RangeOf(slice)) is { Count: > 0 } rows
+        && rows.TrueForAll(r => r.IsCovered) && rows.Sum(r => r.Removed) <= slice.EndOffset - slice.BaseOffset - slice.Records;
 
     private static (string, object?)[] RangeOf(SliceCommit slice) =>
         [("@topic", slice.Partition.Topic.Value), ("@partition", slice.Partition.Partition), ("@base", slice.BaseOffset), ("@end", slice.EndOffset)];

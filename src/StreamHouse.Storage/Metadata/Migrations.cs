@@ -13,7 +13,7 @@ internal static class Migrations
     [
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
         DeletedObjects, Merging, SessionFaults, Usage, References, Access, PartitionTransactions,
-        TransactionalIds,
+        TransactionalIds, Compaction,
     ];
 
     /// <summary>The schema version of this program.</summary>
@@ -330,5 +330,12 @@ internal static class Migrations
         """,
         "CREATE INDEX staged_offsets_producer ON staged_offsets (producer_id)",
         "ALTER TABLE sessions ADD COLUMN knows_transactions integer NOT NULL DEFAULT 0",
+    ];
+
+    // Compaction, see ADR 0021. Running servers of the previous version read compacted slices like any other, and never merge them.
+    private static string[] Compaction(SqlDialect d) =>
+    [
+        "ALTER TABLE partition_leases ADD COLUMN compacted_offset bigint NOT NULL DEFAULT 0",
+        "ALTER TABLE segments ADD COLUMN tombstones_since bigint",
     ];
 }

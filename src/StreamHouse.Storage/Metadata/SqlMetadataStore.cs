@@ -321,6 +321,28 @@ public sealed class SqlMetadataStore : IMetadataStore, IAccessStore, IAsyncDispo
         _sql.WriteAsync(s => MergeSql.Adopt(s, merged, slices), ct);
 
     /// <inheritdoc/>
+    public Task<CompactionState?> ReadCompactionStateAsync(TopicPartition partition, long stableOffset, long lagMs, CancellationToken ct) =>
+        _sql.ReadAsync(s => CompactionSql.ReadState(s, partition, stableOffset, lagMs), ct);
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<CompactionSlice>> ListCompactionSlicesAsync(
+        TopicPartition partition, long fromOffset, int limit, CancellationToken ct) =>
+        await _sql.QueryAsync(s => CompactionSql.List(s, partition, fromOffset, limit), ct);
+
+    /// <inheritdoc/>
+    public async Task<CompactionOutcome> CommitCompactionAsync(CompactionCommit commit, CancellationToken ct)
+    {
+        try
+        {
+            return await _sql.WriteAsync(s => CompactionSql.Commit(s, commit), ct);
+        }
+        catch (MergeOutdatedException)
+        {
+            return CompactionOutcome.Outdated;
+        }
+    }
+
+    /// <inheritdoc/>
     public Task<bool> HoldMaintenanceAsync(Guid incarnation, TimeSpan timeToLive, CancellationToken ct) =>
         _sql.WriteAsync(s => ClusterSql.HoldMaintenance(s, incarnation, timeToLive), ct);
 

@@ -118,9 +118,9 @@ public sealed class StreamctlTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_compacted_topic_says_that_it_grows()
+    public async Task A_compacted_topic_says_that_retention_has_no_effect()
     {
-        (await RunAsync("topic", "create", "state", "-c", "cleanup.policy=compact")).Error.ShouldContain("keeps all records, so it grows");
+        (await RunAsync("topic", "create", "state", "-c", "cleanup.policy=compact")).Error.ShouldBeEmpty();
 
         JsonElement described = (await RunAsync("topic", "describe", "state", "-o", "json")).Json;
 

@@ -57,6 +57,11 @@ internal sealed class MutatedMetadata(SqlMetadataStore store)
     public Task<IReadOnlyList<StoredMembers>> ListMembersAsync(Func<string, bool>? isWanted) => Mutation == Mutation.LoseGroupMembers
         ? Task.FromResult<IReadOnlyList<StoredMembers>>([]) : store.ListMembersAsync(CancellationToken.None, isWanted);
 
+    public async Task<CompactionOutcome> CompactAsync(CompactionCommit commit) => await store.CommitCompactionAsync(
+        Mutation == Mutation.CompactWithoutLease && await store.ReadLeasesAsync([commit.Partition], CancellationToken.None) is [{ Holder: { } holder } lease]
+            ? commit with { Holder = holder, Epoch = lease.Epoch } : commit,
+        CancellationToken.None);
+
     public Task<int> EndExpiredAsync(Guid me, TimeSpan steadyFor) =>
         store.EndExpiredSessionsAsync(me, Mutation == Mutation.JudgeDeathWithoutSteadyTime ? TimeSpan.Zero : steadyFor, CancellationToken.None);
 

@@ -20,6 +20,9 @@ internal enum Mutation
     /// </summary>
     CommitAfterFencedSlice,
 
+    /// <summary>A former leader can commit a compacted slice.</summary>
+    CompactWithoutLease,
+
     /// <summary>Deleting a topic does not change its leases.</summary>
     KeepLeasesOfDeletedTopic,
 

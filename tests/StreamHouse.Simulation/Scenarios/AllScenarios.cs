@@ -6,6 +6,7 @@ internal static class AllScenarios
     /// <summary>The scenarios that run with each seed.</summary>
     public static IReadOnlyList<Scenario> Every { get; } =
     [
+        new CompactedTopic(),
         new SingleNode(), new SharedCluster(), new ManyProducers(), new Moves(), new AbsentMetadata(), new ApiServers(), new ZoneReaders(),
         new Forwarding(), new References(), new Transactions(isLocal: false), new Transactions(isLocal: true),
         new GroupProtocols(),

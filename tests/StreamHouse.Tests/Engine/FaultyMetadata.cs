@@ -114,6 +114,7 @@ internal class FaultyMetadata : DispatchProxy
                     Task<IReadOnlyList<Lease>> leases => LoseAsync(leases),
                     Task<IReadOnlyList<TopicPartition>> released => LoseAsync(released),
                     Task<long?> logStart => LoseAsync(logStart),
+                    Task<CompactionOutcome> outcome => LoseAsync(outcome),
                     Task<bool> isDone => LoseAsync(isDone),
                     Task<TopicConfig> config => LoseAsync(config),
                     _ => LoseAsync((Task)answer!),

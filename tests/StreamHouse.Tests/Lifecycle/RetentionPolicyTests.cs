@@ -121,10 +121,10 @@ public class RetentionPolicyTests
 
     [Theory]
     [InlineData("delete", 30)]
-    [InlineData("compact,delete", 10)]
+    [InlineData("compact,delete", 30)]
     [InlineData("compact", 0)]
     [InlineData("", 0)]
-    public void Compacted_topics_expire_by_age_only_and_only_with_the_delete_policy(string policy, long expected)
+    public void Records_expire_only_with_the_delete_policy(string policy, long expected)
     {
         TopicConfig config = Config(Hour, 0).With("cleanup.policy", policy);
 

@@ -31,6 +31,11 @@ public sealed class PostgresLeaseTests : LeaseStoreContract
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
 
+public sealed class PostgresCompactionTests : CompactionStoreContract
+{
+    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
+}
+
 public sealed class PostgresMergeTests : MergeStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);

@@ -144,6 +144,11 @@ public sealed class SqliteMemoryTransactionTests : TransactionStoreContract
     protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
 }
 
+public sealed class SqliteMemoryCompactionTests : CompactionStoreContract
+{
+    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
+}
+
 public sealed class SqliteMemorySharedObjectTests : SharedObjectContract
 {
     protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);

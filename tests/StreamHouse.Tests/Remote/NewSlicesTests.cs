@@ -52,7 +52,7 @@ public sealed class NewSlicesTests
     [Fact]
     public void The_manifest_cache_continues_with_them()
     {
-        ManifestCache cache = new(null!, new ManifestCacheOptions { RowsPerPage = 3 });
+        ManifestCache cache = new(null!, new ManifestCacheOptions { RowsPerPage = 3 }, TimeProvider.System, _ => null);
         cache.Add(Followed, [Slice(0, 10), Slice(10, 20)]);
         cache.Add(Followed, [Slice(20, 30), Slice(30, 40)]);
 

@@ -1,15 +1,13 @@
 using System.Text;
-using Microsoft.Extensions.Logging;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
 using StreamHouse.Tests.Engine;
-using StreamHouse.Tests.Lifecycle;
 
 namespace StreamHouse.Tests.Topics;
 
-/// <summary>Topics with <c>cleanup.policy=compact</c>, until compaction is available.</summary>
+/// <summary>Topics with <c>cleanup.policy=compact</c>.</summary>
 public sealed class CompactedTopicTests
 {
     [Theory]
@@ -33,24 +31,15 @@ public sealed class CompactedTopicTests
     }
 
     [Theory]
-    [InlineData("compact", -1, "forever")]
-    [InlineData("compact,delete", -1, "forever")]
-    [InlineData("compact,delete", 1000, "until retention.ms has passed")]
-    [InlineData("delete", 1000, null)]
-    public async Task Log_warns_that_the_topic_grows(string policy, long retentionMs, string? warning)
+    [InlineData("delete", true, false)]
+    [InlineData("compact", false, true)]
+    [InlineData("compact,delete", true, true)]
+    [InlineData("", false, false)]
+    public void The_policy_decides_which_settings_have_an_effect(string policy, bool retains, bool compacts)
     {
-        using LifecycleRig.LogLines log = new();
-        await using EngineRig rig = await EngineRig.StartAsync(loggers: log);
-        (string, string)[] config = [("cleanup.policy", policy), ("retention.ms", $"{retentionMs}")];
+        IReadOnlyList<string> unused = TopicSettings.UnusedIn(TopicConfig.Default.With("cleanup.policy", policy));
 
-        await rig.CreateTopicAsync("created", config: config);
-        TopicDescription altered = await rig.CreateTopicAsync("altered");
-        await rig.Broker.TopicAdmin.SetConfigAsync(
-            altered.Id, TopicConfig.Parse(config.Select(c => new KeyValuePair<string, string>(c.Item1, c.Item2))), default);
-
-        string[] warnings = [.. log.Lines.Where(l => l.Level == LogLevel.Warning).Select(l => l.Text)];
-        warnings.Length.ShouldBe(warning is null ? 0 : 2);
-        warnings.ShouldAllBe(w => w.Contains($"cleanup.policy={policy}", StringComparison.Ordinal) && w.Contains(warning!, StringComparison.Ordinal));
+        (!unused.Contains("retention.bytes"), !unused.Contains("min.cleanable.dirty.ratio")).ShouldBe((retains, compacts));
     }
 
     private static byte[] Batch(params string?[] keys)

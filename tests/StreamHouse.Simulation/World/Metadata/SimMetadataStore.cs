@@ -158,6 +158,15 @@ internal sealed class SimMetadataStore(SimDatabase database, SimProcess process,
     public Task<int> AdoptMergedAsync(PendingObject merged, IReadOnlyList<SliceCommit> slices, CancellationToken ct) =>
         CallAsync(nameof(AdoptMergedAsync), s => s.AdoptMergedAsync(merged, slices, ct), ct);
 
+    public Task<CompactionState?> ReadCompactionStateAsync(TopicPartition partition, long stableOffset, long lagMs, CancellationToken ct) =>
+        CallAsync(nameof(ReadCompactionStateAsync), s => s.ReadCompactionStateAsync(partition, stableOffset, lagMs, ct), ct);
+
+    public Task<IReadOnlyList<CompactionSlice>> ListCompactionSlicesAsync(TopicPartition partition, long fromOffset, int limit, CancellationToken ct) =>
+        CallAsync(nameof(ListCompactionSlicesAsync), s => s.ListCompactionSlicesAsync(partition, fromOffset, limit, ct), ct);
+
+    public Task<CompactionOutcome> CommitCompactionAsync(CompactionCommit commit, CancellationToken ct) =>
+        CallAsync(nameof(CommitCompactionAsync), _ => database.Mutated.CompactAsync(commit), ct, commit);
+
     public Task<bool> HoldMaintenanceAsync(Guid incarnation, TimeSpan timeToLive, CancellationToken ct) =>
         CallAsync(nameof(HoldMaintenanceAsync), s => s.HoldMaintenanceAsync(incarnation, timeToLive, ct), ct);
 

@@ -1,0 +1,152 @@
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
+
+namespace StreamHouse.Broker.Compaction;
+
+/// <summary>
+/// The rules of one pass: which records stay. <see cref="Map"/> first collects the keys of the dirty records. <see cref="Filter"/> then copies what
+/// stays. Both throw <see cref="RecordFormatException"/> for a batch that cannot be read. Not thread-safe.
+/// </summary>
+internal sealed class BatchFilter(TopicConfig config, CompactionState state, CompactionServices services) : IDisposable
+{
+    /// <summary>A call returns after about this many decompressed bytes, so that requests do not wait long for the thread.</summary>
+    public const int StepBytes = 512 << 10;
+
+    private readonly KeyMap _keys = new(services.Merging.Buffers, services.Options.KeyMapBytesMax, state.CleanableEnd - state.CompactedOffset);
+    private readonly RecordBatchReader _reader = new(services.DecompressedBytesMax);
+    private readonly RecordBatchRewriter _rewriter = new();
+    private readonly EngineBreak _break = services.Break;
+    private bool[] _keep = [];
+
+    /// <summary>The end of the records that the pass compacts. It moves back if the key map gets full.</summary>
+    public long End { get; private set; } = state.CleanableEnd;
+
+    /// <summary>The number of dirty keys.</summary>
+    public int Keys => _keys.Count;
+
+    /// <summary>Adds the keys of the first batches to the map, and removes those batches from <paramref name="batches"/>.</summary>
+    /// <returns>The bytes processed.</returns>
+    public long Map(ref ReadOnlyMemory<byte> batches, AbortedBatches aborted)
+    {
+        long bytes = 0;
+        RecordBatchWalker walker = new(batches.Span);
+        while (bytes < StepBytes && walker.MoveNext())
+        {
+            RecordBatchView batch = walker.Current;
+            bool isDirty = batch.NextOffset > state.CompactedOffset && batch.BaseOffset < End && !batch.IsControl;
+            bytes += isDirty && (!aborted.Contains(batch) || _break == EngineBreak.MapAbortedRecords) ? MapRecords(batch) : batch.Bytes.Length;
+        }
+        batches = batches[walker.NextPosition..];
+        return bytes;
+    }
+
+    /// <summary>Adds what stays of the first batches to <paramref name="output"/>, and removes those batches from <paramref name="batches"/>.</summary>
+    /// <returns>The bytes processed.</returns>
+    public long Filter(ref ReadOnlyMemory<byte> batches, AbortedBatches aborted, long nowMs, CompactedSlice output)
+    {
+        long bytes = 0;
+        RecordBatchWalker walker = new(batches.Span);
+        while (bytes < StepBytes && walker.MoveNext())
+        {
+            RecordBatchView batch = walker.Current;
+            if (batch.RecordCount == 0 || (batch.NextOffset <= End && aborted.Contains(batch)))
+            {
+                output.Skip(batch);
+                bytes += batch.Bytes.Length;
+            }
+            else
+            {
+                bytes += FilterRecords(batch, nowMs, output);
+            }
+        }
+        batches = batches[walker.NextPosition..];
+        return bytes;
+    }
+
+    public void Dispose()
+    {
+        _keys.Dispose();
+        _reader.Dispose();
+        _rewriter.Dispose();
+    }
+
+    private static bool IsCommitMarker(in Record record) =>
+        ControlRecord.TryParse(record, out ControlRecord marker) == RecordBatchError.None && marker.Type == ControlRecordType.Commit;
+
+    private int MapRecords(in RecordBatchView batch)
+    {
+        RecordReader records = _reader.Open(batch.Bytes);
+        while (records.MoveNext())
+        {
+            ref readonly Record record = ref records.Current;
+            if (record.Offset >= state.CompactedOffset && !record.IsKeyNull && !_keys.TryPut(KeyOf(record), record.Offset)
+                && _break != EngineBreak.SkipKeysOfFullMap)
+            {
+                End = record.Offset;
+                break;
+            }
+        }
+        return RecordBatchLayout.Records + records.PayloadBytes;
+    }
+
+    private int FilterRecords(in RecordBatchView batch, long nowMs, CompactedSlice output)
+    {
+        RecordReader records = _reader.Open(batch.Bytes);
+        int bytes = RecordBatchLayout.Records + records.PayloadBytes;
+
+        // A producer can set the flag too. It counts only where an earlier pass has checked the batch, and has removed all older values.
+        long? stamped = batch.HasDeleteHorizon && batch.NextOffset <= state.CompactedOffset ? batch.BaseTimestamp : null;
+        bool isExpired = CompactionPolicy.TombstonesDueAt(stamped, config) <= nowMs || (stamped is not null && _break == EngineBreak.DropTombstonesEarly);
+        int kept = Choose(records, batch.IsControl, isExpired, out bool hasTombstones);
+        long? since = hasTombstones && batch.NextOffset <= End ? stamped ?? nowMs : null;
+        if (kept == 0)
+        {
+            output.Skip(batch);
+        }
+        else if (kept == batch.RecordCount && (since is null || since == stamped))
+        {
+            output.Add(batch, bytes, isExpired ? null : since, isChanged: false, removed: 0);
+        }
+        else
+        {
+            int? level = batch.Codec == config.Compression && config.CompressionLevel != -1 ? config.CompressionLevel : null;
+            RecordBatchView copy = new(_rewriter.Rewrite(batch, records, _keep, since, level));
+            output.Add(copy, _rewriter.UncompressedBytes, isExpired ? null : since, isChanged: true, batch.RecordCount - kept);
+        }
+        return bytes;
+    }
+
+    // Fills _keep, and returns the number of records that stay. A commit marker is treated as a tombstone. An abort marker always stays, because
+    // readers find the end of an aborted transaction by it.
+    private int Choose(RecordReader records, bool isControl, bool isExpired, out bool hasTombstones)
+    {
+        long end = _break == EngineBreak.CompactBeyondKeyMap ? long.MaxValue : End;
+        int kept = 0;
+        hasTombstones = false;
+        for (int i = 0; records.MoveNext(); i++)
+        {
+            ref readonly Record record = ref records.Current;
+            bool isTombstone = isControl ? IsCommitMarker(record) : record.IsValueNull;
+
+            // The last record of the log stays. Otherwise a reader in the gap would get no record, and some clients would never reach the end.
+            bool stays = record.Offset >= end || record.Offset == state.EndOffset - 1
+                || (!(isTombstone && isExpired) && (isControl || IsNewest(record)));
+            if (i == _keep.Length)
+            {
+                Array.Resize(ref _keep, Math.Max(256, 2 * i));
+            }
+            _keep[i] = stays;
+            kept += stays ? 1 : 0;
+            hasTombstones |= stays && isTombstone;
+        }
+        return kept;
+    }
+
+    private bool IsNewest(in Record record) => !record.IsKeyNull && (_break == EngineBreak.CompactBeyondKeyMap && record.Offset >= End
+        ? _keys.Find(KeyOf(record)) < 0
+        : _keys.Find(KeyOf(record)) <= record.Offset);
+
+    private ReadOnlySpan<byte> KeyOf(in Record record) =>
+        _break == EngineBreak.CompareKeyPrefixes && record.Key.Span is [.. var prefix, _] ? prefix : record.Key.Span;
+}

@@ -1,0 +1,173 @@
+using StreamHouse.Broker.Merging;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Producers;
+using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Compaction;
+
+/// <summary>
+/// One pass over a partition. It collects the dirty keys, and then rewrites the log from its start, one object after the other. The last commit moves
+/// the compacted offset. A pass that ends early leaves a correct log: only later passes remove the tombstones that it has seen.
+/// </summary>
+/// <param name="writer">The partition.</param>
+/// <param name="config">The topic's settings. The pass ends when they change.</param>
+/// <param name="state">The range to compact. Without cleanable records, the pass only removes expired tombstones.</param>
+/// <param name="services">The stores and limits.</param>
+internal sealed class CompactionPass(PartitionWriter writer, TopicConfig config, CompactionState state, CompactionServices services) : IDisposable
+{
+    /// <summary>Merges and retention may replace rows during a pass. The pass ends after this many conflicts in a row.</summary>
+    private const int ConflictsMax = 4;
+
+    private readonly BrokerPorts _ports = services.Ports;
+    private readonly long _began = services.Ports.Clock.GetTimestamp();
+    private readonly SliceReader _reader = new(writer, services);
+    private readonly BatchFilter _filter = new(config, state, services);
+    private readonly CompactedSlice _output = new(config, services);
+    private int _conflicts;
+    private bool _isObsolete;
+
+    /// <summary>The number of dirty keys.</summary>
+    public int Keys => _filter.Keys;
+
+    // The store's clock is the same for all leaders that the partition will have.
+    private long NowMs => state.NowMs + (long)_ports.Clock.GetElapsedTime(_began).TotalMilliseconds;
+
+    // It stays true, because the key map may be incomplete by then.
+    private bool IsObsolete => _isObsolete |= !writer.IsOpen || !writer.Config.Equals(config);
+
+    /// <summary>Runs the pass.</summary>
+    /// <returns>The new compacted offset. Null if the pass has ended early.</returns>
+    public async Task<long?> RunAsync(CancellationToken ct)
+    {
+        await MapAsync(ct);
+        long from = state.LogStartOffset;
+        while (_conflicts <= ConflictsMax)
+        {
+            switch (await RewriteAsync(from, ct))
+            {
+                case CompactionOutcome.Committed:
+                    return _filter.End;
+                case CompactionOutcome.Outdated:
+                    _conflicts++;
+                    from = _output.Replaced[0].Row.BaseOffset;
+                    _output.Dispose();
+                    break;
+                default:
+                    return null;
+            }
+        }
+        return null;
+    }
+
+    public void Dispose()
+    {
+        _reader.Dispose();
+        _filter.Dispose();
+        _output.Dispose();
+    }
+
+    private async Task MapAsync(CancellationToken ct)
+    {
+        long from = state.CompactedOffset;
+        while (from < _filter.End && !IsObsolete)
+        {
+            (List<CompactionSlice> slices, from) = await _reader.NextAsync(from, _filter.End, _ => true, ct);
+            foreach (CompactionSlice slice in slices.TakeWhile(s => s.Row.BaseOffset < _filter.End))
+            {
+                await _reader.ProcessAsync(slice.Row, _filter.Map, ct);
+            }
+        }
+    }
+
+    // After a conflict, the output still names the rows that were not replaced.
+    private async Task<CompactionOutcome> RewriteAsync(long from, CancellationToken ct)
+    {
+        while (from < _filter.End)
+        {
+            if (IsObsolete)
+            {
+                return CompactionOutcome.Fenced;
+            }
+            (List<CompactionSlice> slices, from) = await _reader.NextAsync(from, _filter.End, MayChange, ct);
+            foreach (CompactionSlice slice in slices)
+            {
+                if (!_output.CanTake(slice) && await CommitAsync(compactedOffset: 0, ct) is not CompactionOutcome.Committed and var refusal)
+                {
+                    return refusal;
+                }
+                await FilterAsync(slice, ct);
+            }
+        }
+        return await CommitAsync(_filter.End, ct);
+    }
+
+    private bool MayChange(CompactionSlice slice) =>
+        state.CleanableEnd > state.CompactedOffset || CompactionPolicy.TombstonesDueAt(slice.TombstonesSinceMs, config) <= NowMs;
+
+    private async Task FilterAsync(CompactionSlice slice, CancellationToken ct)
+    {
+        _output.Begin(slice);
+        await _reader.ProcessAsync(slice.Row, (ref batches, aborted) => _filter.Filter(ref batches, aborted, NowMs, _output), ct);
+        _output.End();
+        if (!_output.HasLastChanged && slice.Row.Length >= services.Sizes.LargeSliceBytes)
+        {
+            _output.RemoveLast();
+        }
+    }
+
+    private async Task<CompactionOutcome> CommitAsync(long compactedOffset, CancellationToken ct)
+    {
+        CompactedObject? stored = _output.IsWorthStoring ? await StoreAsync(ct) : null;
+        if (IsObsolete)
+        {
+            return CompactionOutcome.Fenced;
+        }
+        if (stored is not null || compactedOffset > state.CompactedOffset)
+        {
+            CompactionOutcome outcome = await ReplaceAsync(new(writer.Partition, writer.Holder, writer.Epoch, compactedOffset, stored), ct);
+            if (outcome != CompactionOutcome.Committed)
+            {
+                return outcome;
+            }
+            _ports.Metrics.RecordsCompacted(_output.Removed);
+            _conflicts = 0;
+        }
+        _output.Dispose();
+        return CompactionOutcome.Committed;
+    }
+
+    private async Task<CompactionOutcome> ReplaceAsync(CompactionCommit commit, CancellationToken ct)
+    {
+        try
+        {
+            return await _ports.Metadata.CommitCompactionAsync(commit, ct);
+        }
+        finally
+        {
+            // Also after a lost reply. New readers must not get the removed records from memory.
+            if (commit.Object is { } stored)
+            {
+                writer.EvictTiered(stored.Slice.Slice.EndOffset);
+                services.Manifest.Forget(writer.Partition);
+            }
+        }
+    }
+
+    private async Task<CompactedObject> StoreAsync(CancellationToken ct)
+    {
+        SegmentRow[] rows = [.. _output.Replaced.Select(s => s.Row)];
+        ProducerSnapshot producers = await _reader.ReadProducersAsync(rows, ct);
+        MergeWriter merges = new(services.Merging);
+        SegmentObject built = merges.Build(
+        [
+            MergeWriter.InputOf(
+                writer, rows, _output.Finish(), services.Break == EngineBreak.CompactWithoutProducers ? ProducerSnapshot.Empty : producers),
+        ]);
+        await merges.PutAsync(built, ct);
+        MergedSlice slice = new(built.Slices[0].ToCommit() with { Compression = _output.Compression }, rows);
+        return new CompactedObject(built.Id, built.Key, built.Bytes, slice, _output.TombstonesSinceMs);
+    }
+}

@@ -1,0 +1,148 @@
+using Microsoft.Extensions.Logging;
+using StreamHouse.Broker.Clocks;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Partitions;
+using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
+
+namespace StreamHouse.Broker.Compaction;
+
+/// <summary>
+/// Decides when to compact the partitions that this process leads, and runs one pass at a time. A partition without new records costs no query until
+/// something in it is due. See docs/adr/0021.
+/// </summary>
+internal sealed class Compactor(LedPartitions led, CompactionServices services) : IAsyncDisposable
+{
+    /// <summary>After failures in a row, a partition is left out of up to this many rounds. A damaged slice would otherwise be read all day.</summary>
+    private const int SkippedRoundsMax = 64;
+
+    private readonly CancellationTokenSource _stop = new();
+    private readonly TimeProvider _clock = services.Ports.Clock;
+    private readonly WallClockWatch _wallClock = new(services.Ports.Clock);
+    private readonly ILogger _logger = services.Ports.Loggers.CreateLogger<Compactor>();
+    private Dictionary<PartitionWriter, Watched> _partitions = [];
+    private Task _loop = Task.CompletedTask;
+
+    /// <summary>Starts to compact in the background.</summary>
+    /// <param name="loops">Runs the loop.</param>
+    /// <param name="lastSeen">When an earlier run was last seen, if there was one.</param>
+    public void Start(BackgroundLoops loops, DateTimeOffset? lastSeen)
+    {
+        if (lastSeen is { } seen)
+        {
+            _wallClock.Expect(seen);
+        }
+        _loop = loops.RepeatAsync(BackgroundLoop.Compaction, () => services.Options.Interval, RunAsync, _stop.Token);
+    }
+
+    /// <summary>Gives each partition one pass, if it needs one. Repeats that while a partition has more keys than a pass takes.</summary>
+    public async Task RunAsync(CancellationToken ct)
+    {
+        bool hasMore = true;
+        for (bool isFirst = true; hasMore; isFirst = false)
+        {
+            hasMore = false;
+            _partitions = led.Visible.Where(w => w.IsOpen && w.Config.CleanupPolicy.HasFlag(CleanupPolicy.Compact))
+                .ToDictionary(w => w, w => _partitions.GetValueOrDefault(w) ?? new Watched(w));
+            foreach (Watched partition in _partitions.Values.OrderBy(p => p.Writer.Partition, TopicPartition.KeyOrder))
+            {
+                if (partition.RoundsToSkip == 0)
+                {
+                    hasMore |= await TryCompactAsync(partition, ct);
+                }
+                else if (isFirst)
+                {
+                    partition.RoundsToSkip--;
+                }
+            }
+        }
+    }
+
+    /// <summary>Cancels the current pass and waits for its end.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        _stop.Cancel();
+        await _loop;
+        _stop.Dispose();
+    }
+
+    // The failure of one partition does not stop the others. Without metadata, none can be compacted.
+    private async Task<bool> TryCompactAsync(Watched partition, CancellationToken ct)
+    {
+        try
+        {
+            bool hasMore = await CompactAsync(partition, ct);
+            partition.Backoff = 0;
+            return hasMore;
+        }
+        catch (Exception e) when (e is (IOException and not MetadataUnavailableException) or RecordFormatException)
+        {
+            services.Ports.Metrics.CompactionFailed();
+            Log.Failed(_logger, partition.Writer.Topic, partition.Writer.Partition.Partition, e.Message);
+            partition.RoundsToSkip = partition.Backoff;
+            partition.Backoff = Math.Clamp(2 * partition.Backoff, 1, SkippedRoundsMax);
+            return false;
+        }
+    }
+
+    // Returns true if the partition needs another pass at once.
+    private async Task<bool> CompactAsync(Watched partition, CancellationToken ct)
+    {
+        PartitionWriter writer = partition.Writer;
+        TopicConfig config = writer.Config;
+        long end = writer.Describe().TieredEndOffset;
+
+        // With a wrong clock, tombstones would go too early.
+        if (!_wallClock.IsSteady() || end == 0 || !writer.IsOpen || !config.CleanupPolicy.HasFlag(CleanupPolicy.Compact)
+            || (partition.Idle is { } idle && idle.End == end && idle.Config.Equals(config) && MsSince(idle.CheckedAt) < idle.WaitMs))
+        {
+            return false;
+        }
+        partition.Idle = null;
+        IMetadataStore metadata = services.Ports.Metadata;
+        long stable = services.Break == EngineBreak.CompactOpenTransactions ? end : await metadata.ReadStableOffsetAsync(writer.Partition, ct);
+        if (await metadata.ReadCompactionStateAsync(writer.Partition, stable, config.MinCompactionLagMs, ct) is not { } state)
+        {
+            return false;
+        }
+        bool isDirtyDue = state.DirtyBytes > 0
+            && (state.CompactedOffset < partition.Goal || CompactionPolicy.DirtyDueAt(state, config, services.Options) <= state.NowMs);
+        if (!isDirtyDue && CompactionPolicy.TombstonesDueAt(state.TombstonesSinceMs, config) > state.NowMs)
+        {
+            partition.Idle = (end, config, _clock.GetTimestamp(), CompactionPolicy.NextCheckAt(state, config, services.Options) - state.NowMs);
+            return false;
+        }
+        if (isDirtyDue && state.CompactedOffset >= partition.Goal)
+        {
+            partition.Goal = state.CleanableEnd;
+        }
+        using CompactionPass pass = new(writer, config, isDirtyDue ? state : state with { CleanableEnd = state.CompactedOffset }, services);
+        if (await pass.RunAsync(ct) is not { } compacted)
+        {
+            return false;
+        }
+        services.Ports.Metrics.CompactionPassed();
+        Log.Compacted(_logger, writer.Topic, writer.Partition.Partition, compacted, pass.Keys);
+        return isDirtyDue && compacted < Math.Min(partition.Goal, state.CleanableEnd);
+    }
+
+    private double MsSince(long timestamp) => _clock.GetElapsedTime(timestamp).TotalMilliseconds;
+
+    /// <summary>What the compactor remembers of a partition while this process leads it.</summary>
+    private sealed class Watched(PartitionWriter writer)
+    {
+        public PartitionWriter Writer => writer;
+
+        /// <summary>Passes go on up to this offset, whatever the dirty ratio is by then.</summary>
+        public long Goal { get; set; }
+
+        /// <summary>The last check that found nothing to do, and how long its result holds.</summary>
+        public (long End, TopicConfig Config, long CheckedAt, long WaitMs)? Idle { get; set; }
+
+        public int RoundsToSkip { get; set; }
+
+        /// <summary>The rounds to skip after the next failure.</summary>
+        public int Backoff { get; set; }
+    }
+}

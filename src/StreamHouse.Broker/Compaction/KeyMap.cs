@@ -1,0 +1,104 @@
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using StreamHouse.Contracts.Buffers;
+
+namespace StreamHouse.Broker.Compaction;
+
+/// <summary>
+/// The newest offset of each key, in one buffer of a fixed size. It compares whole keys, so equal hashes only cost time. A long key is represented by
+/// its SHA-256 digest. Not thread-safe.
+/// </summary>
+/// <remarks>
+/// The buffer begins with a table of slots, with linear probing. A slot has the key's hash and the position of its entry. The entries follow the
+/// table: offset, length, key.
+/// </remarks>
+internal sealed class KeyMap : IDisposable
+{
+    /// <summary>Longer keys are represented by their digests.</summary>
+    public const int KeyBytesMax = 128;
+
+    private const int EntryHeadBytes = sizeof(long) + sizeof(byte);
+    private const byte DigestLength = KeyBytesMax + 1;
+
+    private readonly SharedBuffer _buffer;
+    private readonly int _bytes;
+    private readonly int _slots;
+    private int _used;
+
+    /// <param name="pool">Supplies the memory.</param>
+    /// <param name="bytesMax">The most memory to use, at least 1 KiB.</param>
+    /// <param name="keysMax">The caller adds no more keys than this. A small number saves memory.</param>
+    public KeyMap(BufferPool pool, int bytesMax, long keysMax)
+    {
+        long keys = Math.Clamp(keysMax, 2, bytesMax);
+        _slots = (int)Math.Min(2 * keys, bytesMax / 4 / sizeof(ulong));
+        _used = _slots * sizeof(ulong);
+        _bytes = (int)Math.Min(bytesMax, _used + (keys * (EntryHeadBytes + KeyBytesMax)));
+        _buffer = pool.Rent(_bytes);
+        _buffer.Span[.._used].Clear();
+    }
+
+    /// <summary>The number of keys.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>Sets the offset of a key.</summary>
+    /// <returns>False if the key is new and the map is full.</returns>
+    public bool TryPut(ReadOnlySpan<byte> key, long offset)
+    {
+        scoped ReadOnlySpan<byte> stored = key.Length <= KeyBytesMax ? key : Digest(key, stackalloc byte[SHA256.HashSizeInBytes]);
+        byte length = (byte)Math.Min(key.Length, DigestLength);
+        uint hash = Hash(stored);
+        Span<byte> memory = _buffer.Span;
+        ref ulong slot = ref FindSlot(memory, stored, length, hash);
+        if (slot == 0)
+        {
+            if (Count >= _slots * 3L / 4 || EntryHeadBytes + stored.Length > _bytes - _used)
+            {
+                return false;
+            }
+            slot = ((ulong)hash << 32) | (uint)_used;
+            memory[_used + sizeof(long)] = length;
+            stored.CopyTo(memory[(_used + EntryHeadBytes)..]);
+            _used += EntryHeadBytes + stored.Length;
+            Count++;
+        }
+        MemoryMarshal.Write(memory[(int)(uint)slot..], in offset);
+        return true;
+    }
+
+    /// <summary>Returns the offset of a key, or -1.</summary>
+    public long Find(ReadOnlySpan<byte> key)
+    {
+        if (Count == 0)
+        {
+            return -1;
+        }
+        scoped ReadOnlySpan<byte> stored = key.Length <= KeyBytesMax ? key : Digest(key, stackalloc byte[SHA256.HashSizeInBytes]);
+        Span<byte> memory = _buffer.Span;
+        ulong slot = FindSlot(memory, stored, (byte)Math.Min(key.Length, DigestLength), Hash(stored));
+        return slot == 0 ? -1 : MemoryMarshal.Read<long>(memory[(int)(uint)slot..]);
+    }
+
+    public void Dispose() => _buffer.Release();
+
+    private static ReadOnlySpan<byte> Digest(ReadOnlySpan<byte> key, Span<byte> digest) => digest[..SHA256.HashData(key, digest)];
+
+    // The runtime's hash of strings has a secret seed, so a client cannot choose keys that share a slot. No result depends on the seed.
+    private static uint Hash(ReadOnlySpan<byte> key) =>
+        (uint)HashCode.Combine(string.GetHashCode(MemoryMarshal.Cast<byte, char>(key)), key.Length % 2 == 0 ? -1 : key[^1]);
+
+    // Returns the key's slot, or the free slot where it belongs. A quarter of the slots is always free.
+    private ref ulong FindSlot(Span<byte> memory, scoped ReadOnlySpan<byte> key, byte length, uint hash)
+    {
+        Span<ulong> slots = MemoryMarshal.Cast<byte, ulong>(memory)[.._slots];
+        for (int i = (int)(((ulong)hash * (uint)_slots) >> 32); ; i = i + 1 == slots.Length ? 0 : i + 1)
+        {
+            ulong slot = slots[i];
+            int at = (int)(uint)slot;
+            if (slot == 0 || (slot >> 32 == hash && memory[at + sizeof(long)] == length && memory[(at + EntryHeadBytes)..].StartsWith(key)))
+            {
+                return ref slots[i];
+            }
+        }
+    }
+}
