@@ -43,7 +43,7 @@ public sealed record ConsumerGroupDetails(
     string Group, ConsumerGroupState State, string ProtocolType, string Protocol, int Generation, string LeaderId,
     IReadOnlyList<ConsumerGroupMember> Members)
 {
-    /// <summary>Whether the server assigns the partitions, because members use Kafka's consumer protocol (KIP-848). Then there is no leader.</summary>
+    /// <summary>Whether the server assigns the partitions (Kafka's consumer protocol, KIP-848). Then there is no leader.</summary>
     public bool ServerAssigns { get; init; }
 }
 

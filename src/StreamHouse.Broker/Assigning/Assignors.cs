@@ -29,7 +29,8 @@ internal static class Assignors
             ? [.. members.OrderBy(m => m.InstanceId is null).ThenBy(m => m.InstanceId ?? m.Id, StringComparer.Ordinal)]
             : [.. members.OrderBy(m => m.Id, StringComparer.Ordinal)];
         List<Audience> audiences = AudiencesOf(ordered, findTopic);
-        IEnumerable<TopicPartition>[] targets = assignor == Range ? Ranges(ordered.Count, audiences) : new UniformAssignor(ordered, audiences).Assign();
+        IEnumerable<TopicPartition>[] targets =
+            assignor == Range ? Ranges(ordered.Count, audiences) : new UniformAssignor(ordered, audiences).Assign();
         for (int i = 0; i < targets.Length; i++)
         {
             ordered[i].Target = [.. targets[i].Order(TopicPartition.KeyOrder)];

@@ -55,7 +55,7 @@ internal sealed class AssignedGroup(string name, int epoch, int targetEpoch, Gro
     /// <summary>The names of all subscribed topics.</summary>
     public HashSet<string> SubscribedTopics() => new(_members.SelectMany(m => m.Subscription.Topics), StringComparer.Ordinal);
 
-    /// <summary>Adds members that already own partitions, even above the limits. If two claim a partition, an assignment counts before a revocation.</summary>
+    /// <summary>Adds members that already own partitions, even above the limits. An assignment wins against a revocation.</summary>
     public void Adopt(IReadOnlyList<AssignedMember> members)
     {
         foreach (AssignedMember member in members)
@@ -86,7 +86,8 @@ internal sealed class AssignedGroup(string name, int epoch, int targetEpoch, Gro
             return true;
         }
         long partitionBytes = hasSameTopics ? _partitionBytes : Math.Max(_partitionBytes, BytesOfPartitions(TopicsWith(subscription)));
-        if (!services.Memory.TryRent(AssignedMember.BytesOf(profile, subscription) - (former?.Bytes ?? -NameBytes) + partitionBytes - _partitionBytes))
+        long memberBytes = AssignedMember.BytesOf(profile, subscription) + (former is null ? NameBytes : -former.Bytes);
+        if (!services.Memory.TryRent(memberBytes + partitionBytes - _partitionBytes))
         {
             return false;
         }

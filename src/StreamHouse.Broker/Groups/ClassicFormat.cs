@@ -7,7 +7,7 @@ namespace StreamHouse.Broker.Groups;
 internal static class ClassicFormat
 {
     /// <summary>Reads the subscription of a member, if the server's assignor can replace that of the member.</summary>
-    /// <returns>Null if the bytes are not those of a consumer, or if a custom assignor exchanges data of its own, as that of Kafka Streams does.</returns>
+    /// <returns>Null if the bytes are not those of a consumer, or if a custom assignor exchanges data of its own (Kafka Streams).</returns>
     public static ConsumerSubscription? Read(GroupProtocol protocol, ReadOnlySpan<byte> assignment)
     {
         // The data of these assignors only repeats what the member owns.

@@ -1,13 +1,12 @@
 using StreamHouse.Broker.Assigning;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
-using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Groups;
 
 /// <summary>
-/// Serves the classic protocol in a group whose partitions the server assigns. A join moves the member towards its target at once, and its epoch is its
-/// generation. No member is the leader. Guarded by the group's lock.
+/// Serves the classic protocol in a group whose partitions the server assigns. A join moves the member towards its target at once, and its epoch
+/// is its generation. No member is the leader. Guarded by the group's lock.
 /// </summary>
 internal readonly struct ClassicMembers(AssignedGroup group, PendingMembers pending, GroupServices services)
 {
@@ -27,11 +26,12 @@ internal readonly struct ClassicMembers(AssignedGroup group, PendingMembers pend
         {
             return Refuse(
                 request, BrokerErrorCode.InconsistentGroupProtocol,
-                "The server assigns the partitions of this group. Only consumers can join it, with a standard assignor that all classic members support.");
+                "The server assigns the partitions of this group. Only consumers with a common standard assignor can join it.");
         }
         if (former is null && group.IsFull)
         {
-            return Refuse(request, BrokerErrorCode.GroupFull, $"The group is full: it has {group.Members.Count} members. Groups:MembersMax sets the limit.");
+            return Refuse(
+                request, BrokerErrorCode.GroupFull, $"The group is full: it has {group.Members.Count} members. Groups:MembersMax sets the limit.");
         }
         string id = request.MemberId.Length > 0 ? request.MemberId : Admission.NewMemberId(request, services.Random);
         if (request is { MemberId.Length: 0, RequireMemberId: true, InstanceId: null })
@@ -42,7 +42,8 @@ internal readonly struct ClassicMembers(AssignedGroup group, PendingMembers pend
         }
         AssignedMember member = isNew ? new AssignedMember(id, request.InstanceId) : former!;
         MemberProfile profile = new(
-            GroupName.Shorten(request.ClientId), GroupName.Shorten(request.ClientHost), "", request.RebalanceTimeout, request.SessionTimeout, protocols);
+            GroupName.Shorten(request.ClientId), GroupName.Shorten(request.ClientHost), "", request.RebalanceTimeout, request.SessionTimeout,
+            protocols);
         if (!group.TryPut(member, former, profile, Subscription.None with { Names = Subscription.Sort(subscribed.Topics) }))
         {
             return Refuse(request, BrokerErrorCode.Overloaded, AssignedGroup.NoMemory);
@@ -51,7 +52,7 @@ internal readonly struct ClassicMembers(AssignedGroup group, PendingMembers pend
         group.Reconcile(member, isNew ? [] : [.. ClassicFormat.Resolve(subscribed.Owned, services.Topics)]);
         member.KeptSince = isNew ? member.Epoch : member.KeptSince;
         member.StepDue = services.Timers.After(request.RebalanceTimeout);
-        return new JoinResult { MemberId = id, Generation = member.Epoch, ProtocolType = ConsumerProtocol.ProtocolType, Protocol = protocols[0].Name };
+        return new JoinResult { MemberId = id, Generation = member.Epoch, ProtocolType = request.ProtocolType, Protocol = protocols[0].Name };
     }
 
     /// <summary>See <see cref="IGroupCoordinator.SyncAsync"/>. Assignments in the request are ignored.</summary>

@@ -29,7 +29,8 @@ internal readonly struct HeartbeatMembers(AssignedGroup group, GroupServices ser
             { Epoch: MemberHeartbeat.AwayEpoch, InstanceId: null } => "Only a member with a group.instance.id can leave with epoch -2.",
             { MemberId.Length: 0 } when !joins => "The member id is missing.",
             { MemberId.Length: > GroupName.InstanceIdLengthMax } => $"The member id has more than {GroupName.InstanceIdLengthMax} characters.",
-            { InstanceId.Length: 0 or > GroupName.InstanceIdLengthMax } => $"group.instance.id must have 1 to {GroupName.InstanceIdLengthMax} characters.",
+            { InstanceId.Length: 0 or > GroupName.InstanceIdLengthMax } =>
+                $"group.instance.id must have 1 to {GroupName.InstanceIdLengthMax} characters.",
             { Pattern.Length: > MemberHeartbeat.PatternLengthMax } => $"The pattern has more than {MemberHeartbeat.PatternLengthMax} characters.",
             { RebalanceTimeout.TotalMilliseconds: < 1 or > int.MaxValue } => "The rebalance timeout must be between 1 ms and 24 days.",
             { RebalanceTimeout: null } when joins => "A member that joins must send its rebalance timeout.",
@@ -46,7 +47,7 @@ internal readonly struct HeartbeatMembers(AssignedGroup group, GroupServices ser
         {
             throw new BrokerException(
                 BrokerErrorCode.InconsistentGroupProtocol,
-                $"The server has no assignor '{GroupName.Shorten(assignor)}'. Set group.remote.assignor to {Assignors.Uniform} or {Assignors.Range}.");
+                $"The server has no assignor '{GroupName.Shorten(assignor)}'. Set group.remote.assignor to uniform or range.");
         }
     }
 

@@ -3,8 +3,8 @@ using StreamHouse.Contracts;
 namespace StreamHouse.Broker.Groups;
 
 /// <summary>
-/// Lets the changes that happen during a write share the next one. Each write has the whole group, so a write for each heartbeat of a large group would
-/// flood the store. Guarded by the group's lock.
+/// Lets the changes that happen during a write share the next one. Each write has the whole group, so a write for each heartbeat of a large
+/// group would flood the store. Guarded by the group's lock.
 /// </summary>
 /// <param name="groupLock">Guards the group.</param>
 /// <param name="save">Starts to store the group as it is now. Called under the lock.</param>

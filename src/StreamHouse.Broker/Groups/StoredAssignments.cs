@@ -74,7 +74,8 @@ internal sealed record StoredAssignments(int TargetEpoch, IReadOnlyList<Assigned
         WritePartitions(output, member.Target);
     }
 
-    private static AssignedMember ReadMember(ref MembershipReader input) => new(input.Text(), input.Text() is { Length: > 0 } instance ? instance : null)
+    private static AssignedMember ReadMember(ref MembershipReader input) => new(
+        input.Text(), input.Text() is { Length: > 0 } instance ? instance : null)
     {
         Profile = new(
             input.Text(), input.Text(), input.Text(), TimeSpan.FromMilliseconds(input.Int32()), TimeSpan.FromMilliseconds(input.Int32()),

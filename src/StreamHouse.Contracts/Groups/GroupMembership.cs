@@ -2,11 +2,11 @@ namespace StreamHouse.Contracts.Groups;
 
 /// <summary>How a member identifies itself.</summary>
 /// <param name="MemberId">The id from <see cref="JoinResult.MemberId"/>.</param>
-/// <param name="Generation">The generation from <see cref="JoinResult.Generation"/>, or the epoch from <see cref="MemberHeartbeatResult.Epoch"/>.</param>
+/// <param name="Generation">The generation from <see cref="JoinResult.Generation"/>, or the member's epoch.</param>
 /// <param name="InstanceId">The static member's <c>group.instance.id</c>, or null.</param>
 public readonly record struct MemberIdentity(string MemberId, int Generation, string? InstanceId = null)
 {
-    /// <summary>Whether the request is too old to tell of a stale member epoch. Members of the consumer protocol must not use such requests.</summary>
+    /// <summary>Whether the request is too old to tell of a stale member epoch. Only classic members may send it.</summary>
     public bool IsClassic { get; init; }
 }
 

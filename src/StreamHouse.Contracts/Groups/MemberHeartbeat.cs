@@ -69,8 +69,8 @@ public sealed record PatternMatches(string Pattern, IReadOnlyList<string> Topics
 public sealed record MemberHeartbeatResult
 {
     /// <summary>
-    /// After <see cref="BrokerErrorCode.UnknownMember"/> and <see cref="BrokerErrorCode.IllegalGeneration"/> (a wrong epoch), the member must drop its
-    /// partitions and join again. <see cref="BrokerErrorCode.FencedInstance"/> means that another member uses the instance id, and
+    /// After <see cref="BrokerErrorCode.UnknownMember"/> and <see cref="BrokerErrorCode.IllegalGeneration"/> (a wrong epoch), the member must
+    /// drop its partitions and join again. <see cref="BrokerErrorCode.FencedInstance"/> means that another member uses the instance id, and
     /// <see cref="BrokerErrorCode.InconsistentGroupProtocol"/> that the assignor is unknown. <see cref="BrokerErrorCode.GroupNotFound"/> also refuses
     /// a classic group that cannot be converted.
     /// </summary>

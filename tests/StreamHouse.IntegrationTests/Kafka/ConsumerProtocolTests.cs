@@ -121,7 +121,8 @@ public sealed class ConsumerProtocolTests(S3Server s3) : IClassFixture<S3Server>
         await using ServerProcess server = await ServerProcess.StartAsync();
         string library = Path.Combine(ClientProcess.Folder, "librdkafka-2.16", "librdkafka.so.1");
 
-        ToolRun run = await Tool.RunAsync("/usr/bin/python3", [Path.Combine(ClientProcess.Folder, "share_consumer.py"), library, server.Kafka, Topic], "");
+        ToolRun run = await Tool.RunAsync(
+            "/usr/bin/python3", [Path.Combine(ClientProcess.Folder, "share_consumer.py"), library, server.Kafka, Topic], "");
 
         run.Output.ShouldContain("not supported", customMessage: run.Error);
     }
@@ -139,7 +140,8 @@ public sealed class ConsumerProtocolTests(S3Server s3) : IClassFixture<S3Server>
         (await StreamctlAsync(grpc, "group", "describe", Group)).Output.ShouldContain("uniform, on the server");
         (await StreamctlAsync(grpc, "group", "lag", Group, "-o", "json")).Json.EnumerateArray()
             .CountBy(row => row.GetProperty("member").GetString()!).Select(m => m.Value).ShouldBe([Partitions / 2, Partitions / 2]);
-        (await CliRun.RunAsync(grpc, "group", "reset-offsets", Group, "--topic", Topic, "--to-earliest", "--execute")).Error.ShouldContain("is active");
+        (await CliRun.RunAsync(grpc, "group", "reset-offsets", Group, "--topic", Topic, "--to-earliest", "--execute"))
+            .Error.ShouldContain("is active");
 
         using HttpCalls http = new(server.Process.Http);
         JsonNode described = (await http.SendAsync(HttpMethod.Get, $"/v1/groups/{Group}")).Answer!;
@@ -148,7 +150,8 @@ public sealed class ConsumerProtocolTests(S3Server s3) : IClassFixture<S3Server>
         (await http.SendAsync(HttpMethod.Delete, $"/v1/groups/{Group}")).Status.ShouldBe(HttpStatusCode.Conflict);
     }
 
-    private async Task<GroupMember> JoinAsync(string bootstrap, string name, string topic = Topic, string assignor = "uniform", string? instance = null)
+    private async Task<GroupMember> JoinAsync(
+        string bootstrap, string name, string topic = Topic, string assignor = "uniform", string? instance = null)
     {
         GroupMember member = await GroupMember.JoinAsync(
             name, ClientProcess.StartConfluent(bootstrap, "librdkafka-2.16"), _group, Group, topic, $"server:{assignor}", instance);

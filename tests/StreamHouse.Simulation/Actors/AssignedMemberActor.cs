@@ -7,8 +7,8 @@ using StreamHouse.Simulation.World;
 namespace StreamHouse.Simulation.Actors;
 
 /// <summary>
-/// A consumer that chooses its protocol at each start: the consumer protocol (KIP-848), or the classic one, eager or cooperative. So its group changes
-/// its type again and again. It gives up partitions slowly. Sometimes it leaves, or forgets its identity.
+/// A consumer that chooses its protocol at each start: the consumer protocol (KIP-848), or the classic one, eager or cooperative. So its group
+/// changes its type again and again. It gives up partitions slowly. Sometimes it leaves, or forgets its identity.
 /// </summary>
 /// <param name="world">The world.</param>
 /// <param name="group">Checks the owners.</param>
@@ -179,7 +179,8 @@ internal sealed class AssignedMemberActor(
     }
 
     // A join without an answer may arrive much later, and tell the coordinator that the member owns nothing. So the member takes another id then.
-    private async Task<T> CallAsync<T>(Func<IGroupCoordinator, Task<T>> call, Func<T, BrokerErrorCode> errorOf, TimeSpan timeout, bool restarts = false)
+    private async Task<T> CallAsync<T>(
+        Func<IGroupCoordinator, Task<T>> call, Func<T, BrokerErrorCode> errorOf, TimeSpan timeout, bool restarts = false)
     {
         try
         {

@@ -7,7 +7,8 @@ namespace StreamHouse.Simulation.Actors;
 internal static class CooperativeLeader
 {
     /// <summary>Writes a subscription of version 1, which tells what the member owns.</summary>
-    public static byte[] WriteSubscription(IReadOnlyList<string> subscribed, IEnumerable<TopicPartition> owned, IReadOnlyList<TopicDescription> topics) =>
+    public static byte[] WriteSubscription(
+        IReadOnlyList<string> subscribed, IEnumerable<TopicPartition> owned, IReadOnlyList<TopicDescription> topics) =>
         [0, 1, .. ConsumerProtocol.WriteSubscription(subscribed)[sizeof(short)..], .. Write(owned, topics)[sizeof(short)..^sizeof(int)]];
 
     /// <summary>Assigns the partitions in turn. A partition that another member still owns stays unassigned until that member joins again.</summary>

@@ -15,6 +15,7 @@ public sealed class MutationTests
         [nameof(EngineBreak.DropFailedUpload)] = 9,
         [nameof(EngineBreak.SnapshotWithPendingState)] = 11,
         [nameof(EngineBreak.ForgetRefusedSequences)] = 23,
+        [nameof(EngineBreak.StoreOnlyGroupEpochs)] = 4,
         [nameof(EngineBreak.LoseGroupCommit)] = 38,
         [nameof(EngineBreak.CommitNewestCopy)] = 14,
         [nameof(EngineBreak.TakeAfterRefusal)] = 9,

@@ -1,8 +1,10 @@
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Server.Fleet.Peers;
 
 namespace StreamHouse.Tests.Groups;
 
@@ -234,6 +236,30 @@ public sealed class AssignedGroupTests : IAsyncDisposable
         (await _rig.Coordinator.CheckEpochAsync(GroupRig.Group, old, default)).ShouldBe(BrokerErrorCode.IllegalGeneration);
         (await _rig.CommitAsync(a.Identity, _topic)).ShouldBe(BrokerErrorCode.None);
     }
+
+    [Fact]
+    public async Task Requests_and_answers_pass_between_servers()
+    {
+        MemberHeartbeat join = new TestConsumer(_rig, "a", "i").JoinRequest() with { Pattern = "t", Matches = new("t", ["t"]), RackId = "r" };
+
+        MemberHeartbeatResult joined = await AskAsync(new MemberHeartbeatCall(join));
+
+        joined.Assignment.ShouldBe(Enumerable.Range(0, 4).Select(p => new TopicPartition(_topic.Id, p)));
+        (await AskAsync(new CheckEpochCall(GroupRig.Group, new("a", joined.Epoch + 1)))).ShouldBe(BrokerErrorCode.IllegalGeneration);
+        (await AskAsync(new CommitCall(GroupRig.Group, new("a", joined.Epoch) { IsClassic = true }, [new(new(_topic.Id, 0), 1)])))
+            .ShouldBe([BrokerErrorCode.InconsistentGroupProtocol]);
+        (await AskAsync(new ListGroupsCall())).ShouldHaveSingleItem().Type.ShouldBe(GroupType.Consumer);
+        MemberProgress member = (await AskAsync(new DescribeGroupCall(GroupRig.Group))).Members.ShouldHaveSingleItem().Progress.ShouldNotBeNull();
+        (member.RackId, member.Pattern, member.Target.ShouldHaveSingleItem().Id).ShouldBe(("r", "t", _topic.Id));
+
+        async Task<T> AskAsync<T>(GroupCall<T> call) =>
+            GroupCallCodec.Decode<T>(await GroupCallCodec.Run(call.GetType().Name, GroupCallCodec.Encode(call), _rig.Coordinator, default)!);
+    }
+
+    [Fact]
+    public void A_session_that_is_too_short_for_the_heartbeats_is_refused() =>
+        new GroupOptions { ConsumerSessionTimeout = TimeSpan.FromSeconds(6) }.Validate(new(this)).ShouldHaveSingleItem()
+            .ErrorMessage.ShouldNotBeNull().ShouldContain("Groups:ConsumerHeartbeatInterval");
 
     [Fact]
     public async Task Tools_cannot_change_what_members_use()

@@ -28,7 +28,8 @@ internal sealed class MemoryBroker : IBroker, ITopicCatalog, ITopicAdmin, IParti
     private readonly ConcurrentDictionary<TopicPartition, MemoryLog> _logs = new();
 
     public MemoryBroker() => Groups = new GroupCoordinator(
-        new MemoryGroupStore(), this, new GroupOptions(), TimeProvider.System, new SystemRandomSource(), new BrokerMetrics(), NullLogger<GroupCoordinator>.Instance);
+        new MemoryGroupStore(), this, new GroupOptions(), TimeProvider.System, new SystemRandomSource(), new BrokerMetrics(),
+        NullLogger<GroupCoordinator>.Instance);
 
     /// <summary>If set, every append fails with this error.</summary>
     public BrokerErrorCode AppendError { get; set; }

@@ -85,6 +85,19 @@ public sealed class TransactionalOffsetTests : CoordinatorRig
     }
 
     [Fact]
+    public async Task Group_checks_the_epoch_of_a_member_of_the_consumer_protocol()
+    {
+        ProducerIdentity producer = await BeginAsync();
+        MemberHeartbeat join = new() { Group = "g", MemberId = "m", Epoch = 0, Topics = ["t"], Owned = [], RebalanceTimeout = Minute };
+        int epoch = (await Groups.MemberHeartbeatAsync(join, Ct)).Epoch;
+
+        (await StageAsync(producer, 1, new MemberIdentity("former", epoch))).ShouldBe(BrokerErrorCode.UnknownMember);
+        (await StageAsync(producer, 2, new MemberIdentity("m", epoch - 1))).ShouldBe(BrokerErrorCode.IllegalGeneration);
+        (await StageAsync(producer, 3, new MemberIdentity("m", epoch))).ShouldBe(BrokerErrorCode.None);
+        (await StageAsync(producer, 4)).ShouldBe(BrokerErrorCode.None);
+    }
+
+    [Fact]
     public async Task Deleted_group_does_not_return_with_the_commit()
     {
         ProducerIdentity producer = await BeginAsync();

@@ -8,8 +8,8 @@ using StreamHouse.Server.Security.Rights;
 namespace StreamHouse.Server.Kafka.Groups;
 
 /// <summary>
-/// Describes classic groups and their members. An unknown group is <c>Dead</c>, which is not an error. As in Kafka, so is a group whose members use the
-/// consumer protocol: see <see cref="ConsumerGroupDescribeHandler"/>.
+/// Describes classic groups and their members. An unknown group is <c>Dead</c>, which is not an error. As in Kafka, so is a group whose members
+/// use the consumer protocol: see <see cref="ConsumerGroupDescribeHandler"/>.
 /// </summary>
 internal sealed class DescribeGroupsHandler(IGroupCoordinator groups) : IKafkaHandler<DescribeGroupsRequest, DescribeGroupsResponse>
 {

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace StreamHouse.Server.Kafka.Groups;
 
-/// <summary>Translates regular expressions from RE2, the syntax of Kafka's clients, to that of .NET. Topic names are ASCII, so only ASCII matters.</summary>
+/// <summary>Translates regular expressions from RE2, the syntax of Kafka's clients, to that of .NET. Topic names are ASCII.</summary>
 internal static partial class Re2Syntax
 {
     private static readonly Dictionary<string, Func<char, bool>> Classes = new(StringComparer.Ordinal)
@@ -74,13 +74,15 @@ internal static partial class Re2Syntax
                 Func<char, bool> contains = Classes.GetValueOrDefault(named.Groups["name"].Value)
                     ?? throw new FormatException("It has an unknown class of characters.");
                 bool isNegated = named.Groups["not"].Length > 0;
-                result.AppendJoin("", Enumerable.Range(0, 128).Where(c => contains((char)c) != isNegated).Select(c => $@"\x{c:X2}")).Append(@"\u0080");
+                result.AppendJoin("", Enumerable.Range(0, 128).Where(c => contains((char)c) != isNegated).Select(c => $@"\x{c:X2}"))
+                    .Append(@"\u0080");
                 at += named.Length;
                 continue;
             }
 
             // For .NET, a bracket after a hyphen would begin a subtraction.
-            result.Append(pattern[at] == '\\' ? Escape(pattern, ref at) : pattern[at] is '[' or ']' ? $@"\{pattern[at++]}" : pattern[at++].ToString());
+            result.Append(pattern[at] == '\\' ? Escape(pattern, ref at)
+                : pattern[at] is '[' or ']' ? $@"\{pattern[at++]}" : pattern[at++].ToString());
         }
         throw new FormatException("A bracket is not closed.");
     }
@@ -104,7 +106,8 @@ internal static partial class Re2Syntax
     private static partial Regex NamedClass();
 
     [GeneratedRegex(
-        @"\G\\(?:Q(?<quoted>.*?)(?:\\E|\z)|x\{(?<hex>[0-9a-fA-F]{1,4})\}|[pP](?:(?<letter>[A-Z])|\{\w+\})|[0AbBdDsSwWxzafnrtv]|(?<literal>[^a-zA-Z0-9]))",
+        @"\G\\(?:Q(?<quoted>.*?)(?:\\E|\z)|x\{(?<hex>[0-9a-fA-F]{1,4})\}|[pP](?:(?<letter>[A-Z])|\{\w+\})"
+        + @"|[0AbBdDsSwWxzafnrtv]|(?<literal>[^a-zA-Z0-9]))",
         RegexOptions.Singleline)]
     private static partial Regex EscapeSequence();
 }

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
@@ -6,23 +7,26 @@ using StreamHouse.Kafka;
 namespace StreamHouse.Server.Kafka.Groups;
 
 /// <summary>
-/// Finds the topics whose whole name matches a client's regular expression. The search never backtracks, holds no lock, and runs on the thread pool.
-/// Members with the same expression share its result until the topics change. Thread-safe.
+/// Finds the topics whose whole name matches a client's regular expression. Searches never backtrack, hold no lock, and run one after the other, so
+/// that they use at most one core. Members with the same expression share its result until the topics change. Thread-safe.
 /// </summary>
 internal sealed class TopicPatterns(ITopicCatalog topics, TimeProvider clock)
 {
-    // The remembered results have at most this weight: one for each name and for each character of an expression.
+    // The remembered results have at most this weight: about one for each name and for each character of an expression.
     private const int WeightMax = 500_000;
+    private const int WaitingMax = 1000;
 
     private static readonly TimeSpan SearchTimeMax = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
+    private readonly TaskScheduler _searches = new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler;
     private readonly Dictionary<string, Task<string[]>> _results = new(StringComparer.Ordinal);
     private long _version;
     private long _weight;
+    private int _waiting;
 
     /// <summary>Returns the names of all matching topics.</summary>
-    /// <exception cref="PartRefusedException">The expression is invalid, or too complex.</exception>
+    /// <exception cref="PartRefusedException">The expression is invalid or too complex, or the server is too busy for the search.</exception>
     public async Task<IReadOnlyList<string>> MatchAsync(string pattern, CancellationToken ct)
     {
         if (pattern.Length > MemberHeartbeat.PatternLengthMax)
@@ -39,8 +43,14 @@ internal sealed class TopicPatterns(ITopicCatalog topics, TimeProvider clock)
             }
             if (!_results.TryGetValue(pattern, out result))
             {
+                if (_waiting >= WaitingMax)
+                {
+                    throw Busy("Too many regular expressions wait for their search. Try again soon.");
+                }
+                _waiting++;
                 _weight += 100 + pattern.Length;
-                _results.Add(pattern, result = Task.Run(() => Search(pattern), CancellationToken.None));
+                _results.Add(pattern, result = Task.Factory.StartNew(
+                    () => Search(pattern), CancellationToken.None, TaskCreationOptions.RunContinuationsAsynchronously, _searches));
             }
         }
         return await result.WaitAsync(ct);
@@ -49,26 +59,13 @@ internal sealed class TopicPatterns(ITopicCatalog topics, TimeProvider clock)
     private static PartRefusedException Invalid(string why) =>
         new(KafkaErrorCode.InvalidRegularExpression, $"The regular expression is not valid RE2 syntax, or too complex. {why}");
 
-    private string[] Search(string pattern)
+    private static PartRefusedException Busy(string why) => new(KafkaErrors.OfGroup(BrokerErrorCode.Overloaded), why);
+
+    private static Regex Compile(string pattern)
     {
-        long start = clock.GetTimestamp();
         try
         {
-            Regex regex = new($@"\A(?:{Re2Syntax.Translate(pattern)})\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, SearchTimeMax);
-            string[] names =
-            [
-                .. topics.List().Select(t => t.Name)
-                    .Where(name => clock.GetElapsedTime(start) < SearchTimeMax ? regex.IsMatch(name) : throw new RegexMatchTimeoutException()),
-            ];
-            lock (_lock)
-            {
-                _weight += names.Length;
-            }
-            return names;
-        }
-        catch (RegexMatchTimeoutException)
-        {
-            throw Invalid($"The search took more than {SearchTimeMax.TotalSeconds} s.");
+            return new Regex($@"\A(?:{Re2Syntax.Translate(pattern)})\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, SearchTimeMax);
         }
         catch (RegexParseException e)
         {
@@ -77,6 +74,39 @@ internal sealed class TopicPatterns(ITopicCatalog topics, TimeProvider clock)
         catch (Exception e) when (e is FormatException or NotSupportedException)
         {
             throw Invalid(e.Message);
+        }
+    }
+
+    private string[] Search(string pattern)
+    {
+        string[] names = [];
+        try
+        {
+            Regex regex = Compile(pattern);
+            long start = clock.GetTimestamp();
+            names =
+            [
+                .. topics.List().Select(t => t.Name)
+                    .Where(name => clock.GetElapsedTime(start) < SearchTimeMax ? regex.IsMatch(name) : throw new RegexMatchTimeoutException()),
+            ];
+            return names;
+        }
+        catch (RegexMatchTimeoutException)
+        {
+            // The process may only have been paused. So the client must not give up, and its next request searches again.
+            lock (_lock)
+            {
+                _results.Remove(pattern);
+            }
+            throw Busy($"The search for the topics of the regular expression took more than {SearchTimeMax.TotalSeconds} s. Simplify it.");
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                _waiting--;
+                _weight += names.Length;
+            }
         }
     }
 }

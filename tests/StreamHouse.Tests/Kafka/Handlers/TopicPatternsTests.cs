@@ -68,10 +68,34 @@ public sealed class TopicPatternsTests
         (await _patterns.MatchAsync("orders.*", default)).ShouldBe(first);
     }
 
+    [Fact]
+    public async Task A_search_that_takes_too_long_ends_and_may_be_repeated()
+    {
+        RacingClock clock = new() { Step = TimeSpan.FromSeconds(1) };
+        TopicPatterns patterns = new(_topics, clock);
+
+        (await Should.ThrowAsync<PartRefusedException>(() => patterns.MatchAsync("orders", default))).Code
+            .ShouldBe(KafkaErrorCode.CoordinatorLoadInProgress);
+
+        clock.Step = TimeSpan.Zero;
+        (await patterns.MatchAsync("orders", default)).ShouldBe(["orders"]);
+    }
+
     private TopicDescription Add(string name)
     {
         TopicDescription topic = new(new TopicId(Guid.NewGuid()), name, 1, Durability.Local, TopicConfig.Default, DateTimeOffset.UnixEpoch);
         _topics.Put(topic);
         return topic;
+    }
+
+    private sealed class RacingClock : TimeProvider
+    {
+        private long _now;
+
+        public TimeSpan Step { get; set; }
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => _now += Step.Ticks;
     }
 }
