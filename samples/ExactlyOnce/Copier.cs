@@ -86,7 +86,7 @@ internal sealed class Copier(Consumer consumer, Producer producer, string output
         }
     }
 
-    // If a commit got no response, the group's offsets tell its outcome. The consumer waits until that is decided.
+    // If a commit got no response, the group's offsets show its outcome. The consumer waits until the outcome is decided.
     private async Task StartOverAsync(string reason)
     {
         Console.WriteLine($"Returning to the committed offsets. {reason}");

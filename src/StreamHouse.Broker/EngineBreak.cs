@@ -26,10 +26,10 @@ internal enum EngineBreak
     /// <summary>Removes records after the end of a full key map if the map has their key.</summary>
     CompactBeyondKeyMap,
 
-    /// <summary>Goes on when the key map is full, so that old values outlive their tombstones.</summary>
+    /// <summary>Continues when the key map is full, so that old values outlive their tombstones.</summary>
     SkipKeysOfFullMap,
 
-    /// <summary>Takes keys that differ only in their last byte for the same key.</summary>
+    /// <summary>Treats keys that differ only in their last byte as equal.</summary>
     CompareKeyPrefixes,
 
     /// <summary>Stores a compacted slice without the state of the partition's producers.</summary>

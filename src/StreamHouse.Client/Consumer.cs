@@ -276,7 +276,7 @@ public sealed class Consumer : IConsumer, IDisposable
     public void Dispose() => BlockingDispose.Run(this);
 
     /// <summary>Creates the request that adds the positions of all partitions to a transaction.</summary>
-    /// <param name="onCommitted">Receives what to do if the transaction commits.</param>
+    /// <param name="onCommitted">Receives the action to run if the transaction commits.</param>
     internal CommitTransactionOffsetsRequest CollectOffsets(List<Action> onCommitted)
     {
         CommitTransactionOffsetsRequest request = new() { Group = GroupTo("commit") };

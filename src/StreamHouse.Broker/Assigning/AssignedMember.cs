@@ -17,34 +17,34 @@ internal sealed class AssignedMember(string id, string? instanceId)
 
     public Subscription Subscription { get; set; } = Subscription.None;
 
-    /// <summary>The epoch of the last target for which the member has given up everything that it had to.</summary>
+    /// <summary>The epoch of the last target for which the member has completed its revocations.</summary>
     public int Epoch { get; set; }
 
-    /// <summary>The epoch of the member's last request. It uses that one again if the answer was lost.</summary>
+    /// <summary>The epoch of the member's last request. The member sends it again if the response was lost.</summary>
     public int PreviousEpoch { get; set; }
 
     /// <summary>The member has lost no partition since this epoch, so its commits with this or a later epoch are safe.</summary>
     public int KeptSince { get; set; }
 
-    /// <summary>The partitions that it may own now.</summary>
+    /// <summary>The partitions that the member may own now.</summary>
     public TopicPartition[] Assigned { get; set; } = [];
 
-    /// <summary>The partitions that it must give up, but may still own.</summary>
+    /// <summary>The partitions that the member must give up, but may still own.</summary>
     public TopicPartition[] Revoking { get; set; } = [];
 
-    /// <summary>The partitions that the assignor has chosen for it.</summary>
+    /// <summary>The partitions that the assignor has chosen for the member.</summary>
     public TopicPartition[] Target { get; set; } = [];
 
     /// <summary>When the session expires, as a timestamp of the clock.</summary>
     public long SessionDue { get; set; }
 
-    /// <summary>When it must have given up <see cref="Revoking"/>.</summary>
+    /// <summary>The deadline for giving up <see cref="Revoking"/>.</summary>
     public long RevokeDue { get; set; } = long.MaxValue;
 
     /// <summary>When <see cref="Revoking"/> counts as given up, because the member has never claimed these partitions.</summary>
     public long UnclaimedDue { get; set; } = long.MaxValue;
 
-    /// <summary>When a classic member must have sent the join or sync request that the group waits for.</summary>
+    /// <summary>The deadline for a classic member's pending join or sync request.</summary>
     public long StepDue { get; set; } = long.MaxValue;
 
     /// <summary>The version of the catalog for which the pattern was matched.</summary>
@@ -68,11 +68,11 @@ internal sealed class AssignedMember(string id, string? instanceId)
 
     public bool Supports(string protocol) => Profile.Protocols.Any(p => p.Name == protocol);
 
-    /// <summary>Whether a commit with this epoch can come only from the owner of the member's partitions.</summary>
+    /// <summary>Whether a commit with this epoch is safe: the member has lost no partition since that epoch.</summary>
     public bool MayCommitWith(int epoch) => epoch > 0 && (epoch == Epoch || (epoch >= KeptSince && epoch < Epoch));
 }
 
-/// <summary>What a member says about itself.</summary>
+/// <summary>The client details and timeouts that a member sends.</summary>
 /// <param name="ClientId">The client id.</param>
 /// <param name="ClientHost">The client's IP address.</param>
 /// <param name="RackId">Its rack; empty for none.</param>

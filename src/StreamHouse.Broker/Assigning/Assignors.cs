@@ -24,7 +24,7 @@ internal static class Assignors
     {
         string assignor = Choose(members);
 
-        // For ranges, static members are sorted by name, because a restart changes their member id but must not change their place.
+        // The range assignor sorts static members by name. A restart changes their member id, but must not change their position.
         List<AssignedMember> ordered = assignor == Range
             ? [.. members.OrderBy(m => m.InstanceId is null).ThenBy(m => m.InstanceId ?? m.Id, StringComparer.Ordinal)]
             : [.. members.OrderBy(m => m.Id, StringComparer.Ordinal)];

@@ -4,8 +4,8 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Assigning;
 
 /// <summary>
-/// Moves members towards their targets so that no partition has two owners. A member first gives up what it must. Then it gets the new epoch, and the
-/// partitions of its target as they become free. Guarded by the group's lock.
+/// Moves members towards their targets so that no partition has two owners. A member first gives up the partitions outside its target. Then it gets
+/// the new epoch, and the partitions of its target as they become free. Guarded by the group's lock.
 /// </summary>
 /// <param name="broken">See <see cref="EngineBreak"/>.</param>
 internal sealed class PartitionOwners(EngineBreak broken)
@@ -17,7 +17,7 @@ internal sealed class PartitionOwners(EngineBreak broken)
 
     public bool IsFree(TopicPartition partition) => !_held.Contains(partition);
 
-    /// <summary>Reserves those of some partitions that are free, and returns them sorted.</summary>
+    /// <summary>Reserves the free partitions among the given ones, and returns them sorted.</summary>
     public TopicPartition[] Take(IEnumerable<TopicPartition> partitions) => [.. partitions.Where(_held.Add).Order(TopicPartition.KeyOrder)];
 
     public void Release(IEnumerable<TopicPartition> partitions) => _held.ExceptWith(partitions);
@@ -34,9 +34,9 @@ internal sealed class PartitionOwners(EngineBreak broken)
         }
     }
 
-    /// <summary>Moves a member as far as is safe.</summary>
+    /// <summary>Moves a member as far towards its target as is safe.</summary>
     /// <param name="member">The member.</param>
-    /// <param name="owned">The partitions that it says it owns; null if it does not say.</param>
+    /// <param name="owned">The partitions that the member reports as owned; null if it reports nothing.</param>
     /// <param name="targetEpoch">The epoch of its target.</param>
     /// <returns>Whether the member has changed.</returns>
     public bool Reconcile(AssignedMember member, HashSet<TopicPartition>? owned, int targetEpoch)

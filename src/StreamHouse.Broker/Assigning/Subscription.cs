@@ -1,9 +1,9 @@
 namespace StreamHouse.Broker.Assigning;
 
-/// <summary>What a member wants from the server's assignor. All lists are sorted and have no duplicates.</summary>
+/// <summary>A member's topics and preferred assignor. All lists are sorted and have no duplicates.</summary>
 /// <param name="Names">The topics that it names.</param>
 /// <param name="Pattern">Its regular expression; empty for none.</param>
-/// <param name="Matched">The topics of the regular expression.</param>
+/// <param name="Matched">The topics that match the regular expression.</param>
 /// <param name="Assignor">The assignor that it prefers; empty for none.</param>
 internal sealed record Subscription(string[] Names, string Pattern, string[] Matched, string Assignor)
 {
@@ -21,7 +21,7 @@ internal sealed record Subscription(string[] Names, string Pattern, string[] Mat
     /// <summary>Sorts names and removes duplicates.</summary>
     public static string[] Sort(IEnumerable<string> names) => [.. names.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
 
-    /// <summary>Whether the member has asked for the same in both, whatever its pattern matches.</summary>
+    /// <summary>Whether both subscriptions have the same names and pattern. The matched topics may differ.</summary>
     public bool AsksAlike(Subscription other) => Pattern == other.Pattern && Names.AsSpan().SequenceEqual(other.Names);
 
     /// <summary>Whether both have the same topics.</summary>

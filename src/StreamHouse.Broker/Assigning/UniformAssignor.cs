@@ -4,19 +4,19 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Assigning;
 
 /// <summary>
-/// Gives all members about the same number of partitions, and moves as few as possible. Members keep their targets, partitions without an owner go to
-/// the subscriber with the fewest, and then the fullest member gives partitions away until no move would improve the balance.
+/// Gives all members about the same number of partitions, and moves as few as possible. First, members keep their targets. Next, each partition
+/// without an owner goes to the subscriber with the fewest. Then the fullest member gives partitions away until no move would improve the balance.
 /// </summary>
 internal sealed class UniformAssignor
 {
-    // The assignor runs under the group's lock. Very many different subscriptions get a less even result instead of more time.
+    // Limit the work, because the assignor runs under the group's lock. With very many different subscriptions, the result is less even.
     private const long StepsMax = 30_000_000;
 
     private readonly List<AssignedMember> _members;
     private readonly Audience[] _topics;
     private readonly HashSet<TopicPartition>[] _owned;
 
-    // The partitions of each member, in the order in which it gives them away: first those that it has not received yet.
+    // The partitions of each member, in the order in which it gives them away. Partitions that it has not received yet come first.
     private readonly SortedSet<(bool IsOwned, int Topic, int MinusPartition)>[] _targets;
     private long _steps;
 
@@ -41,7 +41,7 @@ internal sealed class UniformAssignor
         int[] subscribers = [.. _topics.SelectMany(t => t.Members).Distinct()];
         while (subscribers.Length > 0 && Balance(subscribers))
         {
-            // A move can make room for a move that was useless before.
+            // One move can make another move useful.
         }
         return [.. _targets.Select(target => target.Select(p => new TopicPartition(_topics[p.Topic].Topic.Id, -p.MinusPartition)))];
     }

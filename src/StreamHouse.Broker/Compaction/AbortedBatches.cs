@@ -3,7 +3,7 @@ using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Compaction;
 
-/// <summary>Recognizes the batches of some aborted transactions.</summary>
+/// <summary>Recognizes the batches that belong to the given aborted transactions.</summary>
 internal sealed class AbortedBatches(IEnumerable<AbortedTransaction> transactions)
 {
     private readonly (long ProducerId, long FirstOffset, long LastOffset)[] _sorted =

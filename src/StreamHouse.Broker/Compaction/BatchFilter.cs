@@ -5,8 +5,8 @@ using StreamHouse.Records;
 namespace StreamHouse.Broker.Compaction;
 
 /// <summary>
-/// The rules of one pass: which records stay. <see cref="Map"/> first collects the keys of the dirty records. <see cref="Filter"/> then copies what
-/// stays. Both throw <see cref="RecordFormatException"/> for a batch that cannot be read. Not thread-safe.
+/// Decides which records a pass keeps. <see cref="Map"/> first collects the keys of the dirty records. <see cref="Filter"/> then copies the kept
+/// records. Both throw <see cref="RecordFormatException"/> for a batch that cannot be read. Not thread-safe.
 /// </summary>
 internal sealed class BatchFilter(TopicConfig config, CompactionState state, CompactionServices services) : IDisposable
 {
@@ -41,7 +41,9 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
         return bytes;
     }
 
-    /// <summary>Adds what stays of the first batches to <paramref name="output"/>, and removes those batches from <paramref name="batches"/>.</summary>
+    /// <summary>
+    /// Adds the kept records of the first batches to <paramref name="output"/>, and removes those batches from <paramref name="batches"/>.
+    /// </summary>
     /// <returns>The bytes processed.</returns>
     public long Filter(ref ReadOnlyMemory<byte> batches, AbortedBatches aborted, long nowMs, CompactedSlice output)
     {
@@ -95,7 +97,7 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
         RecordReader records = _reader.Open(batch.Bytes);
         int bytes = RecordBatchLayout.Records + records.PayloadBytes;
 
-        // A producer can set the flag too. It counts only where an earlier pass has checked the batch, and has removed all older values.
+        // A producer can set the flag too. So trust it only if an earlier pass has checked the batch and removed all older values.
         long? stamped = batch.HasDeleteHorizon && batch.NextOffset <= state.CompactedOffset ? batch.BaseTimestamp : null;
         bool isExpired = CompactionPolicy.TombstonesDueAt(stamped, config) <= nowMs || (stamped is not null && _break == EngineBreak.DropTombstonesEarly);
         int kept = Choose(records, batch.IsControl, isExpired, out bool hasTombstones);

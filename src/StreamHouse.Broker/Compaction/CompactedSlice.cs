@@ -8,8 +8,8 @@ using StreamHouse.Records;
 namespace StreamHouse.Broker.Compaction;
 
 /// <summary>
-/// Collects the batches that stay of consecutive slices. An empty batch stands for each range of removed batches. So the batches of a slice still
-/// cover all its offsets, and the format of objects does not change. Not thread-safe.
+/// Collects the kept batches of consecutive slices. An empty batch stands for each range of removed batches. So the batches of a slice still cover
+/// all its offsets, and the format of objects does not change. Not thread-safe.
 /// </summary>
 internal sealed class CompactedSlice(TopicConfig config, CompactionServices services) : IDisposable
 {
@@ -30,7 +30,7 @@ internal sealed class CompactedSlice(TopicConfig config, CompactionServices serv
     /// <summary>The slices that this one replaces.</summary>
     public IReadOnlyList<CompactionSlice> Replaced => _replaced;
 
-    /// <summary>Whether storing it gains anything.</summary>
+    /// <summary>Whether this slice has changes or joins several slices.</summary>
     public bool IsWorthStoring => _tally.Changes > 0 || _replaced.Count > 1;
 
     /// <summary>Whether the slice that was added last has changed.</summary>
@@ -46,7 +46,7 @@ internal sealed class CompactedSlice(TopicConfig config, CompactionServices serv
     public SliceCompression Compression =>
         new(_tally.CodecBits == 0 ? 1 << (int)CompressionCodec.None : _tally.CodecBits, _tally.UncompressedBytes);
 
-    /// <summary>Whether a slice can follow those that are here.</summary>
+    /// <summary>Whether another slice can be added to this one.</summary>
     public bool CanTake(CompactionSlice slice)
     {
         if (_replaced.Count == 0)
@@ -102,7 +102,7 @@ internal sealed class CompactedSlice(TopicConfig config, CompactionServices serv
         _tally.Changes += batch.RecordCount > 0 ? 1 : 0;
     }
 
-    /// <summary>Ends the slice that <see cref="Begin"/> has begun.</summary>
+    /// <summary>Ends the slice that <see cref="Begin"/> started.</summary>
     public void End()
     {
         // A wrong time in the manifest would start passes that find nothing to do.
@@ -110,7 +110,7 @@ internal sealed class CompactedSlice(TopicConfig config, CompactionServices serv
         _tally.TombstonesSinceMs = Earlier(_tally.TombstonesSinceMs, _lastTombstonesSinceMs);
     }
 
-    /// <summary>Takes back the slice that was added last.</summary>
+    /// <summary>Removes the slice that was added last.</summary>
     public void RemoveLast()
     {
         _replaced.RemoveAt(_replaced.Count - 1);

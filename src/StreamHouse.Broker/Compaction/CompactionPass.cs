@@ -10,7 +10,7 @@ namespace StreamHouse.Broker.Compaction;
 
 /// <summary>
 /// One pass over a partition. It collects the dirty keys, and then rewrites the log from its start, one object after the other. The last commit moves
-/// the compacted offset. A pass that ends early leaves a correct log: only later passes remove the tombstones that it has seen.
+/// the compacted offset. A pass that ends early leaves a correct log, because only tombstones below that offset expire.
 /// </summary>
 /// <param name="writer">The partition.</param>
 /// <param name="config">The topic's settings. The pass ends when they change.</param>
@@ -32,10 +32,10 @@ internal sealed class CompactionPass(PartitionWriter writer, TopicConfig config,
     /// <summary>The number of dirty keys.</summary>
     public int Keys => _filter.Keys;
 
-    // The store's clock is the same for all leaders that the partition will have.
+    // Use the store's clock, because all leaders of the partition share it.
     private long NowMs => state.NowMs + (long)_ports.Clock.GetElapsedTime(_began).TotalMilliseconds;
 
-    // It stays true, because the key map may be incomplete by then.
+    // Once true, this stays true, because the key map may be incomplete by then.
     private bool IsObsolete => _isObsolete |= !writer.IsOpen || !writer.Config.Equals(config);
 
     /// <summary>Runs the pass.</summary>
@@ -147,7 +147,7 @@ internal sealed class CompactionPass(PartitionWriter writer, TopicConfig config,
         }
         finally
         {
-            // Also after a lost reply. New readers must not get the removed records from memory.
+            // Evict even if the response was lost. New readers must not get the removed records from memory.
             if (commit.Object is { } stored)
             {
                 writer.EvictTiered(stored.Slice.Slice.EndOffset);

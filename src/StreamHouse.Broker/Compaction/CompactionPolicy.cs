@@ -15,7 +15,7 @@ internal static class CompactionPolicy
             return overdue;
         }
 
-        // A pass costs requests, however little it removes. Kafka waits too: it never compacts its active segment.
+        // A pass costs requests even if it removes little. Kafka waits too: it never compacts its active segment.
         return state.DirtyBytes >= options.DirtyBytesMin
             ? state.NowMs
             : Math.Min(overdue, After(state.DirtyCommittedAtMs, Math.Min(config.SegmentMs, (long)options.DirtyWaitMax.TotalMilliseconds)));

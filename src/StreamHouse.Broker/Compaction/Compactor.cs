@@ -10,11 +10,13 @@ namespace StreamHouse.Broker.Compaction;
 
 /// <summary>
 /// Decides when to compact the partitions that this process leads, and runs one pass at a time. A partition without new records costs no query until
-/// something in it is due. See docs/adr/0021.
+/// its next deadline. See docs/adr/0021.
 /// </summary>
 internal sealed class Compactor(LedPartitions led, CompactionServices services) : IAsyncDisposable
 {
-    /// <summary>After failures in a row, a partition is left out of up to this many rounds. A damaged slice would otherwise be read all day.</summary>
+    /// <summary>
+    /// After repeated failures, a partition skips up to this many rounds. Otherwise the compactor would read a damaged slice all day.
+    /// </summary>
     private const int SkippedRoundsMax = 64;
 
     private readonly CancellationTokenSource _stop = new();
@@ -36,7 +38,7 @@ internal sealed class Compactor(LedPartitions led, CompactionServices services) 
         _loop = loops.RepeatAsync(BackgroundLoop.Compaction, () => services.Options.Interval, RunAsync, _stop.Token);
     }
 
-    /// <summary>Gives each partition one pass, if it needs one. Repeats that while a partition has more keys than a pass takes.</summary>
+    /// <summary>Runs one pass on each partition that needs it. Repeats while a partition has more keys than fit in one pass.</summary>
     public async Task RunAsync(CancellationToken ct)
     {
         bool hasMore = true;
@@ -93,7 +95,7 @@ internal sealed class Compactor(LedPartitions led, CompactionServices services) 
         TopicConfig config = writer.Config;
         long end = writer.Describe().TieredEndOffset;
 
-        // With a wrong clock, tombstones would go too early.
+        // With a wrong clock, tombstones would expire too early.
         if (!_wallClock.IsSteady() || end == 0 || !writer.IsOpen || !config.CleanupPolicy.HasFlag(CleanupPolicy.Compact)
             || (partition.Idle is { } idle && idle.End == end && idle.Config.Equals(config) && MsSince(idle.CheckedAt) < idle.WaitMs))
         {
@@ -129,12 +131,12 @@ internal sealed class Compactor(LedPartitions led, CompactionServices services) 
 
     private double MsSince(long timestamp) => _clock.GetElapsedTime(timestamp).TotalMilliseconds;
 
-    /// <summary>What the compactor remembers of a partition while this process leads it.</summary>
+    /// <summary>The compactor's state for a partition that this process leads.</summary>
     private sealed class Watched(PartitionWriter writer)
     {
         public PartitionWriter Writer => writer;
 
-        /// <summary>Passes go on up to this offset, whatever the dirty ratio is by then.</summary>
+        /// <summary>Passes continue up to this offset, regardless of the dirty ratio.</summary>
         public long Goal { get; set; }
 
         /// <summary>The last check that found nothing to do, and how long its result holds.</summary>

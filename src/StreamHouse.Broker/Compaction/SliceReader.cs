@@ -8,7 +8,7 @@ using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Broker.Compaction;
 
-/// <summary>Processes the first of some batches, and removes them from <paramref name="batches"/>.</summary>
+/// <summary>Processes the first batches, and removes them from <paramref name="batches"/>.</summary>
 /// <returns>The bytes processed, counted after decompression.</returns>
 internal delegate long BatchStep(ref ReadOnlyMemory<byte> batches, AbortedBatches aborted);
 
@@ -17,7 +17,7 @@ internal sealed class SliceReader(PartitionWriter writer, CompactionServices ser
 {
     private const int PageRows = 500;
 
-    // A pass that is slower than the limit still leaves its thread to requests after each step.
+    // A pass yields its thread to requests after each step, even if it is below the rate limit.
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(1);
 
     private readonly MergedPartition _partition = new(writer);
@@ -30,7 +30,7 @@ internal sealed class SliceReader(PartitionWriter writer, CompactionServices ser
     private long _unpacedBytes;
 
     /// <summary>Finds the next wanted slices that overlap a range, and loads the small ones together.</summary>
-    /// <returns>The slices, which <see cref="ProcessAsync"/> takes until the next call. And the offset at which that call goes on.</returns>
+    /// <returns>The slices, and the offset at which the next call continues. <see cref="ProcessAsync"/> accepts the slices until that call.</returns>
     /// <exception cref="IOException">A slice cannot be read.</exception>
     public async Task<(List<CompactionSlice> Slices, long Next)> NextAsync(long from, long end, Predicate<CompactionSlice> isWanted, CancellationToken ct)
     {
@@ -155,7 +155,7 @@ internal sealed class SliceReader(PartitionWriter writer, CompactionServices ser
         }
     }
 
-    // Counts processed bytes. After each step's worth, it gives up the thread and keeps the rate limit.
+    // Counts processed bytes. After each step, it yields the thread and enforces the rate limit.
     private async ValueTask PaceAsync(long bytes, CancellationToken ct)
     {
         _unpacedBytes += bytes;

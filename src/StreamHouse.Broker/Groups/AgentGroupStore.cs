@@ -14,7 +14,7 @@ internal sealed class AgentGroupStore(IGroupStore store, string agentGroup) : IG
 {
     private readonly string _prefix = PrefixOf(agentGroup);
 
-    /// <summary>What the stored names of an agent group's groups begin with.</summary>
+    /// <summary>The prefix of the stored names of consumer groups in an agent group.</summary>
     public static string PrefixOf(string agentGroup) => agentGroup.Length == 0 ? "" : $"{GroupName.Separator}{agentGroup}{GroupName.Separator}";
 
     public Task<IReadOnlyList<bool>> CommitOffsetsAsync(

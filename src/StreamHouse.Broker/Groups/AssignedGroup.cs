@@ -55,7 +55,10 @@ internal sealed class AssignedGroup(string name, int epoch, int targetEpoch, Gro
     /// <summary>The names of all subscribed topics.</summary>
     public HashSet<string> SubscribedTopics() => new(_members.SelectMany(m => m.Subscription.Topics), StringComparer.Ordinal);
 
-    /// <summary>Adds members that already own partitions, even above the limits. An assignment wins against a revocation.</summary>
+    /// <summary>
+    /// Adds members that already own partitions, even above the limits. If one member is assigned a partition that another is giving up, the first
+    /// one gets it.
+    /// </summary>
     public void Adopt(IReadOnlyList<AssignedMember> members)
     {
         foreach (AssignedMember member in members)
@@ -73,11 +76,11 @@ internal sealed class AssignedGroup(string name, int epoch, int targetEpoch, Gro
         services.Memory.Take(_partitionBytes);
     }
 
-    /// <summary>Adds, changes or replaces a member. Returns false, and changes nothing, if the memory does not suffice.</summary>
+    /// <summary>Adds, changes or replaces a member. Returns false, and changes nothing, if there is not enough memory.</summary>
     /// <param name="member">The member.</param>
-    /// <param name="former">The same member if it is in the group; a static member whose place and partitions it takes; otherwise null.</param>
-    /// <param name="profile">What it says about itself.</param>
-    /// <param name="subscription">What it wants.</param>
+    /// <param name="former">The member itself if it is in the group, or the static member that it replaces. Otherwise null.</param>
+    /// <param name="profile">The member's client details and timeouts.</param>
+    /// <param name="subscription">The member's subscription.</param>
     public bool TryPut(AssignedMember member, AssignedMember? former, MemberProfile profile, Subscription subscription)
     {
         bool hasSameTopics = former?.Subscription.HasSameTopics(subscription) == true;
@@ -119,7 +122,7 @@ internal sealed class AssignedGroup(string name, int epoch, int targetEpoch, Gro
         HasChanged = true;
     }
 
-    /// <summary>Extends a member's session, and starts the time for a revocation.</summary>
+    /// <summary>Extends a member's session, and starts the timeout of a revocation.</summary>
     public void Hear(AssignedMember member)
     {
         member.SessionDue = services.Timers.After(member.IsClassic ? member.Profile.SessionTimeout : services.Options.ConsumerSessionTimeout);
@@ -175,7 +178,7 @@ internal sealed class AssignedGroup(string name, int epoch, int targetEpoch, Gro
         Log.TargetsComputed(services.Logger, _shown, Epoch, _members.Count);
     }
 
-    /// <summary>Removes members whose time is up.</summary>
+    /// <summary>Removes members that have missed a deadline.</summary>
     public void OnTime(long now)
     {
         foreach (AssignedMember member in _members.ToArray())
@@ -196,7 +199,7 @@ internal sealed class AssignedGroup(string name, int epoch, int targetEpoch, Gro
         }
     }
 
-    /// <summary>Returns the memory of all members and partitions. The group must not be used any more.</summary>
+    /// <summary>Releases the memory of all members and partitions. The group must not be used any more.</summary>
     public void ReturnMemory() => services.Memory.Return(_partitionBytes + _members.Sum(m => m.Bytes + NameBytes));
 
     // Each member is charged for the group's id, which can be long.

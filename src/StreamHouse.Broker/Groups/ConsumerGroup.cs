@@ -28,7 +28,7 @@ internal sealed class ConsumerGroup
     /// <param name="name">The group id.</param>
     /// <param name="number">Distinguishes this object from earlier groups with the same id.</param>
     /// <param name="records">Stores the group.</param>
-    /// <param name="services">What all groups share. Its timers call <see cref="OnTime"/> at the next deadline.</param>
+    /// <param name="services">The dependencies of all groups. Its timers call <see cref="OnTime"/> at the next deadline.</param>
     public ConsumerGroup(string name, long number, GroupRecords records, GroupServices services)
     {
         (_, GroupOptions options, GroupTimers timers, GroupMemory memory, IRandomSource random, BrokerMetrics metrics, ILogger logger) = services;

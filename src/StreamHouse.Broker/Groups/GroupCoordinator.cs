@@ -147,7 +147,7 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
             bool joins = request.Epoch == MemberHeartbeat.JoinEpoch;
             if ((joins ? Table.AcquireOrAdd(request.Group) : Table.Acquire(request.Group)) is not { } group)
             {
-                // Clients join again after the first error, and give up after the second.
+                // Clients join again after UnknownMember, and stop after GroupNotFound.
                 return (await DescribeAsync(request.Group, ct)).State != GroupState.Dead
                     ? HeartbeatMembers.Unknown() : throw Refused(BrokerErrorCode.GroupNotFound);
             }

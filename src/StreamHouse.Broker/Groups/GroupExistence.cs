@@ -23,13 +23,13 @@ internal sealed class GroupExistence(string group, Rebalance rebalance, Protocol
     /// <summary>Whether clients know the group, even if nothing of it is stored.</summary>
     public bool IsKnown { get; set; }
 
-    /// <summary>Why the coordinator has stopped, or none. It then starts no write that was waiting.</summary>
+    /// <summary>Why the coordinator has stopped, or none. After a stop, pending writes do not start.</summary>
     public BrokerErrorCode Closed { get; set; }
 
     /// <summary>
     /// Completes when the members that have gone are removed from the store, with the error if that failed. Wait for it before responding to a member that
-    /// leaves or replaces another. Otherwise the next coordinator would still expect the old member. While the server assigns, it covers every
-    /// change, and every answer waits for it. Can be read without the lock.
+    /// leaves or replaces another. Otherwise the next coordinator would still expect the old member. While the server assigns the partitions, this
+    /// task covers every change, and every response waits for it. Can be read without the lock.
     /// </summary>
     public Task<BrokerException?> DeparturesSaved => _departuresSaved;
 

@@ -4,6 +4,6 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Groups;
 
-/// <summary>What all groups of a coordinator share.</summary>
+/// <summary>Dependencies of all groups of a coordinator.</summary>
 internal sealed record GroupServices(
     ITopicCatalog Topics, GroupOptions Options, GroupTimers Timers, GroupMemory Memory, IRandomSource Random, BrokerMetrics Metrics, ILogger Logger);

@@ -8,16 +8,16 @@ namespace StreamHouse.Broker.Groups;
 /// <summary>Serves the members of the consumer protocol (KIP-848), which send only heartbeats. Guarded by the group's lock.</summary>
 internal readonly struct HeartbeatMembers(AssignedGroup group, GroupServices services)
 {
-    // Rights can change, and the server that has matched a pattern may not have known the newest topics.
+    // Matches expire, because rights can change, and the server that matched the pattern may not have known the newest topics.
     private static readonly TimeSpan MatchLifetime = TimeSpan.FromSeconds(10);
 
-    // A member that waits for partitions asks more often, so that they are not left unread for a whole interval.
+    // A member that waits for partitions sends heartbeats more often, so that the partitions are not left unread for a whole interval.
     private static readonly TimeSpan WaitingInterval = TimeSpan.FromMilliseconds(500);
 
-    // A member that skips an assignment may never report again, because nothing has changed for it.
+    // A member that skips an assignment sees no change, so it may never report its partitions again.
     private static readonly TimeSpan UnclaimedTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Checks what does not depend on the group.</summary>
+    /// <summary>Validates the parts of a request that do not depend on the group.</summary>
     /// <exception cref="BrokerException">The request is invalid.</exception>
     public static void ThrowIfInvalid(MemberHeartbeat request)
     {
@@ -103,7 +103,7 @@ internal readonly struct HeartbeatMembers(AssignedGroup group, GroupServices ser
         }
         AssignedMember? former = request.InstanceId is { } instance ? group.FindInstance(instance) : same;
 
-        // The same id with the same subscription is the same client: it has missed an answer, or was fenced.
+        // The same id with the same subscription means the same client: it has missed a response, or was fenced.
         if (former is { InstanceId: not null, IsAway: false, IsClassic: false }
             && !(former == same && former.Subscription.AsksAlike(Change(former.Subscription, request))))
         {
@@ -168,7 +168,7 @@ internal readonly struct HeartbeatMembers(AssignedGroup group, GroupServices ser
         bool tells = request.Epoch != epoch || !assigned.AsSpan().SequenceEqual(member.Assigned)
             || request is { RebalanceTimeout: not null, Owned: not null } and ({ Topics: not null } or { Pattern: not null });
 
-        // The write proves that this process still coordinates the group. A former coordinator could tell of partitions that have moved on.
+        // The write proves that this process still coordinates the group. A former coordinator could send partitions that have a new owner.
         group.HasChanged |= tells && services.Options.Break != EngineBreak.StoreOnlyGroupEpochs;
         bool waits = member.Epoch == group.TargetEpoch && member.Assigned.Length < member.Target.Length;
         TimeSpan interval = services.Options.ConsumerHeartbeatInterval;
@@ -181,7 +181,7 @@ internal readonly struct HeartbeatMembers(AssignedGroup group, GroupServices ser
         };
     }
 
-    // A member may be about to take partitions that it does not report yet. So its report frees them only after it was told to give them up.
+    // A member may be about to take partitions that it does not report yet. So its report frees only partitions that it was asked to give up.
     private HashSet<TopicPartition>? OwnedBy(AssignedMember member, MemberHeartbeat request) =>
         request.Epoch != MemberHeartbeat.JoinEpoch && member.Revoking.Length == 0 ? null
         : request.Owned is { } reported ? [.. reported]

@@ -6,8 +6,8 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Groups;
 
 /// <summary>
-/// Decides who assigns a group's partitions. The server takes over when the first member of the consumer protocol joins, and hands back to a classic
-/// leader after the last one has gone. Members keep their partitions both times. Guarded by the group's lock.
+/// Decides who assigns a group's partitions. The server takes over when the first member of the consumer protocol joins. A classic leader takes over
+/// again after the last such member has left. Members keep their partitions both times. Guarded by the group's lock.
 /// </summary>
 /// <param name="name">The group id.</param>
 /// <param name="rebalance">The classic group. It has no members while the server assigns.</param>
@@ -84,7 +84,7 @@ internal sealed class ProtocolSwitch(string name, Rebalance rebalance, GroupServ
         ? GroupView.Describe(name, group, services.Topics)
         : GroupView.Describe(name, rebalance) with { Type = Type, TargetEpoch = _wasAssigned ? rebalance.Generation : 0 };
 
-    /// <summary>Ends the assignment by the server if no member needs it any more. Returns true if it has ended now.</summary>
+    /// <summary>Ends server-side assignment if no member needs it any more. Returns true if this call has ended it.</summary>
     public bool TryHandBack()
     {
         _wasAssigned &= rebalance.State == GroupState.Empty;
@@ -100,7 +100,7 @@ internal sealed class ProtocolSwitch(string name, Rebalance rebalance, GroupServ
         _wasAssigned = group.Members.Count == 0;
         if (group.Members.Count > 0)
         {
-            // The members join again, so that one of them learns that it leads.
+            // The members join again, so that one of them learns that it is the leader.
             string protocol = group.Members[0].Profile.Protocols.First(p => group.Members.All(m => m.Supports(p.Name))).Name;
             rebalance.Continue(new StoredMembership(IsRebalancing: true, protocol, LeaderId: "", [.. group.Members.Select(ToClassic)]));
         }

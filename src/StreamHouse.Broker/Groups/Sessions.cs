@@ -20,7 +20,7 @@ internal sealed class Sessions(Rebalance rebalance, GroupTimers timers)
 
     /// <summary>
     /// Checks whether the caller may commit. If the group has members, only they may, and not while the generation waits for its assignments.
-    /// A transaction may commit then too, and without naming a member, because older producers cannot name one.
+    /// A transaction may also commit during that wait. It need not name a member, because older producers cannot name one.
     /// </summary>
     public BrokerErrorCode CheckCommitter(MemberIdentity? identity, bool isTransactional)
     {

@@ -3,7 +3,7 @@ using StreamHouse.Contracts;
 namespace StreamHouse.Broker.Groups;
 
 /// <summary>
-/// Lets the changes that happen during a write share the next one. Each write has the whole group, so a write for each heartbeat of a large
+/// Combines all changes that happen during a write into the next write. Each write stores the whole group, so a write for each heartbeat of a large
 /// group would flood the store. Guarded by the group's lock.
 /// </summary>
 /// <param name="groupLock">Guards the group.</param>

@@ -18,13 +18,13 @@ public interface ICompactionStore
     Task<IReadOnlyList<CompactionSlice>> ListCompactionSlicesAsync(TopicPartition partition, long fromOffset, int limit, CancellationToken ct);
 
     /// <summary>
-    /// Replaces exactly the rows that compaction has read, and moves the compacted offset forward, or does nothing. Requires the partition's lease.
+    /// Replaces exactly the rows that compaction has read, and moves the compacted offset forward, all or nothing. Requires the partition's lease.
     /// Marks objects that become unreferenced as pending_delete. A caller that gets no response reads the state again.
     /// </summary>
     Task<CompactionOutcome> CommitCompactionAsync(CompactionCommit commit, CancellationToken ct);
 }
 
-/// <summary>How far a partition is compacted.</summary>
+/// <summary>The progress of a partition's compaction.</summary>
 /// <param name="NowMs">The store's clock.</param>
 /// <param name="LogStartOffset">The first readable offset.</param>
 /// <param name="CompactedOffset">Below it, each key has at most one record. It is at least the log start.</param>
@@ -51,7 +51,7 @@ public sealed record CompactionState(long NowMs, long LogStartOffset, long Compa
     public long? TombstonesSinceMs { get; init; }
 }
 
-/// <summary>A slice as compaction sees it.</summary>
+/// <summary>A slice with the details that compaction needs.</summary>
 /// <param name="Row">The slice.</param>
 /// <param name="HasProducerState">See <see cref="SmallSlice.HasProducerState"/>.</param>
 /// <param name="TombstonesSinceMs">When its oldest tombstone was first compacted. Null if it has none that waits for removal.</param>
@@ -61,7 +61,7 @@ public readonly record struct CompactionSlice(SegmentRow Row, bool HasProducerSt
 /// <param name="Partition">The partition.</param>
 /// <param name="Holder">The committing incarnation.</param>
 /// <param name="Epoch">The epoch of its lease.</param>
-/// <param name="CompactedOffset">The new compacted offset. A smaller one than the stored one changes nothing.</param>
+/// <param name="CompactedOffset">The new compacted offset. The store ignores a value below the stored one.</param>
 /// <param name="Object">The new object. Null if only the offset moves.</param>
 public sealed record CompactionCommit(TopicPartition Partition, Guid Holder, long Epoch, long CompactedOffset, CompactedObject? Object);
 

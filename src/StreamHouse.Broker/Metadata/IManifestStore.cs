@@ -34,7 +34,9 @@ public interface IManifestStore
     /// </summary>
     Task<IReadOnlyList<AbortedTransaction>> ListAbortedAsync(TopicPartition partition, long fromOffset, long toOffset, CancellationToken ct);
 
-    /// <summary>Every transaction that begins below the returned offset has its marker in the manifest. 0 if there is no such partition.</summary>
+    /// <summary>
+    /// Returns an offset such that all transactions that begin below it have their markers in the manifest. 0 if there is no such partition.
+    /// </summary>
     Task<long> ReadStableOffsetAsync(TopicPartition partition, CancellationToken ct);
 
     /// <summary>A partition's leader epochs with their start offsets, oldest first.</summary>

@@ -23,8 +23,10 @@ public interface ITransactionStore
     /// <returns>False if the row is no longer <see cref="TransactionChange.Before"/>. Nothing has changed then.</returns>
     Task<bool> TryChangeTransactionAsync(string agentGroup, TransactionChange change, CancellationToken ct);
 
-    /// <summary>Removes the ids without an unfinished transaction that have not changed since a given time. It writes only if there are any.</summary>
-    /// <returns>Their number.</returns>
+    /// <summary>
+    /// Removes the ids that are unchanged since a given time and have no unfinished transaction. It writes only if there are such ids.
+    /// </summary>
+    /// <returns>The number of removed ids.</returns>
     Task<int> ExpireTransactionsAsync(string agentGroup, DateTimeOffset before, CancellationToken ct);
 
     /// <summary>Lists the partitions for which unfinished transactions hold an offset of a group.</summary>
@@ -43,7 +45,7 @@ public sealed record StoredTransaction(string Id, ProducerIdentity Producer, Tim
     /// <summary>Counts the changes of the row.</summary>
     public long Version { get; init; }
 
-    /// <summary>The identity that the producer had before, if it may not know its new one yet. Null if another producer has replaced it.</summary>
+    /// <summary>The producer's previous identity, while it may not know its new one yet. Null if another producer has replaced it.</summary>
     public ProducerIdentity? Previous { get; init; }
 
     /// <summary>The state of the last transaction.</summary>

@@ -88,7 +88,7 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, E
         }
         if (Transactions.Show(end))
         {
-            // Readers of committed records may now get far more bytes than the marker has.
+            // A marker is small, but it can make many bytes visible to readers of committed records.
             WakeReaders();
         }
         VisibleWaiters.OnReached(end);

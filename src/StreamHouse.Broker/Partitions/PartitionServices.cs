@@ -8,7 +8,7 @@ using StreamHouse.Broker.Reading;
 namespace StreamHouse.Broker.Partitions;
 
 /// <summary>What all partitions of a process share.</summary>
-/// <param name="Transactions">Returns the check of transactions, which is created after the partitions' services.</param>
+/// <param name="Transactions">Returns the transaction check. It is a function, because the check is created after these services.</param>
 /// <param name="Barrier">Confirms in a cluster that this process still leads a partition. Null for a unified server, which leads all.</param>
 internal sealed record PartitionServices(
     TimeProvider Clock,

@@ -83,7 +83,7 @@ internal sealed class PartitionTransactions
         return true;
     }
 
-    /// <summary>Returns what the metadata must store with a slice. Null if no transaction begins or ends in it.</summary>
+    /// <summary>Returns the transaction state to store with a slice. Null if no transaction begins or ends in it.</summary>
     public SliceTransactions? Seal(long baseOffset, long endOffset)
     {
         if (_open.Count == 0 && _ended.Count == 0)
@@ -100,7 +100,7 @@ internal sealed class PartitionTransactions
             : new SliceTransactions(open, [.. ended.Where(e => e.IsAborted).Select(e => new AbortedRow(e.Range, e.StableOffset))]);
     }
 
-    /// <summary>Forgets what the metadata has now.</summary>
+    /// <summary>Drops the state that the metadata now stores.</summary>
     public void MarkTiered(long endOffset)
     {
         int tiered = 0;

@@ -62,7 +62,7 @@ internal sealed partial class PartitionWriter
         }
         catch (BrokerException e)
         {
-            // The batch is not stored, whatever has happened to the check.
+            // The batch is not stored, regardless of how the check ended.
             return new ClaimVerdict(-1, AppendResult.Refused(e.Code == BrokerErrorCode.TimedOut ? BrokerErrorCode.Overloaded : e.Code, e.Message));
         }
         catch (Exception e)

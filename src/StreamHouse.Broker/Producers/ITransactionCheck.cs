@@ -11,6 +11,8 @@ namespace StreamHouse.Broker.Producers;
 internal interface ITransactionCheck
 {
     /// <summary>Returns the number of the producer's open transaction; see <see cref="TransactionMarker.Number"/>.</summary>
-    /// <exception cref="BrokerException">The partition is not part of an open transaction of this producer, or that is not known now.</exception>
+    /// <exception cref="BrokerException">
+    /// The partition is not part of an open transaction of this producer, or the check is not possible now.
+    /// </exception>
     Task<int> CheckAsync(TransactionClaim claim, long producerId, short epoch, TopicPartition partition, CancellationToken ct);
 }

@@ -76,7 +76,7 @@ internal sealed class ProducerTable(int producersMax)
         ProducerHistory producer = node.Value;
         if (stamp.MarkerNumber is { } number)
         {
-            // No epoch refuses a marker, because its transaction would stay open.
+            // Accept a marker with any epoch. Otherwise its transaction would stay open.
             originalOffset = number <= producer.Marker?.Number ? producer.Marker.Value.Offset : -1;
             return originalOffset < 0 ? SequenceCheck.Next : SequenceCheck.Duplicate;
         }

@@ -47,7 +47,7 @@ internal interface IReadablePartition
     /// </summary>
     List<TailBatch> RetainUntiered(out PartitionStatus status);
 
-    /// <summary>Lists the aborted transactions in memory that overlap the offsets from one to below another. Null if there are none.</summary>
+    /// <summary>Lists the aborted transactions in memory that overlap a range of offsets. Null if there are none.</summary>
     /// <param name="fromOffset">The first offset.</param>
     /// <param name="toOffset">The offset after the last. At most the last stable offset.</param>
     /// <param name="knownFrom">Transactions whose markers are below this offset are missing. The metadata has them.</param>

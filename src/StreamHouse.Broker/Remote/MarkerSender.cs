@@ -7,7 +7,7 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Remote;
 
-/// <summary>Takes the markers of transactions to the leaders of their partitions, in this process or another.</summary>
+/// <summary>Sends the markers of transactions to the leaders of their partitions, in this process or another.</summary>
 /// <param name="led">The partitions that this process leads.</param>
 /// <param name="manifest">Knows whether a topic is deleted.</param>
 /// <param name="cluster">The leaders. Null for a unified server.</param>
@@ -15,7 +15,7 @@ namespace StreamHouse.Broker.Remote;
 internal sealed class MarkerSender(LedPartitions led, IManifestStore manifest, ClusterFollower? cluster, IPeerCalls? peers)
 {
     /// <summary>Appends a marker in this process.</summary>
-    /// <exception cref="BrokerException">There is no writer, or the marker may not be stored.</exception>
+    /// <exception cref="BrokerException">There is no writer, or the marker might not have been stored.</exception>
     public static Task AppendAsync(PartitionWriter? writer, TransactionMarker marker, CancellationToken ct) => AppendAsync(writer, marker).WaitAsync(ct);
 
     /// <summary>See <see cref="IPartitions.WriteMarkerAsync"/>.</summary>

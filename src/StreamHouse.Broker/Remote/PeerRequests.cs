@@ -65,7 +65,7 @@ public sealed class PeerRequests
     }
 
     /// <summary>Appends a marker to a partition that this process leads. Completes when the marker is durable.</summary>
-    /// <exception cref="BrokerException">The marker may not be stored.</exception>
+    /// <exception cref="BrokerException">The marker might not have been stored.</exception>
     public Task WriteMarkerAsync(TopicPartition partition, TransactionMarker marker, CancellationToken ct) =>
         MarkerSender.AppendAsync(_led.Find(partition), marker, ct);
 

@@ -61,7 +61,7 @@ internal sealed class SharedUploader
     public AppendRequest? Prepare(in AppendRequest request, TopicDescription topic)
     {
         // The other acks are answered before the PUT. The append time and the codec lie inside the batch's checksum.
-        // The leader must check a transactional batch before it gives it an offset.
+        // The leader must check a transactional batch before the batch gets an offset.
         RecordBatchView batch = new(request.Batch.Span);
         CompressionCodec codec = batch.Codec;
         bool isEligible = request.Acks == Acks.All && topic.Durability == Durability.Object && topic.Config.TimestampType == TimestampType.CreateTime

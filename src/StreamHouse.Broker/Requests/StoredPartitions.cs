@@ -9,7 +9,7 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Requests;
 
-/// <summary>Serves the requests that every process serves alike for all partitions. Most need only the metadata and the object store.</summary>
+/// <summary>Serves the requests that any process can serve for any partition. Most need only the metadata and the object store.</summary>
 /// <param name="agentGroup">The agent group of this process. Null for a unified server, which serves all groups.</param>
 internal abstract class StoredPartitions(Guid clusterId, string? agentGroup, BrokerPorts ports, TopicCatalog catalog, MarkerSender markers)
 {

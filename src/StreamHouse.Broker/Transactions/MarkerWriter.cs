@@ -19,7 +19,7 @@ internal sealed class MarkerWriter(TransactionServices services, Func<TopicParti
     /// <summary>How long a request waits for markers. It is enough for an upload, and well below the request timeouts of clients.</summary>
     public static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(3);
 
-    // A partition that moves needs a few attempts. Only longer failures are reported, at every attempt with a multiple of this number.
+    // A partition that moves needs a few attempts. So report a failure only when the attempt count is a multiple of this number.
     private const int AttemptsPerReport = 16;
 
     private readonly Lock _lock = new();
@@ -27,7 +27,7 @@ internal sealed class MarkerWriter(TransactionServices services, Func<TopicParti
     private readonly RunningTasks _running = new();
     private readonly CancellationTokenSource _stop = new();
 
-    /// <summary>Starts the markers of a transaction, unless it needs none or this process has started them.</summary>
+    /// <summary>Starts to write the markers of a transaction, unless it needs none or this process has already started.</summary>
     public void Start(StoredTransaction row) => _ = JobOf(row);
 
     /// <summary>Like <see cref="Start"/>, but waits. Returns false if the markers are not written within <see cref="WaitMax"/>.</summary>
@@ -52,7 +52,9 @@ internal sealed class MarkerWriter(TransactionServices services, Func<TopicParti
         }
     }
 
-    /// <summary>Returns the transactions whose markers were written before the last call already. Busy producers have begun another by then.</summary>
+    /// <summary>
+    /// Returns the transactions whose markers were already written at the previous call. A busy producer would have begun another transaction since.
+    /// </summary>
     public List<StoredTransaction> FindIdle()
     {
         List<StoredTransaction> idle = [];
@@ -70,7 +72,7 @@ internal sealed class MarkerWriter(TransactionServices services, Func<TopicParti
         return idle;
     }
 
-    /// <summary>Forgets a transaction of <see cref="FindIdle"/>.</summary>
+    /// <summary>Forgets a transaction that <see cref="FindIdle"/> has returned.</summary>
     public void Forget(StoredTransaction row)
     {
         lock (_lock)

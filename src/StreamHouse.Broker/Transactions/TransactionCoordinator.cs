@@ -18,7 +18,7 @@ internal sealed class TransactionCoordinator : ITransactionCoordinator, ITransac
 
     private readonly CancellationTokenSource _stop = new();
 
-    // Concurrent requests of one id would only make each other start again.
+    // Requests of one id run one at a time. Concurrent ones would only force each other to retry.
     private readonly KeyedGates _gates = new();
     private readonly TransactionServices _services;
     private readonly TransactionShards _shards;
@@ -48,7 +48,7 @@ internal sealed class TransactionCoordinator : ITransactionCoordinator, ITransac
         services.Metrics.Observe(BrokerGauge.UnfinishedTransactions, () => Scan.Unfinished);
     }
 
-    /// <summary>Ends the transactions that no request ends.</summary>
+    /// <summary>Ends timed-out and abandoned transactions in the background.</summary>
     public TransactionScan Scan { get; }
 
     /// <summary>Starts the scan in the background.</summary>
@@ -134,7 +134,7 @@ internal sealed class TransactionCoordinator : ITransactionCoordinator, ITransac
         HashSet<TopicPartition> unstable = [];
         foreach (IGrouping<string, StagedOffset> held in staged.Where(s => wanted?.Contains(s.Partition) != false).GroupBy(s => s.TransactionalId))
         {
-            // Only the process that has written the markers knows so before the row is complete. Writing them again is faster than waiting.
+            // Until the row is complete, only the process that wrote the markers knows that they exist. Writing them again is faster than waiting.
             if (await _rows.FindAsync(held.Key, ct) is { } row
                 && (row.State == TransactionState.Ongoing || (row.IsDecided && (unstable.Count > 0 || !await _markers.TryFinishAsync(row, ct)))))
             {

@@ -16,7 +16,7 @@ internal sealed class TransactionRows(TransactionServices services, MarkerWriter
     public async Task<StoredTransaction?> FindAsync(string id, CancellationToken ct) => TransactionalIds.IsValid(id)
         ? await StorageFaults.TranslateAsync(() => services.Store.FindTransactionAsync(services.AgentGroup, id, ct)) : null;
 
-    /// <summary>Reads a row for a request. It aborts a transaction that has timed out first, so a late commit fails without a scan.</summary>
+    /// <summary>Reads a row for a request. If the transaction has timed out, it aborts it first, so a late commit fails without a scan.</summary>
     public async Task<StoredTransaction?> FindInTimeAsync(string id, CancellationToken ct)
     {
         StoredTransaction? row;

@@ -6,8 +6,8 @@ using StreamHouse.Contracts.Transactions;
 namespace StreamHouse.Broker.Transactions;
 
 /// <summary>
-/// Does the work that no request does: it aborts transactions that have timed out, finishes those that another process has decided, stores that idle
-/// producers are complete, and removes unused ids. Without transactions it only reads.
+/// The coordinator's background work. It aborts transactions that have timed out, and finishes those that another process has decided. It also marks
+/// the transactions of idle producers as complete, and removes unused ids. Without transactions it only reads.
 /// </summary>
 internal sealed class TransactionScan(TransactionServices services, TransactionRows rows, MarkerWriter markers, TransactionShards shards)
 {

@@ -5,7 +5,7 @@ using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Transactions;
 
-/// <summary>What the parts of the transaction coordinator share.</summary>
+/// <summary>Dependencies of all parts of the transaction coordinator.</summary>
 internal sealed record TransactionServices(
     ITransactionStore Store, string AgentGroup, TransactionOptions Options, TimeProvider Clock, BrokerMetrics Metrics, BackgroundLoops Loops,
     EngineBreak Break, ILogger Logger);

@@ -6,10 +6,10 @@ using StreamHouse.Contracts.Transactions;
 
 namespace StreamHouse.Broker.Transactions;
 
-/// <summary>The states of a transactional id: each method returns the row that follows another. It stores nothing.</summary>
+/// <summary>The state transitions of a transactional id. Each method returns the next row, and stores nothing.</summary>
 internal static class Transitions
 {
-    /// <summary>No producer gets this epoch. It is left for the markers that fence the epoch before it.</summary>
+    /// <summary>No producer gets this epoch. It is reserved for the markers that fence the previous epoch.</summary>
     public const short LastEpoch = short.MaxValue;
 
     public static bool HasTimedOut(this StoredTransaction row, DateTimeOffset now) =>
@@ -38,7 +38,7 @@ internal static class Transitions
                 $"A transaction may write to {partitionsMax} partitions. Use smaller transactions, or raise Transactions:PartitionsMax.");
     }
 
-    /// <summary>Fixes the outcome. A transaction without partitions needs no markers, so it is complete at once.</summary>
+    /// <summary>Decides the outcome. A transaction without partitions needs no markers, so it is complete at once.</summary>
     public static StoredTransaction Decide(this StoredTransaction row, bool commits)
     {
         Debug.Assert(row.State == TransactionState.Ongoing, "An outcome never changes.");
@@ -50,7 +50,7 @@ internal static class Transitions
     public static StoredTransaction Complete(this StoredTransaction row) =>
         row with { State = row.IsCommitted ? TransactionState.CompleteCommit : TransactionState.CompleteAbort, Partitions = [] };
 
-    /// <summary>Fences the present epoch.</summary>
+    /// <summary>Fences the current epoch.</summary>
     /// <param name="row">The row.</param>
     /// <param name="mayContinue">Whether the producer of that epoch may ask for the new one.</param>
     public static StoredTransaction Bump(this StoredTransaction row, bool mayContinue) => row with
@@ -59,7 +59,7 @@ internal static class Transitions
         Previous = mayContinue ? row.Producer : null,
     };
 
-    /// <summary>Continues under a new producer id. No transaction may be unfinished.</summary>
+    /// <summary>Continues under a new producer id. The last transaction must be finished.</summary>
     public static StoredTransaction Renew(this StoredTransaction row, long producerId) =>
         row with { Producer = new ProducerIdentity(producerId, 0), Number = 0 };
 

@@ -83,7 +83,7 @@ internal sealed record Prefetched(
 {
     public int Bytes => Delivery?.Batches.Length ?? 0;
 
-    /// <summary>Counts the records from <see cref="From"/> on, by the headers of the batches. Offsets have gaps, so they cannot tell.</summary>
+    /// <summary>Counts the records from <see cref="From"/> on. It reads the batch headers, because offsets can have gaps.</summary>
     public long CountRecords()
     {
         long records = 0;

@@ -1,6 +1,6 @@
 namespace StreamHouse.Client.Producers;
 
-/// <summary>What the records of one transaction share: their identity, and the first failure. Thread-safe.</summary>
+/// <summary>The state that the records of one transaction share: the producer identity, and the first failure. Thread-safe.</summary>
 internal sealed class OpenTransaction(ProducerIdentity identity)
 {
     private Exception? _failure;

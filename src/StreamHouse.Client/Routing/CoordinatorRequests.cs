@@ -12,7 +12,7 @@ internal static class CoordinatorRequests
 {
     private const string GrpcListener = "grpc";
 
-    /// <summary>Returns whose coordinator serves a request. Null if it needs none.</summary>
+    /// <summary>Returns the group or transactional id whose coordinator serves a request. Null if the request needs no coordinator.</summary>
     public static Coordinated? SubjectOf(IMessage request) => request switch
     {
         JoinGroupRequest join => new(join.Group),

@@ -12,7 +12,7 @@ namespace StreamHouse.Client.Transactions;
 /// </summary>
 internal sealed class CoordinatorCalls(ProducerCore core, string id)
 {
-    /// <summary>Takes the transactional id, or with <paramref name="present"/> gets a new identity for it.</summary>
+    /// <summary>Acquires the transactional id. With <paramref name="present"/>, it renews that identity instead.</summary>
     public async Task<ProducerIdentity> InitAsync(ProducerIdentity? present, CancellationToken ct)
     {
         InitTransactionsRequest request = new()

@@ -29,7 +29,7 @@ internal sealed class TransactionSession
         _identity = new TransactionalIdentity(_calls, id);
     }
 
-    /// <summary>How far a transaction has come.</summary>
+    /// <summary>The stage of a transaction.</summary>
     internal enum Stage
     {
         Open,
@@ -85,7 +85,7 @@ internal sealed class TransactionSession
 
     /// <summary>Adds offsets to a transaction. Any failure means that it cannot commit.</summary>
     /// <param name="run">The transaction.</param>
-    /// <param name="collect">Creates the request, and adds what to do after the commit.</param>
+    /// <param name="collect">Creates the request, and adds the actions to run after the commit.</param>
     /// <param name="ct">Cancels the call.</param>
     public Task SendOffsetsAsync(Run run, Func<List<Action>, CommitTransactionOffsetsRequest> collect, CancellationToken ct) => InTurnAsync(
         async () =>
@@ -231,7 +231,7 @@ internal sealed class TransactionSession
         }
     }
 
-    // Asks for a new identity at once, because that ends the transaction on the server, and tells a timeout from a newer producer.
+    // Asks for a new identity at once. That ends the transaction on the server, and shows whether the cause is a timeout or a newer producer.
     private async Task RenewAsync(CancellationToken ct)
     {
         try
@@ -282,10 +282,10 @@ internal sealed class TransactionSession
             set => _stage = value;
         }
 
-        /// <summary>Whether the server may have heard of the transaction.</summary>
+        /// <summary>Whether the server may have received a request of the transaction.</summary>
         public bool IsUsed { get; set; }
 
-        /// <summary>What to do after the commit.</summary>
+        /// <summary>The actions to run after the commit.</summary>
         public List<Action> OnCommitted { get; } = [];
     }
 }

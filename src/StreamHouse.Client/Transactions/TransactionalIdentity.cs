@@ -3,15 +3,15 @@ using StreamHouse.Client.Producers;
 namespace StreamHouse.Client.Transactions;
 
 /// <summary>
-/// A producer's hold on its transactional id: the identity for its next transaction, and what the coordinator must hear before that can begin. For
-/// one caller at a time, except for <see cref="ThrowIfFenced"/>.
+/// Tracks the identity for a producer's next transaction, and the requests that the coordinator must receive before it can begin. For one caller at a
+/// time, except for <see cref="ThrowIfFenced"/>.
 /// </summary>
 internal sealed class TransactionalIdentity(CoordinatorCalls calls, string id)
 {
     private ProducerIdentity? _identity;
     private bool _needsInit = true;
 
-    // Whether the last transaction commits. Null once the coordinator has answered.
+    // The pending end of the last transaction: true to commit, false to abort. Null once the coordinator has responded.
     private bool? _unanswered;
     private volatile StreamHouseException? _fence;
 
@@ -27,7 +27,7 @@ internal sealed class TransactionalIdentity(CoordinatorCalls calls, string id)
             }
             catch (StreamHouseException e) when (!e.IsRetriable)
             {
-                // The caller has already heard that the outcome is unknown. A new identity aborts whatever is left.
+                // The caller already knows that the outcome is unknown. A new identity aborts the transaction if it is still open.
                 ThrowIfFenced();
             }
         }
@@ -63,7 +63,7 @@ internal sealed class TransactionalIdentity(CoordinatorCalls calls, string id)
         }
     }
 
-    /// <summary>Whether an error says that a newer producer has the id. If so, it is remembered for good.</summary>
+    /// <summary>Whether an error says that a newer producer has the id. If so, this producer stays fenced.</summary>
     public bool IsFence(Exception? error)
     {
         if (error is not StreamHouseException { Code: StreamHouseErrorCode.ProducerFenced } fence)

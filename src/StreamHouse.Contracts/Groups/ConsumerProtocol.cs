@@ -83,7 +83,7 @@ public static class ConsumerProtocol
 
     private static void WriteText(ArrayBufferWriter<byte> output, string text)
     {
-        // Only a name that no topic can have is cut.
+        // This truncates only names that are too long for a topic.
         byte[] bytes = Encoding.UTF8.GetBytes(GroupName.Shorten(text));
         BinaryPrimitives.WriteInt16BigEndian(output.GetSpan(sizeof(short)), (short)bytes.Length);
         output.Advance(sizeof(short));

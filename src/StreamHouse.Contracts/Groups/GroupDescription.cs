@@ -108,7 +108,7 @@ public sealed record GroupDescription
 public sealed record GroupMember(
     string MemberId, string? InstanceId, string ClientId, string ClientHost, ReadOnlyMemory<byte> Metadata, ReadOnlyMemory<byte> Assignment)
 {
-    /// <summary>How far the member has come, if the server assigns its partitions. Otherwise null.</summary>
+    /// <summary>The member's epoch, subscription and partitions, if the server assigns them. Otherwise null.</summary>
     public MemberProgress? Progress { get; init; }
 }
 

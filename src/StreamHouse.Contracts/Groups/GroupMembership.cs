@@ -6,7 +6,7 @@ namespace StreamHouse.Contracts.Groups;
 /// <param name="InstanceId">The static member's <c>group.instance.id</c>, or null.</param>
 public readonly record struct MemberIdentity(string MemberId, int Generation, string? InstanceId = null)
 {
-    /// <summary>Whether the request is too old to tell of a stale member epoch. Only classic members may send it.</summary>
+    /// <summary>Whether the request's version has no error for a stale member epoch. Only classic members may send such a request.</summary>
     public bool IsClassic { get; init; }
 }
 

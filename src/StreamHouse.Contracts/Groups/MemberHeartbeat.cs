@@ -32,13 +32,13 @@ public sealed record MemberHeartbeat
     /// <summary>The static member's <c>group.instance.id</c>.</summary>
     public string? InstanceId { get; init; }
 
-    /// <summary>The member's rack, for people.</summary>
+    /// <summary>The member's rack, for display.</summary>
     public string? RackId { get; init; }
 
-    /// <summary>The client id, for people.</summary>
+    /// <summary>The client id, for display.</summary>
     public string ClientId { get; init; } = "";
 
-    /// <summary>The client's IP address, for people.</summary>
+    /// <summary>The client's IP address, for display.</summary>
     public string ClientHost { get; init; } = "";
 
     /// <summary>The member is removed if it needs longer to give up partitions. Required to join.</summary>
@@ -56,7 +56,7 @@ public sealed record MemberHeartbeat
     /// <summary>The assignor that the member prefers: <c>uniform</c> or <c>range</c>.</summary>
     public string? Assignor { get; init; }
 
-    /// <summary>The partitions that the member owns. A partition moves on only after its owner has left it out here.</summary>
+    /// <summary>The partitions that the member owns. A partition gets a new owner only after its former owner omits it here.</summary>
     public IReadOnlyList<TopicPartition>? Owned { get; init; }
 }
 
@@ -76,7 +76,7 @@ public sealed record MemberHeartbeatResult
     /// </summary>
     public BrokerErrorCode Error { get; init; }
 
-    /// <summary>What happened and what to do, for people. Null without an error.</summary>
+    /// <summary>A message that says what happened and what to do. Null without an error.</summary>
     public string? Message { get; init; }
 
     /// <summary>

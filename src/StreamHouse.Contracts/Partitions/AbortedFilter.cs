@@ -8,7 +8,7 @@ public struct AbortedFilter(IReadOnlyList<AbortedTransaction> aborted)
 {
     private readonly AbortedTransaction[] _byStart = aborted.Count == 0 ? [] : [.. aborted.OrderBy(static a => a.FirstOffset)];
 
-    // For each producer, the offset of the marker of its newest aborted transaction that has begun.
+    // For each producer, the marker offset of its newest aborted transaction that has begun so far.
     private readonly Dictionary<long, long>? _ends = aborted.Count == 0 ? null : [];
     private int _begun;
 

@@ -33,5 +33,5 @@ public readonly record struct AbortedTransaction(long ProducerId, long FirstOffs
 
 /// <summary>The coordinator's answer to a <see cref="TransactionClaim"/>.</summary>
 /// <param name="Number">The number of the open transaction; see <see cref="TransactionMarker.Number"/>.</param>
-/// <param name="Refusal">Set if the batch is not part of an open transaction, or if that is not known now.</param>
+/// <param name="Refusal">Set if the batch is not part of an open transaction, or if the check is not possible now.</param>
 internal readonly record struct ClaimVerdict(int Number, AppendResult? Refusal);

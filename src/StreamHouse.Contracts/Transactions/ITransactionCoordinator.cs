@@ -37,13 +37,13 @@ public interface ITransactionCoordinator
     /// Adds offsets of a group to the open transaction. They become the group's offsets if it commits. The coordinator of the <b>group</b> serves
     /// this call, because it checks the member.
     /// </summary>
-    /// <returns>The outcome for each offset, as of <see cref="IGroupCoordinator.CommitOffsetsAsync"/>.</returns>
+    /// <returns>The outcome for each offset, as in <see cref="IGroupCoordinator.CommitOffsetsAsync"/>.</returns>
     Task<IReadOnlyList<BrokerErrorCode>> CommitOffsetsAsync(TransactionalCommit commit, CancellationToken ct);
 
     /// <summary>Commits or aborts the open transaction. The outcome is final when the task completes, and usually visible to readers.</summary>
     /// <param name="transactionalId">The id.</param>
     /// <param name="producer">The caller.</param>
-    /// <param name="commits">False aborts.</param>
+    /// <param name="commits">True to commit, false to abort.</param>
     /// <param name="bumpsEpoch">
     /// Whether the producer gets a new epoch, as in Kafka's transaction version 2. Delayed requests then cannot reach its next transaction, its
     /// sequences start at 0 again, and it may abort without an open transaction.

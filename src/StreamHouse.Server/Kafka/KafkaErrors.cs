@@ -54,7 +54,7 @@ internal static class KafkaErrors
         BrokerErrorCode.UserAlreadyExists => KafkaErrorCode.DuplicateResource,
         BrokerErrorCode.InvalidTransactionState => KafkaErrorCode.InvalidTxnState,
         BrokerErrorCode.ConcurrentTransactions => KafkaErrorCode.ConcurrentTransactions,
-        // Only the coordinator's responses have a code of their own for it. See TransactionErrors.
+        // Only the coordinator's responses have a specific code for this error. See TransactionErrors.
         BrokerErrorCode.ProducerFenced => KafkaErrorCode.InvalidProducerEpoch,
         BrokerErrorCode.UnknownProducer => KafkaErrorCode.InvalidProducerIdMapping,
         BrokerErrorCode.InvalidTransactionTimeout => KafkaErrorCode.InvalidTransactionTimeout,

@@ -148,7 +148,7 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
         return broker.Transactions.AddPartitionsAsync(transactionalId, producer, partitions, ct);
     }
 
-    /// <summary>Adds offsets to a transaction. Members skip the audit log.</summary>
+    /// <summary>Adds offsets to a transaction. Commits of group members are not audited.</summary>
     public Task<IReadOnlyList<BrokerErrorCode>> CommitOffsetsAsync(TransactionalCommit commit, CancellationToken ct)
     {
         caller.Demand(Right.UseTransaction, commit.TransactionalId);

@@ -39,7 +39,7 @@ internal static class TransactionSql
 
     public static bool TryChange(SqlSession session, string agentGroup, TransactionChange change)
     {
-        // An id that has expired and returned counts its versions from the start, but has a new producer id.
+        // Versions restart when an expired id is created again, but the id then has a new producer id.
         long producerId = change.Before.Producer.Id;
         if (session.Execute(
             """

@@ -124,7 +124,7 @@ internal sealed class FetchApi(
         return outcome with { Result = result };
     }
 
-    // A session outlives its connection, so it keeps only a few names that its client cannot read, and none that is too long for a topic.
+    // A session outlives its connection. So it keeps only a few names of denied topics, and no name that is too long for a topic.
     private static int CountDenied(FetchRequestView request, Caller caller)
     {
         int denied = 0;

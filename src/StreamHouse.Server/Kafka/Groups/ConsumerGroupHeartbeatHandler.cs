@@ -82,7 +82,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker, TopicPattern
 
     private static KafkaErrorCode ErrorOf(BrokerErrorCode error, MemberHeartbeat heartbeat) => error switch
     {
-        // Two requests of the member have crossed, and the other one has changed the pattern.
+        // A concurrent request of the same member has changed the pattern.
         BrokerErrorCode.None => KafkaErrorCode.CoordinatorLoadInProgress,
         BrokerErrorCode.IllegalGeneration => KafkaErrorCode.FencedMemberEpoch,
         BrokerErrorCode.InconsistentGroupProtocol => KafkaErrorCode.UnsupportedAssignor,

@@ -125,7 +125,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : IKafkaHandler<OffsetF
         }
     }
 
-    // Only members of the consumer protocol name themselves.
+    // Only members of the consumer protocol send their member id.
     private async ValueTask<KafkaErrorCode> CheckMemberAsync(OffsetFetchRequest.Group asked, CancellationToken ct) =>
         string.IsNullOrEmpty(asked.MemberId) && asked.MemberEpoch < 0
             ? KafkaErrorCode.None

@@ -12,7 +12,7 @@ namespace StreamHouse.Server.Kafka.Groups;
 /// </summary>
 internal sealed class TopicPatterns(ITopicCatalog topics, TimeProvider clock)
 {
-    // The remembered results have at most this weight: about one for each name and for each character of an expression.
+    // Limits the size of the cached results. Each name, and each character of an expression, counts about one.
     private const int WeightMax = 500_000;
     private const int WaitingMax = 1000;
 
@@ -93,7 +93,7 @@ internal sealed class TopicPatterns(ITopicCatalog topics, TimeProvider clock)
         }
         catch (RegexMatchTimeoutException)
         {
-            // The process may only have been paused. So the client must not give up, and its next request searches again.
+            // The process may only have been paused. So the error is retriable, and the client's next request searches again.
             lock (_lock)
             {
                 _results.Remove(pattern);

@@ -22,7 +22,7 @@ internal sealed class ProduceApi(IBroker broker, FrontEndMetrics frontEndMetrics
 {
     private const short VersionMin = 3;
 
-    // From this version on, a producer does not add partitions to its transaction by a request of their own (KIP-890).
+    // From this version on, a producer needs no separate request to add partitions to its transaction (KIP-890).
     private const short AddsPartitionsVersionMin = 12;
 
     private readonly ConcurrentBag<ProduceRequestView> _views = [];

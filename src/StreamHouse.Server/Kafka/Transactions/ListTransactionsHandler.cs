@@ -31,7 +31,7 @@ internal sealed class ListTransactionsHandler(IBroker broker, BrokerDirectory di
             return Refuse(request, KafkaErrors.OfGroup(e.Code), e.Message);
         }
 
-        // An API server knows all ids. It lists those for which FindCoordinator names it.
+        // An API server knows all ids. It lists only those for which FindCoordinator returns this server.
         BrokerList brokers = await directory.ListAsync(call.Client);
         HashSet<string> states = [.. request.StateFilters];
         HashSet<long> producers = [.. request.ProducerIdFilters];
