@@ -4,6 +4,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Contracts.Transactions;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Postgres;
 using StreamHouse.Tests.Support;
@@ -32,6 +33,8 @@ public sealed class InterleavingTests
     private static readonly Guid New = Id(25);
     private static readonly DateTimeOffset Time = DateTimeOffset.FromUnixTimeMilliseconds(1000);
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(10);
+    private static readonly StoredTransaction Open = new("x", new(7, 0), Ttl, Time) { State = TransactionState.Ongoing, Number = 1 };
+    private static readonly StagingTransaction Staging = new(7, 1, OffsetsMax: 10);
 
     private static readonly Writer[] Writers =
     [
@@ -100,7 +103,7 @@ public sealed class InterleavingTests
         ConcurrentQueue<(Writer, Writer)> pairs = new(Writers.SelectMany((a, i) => Writers.Skip(i).Where(b => IsCompared(a, b)).Select(b => (a, b)))
             .Append((new Writer("commit offsets as the coordinator", CommitAsCoordinator), new Writer("take over from the coordinator", TakeOverCoordinator)))
             .Append((Report(Alive, Orders, Deleted), Report(Successor, Deleted, Orders))).Append((Report(Alive, Orders), Report(Alive, Orders)))
-            .Concat(SharedPairs(CommitSql.Commit)).Concat(SharedPairs(CommitAtOnce)));
+            .Concat(SharedPairs(CommitSql.Commit)).Concat(SharedPairs(CommitAtOnce)).Concat(TransactionPairs()));
         ConcurrentQueue<string> wrong = [];
         string[] databases = await Task.WhenAll(Enumerable.Range(0, Workers).Select(_ => CreateAsync()));
         await Task.WhenAll(databases.Select(database => Task.Factory.StartNew(
@@ -119,6 +122,20 @@ public sealed class InterleavingTests
     // After the topic is deleted, pruning may begin with any of its slices. Which one it takes depends on the query plan.
     private static bool IsCompared(Writer a, Writer b) =>
         (a.Lane is null || a.Lane != b.Lane) && (a.Name, b.Name) != ("delete topic", "prune one slice");
+
+    // Any process may end a transaction, so that runs beside all writes of the group's coordinator.
+    private static IEnumerable<(Writer, Writer)> TransactionPairs()
+    {
+        Writer End(TransactionState state) => new($"end a transaction as {state}", s => TransactionSql.TryChange(
+            s, "", new(Open, Open with { Version = 1, State = state })
+            {
+                PublishesOffsets = state == TransactionState.CompleteCommit, DropsOffsets = true,
+            }));
+
+        Writer stage = new("stage an offset", s => StagedOffsetSql.Stage(s, "g", [Offset(Orders, 2)], Staging));
+        return Writers.Where(w => w.Lane == "group").Concat([stage, End(TransactionState.CompleteAbort)])
+            .Select(other => (End(TransactionState.CompleteCommit), other));
+    }
 
     // Several leaders commit slices of a shared object, while others remove its slices or claim it.
     private static (Writer, Writer)[] SharedPairs(Func<SqlSession, ObjectCommit, SliceOutcome[]> commit)
@@ -210,6 +227,8 @@ public sealed class InterleavingTests
         await store.CommitAsync(Commit(Id(21), Slice(0, 10, 20)), ct);
         await store.SaveGenerationAsync(new StoredGroup("g", 3, "consumer", null), [0], ct);
         await store.CommitOffsetsAsync("g", [Offset(Orders, 0), Offset(Deleted, 0)], ct);
+        await store.TryAddTransactionAsync("", Open, idsMax: 1, ct);
+        await store.StageOffsetsAsync("g", [Offset(Orders, 1) with { Offset = 77 }, Offset(Orders, 0) with { Offset = 77 }], Staging, ct);
         await store.AdvanceLogStartAsync(new(Orders, 0), Alive, 1, 10, ct);
         await store.DeleteTopicAsync(Deleted, ct);
         await store.TombstoneAsync(Claimed, "claimed", 1, ct);

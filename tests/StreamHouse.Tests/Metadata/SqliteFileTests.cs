@@ -54,14 +54,14 @@ public sealed class SqliteFileTests : IDisposable
                 "partition_leases.preferred_agent", "topics.changed", "sessions.capacity", "sessions.program_version", "sessions.draining",
                 "sessions.alone", "sessions.steady_since", "sessions.object_written_at", "sessions.unreachable",
                 "sessions.shared_settings", "segments.level", "segments.committed_at", "sessions.fault",
-                "sessions.knows_transactions",
+                "sessions.knows_transactions", "partition_leases.open_transactions", "partition_leases.aborted_end_offset",
                 "segments.producers", "objects.shared_until", "sessions.reads_references", "sessions.sends_secret",
             ];
             string[] undo =
             [
                 "DELETE FROM partition_leases WHERE group_id = 2", "DROP TABLE deleted_groups", "DROP TABLE membership", "DROP TABLE agents",
                 "DROP TABLE cluster_settings", "DROP INDEX objects_deleted", "DROP TABLE maintenance",
-                "DROP TABLE transactional_ids", "DROP TABLE staged_offsets",
+                "DROP TABLE transactional_ids", "DROP TABLE staged_offsets", "DROP TABLE aborted_transactions",
                 "DROP TABLE topic_usage", "DROP TABLE usage_reports", "DROP INDEX objects_shared", "DROP TABLE access_rules",
                 "DROP TABLE access_version",
                 .. added.Select(column => column.Split('.')).Select(c => $"ALTER TABLE {c[0]} DROP COLUMN {c[1]}"),

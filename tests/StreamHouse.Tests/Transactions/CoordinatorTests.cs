@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Transactions;
 using StreamHouse.Contracts;
@@ -298,6 +299,33 @@ public sealed class CoordinatorTests : CoordinatorRig
 
         await ShouldFailAsync(AddAsync(producer, 0), BrokerErrorCode.UnknownProducer);
         (await InitAsync(producer)).ShouldBe(new ProducerIdentity(producer.Id + 1, 0));
+    }
+
+    [Fact]
+    public async Task Metrics_count_each_outcome_once()
+    {
+        List<object?> outcomes = [];
+        using MeterListener listener = new();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Meter == Metrics.Meter && instrument.Name == "streamhouse.transactions.ended")
+            {
+                listener.EnableMeasurementEvents(instrument);
+            }
+        };
+        listener.SetMeasurementEventCallback<long>((_, _, tags, _) => outcomes.Add(tags[0].Value));
+        listener.Start();
+
+        await EndAsync(await BeginAsync(), commits: false);
+        ProducerIdentity producer = await BeginAsync();
+        await EndAsync(producer, commits: true);
+        await EndAsync(producer, commits: true);
+        await BeginAsync();
+        await BeginAsync();
+        Clock.Advance(2 * Minute);
+        await ScanAsync(2);
+
+        outcomes.ShouldBe(["aborted", "committed", "fenced", "timed_out"]);
     }
 
     private Task LoseAsync(Func<Task> request)

@@ -72,9 +72,6 @@ public sealed class KafkaClientTransactionTests(S3Server s3) : IClassFixture<S3S
         zombie.Prepare();
         zombie.Abort();
         zombie.Prepare();
-        await kill();
-        zombie.Commit();
-        zombie.Prepare();
 
         using ConfluentCopier next = new(bootstrap, "copy");
         Should.Throw<KafkaException>(zombie.Commit).Error.Code.ShouldBe(ErrorCode.Local_Fenced);
@@ -83,6 +80,11 @@ public sealed class KafkaClientTransactionTests(S3Server s3) : IClassFixture<S3S
             next.Prepare();
             next.Commit();
         }
+
+        // This is the last transaction, because librdkafka 2.16 hangs when it sends offsets after losing that broker (its issue 5511).
+        next.Prepare();
+        await kill();
+        next.Commit();
         await ShouldBeCopiedAsync(topics, "copy");
     }
 
