@@ -11,7 +11,7 @@ public sealed class SupportedApisTests
 
         produce.IsAccepted(2).ShouldBeFalse();
         produce.IsAccepted(3).ShouldBeTrue();
-        produce.IsAccepted(12).ShouldBeFalse();
+        produce.IsAccepted(13).ShouldBeFalse();
         produce.IsAdvertised(0).ShouldBeTrue();
     }
 

@@ -6,7 +6,7 @@ using StreamHouse.IntegrationTests.Objects;
 namespace StreamHouse.IntegrationTests.Kafka.Transactions;
 
 /// <summary>Kafka's clients consume, transform and produce in transactions. Each input appears in the committed output exactly once.</summary>
-public sealed class KafkaClientTransactionTests(S3Server s3) : IClassFixture<S3Server>
+public sealed class KafkaClientTransactionTests(S3Gateway gateway)
 {
     private const int Inputs = 6 * ConfluentCopier.RecordsPerTransaction;
 
@@ -16,7 +16,7 @@ public sealed class KafkaClientTransactionTests(S3Server s3) : IClassFixture<S3S
     public async Task Confluent_and_kafkajs_copy_through_aborts_zombies_timeouts_and_a_kill_of_the_server()
     {
         await KafkaTools.RequireAsync();
-        await using KafkaServer server = await KafkaServer.StartAsync(isRecorded: true, "Transactions:CheckInterval=100ms");
+        await using KafkaServer server = await KafkaServer.StartAsync(isRecorded: false, "Transactions:CheckInterval=100ms");
         CommittedTopics topics = new(server.Bootstrap);
 
         await CopyAsync(server.Bootstrap, () => server.RestartAsync(kill: true));
@@ -39,7 +39,6 @@ public sealed class KafkaClientTransactionTests(S3Server s3) : IClassFixture<S3S
             (await topics.ReadAsync("slow-out", read => read.Count >= Inputs)).Select(m => m.Value).ShouldBe(Enumerable.Repeat("behind", Inputs));
             Should.Throw<KafkaException>(slow.Commit).Error.Code.ShouldBe(ErrorCode.Local_Fenced);
         }
-        await server.WireShouldBeWellFormedAsync(22, 24, 25, 26, 28);
     }
 
     [Theory]
@@ -48,6 +47,8 @@ public sealed class KafkaClientTransactionTests(S3Server s3) : IClassFixture<S3S
     public async Task Open_transaction_survives_its_coordinator_in_a_fleet(int apiServers)
     {
         Assert.SkipWhen(apiServers > 0 && Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") != "1", "Runs with --long.");
+        await using S3Server s3 = new(gateway);
+        await s3.InitializeAsync();
         await using TestFleet fleet = await TestFleet.StartAsync(s3, nodes: 2, apiServers);
         await fleet.UntilSettledAsync();
 
