@@ -177,7 +177,8 @@ internal sealed class GroupShards : IGroupCoordinator, IAsyncDisposable
     /// <inheritdoc/>
     public Task<IReadOnlyList<BrokerErrorCode>> StageOffsetsAsync(
         string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, StagingTransaction transaction, CancellationToken ct) => RunAsync(
-        group, coordinator => coordinator.StageOffsetsAsync(group, member, offsets, transaction, ct), error => GroupOffsets.All(offsets.Count, error));
+        group, coordinator => coordinator.StageOffsetsAsync(group, member, offsets, transaction, ct),
+        error => GroupOffsets.All(offsets.Count, error));
 
     /// <inheritdoc/>
     public Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, IReadOnlyCollection<TopicPartition>? partitions, CancellationToken ct) =>

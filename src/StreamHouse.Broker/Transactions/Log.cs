@@ -4,7 +4,7 @@ namespace StreamHouse.Broker.Transactions;
 
 internal static partial class Log
 {
-    [LoggerMessage(Level = LogLevel.Information, Message = "Aborted the transaction of {TransactionalId}, because it was open for more than {Timeout}.")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "Aborted the transaction of {TransactionalId}, because it was open for over {Timeout}.")]
     public static partial void TimedOut(ILogger logger, string transactionalId, TimeSpan timeout);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Removed {Count} transactional ids that were not used for Transactions:IdRetention.")]

@@ -5,7 +5,7 @@ using StreamHouse.Contracts.Transactions;
 
 namespace StreamHouse.Broker.Transactions;
 
-/// <summary>Reads and changes the rows of transactional ids. It starts the markers of a transaction once its outcome is stored. Thread-safe.</summary>
+/// <summary>Reads and changes the rows of transactional ids. Starts the markers once an outcome is stored. Thread-safe.</summary>
 internal sealed class TransactionRows(TransactionServices services, MarkerWriter markers)
 {
     private bool _hasWritten;
@@ -72,7 +72,7 @@ internal sealed class TransactionRows(TransactionServices services, MarkerWriter
         return true;
     }
 
-    /// <summary>Waits for the markers of a decided transaction, and returns its row as complete. The caller stores that with its own change.</summary>
+    /// <summary>Waits for the markers of a decided transaction, and returns its row as complete. The caller stores that.</summary>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.ConcurrentTransactions"/> if the markers take too long.</exception>
     public async Task<StoredTransaction> FinishAsync(StoredTransaction row, CancellationToken ct) =>
         !row.IsDecided ? row

@@ -62,7 +62,7 @@ public interface ITransactionCoordinator
     /// <summary>Describes a transactional id. Null if it is unknown.</summary>
     Task<TransactionDescription?> DescribeAsync(string transactionalId, CancellationToken ct);
 
-    /// <summary>Lists the transactional ids that this process coordinates, without their partitions. An API server lists all. Ordered by id.</summary>
+    /// <summary>Lists the ids that this process coordinates, without their partitions. An API server lists all. Ordered by id.</summary>
     Task<IReadOnlyList<TransactionDescription>> ListAsync(CancellationToken ct);
 
     /// <summary>The shard whose leader coordinates an id. See <see cref="IGroupCoordinator.ShardOf"/>.</summary>

@@ -44,8 +44,9 @@ internal static class TransactionSql
         if (session.Execute(
             """
             UPDATE transactional_ids SET
-                producer_id = @producer, epoch = @epoch, timeout_ms = @timeout, changed_at = @changedAt, version = @version, previous_id = @previousId,
-                previous_epoch = @previousEpoch, state = @state, number = @number, started_at = @startedAt, partitions = @partitions
+                producer_id = @producer, epoch = @epoch, timeout_ms = @timeout, changed_at = @changedAt, version = @version,
+                previous_id = @previousId, previous_epoch = @previousEpoch, state = @state, number = @number, started_at = @startedAt,
+                partitions = @partitions
              WHERE agent_group = @agentGroup AND id = @id AND producer_id = @knownProducer AND version = @knownVersion
             """,
             [.. Values(agentGroup, change.After), ("@knownProducer", producerId), ("@knownVersion", change.Before.Version)]) == 0)

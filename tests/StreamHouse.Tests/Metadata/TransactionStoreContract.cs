@@ -109,7 +109,8 @@ public abstract class TransactionStoreContract : MetadataStoreContract
         await TryEndAsync(open, publishes: false);
         await ShouldRefuseAsync(StageAsync(open, Offset(new(topic, 0), 1)), BrokerErrorCode.InvalidTransactionState);
 
-        static async Task ShouldRefuseAsync(Task staging, BrokerErrorCode code) => (await staging.ShouldThrowAsync<BrokerException>()).Code.ShouldBe(code);
+        static async Task ShouldRefuseAsync(Task staging, BrokerErrorCode code) =>
+            (await staging.ShouldThrowAsync<BrokerException>()).Code.ShouldBe(code);
     }
 
     [Theory]

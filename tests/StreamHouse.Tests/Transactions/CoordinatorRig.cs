@@ -77,7 +77,8 @@ public abstract class CoordinatorRig : IAsyncLifetime
         GC.SuppressFinalize(this);
     }
 
-    protected static async Task ShouldFailAsync(Task call, BrokerErrorCode code) => (await call.ShouldThrowAsync<BrokerException>()).Code.ShouldBe(code);
+    protected static async Task ShouldFailAsync(Task call, BrokerErrorCode code) =>
+        (await call.ShouldThrowAsync<BrokerException>()).Code.ShouldBe(code);
 
     protected TopicPartition Partition(int number) => new(_topic.Id, number);
 

@@ -277,7 +277,8 @@ public sealed class CoordinatorTests : CoordinatorRig
         await ShouldFailAsync(Coordinator.InitAsync("another", Minute, null, Ct), BrokerErrorCode.TransactionLimitReached);
         await ShouldFailAsync(Coordinator.InitAsync(Id, 2 * Minute, null, Ct), BrokerErrorCode.InvalidTransactionTimeout);
         await ShouldFailAsync(Coordinator.InitAsync(Id, TimeSpan.Zero, null, Ct), BrokerErrorCode.InvalidTransactionTimeout);
-        await ShouldFailAsync(Coordinator.InitAsync(new string('x', TransactionalIds.LengthMax + 1), Minute, null, Ct), BrokerErrorCode.InvalidRequest);
+        await ShouldFailAsync(
+            Coordinator.InitAsync(new string('x', TransactionalIds.LengthMax + 1), Minute, null, Ct), BrokerErrorCode.InvalidRequest);
         await ShouldFailAsync(AddAsync(producer, 1, 2), BrokerErrorCode.TransactionLimitReached);
         await ShouldFailAsync(AddAsync(producer, 1, -1), BrokerErrorCode.UnknownPartition);
 

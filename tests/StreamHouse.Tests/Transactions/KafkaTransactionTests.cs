@@ -26,7 +26,8 @@ public sealed class KafkaTransactionTests
         long id = (await rig.Broker.Transactions.InitAsync("x", Minute, null, Ct)).Id;
         await rig.Broker.Transactions.InitAsync("x", Minute, null, Ct);
 
-        (await rig.Client.CallAsync<EndTxnRequest, EndTxnResponse>(new() { TransactionalId = "x", ProducerId = id }, version)).ErrorCode.ShouldBe(error);
+        (await rig.Client.CallAsync<EndTxnRequest, EndTxnResponse>(new() { TransactionalId = "x", ProducerId = id }, version))
+            .ErrorCode.ShouldBe(error);
         (await rig.Client.CallAsync<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(new() { TransactionalId = "x", ProducerId = id }, version))
             .ErrorCode.ShouldBe(error);
         (await AddAsync(rig, id, version, ("t", 0))).ShouldBe([error]);
@@ -109,7 +110,8 @@ public sealed class KafkaTransactionTests
         $"{rig.Audit[^1]}".ShouldContain("billing");
     }
 
-    private static async Task<IEnumerable<KafkaErrorCode>> AddAsync(KafkaRig rig, long id, short version, params (string Topic, int Number)[] partitions)
+    private static async Task<IEnumerable<KafkaErrorCode>> AddAsync(
+        KafkaRig rig, long id, short version, params (string Topic, int Number)[] partitions)
     {
         AddPartitionsToTxnRequest request = new()
         {
@@ -126,6 +128,7 @@ public sealed class KafkaTransactionTests
     {
         topic.Partitions = [new() { CommittedOffset = 5 }];
         return (await rig.Client.CallAsync<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(
-            new() { TransactionalId = "x", GroupId = "g", ProducerId = id, Topics = [topic] }, version)).Topics.Single().Partitions.Single().ErrorCode;
+            new() { TransactionalId = "x", GroupId = "g", ProducerId = id, Topics = [topic] }, version))
+            .Topics.Single().Partitions.Single().ErrorCode;
     }
 }

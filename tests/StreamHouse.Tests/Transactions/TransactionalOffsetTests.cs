@@ -63,7 +63,8 @@ public sealed class TransactionalOffsetTests : CoordinatorRig
     {
         ProducerIdentity producer = await BeginAsync();
         Task? fencing = null;
-        Metadata.OnCall = name => fencing = name == nameof(IGroupStore.StageOffsetsAsync) ? AddCoordinator().InitAsync(Id, Minute, null, Ct) : fencing;
+        Metadata.OnCall = name =>
+            fencing = name == nameof(IGroupStore.StageOffsetsAsync) ? AddCoordinator().InitAsync(Id, Minute, null, Ct) : fencing;
 
         await ShouldFailAsync(StageAsync(producer, 5), BrokerErrorCode.ProducerFenced);
 

@@ -177,8 +177,8 @@ internal sealed class OffsetFetchHandler(IBroker broker) : IKafkaHandler<OffsetF
             .Select(t => new Response.GroupTopic
             {
                 Name = t.Key!,
-                Partitions = [.. t.Select(o =>
-                    offsets.Unstable.Contains(o.Partition) ? NotCommitted(o.Partition.Partition, KafkaErrorCode.UnstableOffsetCommit) : Committed(o))],
+                Partitions = [.. t.Select(o => offsets.Unstable.Contains(o.Partition)
+                    ? NotCommitted(o.Partition.Partition, KafkaErrorCode.UnstableOffsetCommit) : Committed(o))],
             }),
     ];
 }
