@@ -33,7 +33,8 @@ internal sealed partial class ClientProcess : IAsyncDisposable
 
     /// <summary>Starts a sample in its own build folder, which has its libraries. Its output counts as complaints.</summary>
     public static ClientProcess StartSample(string name, params string[] arguments) => Start(
-        Path.Combine(AppContext.BaseDirectory.Replace("tests/StreamHouse.IntegrationTests", $"samples/{name}", StringComparison.Ordinal), name), arguments);
+        Path.Combine(AppContext.BaseDirectory.Replace("tests/StreamHouse.IntegrationTests", $"samples/{name}", StringComparison.Ordinal), name),
+        arguments);
 
     /// <summary>Starts the driver of confluent-kafka-python.</summary>
     /// <param name="bootstrap">The server's address.</param>

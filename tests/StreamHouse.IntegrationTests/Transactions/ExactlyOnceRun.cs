@@ -80,7 +80,7 @@ internal sealed class ExactlyOnceRun : IAsyncDisposable
         {
             await feeding.CancelAsync();
             await reading.CancelAsync();
-            await Task.WhenAll(feeder, reader).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await Task.WhenAll(feeder, reader).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -95,7 +95,8 @@ internal sealed class ExactlyOnceRun : IAsyncDisposable
         foreach ((string topic, ConcurrentQueue<string> copies) in _copies)
         {
             MistakesIn(copies).ShouldBeEmpty($"{topic}, read by the .NET consumer");
-            MistakesIn(KafkaReader.ReadAll(_bootstrap, topic, Partitions, IsolationLevel.ReadCommitted)).ShouldBeEmpty($"{topic}, read by librdkafka");
+            MistakesIn(KafkaReader.ReadAll(_bootstrap, topic, Partitions, IsolationLevel.ReadCommitted))
+                .ShouldBeEmpty($"{topic}, read by librdkafka");
             int aborted = KafkaReader.ReadAll(_bootstrap, topic, Partitions, IsolationLevel.ReadUncommitted).Count - _inputs;
             TestContext.Current.TestOutputHelper?.WriteLine($"{topic}: {_inputs} records once each, {aborted} aborted");
         }

@@ -87,7 +87,8 @@ public sealed class ExactlyOnceTests(S3Server s3) : IClassFixture<S3Server>
         await StreamctlAsync("topic", "create", "kafkajs", "--partitions", "1");
 
         await using ClientProcess kafkajs = ClientProcess.StartScript("exactly-once.cjs", server.Kafka);
-        ((string?)(await kafkajs.CallAsync(new JsonObject { ["op"] = "fence", ["topic"] = "kafkajs" }))["refusal"]).ShouldBe("INVALID_PRODUCER_EPOCH");
+        ((string?)(await kafkajs.CallAsync(new JsonObject { ["op"] = "fence", ["topic"] = "kafkajs" }))["refusal"])
+            .ShouldBe("INVALID_PRODUCER_EPOCH");
 
         using IProducer<Null, string> old = StartConfluent(server);
         await BeginAsync(old, "committed");
@@ -105,7 +106,8 @@ public sealed class ExactlyOnceTests(S3Server s3) : IClassFixture<S3Server>
         foreach (string topic in new[] { "confluent", "kafkajs" })
         {
             KafkaReader.ReadAll(server.Kafka, topic, 1, IsolationLevel.ReadCommitted).ShouldBe(["committed", "successor"]);
-            KafkaReader.ReadAll(server.Kafka, topic, 1, IsolationLevel.ReadUncommitted).Take(4).ShouldBe(["committed", "aborted", "fenced", "successor"]);
+            KafkaReader.ReadAll(server.Kafka, topic, 1, IsolationLevel.ReadUncommitted).Take(4)
+                .ShouldBe(["committed", "aborted", "fenced", "successor"]);
             (await StreamctlAsync("consume", topic, "--output", "raw")).Lines.ShouldBe(["committed", "successor"]);
         }
         (await StreamctlAsync("consume", "kafkajs", "--group", "g", "--output", "raw")).Lines.ShouldBe(["committed", "successor"]);

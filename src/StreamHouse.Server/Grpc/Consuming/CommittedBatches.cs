@@ -69,7 +69,7 @@ internal readonly record struct CommittedBatches(IReadOnlyList<BufferSlice> Slic
         private int _slice;
         private int _at;
 
-        /// <summary>Returns at least as many of the next bytes as fit in <paramref name="joined"/>. Copies them there only if they span slices.</summary>
+        /// <summary>Returns the next header. Copies it to <paramref name="joined"/> only if it spans slices.</summary>
         public readonly ReadOnlySpan<byte> Peek(Span<byte> joined)
         {
             ReadOnlySpan<byte> first = slices[_slice].Span[_at..];

@@ -51,13 +51,15 @@ public sealed class CommittedReadTests
         {
             TransactionService.TransactionServiceClient transactions = new(rig.Grpc.Channel);
             ProducerService.ProducerServiceClient producers = new(rig.Grpc.Channel);
-            TransactionProducer me = (await transactions.InitAsync(new() { TransactionalId = "id", TimeoutMs = 60_000 }, cancellationToken: Ct)).Producer;
+            TransactionProducer me =
+                (await transactions.InitAsync(new() { TransactionalId = "id", TimeoutMs = 60_000 }, cancellationToken: Ct)).Producer;
             ProduceRequest Request() => new()
             {
-                Topic = "out", TransactionalId = "id", ProducerId = me.Id, ProducerEpoch = me.Epoch, Records = new() { Records = { new StreamHouse.Rpc.V1.Record() } },
+                Topic = "out", TransactionalId = "id", ProducerId = me.Id, ProducerEpoch = me.Epoch,
+                Records = new() { Records = { new StreamHouse.Rpc.V1.Record() } },
             };
-            Task<FetchResponse> FetchAsync(long offset) =>
-                new ConsumerService.ConsumerServiceClient(rig.Grpc.Channel).FetchAsync(new() { Topic = "out", Offset = offset }, cancellationToken: Ct).ResponseAsync;
+            Task<FetchResponse> FetchAsync(long offset) => new ConsumerService.ConsumerServiceClient(rig.Grpc.Channel)
+                .FetchAsync(new() { Topic = "out", Offset = offset }, cancellationToken: Ct).ResponseAsync;
             foreach (bool commits in new[] { true, false })
             {
                 await producers.ProduceAsync(Request(), cancellationToken: Ct);
@@ -74,7 +76,8 @@ public sealed class CommittedReadTests
 
             // A batch without the flag would escape the transaction.
             ProduceRequest plain = new(Request()) { Batch = ByteString.CopyFrom(Batch(0, -1)) };
-            (await Should.ThrowAsync<RpcException>(producers.ProduceAsync(plain, cancellationToken: Ct).ResponseAsync)).StatusCode.ShouldBe(StatusCode.InvalidArgument);
+            (await Should.ThrowAsync<RpcException>(producers.ProduceAsync(plain, cancellationToken: Ct).ResponseAsync))
+                .StatusCode.ShouldBe(StatusCode.InvalidArgument);
             (await Should.ThrowAsync<RpcException>(transactions.EndAsync(new() { TransactionalId = "id" }, cancellationToken: Ct).ResponseAsync))
                 .StatusCode.ShouldBe(StatusCode.InvalidArgument);
         }
@@ -109,12 +112,14 @@ public sealed class CommittedReadTests
         (await ReadAsync("offset=3")).ShouldBe(" next 6 stable 6 of 7");
         (await ReadAsync("from=latest")).ShouldBe(" next 6 stable 6 of 7");
         (await http.GetStringAsync(At("offsets?at=stable"), Ct)).ShouldContain("\"offset\":6");
-        using HttpRequestMessage raw = new(HttpMethod.Get, At("partitions/0/records?offset=3")) { Headers = { { "Accept", "application/octet-stream" } } };
+        using HttpRequestMessage raw = new(HttpMethod.Get, At("partitions/0/records?offset=3"));
+        raw.Headers.Add("Accept", "application/octet-stream");
         using HttpResponseMessage none = await http.SendAsync(raw, Ct);
         (none.StatusCode, none.Headers.GetValues("Streamhouse-Next-Offset").Single()).ShouldBe((HttpStatusCode.NoContent, "6"));
 
         Task<string> waiting = ReadAsync("offset=3&wait=20s&limit=1");
-        using StreamReader fromStart = new(await http.GetStreamAsync(At("events?from=earliest"), Ct)), fromEnd = new(await http.GetStreamAsync(At("events"), Ct));
+        using StreamReader fromStart = new(await http.GetStreamAsync(At("events?from=earliest"), Ct));
+        using StreamReader fromEnd = new(await http.GetStreamAsync(At("events"), Ct));
         await open.CommitAsync(Ct);
         (await waiting).ShouldStartWith("open next 7");
         (await NextEventAsync(fromStart), await NextEventAsync(fromStart), await NextEventAsync(fromEnd)).ShouldBe(("committed", "open", "open"));

@@ -92,7 +92,8 @@ public sealed class ProducerTransactionTests : IAsyncLifetime
             await Should.ThrowAsync<StreamHouseException>(SendAsync(old, "zombie"));
         }
 
-        foreach (Func<Task> call in new Func<Task>[] { () => transaction.CommitAsync(Ct), () => old.BeginTransactionAsync(Ct), () => SendAsync(old, "x") })
+        Func<Task>[] calls = [() => transaction.CommitAsync(Ct), () => old.BeginTransactionAsync(Ct), () => SendAsync(old, "x")];
+        foreach (Func<Task> call in calls)
         {
             StreamHouseException error = await Should.ThrowAsync<StreamHouseException>(call);
             (error.Code, error.IsRetriable, error.IsOutcomeUnknown).ShouldBe((StreamHouseErrorCode.ProducerFenced, false, false));
@@ -302,7 +303,8 @@ public sealed class ProducerTransactionTests : IAsyncLifetime
         (await Should.ThrowAsync<InvalidOperationException>(producer.BeginTransactionAsync(Ct))).Message.ShouldContain("unfinished");
         await empty.CommitAsync(Ct);
         (await Should.ThrowAsync<InvalidOperationException>(empty.AbortAsync(Ct))).Message.ShouldContain("committed");
-        (await Should.ThrowAsync<StreamHouseException>(patient.InitTransactionsAsync(Ct))).Code.ShouldBe(StreamHouseErrorCode.InvalidTransactionTimeout);
+        (await Should.ThrowAsync<StreamHouseException>(patient.InitTransactionsAsync(Ct))).Code
+            .ShouldBe(StreamHouseErrorCode.InvalidTransactionTimeout);
         Should.Throw<ArgumentException>(() => _rig.Producer(""));
         Should.Throw<ArgumentException>(() => _rig.Producer(change: o => o with { Acks = ProducerAcks.Leader }));
     }
