@@ -1,10 +1,11 @@
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Partitions;
 
 /// <summary>
-/// Appends of one partition that wait for space or for producer state, in arrival order. The bytes of all waiting appends of the process are limited,
-/// and so is the wait. Not safe for concurrent use: the partition's lock guards it.
+/// Appends of one partition that wait for space, for producer state or for the check of their transaction, in arrival order. The bytes of all waiting
+/// appends of the process are limited, and so is the wait. Not safe for concurrent use: the partition's lock guards it.
 /// </summary>
 internal sealed class AppendQueue(PartitionWriter partition, TailMemory memory, AppendTimeouts timeouts, TimeProvider clock)
 {
@@ -12,6 +13,9 @@ internal sealed class AppendQueue(PartitionWriter partition, TailMemory memory, 
     private bool _awaitsSpace;
 
     public bool IsEmpty => _waiting.Count == 0;
+
+    /// <summary>The oldest append, or null.</summary>
+    public LinkedListNode<Waiting>? First => _waiting.First;
 
     /// <summary>Adds an append and retains its buffer.</summary>
     /// <returns>The pending answer, or null if too many bytes wait already.</returns>
@@ -27,23 +31,40 @@ internal sealed class AppendQueue(PartitionWriter partition, TailMemory memory, 
         return waiting.Answer.Task;
     }
 
-    public bool TryPeek(out AppendRequest request)
+    /// <summary>
+    /// Finds the append to sequence next, or null. The check of a transaction holds back only the batches of its producer. It must not hold back
+    /// markers, because it may itself wait for one.
+    /// </summary>
+    public LinkedListNode<Waiting>? FindNext()
     {
-        request = _waiting.First?.Value.Request ?? default;
-        return _waiting.Count > 0;
+        HashSet<long>? held = null;
+        for (LinkedListNode<Waiting>? node = First; node is not null; node = node.Next)
+        {
+            AppendRequest request = node.Value.Request;
+            RecordBatchView batch = new(request.Batch.Span);
+            if (request.Verdict is { IsCompleted: false })
+            {
+                (held ??= []).Add(batch.ProducerId);
+            }
+            else if (held is null || batch.IsControl || !held.Contains(batch.ProducerId))
+            {
+                return node;
+            }
+        }
+        return null;
     }
 
-    /// <summary>Removes the first append and completes its answer with <paramref name="answer"/>.</summary>
-    public void RemoveFirst(Task<AppendResult> answer)
+    /// <summary>Removes an append and completes its answer with <paramref name="answer"/>.</summary>
+    public void Remove(LinkedListNode<Waiting> node, Task<AppendResult> answer)
     {
-        Waiting first = Remove(_waiting.First!);
+        Waiting removed = Remove(node);
         if (answer.IsCompletedSuccessfully)
         {
-            first.Answer.TrySetResult(answer.Result);
+            removed.Answer.TrySetResult(answer.Result);
         }
         else
         {
-            _ = ForwardAsync(answer, first.Answer);
+            _ = ForwardAsync(answer, removed.Answer);
         }
     }
 
@@ -117,7 +138,8 @@ internal sealed class AppendQueue(PartitionWriter partition, TailMemory memory, 
 
     private static async Task ForwardAsync(Task<AppendResult> from, TaskCompletionSource<AppendResult> target) => target.TrySetResult(await from);
 
-    private sealed class Waiting(AppendRequest request, long since)
+    /// <summary>An append in the queue.</summary>
+    internal sealed class Waiting(AppendRequest request, long since)
     {
         public AppendRequest Request { get; } = request;
 

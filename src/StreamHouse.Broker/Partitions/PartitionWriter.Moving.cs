@@ -37,9 +37,9 @@ internal sealed partial class PartitionWriter
     {
         lock (_lock)
         {
-            while (_held && _closed is null && _sequencer.IsIdle && _queue.TryPeek(out AppendRequest request))
+            while (_held && _closed is null && _sequencer.IsIdle && _queue.First is { } first)
             {
-                _queue.RemoveFirst(next.AppendPrepared(request));
+                _queue.Remove(first, next.AppendPrepared(first.Value.Request));
             }
         }
     }

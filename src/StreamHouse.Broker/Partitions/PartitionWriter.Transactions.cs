@@ -10,7 +10,7 @@ namespace StreamHouse.Broker.Partitions;
 /// <content>Checks that a transaction may begin in the partition, and appends the marker that ends it.</content>
 internal sealed partial class PartitionWriter
 {
-    /// <summary>See <see cref="IPartitions.WriteMarkerAsync"/>. The marker waits behind the batches that have arrived before it.</summary>
+    /// <summary>See <see cref="IPartitions.WriteMarkerAsync"/>. The marker overtakes batches that wait for a check.</summary>
     public Task<AppendResult> AppendMarker(TransactionMarker marker)
     {
         ArrayBufferWriter<byte> bytes = new();
@@ -37,7 +37,7 @@ internal sealed partial class PartitionWriter
         }
     }
 
-    // The check starts when the batch arrives, so that the checks of several producers overlap. The batch keeps its place in the queue.
+    // The check starts when the batch arrives, so that the checks of several producers overlap.
     private AppendRequest StartCheck(in AppendRequest request, TransactionClaim claim)
     {
         RecordBatchView batch = new(request.Batch.Span);
@@ -48,9 +48,7 @@ internal sealed partial class PartitionWriter
                 return request;
             }
         }
-        Task<ClaimVerdict> verdict = CheckAsync(claim, batch.ProducerId, batch.ProducerEpoch);
-        _ = SequenceAfterAsync(verdict);
-        return request with { Verdict = verdict };
+        return request with { Verdict = CheckAsync(claim, batch.ProducerId, batch.ProducerEpoch) };
     }
 
     private async Task<ClaimVerdict> CheckAsync(TransactionClaim claim, long producerId, short epoch)

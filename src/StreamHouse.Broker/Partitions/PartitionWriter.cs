@@ -193,6 +193,10 @@ internal sealed partial class PartitionWriter : IReadablePartition
         {
             return RefuseForNow(request, _services.Admission.RefuseWaiting("Too many bytes wait to be written"));
         }
+        if (request.Verdict is { IsCompleted: false } verdict)
+        {
+            _ = SequenceAfterAsync(verdict);
+        }
         SequenceWaiting();
         return answer;
     }
@@ -281,8 +285,8 @@ internal sealed partial class PartitionWriter : IReadablePartition
         lock (_lock)
         {
             // Try again after the registration. Otherwise space that was freed between the first attempt and the registration would stay unused.
-            SequenceQueue();
-            if (_queue.TryPeek(out AppendRequest first) && first.Verdict is not { IsCompleted: false } && !_producers.LoadRequested && !_held)
+            bool isStuck = !SequenceQueue();
+            if (isStuck && !_producers.LoadRequested && !_held)
             {
                 _queue.AwaitSpace();
                 SequenceQueue();
@@ -299,16 +303,22 @@ internal sealed partial class PartitionWriter : IReadablePartition
         }
     }
 
-    private void SequenceQueue()
+    // Returns false if an append waits for something other than a check.
+    private bool SequenceQueue()
     {
-        while (_queue.TryPeek(out AppendRequest next) && TrySequence(next, out Task<AppendResult> answer))
+        while (_queue.FindNext() is { } next)
         {
+            if (!TrySequence(next.Value.Request, out Task<AppendResult> answer))
+            {
+                return false;
+            }
             if (_closed is not null)
             {
-                return; // the append closed the partition, which refused the whole queue
+                break; // the append closed the partition, which refused the whole queue
             }
-            _queue.RemoveFirst(answer);
+            _queue.Remove(next, answer);
         }
+        return true;
     }
 
     private async Task LoadProducersForQueueAsync()

@@ -7,7 +7,8 @@ public interface IPartitions
 {
     /// <summary>
     /// Sequences a batch, or queues it behind earlier ones of its partition, before the method returns. The task completes when the batch is
-    /// acknowledged or rejected. Call it in arrival order, because the call order is the order in the log.
+    /// acknowledged or rejected. Call it in arrival order, because the call order is the order in the log. Only while the first batch of a
+    /// transaction is checked may the batches of other producers overtake it.
     /// </summary>
     Task<AppendResult> Append(in AppendRequest request);
 

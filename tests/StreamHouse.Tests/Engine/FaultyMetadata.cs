@@ -30,6 +30,9 @@ internal class FaultyMetadata : DispatchProxy
     /// <summary>Runs once, after the next read of the manifest and before its answer.</summary>
     public Func<Task>? AfterList { get; set; }
 
+    /// <summary>Runs before each read of a transactional id.</summary>
+    public Func<Task>? BeforeTransactionRead { get; set; }
+
     /// <summary>Runs before each commit.</summary>
     public Func<ObjectCommit, Task>? BeforeCommit { get; set; }
 
@@ -90,6 +93,10 @@ internal class FaultyMetadata : DispatchProxy
         {
             return ListAsync((TopicPartition)args![0]!, (long)args[1]!, (int)args[2]!, (CancellationToken)args[3]!);
         }
+        if (targetMethod.Name == nameof(ITransactionStore.FindTransactionAsync) && BeforeTransactionRead is { } finding)
+        {
+            return FindTransactionAsync((string)args![0]!, (string)args[1]!, finding, (CancellationToken)args[2]!);
+        }
         if (targetMethod.Name == nameof(ITopicStore.CreateTopicAsync) && AfterCreate is { } created)
         {
             return CreateAsync((TopicDescription)args![0]!, created, (CancellationToken)args[1]!);
@@ -149,6 +156,12 @@ internal class FaultyMetadata : DispatchProxy
         IReadOnlyList<SegmentRow> rows = await _inner.ListSegmentsAsync(partition, from, limit, ct);
         await (after?.Invoke() ?? Task.CompletedTask);
         return rows;
+    }
+
+    private async Task<StoredTransaction?> FindTransactionAsync(string agentGroup, string id, Func<Task> before, CancellationToken ct)
+    {
+        await before().WaitAsync(ct);
+        return await _inner.FindTransactionAsync(agentGroup, id, ct);
     }
 
     private async Task<ClusterChanges> ReadChangesAsync(long since, Func<Task> read, CancellationToken ct)

@@ -89,19 +89,30 @@ public sealed class StableOffsetTests : IAsyncLifetime
     public async Task A_batch_that_its_marker_has_overtaken_begins_no_transaction()
     {
         Writer writer = await BeginAsync("id");
-        await _rig.Broker.Partitions.WriteMarkerAsync(Partition, new TransactionMarker(writer.Producer.Id, writer.Producer.Epoch, false, 1000), Ct);
+        TaskCompletionSource check = HoldChecks();
+        Task<AppendResult> late = Append(writer, "late");
 
-        (await Append(writer, "late")).Error.ShouldBe(BrokerErrorCode.InvalidTransactionState);
+        await _rig.Broker.Partitions.WriteMarkerAsync(Partition, new TransactionMarker(writer.Producer.Id, writer.Producer.Epoch, false, 1), Ct);
+        check.SetResult();
+
+        (await late).Error.ShouldBe(BrokerErrorCode.InvalidTransactionState);
         _rig.Status(_topic).FirstOpenOffset.ShouldBeNull();
     }
 
     [Fact]
-    public async Task Batches_keep_their_order_while_the_first_one_is_checked()
+    public async Task Only_the_batches_of_its_own_producer_wait_for_the_check_of_a_batch()
     {
         Writer writer = await BeginAsync("id");
-        Task<AppendResult>[] appends = [Append(writer, "a"), _rig.Append(_topic, EngineRig.Batch(["plain"])), Append(writer, "b")];
+        TaskCompletionSource check = HoldChecks();
+        Task<AppendResult> first = Append(writer, "a");
+        _rig.Metadata.BeforeTransactionRead = null;
+        Task<AppendResult> second = Append(writer, "b");
 
-        (await Task.WhenAll(appends)).Select(r => r.BaseOffset).ShouldBe([0, 1, 2]);
+        (await _rig.AppendAsync(_topic, "plain")).ShouldBe(0);
+        await SendAsync(await BeginAsync("other"));
+        check.SetResult();
+
+        (await Task.WhenAll(first, second)).Select(r => r.BaseOffset).ShouldBe([2, 3]);
     }
 
     [Fact]
@@ -155,6 +166,13 @@ public sealed class StableOffsetTests : IAsyncLifetime
         await _rig.Broker.Partitions.DeleteRecordsAsync(Partition, 2, Ct);
 
         _rig.Status(_topic).LastStableOffset.ShouldBe(2);
+    }
+
+    private TaskCompletionSource HoldChecks()
+    {
+        TaskCompletionSource held = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _rig.Metadata.BeforeTransactionRead = () => held.Task;
+        return held;
     }
 
     private async Task<Writer> BeginAsync(string id)

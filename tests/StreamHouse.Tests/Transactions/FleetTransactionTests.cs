@@ -1,10 +1,13 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Transactions;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
+using StreamHouse.Records;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
 
@@ -74,6 +77,28 @@ public sealed class FleetTransactionTests : IAsyncLifetime
         agent.Broker.Partitions.Describe(partition).HighWatermark.ShouldBe(2);
     }
 
+    /// <summary>The leader does not know that another process has written the last markers. So its check of the batch writes them again.</summary>
+    [Fact]
+    public async Task Batch_begins_the_next_transaction_at_a_leader_that_has_not_ended_the_last_one()
+    {
+        _rig.Options = _rig.Options with { Transactions = new TransactionOptions { CheckInterval = Minute } };
+        ClusterProcess agent = await _rig.AddAsync("a"), api = await _rig.AddAsync("api", capacity: 0);
+        await _rig.SettleAsync();
+        TopicPartition partition = await CreateAsync(api);
+        ProducerIdentity producer = await api.Broker.Transactions.InitAsync("x", Minute, null, Ct);
+        await api.Broker.Transactions.AddPartitionsAsync("x", producer, [partition], Ct);
+        producer = await api.Broker.Transactions.EndAsync("x", producer, commits: true, bumpsEpoch: true, Ct);
+        await EngineRig.UntilAsync(async () => (await api.Broker.Transactions.DescribeAsync("x", Ct))!.State == TransactionState.CompleteCommit);
+        TaskCompletionSource queued = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        agent.Metadata.BeforeTransactionRead = () => queued.Task;
+
+        Task<AppendResult> answer = Append(agent, partition, producer);
+        queued.SetResult();
+
+        AppendResult result = await answer;
+        (result.Error, result.BaseOffset).ShouldBe((BrokerErrorCode.None, 1));
+    }
+
     [Fact]
     public async Task Transaction_over_a_deleted_topic_ends()
     {
@@ -125,6 +150,22 @@ public sealed class FleetTransactionTests : IAsyncLifetime
 
         (await agents[1].FetchAsync("x", partition)).ShouldBe(5);
         (await agents[0].Groups.FetchOffsetsAsync("x", null, Ct)).ShouldBeEmpty();
+    }
+
+    private static Task<AppendResult> Append(ClusterProcess leader, TopicPartition partition, ProducerIdentity producer)
+    {
+        using RecordBatchBuilder builder = new();
+        builder.Add(1000, default, "x"u8.ToArray());
+        byte[] batch = builder.Build(new RecordBatchOptions
+        {
+            ProducerId = producer.Id, ProducerEpoch = producer.Epoch, BaseSequence = 0, IsTransactional = true,
+        }).ToArray();
+        SharedBuffer buffer = leader.Broker.Buffers.Rent(batch.Length);
+        batch.CopyTo(buffer.Span);
+        Task<AppendResult> answer = leader.Broker.Partitions.Append(
+            new AppendRequest(partition, new BufferSlice(buffer, 0, batch.Length), Acks.All) { Transaction = new TransactionClaim("x", true) });
+        buffer.Release();
+        return answer;
     }
 
     private static async Task<TopicPartition> CreateAsync(ClusterProcess through, string name = "t") =>
