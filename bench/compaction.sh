@@ -1,7 +1,7 @@
 # Measures how many bytes of a partition the server compacts in a second of processor time. Sourced by bench.sh.
 
 compaction_sizes=(200 1024)
-compaction_bytes=${STREAMHOUSE_BENCH_BYTES:-128000000}
+compaction_bytes=${COMPACTION_BYTES:-100000000}
 
 prepare_compaction() {
   start_server "$work/compaction" --set Compaction:Interval=50ms --set Compaction:BytesPerSecondMax=2147483647 --set LocalUploads:FlushInterval=200ms

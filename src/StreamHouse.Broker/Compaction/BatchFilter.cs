@@ -99,7 +99,8 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
 
         // A producer can set the flag too. So trust it only if an earlier pass has checked the batch and removed all older values.
         long? stamped = batch.HasDeleteHorizon && batch.NextOffset <= state.CompactedOffset ? batch.BaseTimestamp : null;
-        bool isExpired = CompactionPolicy.TombstonesDueAt(stamped, config) <= nowMs || (stamped is not null && _break == EngineBreak.DropTombstonesEarly);
+        bool isExpired = CompactionPolicy.TombstonesDueAt(stamped, config) <= nowMs
+            || (stamped is not null && _break == EngineBreak.DropTombstonesEarly);
         int kept = Choose(records, batch.IsControl, isExpired, out bool hasTombstones);
         long? since = hasTombstones && batch.NextOffset <= End ? stamped ?? nowMs : null;
         if (kept == 0)

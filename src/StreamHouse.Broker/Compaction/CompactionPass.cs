@@ -148,7 +148,7 @@ internal sealed class CompactionPass(PartitionWriter writer, TopicConfig config,
         finally
         {
             // Evict even if the response was lost. New readers must not get the removed records from memory.
-            if (commit.Object is { } stored)
+            if (commit.Stored is { } stored)
             {
                 writer.EvictTiered(stored.Slice.Slice.EndOffset);
                 services.Manifest.Forget(writer.Partition);

@@ -32,7 +32,8 @@ internal sealed class SliceReader(PartitionWriter writer, CompactionServices ser
     /// <summary>Finds the next wanted slices that overlap a range, and loads the small ones together.</summary>
     /// <returns>The slices, and the offset at which the next call continues. <see cref="ProcessAsync"/> accepts the slices until that call.</returns>
     /// <exception cref="IOException">A slice cannot be read.</exception>
-    public async Task<(List<CompactionSlice> Slices, long Next)> NextAsync(long from, long end, Predicate<CompactionSlice> isWanted, CancellationToken ct)
+    public async Task<(List<CompactionSlice> Slices, long Next)> NextAsync(
+        long from, long end, Predicate<CompactionSlice> isWanted, CancellationToken ct)
     {
         Dispose();
         IMetadataStore metadata = services.Ports.Metadata;

@@ -62,8 +62,8 @@ public readonly record struct CompactionSlice(SegmentRow Row, bool HasProducerSt
 /// <param name="Holder">The committing incarnation.</param>
 /// <param name="Epoch">The epoch of its lease.</param>
 /// <param name="CompactedOffset">The new compacted offset. The store ignores a value below the stored one.</param>
-/// <param name="Object">The new object. Null if only the offset moves.</param>
-public sealed record CompactionCommit(TopicPartition Partition, Guid Holder, long Epoch, long CompactedOffset, CompactedObject? Object);
+/// <param name="Stored">The new object. Null if only the offset moves.</param>
+public sealed record CompactionCommit(TopicPartition Partition, Guid Holder, long Epoch, long CompactedOffset, CompactedObject? Stored);
 
 /// <summary>An object with one compacted slice.</summary>
 /// <param name="ObjectId">The object's id.</param>

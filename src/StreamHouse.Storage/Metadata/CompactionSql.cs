@@ -27,7 +27,8 @@ internal static class CompactionSql
         (string, object?) number = ("@partition", partition.Partition);
         if (session.Query(
             $"SELECT {session.Dialect.Now}, log_start_offset, compacted_offset, end_offset FROM partition_leases WHERE {OnePartition}",
-            row => new CompactionState(row.Long(0), row.Long(1), Math.Max(row.Long(1), row.Long(2)), Math.Min(row.Long(3), stableOffset), row.Long(3)),
+            row => new CompactionState(
+                row.Long(0), row.Long(1), Math.Max(row.Long(1), row.Long(2)), Math.Min(row.Long(3), stableOffset), row.Long(3)),
             topic, number) is not [CompactionState state])
         {
             return null;
@@ -79,7 +80,7 @@ internal static class CompactionSql
         {
             return CompactionOutcome.Fenced;
         }
-        if (commit.Object is not { Slice: var (slice, replaced) } stored)
+        if (commit.Stored is not { Slice: var (slice, replaced) } stored)
         {
             return CompactionOutcome.Committed;
         }

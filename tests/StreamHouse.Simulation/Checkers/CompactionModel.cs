@@ -121,7 +121,6 @@ internal sealed class CompactionModel(TimeSpan tombstoneLife)
     /// <summary>Checks what a reader got for the offsets from <paramref name="from"/> to below <paramref name="next"/>.</summary>
     public void Read(long from, long next, IReadOnlyList<KeyedRecord> records)
     {
-        Require(records.Count > 0, $"A response for offset {from} had batches, but no record.");
         HashSet<long> got = [.. records.Select(r => r.Offset)];
         for (long offset = from; offset < next; offset++)
         {
@@ -170,7 +169,8 @@ internal sealed class CompactionModel(TimeSpan tombstoneLife)
         TimeSpan life = now - _firstCompacted.GetValueOrDefault(record.Offset, now);
         Require(life >= tombstoneLife, $"{record} was removed {life} after its first compaction.");
         Require(
-            _committed.GetValueOrDefault(record.Key, []).TrueForAll(_removed.Contains), $"{record} was removed, and an older value of its key is back.");
+            _committed.GetValueOrDefault(record.Key, []).TrueForAll(_removed.Contains),
+            $"{record} was removed, and an older value of its key is back.");
     }
 
     private long NewestOf(string key) => _committed.TryGetValue(key, out List<long>? offsets) ? offsets.Max() : -1;

@@ -21,7 +21,8 @@ internal sealed class CompactionWatch(SimWorld world, TopicPartition partition, 
             case { Result: CompactionState }:
                 _passBegan[transaction.Caller] = world.Kernel.Now;
                 break;
-            case { Argument: ObjectCommit commit, Result: IReadOnlyList<SliceOutcome> and [SliceOutcome.Committed] } when _uploads.Add(commit.ObjectId):
+            case { Argument: ObjectCommit commit, Result: IReadOnlyList<SliceOutcome> and [SliceOutcome.Committed] }
+                when _uploads.Add(commit.ObjectId):
                 model.Stored(Read(commit.Key, commit.Slices[0]));
                 break;
             case { Argument: MergeCommit { Slices: [{ Slice: var merged }] } merge, Result: true }:
@@ -29,7 +30,7 @@ internal sealed class CompactionWatch(SimWorld world, TopicPartition partition, 
                 break;
             case { Argument: CompactionCommit commit, Result: CompactionOutcome.Committed }:
                 CheckLease(commit);
-                if (commit.Object is { Slice.Slice: var slice } stored)
+                if (commit.Stored is { Slice.Slice: var slice } stored)
                 {
                     model.Replaced(slice.BaseOffset, slice.EndOffset, Read(stored.Key, slice), _passBegan[transaction.Caller], world.Kernel.Now);
                 }
@@ -43,7 +44,8 @@ internal sealed class CompactionWatch(SimWorld world, TopicPartition partition, 
         Lease lease = world.Database.Store.ReadLeasesAsync([partition], CancellationToken.None).GetAwaiter().GetResult()[0];
         if (lease.Epoch != commit.Epoch || lease.Holder != commit.Holder)
         {
-            throw new InvariantException($"{commit.Holder} compacted {partition} at epoch {commit.Epoch}, but {lease.Holder} leads at {lease.Epoch}.");
+            throw new InvariantException(
+                $"{commit.Holder} compacted {partition} at epoch {commit.Epoch}, but {lease.Holder} leads at {lease.Epoch}.");
         }
     }
 

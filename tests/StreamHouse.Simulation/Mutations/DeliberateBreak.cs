@@ -77,7 +77,7 @@ internal sealed record DeliberateBreak(string Name, string Rule, string Scenario
         Engine(EngineBreak.CompactBeyondKeyMap, "lose the newest value across passes", "compaction", 5),
         Engine(EngineBreak.SkipKeysOfFullMap, "let an old value outlive its tombstone", "compaction", 10),
         Engine(EngineBreak.CompareKeyPrefixes, "take two keys for one", "compaction", 5),
-        Engine(EngineBreak.CompactWithoutProducers, "compact without the producers' state", "compaction", 5),
+        Engine(EngineBreak.CompactWithoutProducers, "compact without the producers' state", "compaction", 10),
         Engine(EngineBreak.CompactOpenTransactions, "compact an open transaction", "compaction", 10),
         Engine(EngineBreak.MapAbortedRecords, "let aborted records replace values", "compaction", 5),
         Store(Mutation.CompactWithoutLease, "compact without the lease", "compaction", 30),

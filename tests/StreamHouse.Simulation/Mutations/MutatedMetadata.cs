@@ -58,7 +58,8 @@ internal sealed class MutatedMetadata(SqlMetadataStore store)
         ? Task.FromResult<IReadOnlyList<StoredMembers>>([]) : store.ListMembersAsync(CancellationToken.None, isWanted);
 
     public async Task<CompactionOutcome> CompactAsync(CompactionCommit commit) => await store.CommitCompactionAsync(
-        Mutation == Mutation.CompactWithoutLease && await store.ReadLeasesAsync([commit.Partition], CancellationToken.None) is [{ Holder: { } holder } lease]
+        Mutation == Mutation.CompactWithoutLease
+            && await store.ReadLeasesAsync([commit.Partition], CancellationToken.None) is [{ Holder: { } holder } lease]
             ? commit with { Holder = holder, Epoch = lease.Epoch } : commit,
         CancellationToken.None);
 

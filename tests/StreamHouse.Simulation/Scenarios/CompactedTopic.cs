@@ -24,14 +24,16 @@ internal sealed class CompactedTopic : Scenario
         bool isFleet = run.Random.Chance(0.6);
         await StartAsync(run, isFleet);
         TopicConfig config = EngineOptions.Topic.With("cleanup.policy", "compact").With("max.compaction.lag.ms", "60000")
-            .With("delete.retention.ms", $"{DeleteRetention.TotalMilliseconds}").With("min.cleanable.dirty.ratio", run.Random.Chance(0.5) ? "0.1" : "0.5");
+            .With("delete.retention.ms", $"{DeleteRetention.TotalMilliseconds}")
+            .With("min.cleanable.dirty.ratio", run.Random.Chance(0.5) ? "0.1" : "0.5");
         Durability durability = isFleet || run.Random.Chance(0.3) ? Durability.Object : Durability.Local;
         TopicPartition partition = new((await run.World.Nodes[0].Broker!.TopicAdmin.CreateAsync("topic", 1, durability, config, default)).Id, 0);
 
         // The store's clock counts whole milliseconds.
         CompactionModel model = new(DeleteRetention - TimeSpan.FromMilliseconds(2));
         run.World.Database.Committed = new CompactionWatch(run.World, partition, model).See;
-        KeyedWriterActor[] writers = [.. Enumerable.Range(0, 2).Select(i => new KeyedWriterActor(run.World, model, $"writer{i}", partition, 1_000_000 + i))];
+        KeyedWriterActor[] writers =
+            [.. Enumerable.Range(0, 2).Select(i => new KeyedWriterActor(run.World, model, $"writer{i}", partition, 1_000_000 + i))];
         Array.ForEach(writers, run.Add);
         run.Add(new KeyedWriterActor(run.World, model, "transactor", partition, producerId: null));
         run.Add(new KeyedReaderActor(run.World, model, "reader", partition));
@@ -96,7 +98,7 @@ internal sealed class CompactedTopic : Scenario
         {
             if (run.Kernel.Now > until)
             {
-                throw new InvariantException($"No progress: {model.Left.Except(model.Needed).FirstOrDefault()} is still in the log of a quiet topic.");
+                throw new InvariantException($"No progress: {model.Left.Except(model.Needed).FirstOrDefault()} is still in the log.");
             }
             await run.Kernel.DelayAsync(TimeSpan.FromSeconds(5));
         }

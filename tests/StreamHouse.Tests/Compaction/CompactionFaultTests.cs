@@ -83,7 +83,8 @@ public sealed class CompactionFaultTests
     {
         using LifecycleRig.LogLines log = new();
         await using EngineRig rig = await EngineRig.StartAsync(ByHand with { Merging = ByHand.Merging with { Enabled = false } }, loggers: log);
-        TopicDescription broken = await rig.CreateTopicAsync("broken", 1, Durability.Object, ("cleanup.policy", "compact"), ("delete.retention.ms", "0"));
+        TopicDescription broken = await rig.CreateTopicAsync(
+            "broken", 1, Durability.Object, ("cleanup.policy", "compact"), ("delete.retention.ms", "0"));
         await rig.WriteAsync(broken, "a=1", "a", "b=1");
         TopicDescription topic = await FillAsync(rig);
         SegmentRow lost = (await rig.RowsAsync(broken))[0];

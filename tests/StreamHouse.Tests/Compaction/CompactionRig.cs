@@ -10,7 +10,7 @@ using StreamHouse.Tests.Merging;
 
 namespace StreamHouse.Tests.Compaction;
 
-/// <summary>Steps of the tests that compact topics. A record is written as "key=value", a tombstone as "key", and one without a key as "=value".</summary>
+/// <summary>Steps of the tests that compact topics. A record is "key=value", a tombstone is "key", and one without a key is "=value".</summary>
 internal static class CompactionRig
 {
     /// <summary>The engine compacts only when the test calls <see cref="CompactAsync"/>, and however few bytes are dirty.</summary>

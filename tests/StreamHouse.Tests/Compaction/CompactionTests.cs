@@ -71,7 +71,8 @@ public sealed class CompactionTests
         builder.Add(-1, "kept"u8, new byte[500], [new RecordHeader("h", "x"u8.ToArray()), new RecordHeader("none", null)]);
         builder.Add(5, "tombstone"u8, default, [new RecordHeader("why", "gone"u8.ToArray())]);
         builder.Add(7000, "old"u8, "2"u8);
-        await rig.WriteAsync(topic, builder.Build(new RecordBatchOptions { Codec = codec, ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0 }).ToArray());
+        await rig.WriteAsync(
+            topic, builder.Build(new RecordBatchOptions { Codec = codec, ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0 }).ToArray());
         byte[] untouched = Batch("old=3", new RecordBatchOptions { Codec = codec, CompressAlways = true });
         await rig.WriteAsync(topic, untouched);
         byte[] before = await FetchAsync(rig.Broker, new(topic.Id, 0), 0);
@@ -214,7 +215,8 @@ public sealed class CompactionTests
         TopicDescription topic = await rig.CreateCompactedAsync(("min.cleanable.dirty.ratio", "0.9"), ("delete.retention.ms", "0"));
         Random random = new(5);
         (string Key, int Offset)[] all = [.. Enumerable.Range(0, 400).Select(i => ($"{random.Next(120)}".PadLeft(keyLength, 'k'), i))];
-        await rig.WriteAsync(topic, [.. all.Chunk(100).Select(batch => string.Join(' ', batch.Select(r => r.Offset % 5 == 0 ? r.Key : $"{r.Key}=v")))]);
+        await rig.WriteAsync(
+            topic, [.. all.Chunk(100).Select(batch => string.Join(' ', batch.Select(r => r.Offset % 5 == 0 ? r.Key : $"{r.Key}=v")))]);
         int passes = 0;
         rig.Metadata.OnCall = name => passes += name == nameof(rig.Store.ReadCompactionStateAsync) ? 1 : 0;
 
@@ -223,7 +225,8 @@ public sealed class CompactionTests
         await rig.CompactAsync();
 
         (await rig.LogAsync(topic)).ShouldBe(string.Join(
-            ' ', all.GroupBy(r => r.Key, (_, g) => g.Last()).Where(r => r.Offset % 5 != 0).OrderBy(r => r.Offset).Select(r => $"{r.Offset}:{r.Key}=v")));
+            ' ', all.GroupBy(r => r.Key, (_, g) => g.Last()).Where(r => r.Offset % 5 != 0)
+                .OrderBy(r => r.Offset).Select(r => $"{r.Offset}:{r.Key}=v")));
     }
 
     [Fact]
@@ -262,8 +265,8 @@ public sealed class CompactionTests
     {
         await using EngineRig rig = await EngineRig.StartAsync(ByHand with { Tail = MergeRig.ByHand.Tail });
         TopicDescription topic = await rig.CreateCompactedAsync();
-        byte[][] batches =
-            [.. Enumerable.Range(0, 23).Select(i => Batch("k=old k=new", new RecordBatchOptions { ProducerId = i, ProducerEpoch = 0, BaseSequence = 0 }))];
+        byte[][] batches = [.. Enumerable.Range(0, 23).Select(i =>
+            Batch("k=old k=new", new RecordBatchOptions { ProducerId = i, ProducerEpoch = 0, BaseSequence = 0 }))];
         foreach (byte[] batch in batches)
         {
             await rig.WriteAsync(topic, batch);

@@ -22,13 +22,13 @@ public sealed class FleetCompactionTests : ReferenceRig
         await Agent.Broker.Compactor!.RunAsync(Ct);
 
         (await SlicesAsync()).ShouldBe([(4, false), (6, false)]);
-        (await LogAsync(Api.Broker, Partition, 1)).ShouldEndWith("5:a=4");
+        new RecordBatchView(await FetchAsync(Api.Broker, Partition, 1, bytesMax: 1)).LastOffset.ShouldBe(2);
         await Rig.Store.Executor.WriteAsync(sql => sql.Execute("UPDATE objects SET shared_until = 0 WHERE shared_until IS NOT NULL"), Ct);
         await Rig.Store.PruneAsync(100, Ct);
         IReadOnlyList<PendingObject> replaced = await Rig.Store.ListPendingDeletesAsync(-TimeSpan.FromHours(1), 100, Ct);
         replaced.Count.ShouldBe(3);
         await Task.WhenAll(replaced.Select(o => Rig.Objects.DeleteAsync(o.Key, Ct)));
-        (await LogAsync(Api.Broker, Partition, 2)).ShouldEndWith("5:a=4");
+        (await LogAsync(Api.Broker, Partition, 2)).ShouldMatch("^2:c=1 .*5:a=4$");
         (await LogAsync(Agent.Broker, Partition)).ShouldBe("1:b=1 2:c=1 5:a=4");
         (await Rig.Store.FindProducerStatesAsync([Partition], Ct))[0]!.Newest.Records.ShouldBe(1);
     }

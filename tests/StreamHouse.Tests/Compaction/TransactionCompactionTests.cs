@@ -87,8 +87,10 @@ public sealed class TransactionCompactionTests : IAsyncLifetime
     private async Task SendAsync(string records)
     {
         await _rig.Broker.Transactions.AddPartitionsAsync(Id, _producer, [Partition], default);
-        byte[] batch = Batch(
-            records, new RecordBatchOptions { ProducerId = _producer.Id, ProducerEpoch = _producer.Epoch, BaseSequence = _sequence, IsTransactional = true });
+        byte[] batch = Batch(records, new RecordBatchOptions
+        {
+            ProducerId = _producer.Id, ProducerEpoch = _producer.Epoch, BaseSequence = _sequence, IsTransactional = true,
+        });
         SharedBuffer buffer = _rig.Broker.Buffers.Rent(batch.Length);
         batch.CopyTo(buffer.Span);
         AppendResult result = await _rig.Broker.Partitions.Append(

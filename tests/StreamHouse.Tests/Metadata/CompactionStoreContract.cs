@@ -21,10 +21,11 @@ public abstract class CompactionStoreContract : MetadataStoreContract
 
         (await Store.CommitCompactionAsync(commit, Ct)).ShouldBe(CompactionOutcome.Committed);
 
-        (await Store.CommitCompactionAsync(commit with { CompactedOffset = 5, Object = null }, Ct)).ShouldBe(CompactionOutcome.Committed);
+        (await Store.CommitCompactionAsync(commit with { CompactedOffset = 5, Stored = null }, Ct)).ShouldBe(CompactionOutcome.Committed);
         (await Store.CommitCompactionAsync(commit, Ct)).ShouldBe(CompactionOutcome.Outdated);
         IReadOnlyList<CompactionSlice> rows = await Store.ListCompactionSlicesAsync(lease.Partition, 15, 9, Ct);
-        rows.Select(s => (s.Row.EndOffset, s.Row.Records, s.HasProducerState, s.TombstonesSinceMs)).ShouldBe([(20, 3, false, 77), (30, 10, true, null)]);
+        rows.Select(s => (s.Row.EndOffset, s.Row.Records, s.HasProducerState, s.TombstonesSinceMs))
+            .ShouldBe([(20, 3, false, 77), (30, 10, true, null)]);
         rows[0].Row.CommittedAt.ShouldBe(rows[1].Row.CommittedAt);
         (await Store.ListPendingDeletesAsync(-Minute, 9, Ct)).Select(o => o.ObjectId).ShouldBe(objects[..2], ignoreOrder: true);
         (await Store.ReadCompactionStateAsync(lease.Partition, 30, 0, Ct)).ShouldBe(new CompactionState(NowMs, 0, 20, 30, 30)
@@ -48,7 +49,7 @@ public abstract class CompactionStoreContract : MetadataStoreContract
         {
             "pruned" => Store.AdvanceLogStartAsync(lease.Partition, Id(1), lease.Epoch, 10, Ct),
             "compacted" => Store.CommitCompactionAsync(await PlanAsync(lease) with { CompactedOffset = 0 }, Ct),
-            "claimed" => Store.TombstoneAsync(commit.Object!.ObjectId, commit.Object.Key, 1, Ct),
+            "claimed" => Store.TombstoneAsync(commit.Stored!.ObjectId, commit.Stored.Key, 1, Ct),
             "taken" => TakeAsync(lease.Partition, Id(2)),
             _ => Store.DeleteTopicAsync(lease.Partition.Topic, Ct),
         });

@@ -161,7 +161,8 @@ internal sealed class SimMetadataStore(SimDatabase database, SimProcess process,
     public Task<CompactionState?> ReadCompactionStateAsync(TopicPartition partition, long stableOffset, long lagMs, CancellationToken ct) =>
         CallAsync(nameof(ReadCompactionStateAsync), s => s.ReadCompactionStateAsync(partition, stableOffset, lagMs, ct), ct);
 
-    public Task<IReadOnlyList<CompactionSlice>> ListCompactionSlicesAsync(TopicPartition partition, long fromOffset, int limit, CancellationToken ct) =>
+    public Task<IReadOnlyList<CompactionSlice>> ListCompactionSlicesAsync(
+        TopicPartition partition, long fromOffset, int limit, CancellationToken ct) =>
         CallAsync(nameof(ListCompactionSlicesAsync), s => s.ListCompactionSlicesAsync(partition, fromOffset, limit, ct), ct);
 
     public Task<CompactionOutcome> CommitCompactionAsync(CompactionCommit commit, CancellationToken ct) =>
