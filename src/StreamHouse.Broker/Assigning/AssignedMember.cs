@@ -17,7 +17,7 @@ internal sealed class AssignedMember(string id, string? instanceId)
 
     public Subscription Subscription { get; set; } = Subscription.None;
 
-    /// <summary>The epoch of the last target for which the member has completed its revocations.</summary>
+    /// <summary>It rises when the member has given up partitions. It reaches the target's epoch when nothing is left to give up.</summary>
     public int Epoch { get; set; }
 
     /// <summary>The epoch of the member's last request. The member sends it again if the response was lost.</summary>

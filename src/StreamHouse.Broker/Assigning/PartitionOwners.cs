@@ -49,7 +49,8 @@ internal sealed class PartitionOwners(EngineBreak broken)
         {
             return false;
         }
-        bool hasChanged = member.Revoking.Length > 0 || member.Epoch != targetEpoch;
+        bool hasRevoked = member.Revoking.Length > 0;
+        bool hasChanged = hasRevoked || member.Epoch != targetEpoch;
         EndRevocation(member);
         TopicPartition[] lost = [.. member.Assigned.Except(member.Target)];
         if (lost.Length > 0)
@@ -59,6 +60,8 @@ internal sealed class PartitionOwners(EngineBreak broken)
             member.Revoking = lost;
             if (MayOwnAny(lost, owned))
             {
+                // The partitions of its last revocation are free now. A new epoch fences its late commits for them.
+                member.Epoch += hasRevoked && member.Epoch + 1 < targetEpoch ? 1 : 0;
                 Release(broken == EngineBreak.AssignBeforeRevocation ? lost : []);
                 return true;
             }

@@ -91,10 +91,19 @@ internal sealed class UniformAssignor
         PriorityQueue<int, (int MinusCount, int Member)> fullest = new(subscribers.Select(m => (m, (-_targets[m].Count, m))));
         while (_steps < StepsMax && fullest.TryDequeue(out int member, out _))
         {
-            if (_targets[member].Count > fewest + 1 && TryGiveAway(member))
+            if (_targets[member].Count <= fewest + 1)
+            {
+                continue;
+            }
+            if (TryGiveAway(member))
             {
                 hasMoved = true;
                 fullest.Enqueue(member, (-_targets[member].Count, member));
+            }
+            else if (hasMoved)
+            {
+                // The emptiest member may be full by now. Then the others need not search.
+                fewest = _targets[Emptiest(subscribers)].Count;
             }
         }
         return hasMoved;

@@ -55,7 +55,7 @@ internal sealed class GroupExistence(string group, Rebalance rebalance, Protocol
     /// <summary>Stores the group if a stored member has gone or has another id now. Tries again if the last attempt failed.</summary>
     public void AfterChange()
     {
-        bool hasFailed = _departuresSaved is { IsCompletedSuccessfully: true, Result: not null };
+        bool hasFailed = _departuresSaved is { IsFaulted: true } or { IsCompletedSuccessfully: true, Result: not null };
         if (protocols.TryHandBack())
         {
             _departuresSaved = Save(isRebalancing: true);

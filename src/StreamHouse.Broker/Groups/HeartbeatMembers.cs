@@ -121,10 +121,12 @@ internal readonly struct HeartbeatMembers(AssignedGroup group, GroupServices ser
 
     private MemberHeartbeatResult Continue(AssignedMember member, AssignedMember? former, MemberHeartbeat request)
     {
-        Subscription subscription = Change(member.Subscription, request);
+        // A join states the whole subscription. Clients leave out the names or the pattern if they have none.
+        Subscription before = member.Subscription;
+        Subscription subscription = Change(request.Epoch == MemberHeartbeat.JoinEpoch ? before with { Names = [], Pattern = "" } : before, request);
         bool isMatched = request.Matches?.Pattern == subscription.Pattern;
-        if (subscription.Pattern.Length > 0 && !isMatched && (subscription.Pattern != member.Subscription.Pattern
-            || member.MatchedVersion != services.Topics.Version || member.MatchDue <= services.Timers.Now))
+        bool isDue = !request.KeepsMatches && (member.MatchedVersion != services.Topics.Version || member.MatchDue <= services.Timers.Now);
+        if (subscription.Pattern.Length > 0 && !isMatched && (subscription.Pattern != before.Pattern || isDue))
         {
             return new MemberHeartbeatResult { PatternToMatch = subscription.Pattern };
         }
@@ -135,7 +137,10 @@ internal readonly struct HeartbeatMembers(AssignedGroup group, GroupServices ser
             RackId = GroupName.Shorten(request.RackId ?? member.Profile.RackId),
             RebalanceTimeout = request.RebalanceTimeout ?? member.Profile.RebalanceTimeout,
         };
-        if (!group.TryPut(member, former, profile, subscription))
+
+        // If only new matches do not fit, the member continues with its old ones. Refusals would let its session expire.
+        if (!group.TryPut(member, former, profile, subscription)
+            && !(former == member && before.AsksAlike(subscription) && group.TryPut(member, former, profile, before)))
         {
             return MemberHeartbeatResult.Refused(BrokerErrorCode.Overloaded, AssignedGroup.NoMemory);
         }
@@ -183,8 +188,9 @@ internal readonly struct HeartbeatMembers(AssignedGroup group, GroupServices ser
 
     // A member may be about to take partitions that it does not report yet. So its report frees only partitions that it was asked to give up.
     private HashSet<TopicPartition>? OwnedBy(AssignedMember member, MemberHeartbeat request) =>
-        request.Epoch != MemberHeartbeat.JoinEpoch && member.Revoking.Length == 0 ? null
-        : request.Owned is { } reported ? [.. reported]
+        request.Epoch == MemberHeartbeat.JoinEpoch ? []
+        : member.Revoking.Length == 0 ? null
+        : request.Owned is { } reported ? [.. reported, .. member.Assigned]
         : member.UnclaimedDue <= services.Timers.Now ? [.. member.Assigned] : null;
 
     private MemberHeartbeatResult Leave(AssignedMember member, int epoch)

@@ -71,7 +71,8 @@ internal sealed class ProtocolSwitch(string name, Rebalance rebalance, GroupServ
 
     /// <summary>Checks whether the caller may commit while the server assigns.</summary>
     public BrokerErrorCode CheckCommitter(MemberIdentity? identity) =>
-        identity is not { } claimed || Assigned!.Find(claimed.MemberId) is not { } member ? BrokerErrorCode.UnknownMember
+        identity is not { } claimed ? BrokerErrorCode.UnknownMember
+        : Assigned!.Find(claimed.MemberId) is not { } member ? RefuseStranger(claimed)
         : claimed.IsClassic && !member.IsClassic ? BrokerErrorCode.InconsistentGroupProtocol
         : member.MayCommitWith(claimed.Generation) ? BrokerErrorCode.None : BrokerErrorCode.IllegalGeneration;
 
@@ -106,6 +107,11 @@ internal sealed class ProtocolSwitch(string name, Rebalance rebalance, GroupServ
         }
         return true;
     }
+
+    // A static member that was replaced must stop. If it were only unknown, it would join again and replace its successor.
+    private BrokerErrorCode RefuseStranger(MemberIdentity claimed) =>
+        claimed.InstanceId is { } instance && Assigned!.FindInstance(instance) is not null
+            ? BrokerErrorCode.FencedInstance : BrokerErrorCode.UnknownMember;
 
     // Members that wait for their first generation own nothing. They join again.
     private List<AssignedMember>? ConvertMembers(int epoch)

@@ -19,7 +19,14 @@ internal sealed class SharedSaves(Lock groupLock, Func<Task<BrokerException?>> s
     private async Task<BrokerException?> SaveAfterAsync(Task before)
     {
         _isWaiting = true;
-        await before;
+        try
+        {
+            await before;
+        }
+        catch (Exception) when (before.IsFaulted || before.IsCanceled)
+        {
+            // The callers of the earlier write get its exception. This write must start anyway, or the group would never be stored again.
+        }
         Task<BrokerException?> saved;
         lock (groupLock)
         {

@@ -53,6 +53,9 @@ public sealed record MemberHeartbeat
     /// <summary>The topics of the member's pattern. See <see cref="MemberHeartbeatResult.PatternToMatch"/>.</summary>
     public PatternMatches? Matches { get; init; }
 
+    /// <summary>The front end is too busy to match the pattern. If the pattern is unchanged, the member continues with its last topics.</summary>
+    public bool KeepsMatches { get; init; }
+
     /// <summary>The assignor that the member prefers: <c>uniform</c> or <c>range</c>.</summary>
     public string? Assignor { get; init; }
 

@@ -82,7 +82,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker, TopicPattern
 
     private static KafkaErrorCode ErrorOf(BrokerErrorCode error, MemberHeartbeat heartbeat) => error switch
     {
-        // A concurrent request of the same member has changed the pattern.
+        // The search for a new pattern has not ended yet, or another request of the member has changed the pattern.
         BrokerErrorCode.None => KafkaErrorCode.CoordinatorLoadInProgress,
         BrokerErrorCode.IllegalGeneration => KafkaErrorCode.FencedMemberEpoch,
         BrokerErrorCode.InconsistentGroupProtocol => KafkaErrorCode.UnsupportedAssignor,
@@ -94,8 +94,12 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker, TopicPattern
     {
         if (pattern is { Length: > 0 } && heartbeat.Epoch >= MemberHeartbeat.JoinEpoch)
         {
-            IReadOnlyList<string> matching = await patterns.MatchAsync(pattern, call.Client.Closed);
-            heartbeat = heartbeat with { Matches = new PatternMatches(pattern, [.. matching.Where(t => call.Caller.May(Right.DescribeTopic, t))]) };
+            // A member must not lose its session while the searches of other clients hold up its own.
+            IReadOnlyList<string>? matching = heartbeat.Epoch == MemberHeartbeat.JoinEpoch
+                ? await patterns.MatchAsync(pattern, call.Client.Closed) : await patterns.TryMatchSoonAsync(pattern, call.Client.Closed);
+            heartbeat = matching is null
+                ? heartbeat with { KeepsMatches = true }
+                : heartbeat with { Matches = new PatternMatches(pattern, [.. matching.Where(t => call.Caller.May(Right.DescribeTopic, t))]) };
         }
         return await broker.Groups.MemberHeartbeatAsync(heartbeat, call.Client.Closed);
     }

@@ -27,7 +27,44 @@ internal sealed class TopicPatterns(ITopicCatalog topics, TimeProvider clock)
 
     /// <summary>Returns the names of all matching topics.</summary>
     /// <exception cref="PartRefusedException">The expression is invalid or too complex, or the server is too busy for the search.</exception>
-    public async Task<IReadOnlyList<string>> MatchAsync(string pattern, CancellationToken ct)
+    public async Task<IReadOnlyList<string>> MatchAsync(string pattern, CancellationToken ct) => await FindAsync(pattern).WaitAsync(ct);
+
+    /// <summary>Like <see cref="MatchAsync"/>, but returns null if the server is too busy to finish the search soon.</summary>
+    /// <exception cref="PartRefusedException">The expression is invalid or too complex.</exception>
+    public async Task<IReadOnlyList<string>?> TryMatchSoonAsync(string pattern, CancellationToken ct)
+    {
+        try
+        {
+            return await FindAsync(pattern).WaitAsync(SearchTimeMax, clock, ct);
+        }
+        catch (Exception e) when (e is TimeoutException or PartRefusedException { Code: not KafkaErrorCode.InvalidRegularExpression })
+        {
+            return null;
+        }
+    }
+
+    private static PartRefusedException Invalid(string why) =>
+        new(KafkaErrorCode.InvalidRegularExpression, $"The regular expression is not valid RE2 syntax, or too complex. {why}");
+
+    private static PartRefusedException Busy(string why) => new(KafkaErrors.OfGroup(BrokerErrorCode.Overloaded), why);
+
+    private static Regex Compile(string pattern)
+    {
+        try
+        {
+            return new Regex($@"\A(?:{Re2Syntax.Translate(pattern)})\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, SearchTimeMax);
+        }
+        catch (RegexParseException e)
+        {
+            throw Invalid($"The error is {e.Error}.");
+        }
+        catch (Exception e) when (e is FormatException or NotSupportedException)
+        {
+            throw Invalid(e.Message);
+        }
+    }
+
+    private Task<string[]> FindAsync(string pattern)
     {
         if (pattern.Length > MemberHeartbeat.PatternLengthMax)
         {
@@ -53,28 +90,7 @@ internal sealed class TopicPatterns(ITopicCatalog topics, TimeProvider clock)
                     () => Search(pattern), CancellationToken.None, TaskCreationOptions.RunContinuationsAsynchronously, _searches));
             }
         }
-        return await result.WaitAsync(ct);
-    }
-
-    private static PartRefusedException Invalid(string why) =>
-        new(KafkaErrorCode.InvalidRegularExpression, $"The regular expression is not valid RE2 syntax, or too complex. {why}");
-
-    private static PartRefusedException Busy(string why) => new(KafkaErrors.OfGroup(BrokerErrorCode.Overloaded), why);
-
-    private static Regex Compile(string pattern)
-    {
-        try
-        {
-            return new Regex($@"\A(?:{Re2Syntax.Translate(pattern)})\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, SearchTimeMax);
-        }
-        catch (RegexParseException e)
-        {
-            throw Invalid($"The error is {e.Error}.");
-        }
-        catch (Exception e) when (e is FormatException or NotSupportedException)
-        {
-            throw Invalid(e.Message);
-        }
+        return result;
     }
 
     private string[] Search(string pattern)

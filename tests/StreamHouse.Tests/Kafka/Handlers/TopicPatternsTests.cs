@@ -77,6 +77,9 @@ public sealed class TopicPatternsTests
         (await Should.ThrowAsync<PartRefusedException>(() => patterns.MatchAsync("orders", default))).Code
             .ShouldBe(KafkaErrorCode.CoordinatorLoadInProgress);
 
+        (await patterns.TryMatchSoonAsync("orders", default)).ShouldBeNull();
+        await Should.ThrowAsync<PartRefusedException>(() => _patterns.TryMatchSoonAsync("(", default));
+
         clock.Step = TimeSpan.Zero;
         (await patterns.MatchAsync("orders", default)).ShouldBe(["orders"]);
     }
