@@ -106,6 +106,19 @@ public sealed class CoordinatorTests : CoordinatorRig
     }
 
     [Fact]
+    public async Task A_transaction_times_out_although_the_clock_was_set_back()
+    {
+        ProducerIdentity producer = await BeginAsync();
+        Clock.JumpWallClock(TimeSpan.FromHours(-2));
+        await ScanAsync();
+
+        Clock.Advance(Minute + TimeSpan.FromMilliseconds(1));
+        await ScanAsync(3);
+
+        Markers.ShouldBe([(0, new TransactionMarker(producer.Id, 1, false, 1))]);
+    }
+
+    [Fact]
     public async Task Slow_markers_delay_the_next_transaction_but_not_the_outcome()
     {
         ProducerIdentity producer = await BeginAsync();
