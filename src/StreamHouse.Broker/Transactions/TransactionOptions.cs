@@ -16,7 +16,10 @@ public sealed record TransactionOptions
     [Range(typeof(TimeSpan), "00:00:01", "36500.00:00:00")]
     public TimeSpan IdRetention { get; init; } = TimeSpan.FromDays(7);
 
-    /// <summary>Transactional ids of the server, or of an agent group. Producers with further ids are refused. 1 to 10,000,000.</summary>
+    /// <summary>
+    /// Transactional ids of the server, or of an agent group. At this limit, ids that were unused for an hour are removed. If there are none,
+    /// producers with further ids are refused. 1 to 10,000,000.
+    /// </summary>
     [Range(1, 10_000_000)]
     public int IdsMax { get; init; } = 100_000;
 

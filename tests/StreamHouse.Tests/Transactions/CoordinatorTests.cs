@@ -299,6 +299,18 @@ public sealed class CoordinatorTests : CoordinatorRig
     }
 
     [Fact]
+    public async Task Ids_that_were_unused_for_an_hour_make_room_for_new_ones()
+    {
+        Coordinator = AddCoordinator(new TransactionOptions { IdsMax = 1 });
+        await InitAsync();
+        Clock.Advance(61 * Minute);
+
+        await Coordinator.InitAsync("another", Minute, null, Ct);
+
+        (await Coordinator.ListAsync(Ct)).ShouldHaveSingleItem().TransactionalId.ShouldBe("another");
+    }
+
+    [Fact]
     public async Task Unused_id_expires_but_not_when_the_wall_clock_jumps()
     {
         ProducerIdentity producer = await InitAsync();

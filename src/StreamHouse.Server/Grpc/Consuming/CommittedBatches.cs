@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Records;
@@ -51,15 +50,7 @@ internal readonly record struct CommittedBatches(IReadOnlyList<BufferSlice> Slic
     private static byte[] FillerAt(long offset)
     {
         byte[] batch = new byte[RecordBatchLayout.Records];
-        Span<byte> bytes = batch;
-        BinaryPrimitives.WriteInt64BigEndian(bytes[RecordBatchLayout.BaseOffset..], offset);
-        BinaryPrimitives.WriteInt32BigEndian(bytes[RecordBatchLayout.BatchLength..], RecordBatchLayout.BatchLengthMin);
-        BinaryPrimitives.WriteInt32BigEndian(bytes[RecordBatchLayout.PartitionLeaderEpoch..], -1);
-        bytes[RecordBatchLayout.Magic] = RecordBatchLayout.MagicV2;
-
-        // The timestamps, the producer and the sequence are all -1.
-        bytes[RecordBatchLayout.BaseTimestamp..RecordBatchLayout.RecordCount].Fill(0xff);
-        BinaryPrimitives.WriteUInt32BigEndian(bytes[RecordBatchLayout.Crc..], new RecordBatchView(bytes).ComputeCrc());
+        RecordBatchRewriter.WriteEmpty(batch, offset, offsets: 1, leaderEpoch: -1);
         return batch;
     }
 
