@@ -106,8 +106,12 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
                 start.ClusterId, ports, buffers, recent, _damagedObjects, _leadership, options.ObjectUploads.UploadTimeout,
                 Uploads.Objects.NoteExtraPuts);
             Merger = options.Merging.Enabled ? new Merger(_led, options.Merging, merging) : null;
-            Compactor = !options.Compaction.Enabled ? null : new Compactor(_led, new CompactionServices(
-                options.Compaction, options.Merging, merging, manifest, options.DecompressedBatchBytesMax, options.Break));
+            CompactionServices compaction = new(
+                options.Compaction, options.Merging, merging, manifest, options.DecompressedBatchBytesMax, options.Break)
+            {
+                ProducersMax = options.Tail.ProducersPerPartitionMax,
+            };
+            Compactor = options.Compaction.Enabled ? new Compactor(_led, compaction) : null;
         }
         ClusterFollower? cluster = shared is null ? null : new ClusterFollower(ports.Metadata, ports.Clock, shared.AgentGroup, shared.ViewWaitMax);
         _gauges = new EngineGauges(_memory, _nodeLog, _cache, _damagedObjects, Uploads, _catalog, _led, cluster);

@@ -7,7 +7,8 @@ namespace StreamHouse.Records;
 /// Copies a batch with some of its records. They keep their offsets, timestamps and headers. The batch keeps its offset range, producer and codec.
 /// It allocates nothing per record. Not thread-safe.
 /// </summary>
-public sealed class RecordBatchRewriter : IDisposable
+/// <param name="decompressedBytesMax">Readers refuse a compressed batch whose records are larger.</param>
+public sealed class RecordBatchRewriter(int decompressedBytesMax) : IDisposable
 {
     private const int None = -1;
 
@@ -41,29 +42,23 @@ public sealed class RecordBatchRewriter : IDisposable
     /// <param name="batch">The original.</param>
     /// <param name="records">Its records, before the first one.</param>
     /// <param name="keep">For each record, whether the copy has it. At least one is true.</param>
-    /// <param name="horizon">The time to store with <see cref="RecordBatchLayout.DeleteHorizonFlag"/>, in Unix milliseconds. Null for none.</param>
+    /// <param name="horizon">
+    /// The time to store with <see cref="RecordBatchLayout.DeleteHorizonFlag"/>, in Unix milliseconds. Null for none. The copy has none either if
+    /// it would get too large for readers.
+    /// </param>
     /// <param name="level">The codec's level. Null for a fast one.</param>
     /// <exception cref="RecordFormatException">A record is malformed.</exception>
     public ReadOnlySpan<byte> Rewrite(RecordBatchView batch, RecordReader records, ReadOnlySpan<bool> keep, long? horizon, int? level)
     {
-        Begin(_plain, batch);
-        long baseOffset = batch.BaseOffset;
-        long? baseTimestamp = horizon;
-        long maxTimestamp = long.MinValue;
-        int count = 0;
-        for (int i = 0; records.MoveNext(); i++)
+        (long baseTimestamp, long maxTimestamp, int count) = Copy(batch, records, keep, horizon);
+        ArgumentOutOfRangeException.ThrowIfZero(count, nameof(keep));
+        if (batch.Codec != CompressionCodec.None && _plain.Length - RecordBatchLayout.Records > decompressedBytesMax)
         {
-            if (keep[i])
-            {
-                ref readonly Record record = ref records.Current;
-                baseTimestamp ??= record.Timestamp;
-                maxTimestamp = Math.Max(maxTimestamp, record.Timestamp);
-                Add(record, (int)(record.Offset - baseOffset), unchecked(record.Timestamp - baseTimestamp.GetValueOrDefault()));
-                count++;
-            }
+            // Another base timestamp can make each record longer. The original one cannot.
+            horizon = null;
+            (baseTimestamp, _, _) = Copy(batch, records, keep, batch.IsLogAppendTime ? batch.MaxTimestamp : batch.BaseTimestamp);
         }
 
-        ArgumentOutOfRangeException.ThrowIfZero(count, nameof(keep));
         Span<byte> copy = _plain.Span;
         if (batch.Codec != CompressionCodec.None)
         {
@@ -75,7 +70,7 @@ public sealed class RecordBatchRewriter : IDisposable
         int attributes = (batch.Attributes & ~RecordBatchLayout.DeleteHorizonFlag) | (horizon is null ? 0 : RecordBatchLayout.DeleteHorizonFlag);
         BinaryPrimitives.WriteInt32BigEndian(copy[RecordBatchLayout.BatchLength..], copy.Length - RecordBatchLayout.LengthPrefixBytes);
         BinaryPrimitives.WriteInt16BigEndian(copy[RecordBatchLayout.Attributes..], (short)attributes);
-        BinaryPrimitives.WriteInt64BigEndian(copy[RecordBatchLayout.BaseTimestamp..], baseTimestamp.GetValueOrDefault());
+        BinaryPrimitives.WriteInt64BigEndian(copy[RecordBatchLayout.BaseTimestamp..], baseTimestamp);
         BinaryPrimitives.WriteInt64BigEndian(copy[RecordBatchLayout.MaxTimestamp..], maxTimestamp);
         BinaryPrimitives.WriteInt32BigEndian(copy[RecordBatchLayout.RecordCount..], count);
         RecordBatchStamp.UpdateCrc(copy);
@@ -95,6 +90,29 @@ public sealed class RecordBatchRewriter : IDisposable
         output.Clear();
         batch.Bytes[..RecordBatchLayout.Records].CopyTo(output.Room(RecordBatchLayout.Records));
         output.Advance(RecordBatchLayout.Records);
+    }
+
+    // Fills _plain. Without a base timestamp, it takes that of the first record that stays.
+    private (long BaseTimestamp, long MaxTimestamp, int Count) Copy(
+        RecordBatchView batch, RecordReader records, ReadOnlySpan<bool> keep, long? baseTimestamp)
+    {
+        Begin(_plain, batch);
+        long baseOffset = batch.BaseOffset;
+        long maxTimestamp = long.MinValue;
+        int count = 0;
+        for (int i = 0; records.MoveNext(); i++)
+        {
+            if (keep[i])
+            {
+                ref readonly Record record = ref records.Current;
+                baseTimestamp ??= record.Timestamp;
+                maxTimestamp = Math.Max(maxTimestamp, record.Timestamp);
+                Add(record, (int)(record.Offset - baseOffset), unchecked(record.Timestamp - baseTimestamp.GetValueOrDefault()));
+                count++;
+            }
+        }
+
+        return (baseTimestamp.GetValueOrDefault(), maxTimestamp, count);
     }
 
     private void Add(in Record record, int offsetDelta, long timestampDelta)

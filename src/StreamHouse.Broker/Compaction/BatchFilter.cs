@@ -15,7 +15,7 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
 
     private readonly KeyMap _keys = new(services.Merging.Buffers, services.Options.KeyMapBytesMax, state.CleanableEnd - state.CompactedOffset);
     private readonly RecordBatchReader _reader = new(services.DecompressedBytesMax);
-    private readonly RecordBatchRewriter _rewriter = new();
+    private readonly RecordBatchRewriter _rewriter = new(services.DecompressedBytesMax);
     private readonly EngineBreak _break = services.Break;
     private bool[] _keep = [];
 
@@ -115,7 +115,10 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
         {
             int? level = batch.Codec == config.Compression && config.CompressionLevel != -1 ? config.CompressionLevel : null;
             RecordBatchView copy = new(_rewriter.Rewrite(batch, records, _keep, since, level));
-            output.Add(copy, _rewriter.UncompressedBytes, isExpired ? null : since, isChanged: true, batch.RecordCount - kept);
+
+            // A batch may have no room for the time. Its tombstones then wait until it has lost other records.
+            bool isChanged = kept < batch.RecordCount || copy.HasDeleteHorizon || batch.HasDeleteHorizon;
+            output.Add(copy, _rewriter.UncompressedBytes, isExpired || !copy.HasDeleteHorizon ? null : since, isChanged, batch.RecordCount - kept);
         }
         return bytes;
     }

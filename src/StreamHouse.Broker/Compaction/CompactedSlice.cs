@@ -21,6 +21,9 @@ internal sealed class CompactedSlice(TopicConfig config, CompactionServices serv
     // Retention removes whole slices. So a slice covers at most a tenth of what the topic retains.
     private const int RetentionShares = 10;
 
+    // The copy of a slice may have this multiple of its length, plus the size of one decompressed batch.
+    private const int GrowthMax = 2;
+
     private readonly List<BufferSlice> _pieces = [];
     private readonly List<CompactionSlice> _replaced = [];
     private Tally _tally;
@@ -82,8 +85,17 @@ internal sealed class CompactedSlice(TopicConfig config, CompactionServices serv
     /// <param name="tombstonesSinceMs">When its tombstones were first compacted. Null if none waits for removal.</param>
     /// <param name="isChanged">Whether it differs from the stored batch.</param>
     /// <param name="removed">The number of records that it has lost.</param>
+    /// <exception cref="IOException">The slice has grown too much.</exception>
     public void Add(in RecordBatchView batch, int uncompressedBytes, long? tombstonesSinceMs, bool isChanged, int removed)
     {
+        // A producer can send records that it compresses far better than the server does. All copies of a slice are in memory together.
+        SegmentRow row = _replaced[^1].Row;
+        if (_tally.Bytes - _beforeLast.Tally.Bytes > (GrowthMax * row.Length) + services.DecompressedBytesMax)
+        {
+            throw new IOException(
+                $"The batches at offsets {row.BaseOffset} to {row.EndOffset - 1} get much larger when they are compressed again. "
+                + "Give the topic their codec as compression.type, and a higher level.");
+        }
         FillGap(batch.BaseOffset);
         batch.Bytes.CopyTo(Reserve(batch.Bytes.Length));
         _tally.NextOffset = batch.NextOffset;

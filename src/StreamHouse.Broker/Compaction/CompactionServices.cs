@@ -14,4 +14,7 @@ internal sealed record CompactionServices(
     CompactionOptions Options, MergeOptions Sizes, MergeServices Merging, ManifestCache Manifest, int DecompressedBytesMax, EngineBreak Break)
 {
     public BrokerPorts Ports => Merging.Ports;
+
+    /// <summary>The most producers that a partition remembers.</summary>
+    public required int ProducersMax { get; init; }
 }

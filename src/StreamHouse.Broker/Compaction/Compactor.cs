@@ -104,10 +104,13 @@ internal sealed class Compactor(LedPartitions led, CompactionServices services) 
         partition.Idle = null;
         IMetadataStore metadata = services.Ports.Metadata;
         long stable = services.Break == EngineBreak.CompactOpenTransactions ? end : await metadata.ReadStableOffsetAsync(writer.Partition, ct);
-        if (await metadata.ReadCompactionStateAsync(writer.Partition, stable, config.MinCompactionLagMs, ct) is not { } state)
+
+        // The metadata may have a slice whose commit is not confirmed yet. Readers cannot see its records, so they must not replace any.
+        if (await metadata.ReadCompactionStateAsync(writer.Partition, Math.Min(stable, end), config.MinCompactionLagMs, ct) is not { } state)
         {
             return false;
         }
+        state = state with { EndOffset = Math.Min(state.EndOffset, end) };
         bool isDirtyDue = state.DirtyBytes > 0
             && (state.CompactedOffset < partition.Goal || CompactionPolicy.DirtyDueAt(state, config, services.Options) <= state.NowMs);
         if (!isDirtyDue && CompactionPolicy.TombstonesDueAt(state.TombstonesSinceMs, config) > state.NowMs)

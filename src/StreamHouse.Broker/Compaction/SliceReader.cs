@@ -93,7 +93,10 @@ internal sealed class SliceReader(PartitionWriter writer, CompactionServices ser
         SliceRun run = SliceRun.Of(_partition, rows);
         await _reader.ReadAsync([run], ct);
         ThrowIfUnreadable(run);
-        return run.Producers;
+
+        // Each pass joins more slices to the result of the last one. Without a limit, it would keep every producer that the partition ever had.
+        ProducerSnapshot all = run.Producers;
+        return new ProducerSnapshot([.. all.Producers.TakeLast(services.ProducersMax)], all.IsPartial);
     }
 
     public void Dispose()
