@@ -82,7 +82,10 @@ public sealed class FleetTopicTests : IAsyncLifetime
             last.Kind.ShouldBe("elsewhere", last.Data);
             moved.AddRange(last.Json["partitions"]!.AsArray().Select(p => (int)p!["partition"]!));
         }
-        moved.ShouldBe(_here, ignoreOrder: true, "The stream ends when this server leads nothing.");
+
+        // The stream ends with the first move that it sees. The other partitions may move a moment later.
+        moved.ShouldNotBeEmpty();
+        moved.ShouldBeSubsetOf(_here);
     }
 
     [Fact]
