@@ -1,5 +1,3 @@
-using StreamHouse.Contracts.Partitions;
-
 namespace StreamHouse.Broker.Partitions;
 
 /// <content>Holds back appends while the partition moves to another process.</content>
