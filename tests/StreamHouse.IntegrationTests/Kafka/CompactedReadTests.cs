@@ -36,7 +36,7 @@ public sealed class CompactedReadTests
         foreach (string topic in topics.Keys)
         {
             using CancellationTokenSource patience = new(TimeSpan.FromSeconds(60));
-            while ((await CliRun.RunAsync(server.Process.Grpc, "consume", topic)).Lines.Count() != kept.Length)
+            while ((await CliRun.RunAsync(server.Process.Grpc, "consume", topic)).Lines.Length != kept.Length)
             {
                 await Task.Delay(100, patience.Token);
             }
