@@ -120,9 +120,15 @@ public sealed class LimitTests
         (await Try(brake, Other, "alice", () => true)).ShouldBeTrue();
         (await Try(brake, Attacker, "bob", () => true)).ShouldBeTrue();
         guesses.Count(guess => !guess.IsCompleted).ShouldBe(16, "more must not hold memory");
-        _clock.Advance(TimeSpan.FromSeconds(6));
-        (await Should.ThrowAsync<BrokerException>(guesses[11])).Code.ShouldBe(BrokerErrorCode.Overloaded);
+
+        // A few of the waiting guesses may get their turn while the clock advances.
+        await Engine.EngineRig.UntilAsync(() =>
+        {
+            _clock.Advance(TimeSpan.FromSeconds(6));
+            return Array.TrueForAll(guesses, guess => guess.IsCompleted);
+        });
         checks.ShouldBeLessThan(20);
+        guesses.Count(guess => guess.Exception?.InnerException is BrokerException { Code: BrokerErrorCode.Overloaded }).ShouldBe(500 - checks);
     }
 
     [Fact]
