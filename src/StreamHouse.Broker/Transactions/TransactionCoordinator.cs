@@ -168,7 +168,8 @@ internal sealed class TransactionCoordinator : ITransactionCoordinator, ITransac
         }
         StoredTransaction open = await _requests.FindOpenAsync(claim.TransactionalId, producer, ct);
         return open.Partitions.Contains(partition) ? open.Number : throw new BrokerException(
-            BrokerErrorCode.InvalidTransactionState, "The partition is not part of the producer's open transaction. Add it before the first batch.");
+            BrokerErrorCode.InvalidTransactionState,
+            "The partition is not part of the producer's open transaction. It was not added, or its topic was deleted and created again. Abort.");
     }
 
     private TransactionDescription Describe(StoredTransaction stored)
