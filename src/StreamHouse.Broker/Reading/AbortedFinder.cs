@@ -8,6 +8,14 @@ namespace StreamHouse.Broker.Reading;
 /// <summary>Finds the aborted transactions among the records of a fetch: the newest in memory, older ones in the metadata.</summary>
 internal sealed class AbortedFinder(IManifestStore manifest, ReadBarrier barrier, EngineBreak broken)
 {
+    // A read of the metadata also covers the next fetches of the same size, within these limits.
+    private const int FetchesAhead = 16;
+    private const long OffsetsAheadMax = 100_000;
+    private const int KeptTransactionsMax = 4096;
+
+    // The last read of each partition. Partitions share the slots, so that memory is bounded.
+    private readonly StoredRange?[] _kept = new StoredRange?[256];
+
     /// <summary>Sets <see cref="PartitionFetch.Aborted"/>.</summary>
     /// <returns>The fetch, or a refusal without records if the list cannot be completed.</returns>
     public async ValueTask<PartitionFetch> CompleteAsync(IReadablePartition partition, long offset, PartitionFetch fetch, CancellationToken ct)
@@ -18,7 +26,7 @@ internal sealed class AbortedFinder(IManifestStore manifest, ReadBarrier barrier
         {
             try
             {
-                aborted = [.. (await ReadStoredAsync(partition, offset, end, ct)).Union(aborted ?? [])];
+                aborted = [.. (await FindStoredAsync(partition, offset, end, knownFrom, ct)).Union(aborted ?? [])];
             }
             catch (Exception e) when (e is BrokerException or IOException)
             {
@@ -39,6 +47,21 @@ internal sealed class AbortedFinder(IManifestStore manifest, ReadBarrier barrier
     }
 
     private static Predicate<AbortedTransaction> IsFrom(long offset) => a => a.FirstOffset >= offset;
+
+    // The transactions whose markers are below knownFrom never change. So a list stays complete while that offset is the same.
+    private async ValueTask<IEnumerable<AbortedTransaction>> FindStoredAsync(
+        IReadablePartition partition, long offset, long end, long knownFrom, CancellationToken ct)
+    {
+        int slot = (partition.Partition.GetHashCode() & int.MaxValue) % _kept.Length;
+        StoredRange? range = Volatile.Read(ref _kept[slot]);
+        if (range is null || range.Partition != partition.Partition || range.KnownFrom != knownFrom || offset < range.From || end > range.To)
+        {
+            long to = end + Math.Min(FetchesAhead * (end - offset), OffsetsAheadMax);
+            range = new StoredRange(partition.Partition, knownFrom, offset, to, await ReadStoredAsync(partition, offset, to, ct));
+            Volatile.Write(ref _kept[slot], range.Aborted.Count <= KeptTransactionsMax ? range : null);
+        }
+        return range.Aborted.Where(a => a.LastOffset >= offset && a.FirstOffset < end);
+    }
 
     private async Task<IReadOnlyList<AbortedTransaction>> ReadStoredAsync(IReadablePartition partition, long offset, long end, CancellationToken ct)
     {
@@ -61,4 +84,6 @@ internal sealed class AbortedFinder(IManifestStore manifest, ReadBarrier barrier
         }
         return stored;
     }
+
+    private sealed record StoredRange(TopicPartition Partition, long KnownFrom, long From, long To, IReadOnlyList<AbortedTransaction> Aborted);
 }

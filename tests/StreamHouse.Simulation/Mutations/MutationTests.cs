@@ -23,6 +23,12 @@ public sealed class MutationTests
         [nameof(EngineBreak.TrimBeforeCommit)] = 6,
         [nameof(Mutation.JudgeDeathWithoutSteadyTime)] = 6,
         [nameof(EngineBreak.ReuseObjectKey)] = 4,
+        [nameof(EngineBreak.AcknowledgeBeforeSync)] = 4,
+        [nameof(EngineBreak.ServeAboveHighWatermark)] = 4,
+        [nameof(EngineBreak.RecoverWithoutSync)] = 6,
+        [nameof(EngineBreak.ForgetRefusedSequencesWithTheLease)] = 10,
+        [nameof(EngineBreak.AskGroupsTwice)] = 5,
+        [nameof(EngineBreak.WriteMarkersBeforeDeciding)] = 26,
     };
 
     /// <summary>Many breaks are caught by the same seed. It runs only once without them.</summary>

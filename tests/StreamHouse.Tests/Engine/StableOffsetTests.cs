@@ -143,7 +143,6 @@ public sealed class StableOffsetTests : IAsyncLifetime
         await EndAsync(writer, commits: false);
         await _rig.TierAsync(_topic);
         await _rig.RestartAsync();
-        (await FetchAsync(0)).Dispose();
 
         _rig.Metadata.OnCall = name =>
         {
@@ -155,6 +154,26 @@ public sealed class StableOffsetTests : IAsyncLifetime
         using FetchResult read = await FetchAsync(0);
 
         (read.Partitions[0].Error, read.Partitions[0].Bytes).ShouldBe((BrokerErrorCode.StorageFailed, 0));
+    }
+
+    [Fact]
+    public async Task One_read_of_the_aborted_transactions_serves_the_next_fetches()
+    {
+        Writer writer = await BeginAsync("id");
+        await SendAsync(writer);
+        await EndAsync(writer, commits: false);
+        await _rig.TierAsync(_topic);
+        await _rig.RestartAsync();
+        int reads = 0;
+        _rig.Metadata.OnCall = name => reads += name == "ListAbortedAsync" ? 1 : 0;
+
+        for (long offset = 0; offset < 2; offset++)
+        {
+            using FetchResult read = await FetchAsync(offset);
+            read.Partitions[0].Aborted.ShouldBe([new AbortedTransaction(writer.Producer.Id, 0, 1)]);
+        }
+
+        reads.ShouldBe(1);
     }
 
     [Fact]
