@@ -15,6 +15,7 @@ internal sealed class ExactlyOnceRun : IAsyncDisposable
 {
     private const int Partitions = 2;
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan StallMax = TimeSpan.FromSeconds(40);
     private static readonly RetryOptions Quick = new() { BackoffMax = TimeSpan.FromMilliseconds(200) };
 
     private readonly string _bootstrap;
@@ -148,8 +149,20 @@ internal sealed class ExactlyOnceRun : IAsyncDisposable
     private async Task UntilAsync(string what, Func<bool> isSo, params Task[] helpers)
     {
         long began = Stopwatch.GetTimestamp();
+        Dictionary<string, int>? before = _copies.ToDictionary(c => c.Key, c => c.Value.Count);
         while (!isSo())
         {
+            // librdkafka can hang in a transaction after its server was away. A supervisor would restart it. Our own sample gets no such help.
+            if (before is not null && Stopwatch.GetElapsedTime(began) > StallMax)
+            {
+                foreach (CopyWorker stalled in _workers.Where(w => w.Target.StartsWith("librdkafka", StringComparison.Ordinal)
+                    && _copies[w.Target].Count == before[w.Target] && _copies[w.Target].Count < _inputs))
+                {
+                    TestContext.Current.TestOutputHelper?.WriteLine($"{stalled.Target} has copied nothing for {StallMax}, and is restarted");
+                    await stalled.RestartAsync();
+                }
+                before = null;
+            }
             await Task.WhenAll(helpers.Where(h => h.IsFaulted).Concat(_workers.Select(w => w.WatchAsync())));
             if (Stopwatch.GetElapsedTime(began) > Patience)
             {
