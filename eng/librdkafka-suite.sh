@@ -131,7 +131,9 @@ run() {
   rm -f "$report"
   (
     cd "$suite"
-    export LD_LIBRARY_PATH=../src:../src-cpp RDKAFKA_TEST_CONF=$work/test.conf TEST_REPORT=$report TEST_KAFKA_VERSION=$kafka TEST_SCENARIO=$scenario TESTS=$test
+    export LD_LIBRARY_PATH=../src:../src-cpp RDKAFKA_TEST_CONF=$work/test.conf TEST_REPORT=$report TEST_KAFKA_VERSION=$kafka TESTS=$test
+    # The suite skips all tests in a scenario that it does not know.
+    export TEST_SCENARIO=${scenario/secured/default}
     [ -z "$part" ] || export SUBTESTS=$part
     [ -z "$tools" ] || export KAFKA_PATH=$work/$scenario BROKERS=${server[$scenario]}
     # shellcheck disable=SC2086
