@@ -14,8 +14,8 @@ namespace StreamHouse.IntegrationTests.Transactions;
 internal sealed class ExactlyOnceRun : IAsyncDisposable
 {
     private const int Partitions = 2;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan StallMax = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan StallMax = TimeSpan.FromSeconds(30);
     private static readonly RetryOptions Quick = new() { BackoffMax = TimeSpan.FromMilliseconds(200) };
 
     private readonly string _bootstrap;
@@ -149,20 +149,10 @@ internal sealed class ExactlyOnceRun : IAsyncDisposable
     private async Task UntilAsync(string what, Func<bool> isSo, params Task[] helpers)
     {
         long began = Stopwatch.GetTimestamp();
-        Dictionary<string, int>? before = _copies.ToDictionary(c => c.Key, c => c.Value.Count);
+        Dictionary<string, (int Count, long Since)> progress = _copies.ToDictionary(c => c.Key, c => (c.Value.Count, began));
         while (!isSo())
         {
-            // librdkafka can hang in a transaction after its server was away. A supervisor would restart it. Our own sample gets no such help.
-            if (before is not null && Stopwatch.GetElapsedTime(began) > StallMax)
-            {
-                foreach (CopyWorker stalled in _workers.Where(w => w.Target.StartsWith("librdkafka", StringComparison.Ordinal)
-                    && _copies[w.Target].Count == before[w.Target] && _copies[w.Target].Count < _inputs))
-                {
-                    TestContext.Current.TestOutputHelper?.WriteLine($"{stalled.Target} has copied nothing for {StallMax}, and is restarted");
-                    await stalled.RestartAsync();
-                }
-                before = null;
-            }
+            await RestartStalledAsync(progress);
             await Task.WhenAll(helpers.Where(h => h.IsFaulted).Concat(_workers.Select(w => w.WatchAsync())));
             if (Stopwatch.GetElapsedTime(began) > Patience)
             {
@@ -170,6 +160,26 @@ internal sealed class ExactlyOnceRun : IAsyncDisposable
                 throw new TimeoutException($"'{what}' is not true after {Patience}:\n{string.Join('\n', workers)}\n{_logs()}");
             }
             await Task.Delay(50, Ct);
+        }
+    }
+
+    // librdkafka's send_offsets_to_transaction ignores its time-out, and can hang after a server was away. A supervisor would restart the program.
+    // Our own sample gets no such help.
+    private async Task RestartStalledAsync(Dictionary<string, (int Count, long Since)> progress)
+    {
+        foreach (CopyWorker worker in _workers.Where(w => w.Target.StartsWith("librdkafka", StringComparison.Ordinal)))
+        {
+            int count = _copies[worker.Target].Count;
+            if (count == progress[worker.Target].Count && count < _inputs)
+            {
+                if (Stopwatch.GetElapsedTime(progress[worker.Target].Since) < StallMax)
+                {
+                    continue;
+                }
+                TestContext.Current.TestOutputHelper?.WriteLine($"{worker.Target} has copied nothing for {StallMax}, and is restarted");
+                await worker.RestartAsync();
+            }
+            progress[worker.Target] = (count, Stopwatch.GetTimestamp());
         }
     }
 }

@@ -6,13 +6,16 @@ import os
 import sys
 import time
 
-from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition, libversion
 
 from lines import serve
 
 COMMON = {
     "bootstrap.servers": sys.argv[1], "reconnect.backoff.ms": 20, "reconnect.backoff.max.ms": 200, "topic.metadata.refresh.interval.ms": 2000,
 }
+if libversion()[1] >= 0x020A0000:
+    # When all brokers are down, librdkafka discards them, but keeps the group's coordinator in a cache. send_offsets_to_transaction then hangs.
+    COMMON["metadata.recovery.strategy"] = "none"
 
 
 def until_answered(call, *arguments):
@@ -42,6 +45,11 @@ def copy_until_abort(producer, source, target):
         while message is not None:
             if not message.error():
                 messages.append(message)
+            elif message.error().code() == KafkaError._FATAL:
+                # After a session time-out, librdkafka can repeat a request with its old member id, and so fences itself.
+                print(f"replacing the consumer: {message.error()}", file=sys.stderr)
+                consumer.close()
+                return
             message = consumer.poll(0) if len(messages) < 500 else None
         if not messages:
             continue
