@@ -1,0 +1,143 @@
+using StreamHouse.Raft.Logs;
+using StreamHouse.Raft.Replicas;
+
+namespace StreamHouse.Raft.Elections;
+
+/// <summary>Asks for pre-votes and votes, counts them, and answers the requests of others.</summary>
+internal sealed class Election(Replica replica, ElectionTimer timer)
+{
+    // Bits in the order of the membership. A campaign ends before the membership changes.
+    private ulong _preVotes;
+    private ulong _votes;
+
+    // The request for votes, or the vote, that waits for the disk.
+    private MessageKind _owed;
+    private long _candidateLastIndex;
+
+    /// <summary>Whether a quorum has voted for this replica in the present term. Late votes count during the next pre-vote too.</summary>
+    public bool IsWon => replica.Membership.IsQuorum(_votes);
+
+    public bool IsPreVoteWon => replica.Role == Role.PreCandidate && replica.Membership.IsQuorum(_preVotes);
+
+    /// <summary>A replica that knows of a committed change must apply it first. Otherwise it could count votes of a membership that is long gone.</summary>
+    public bool MayCampaign => replica.Membership.IsVoter(replica.Id) && !Log.HasUnappliedChange;
+
+    private RaftLog Log => replica.Log;
+
+    private ulong OwnBit => replica.Membership.BitOf(replica.Id);
+
+    public void EndCampaign() => (_preVotes, _votes, _owed) = (0, 0, _owed == MessageKind.VoteGranted ? _owed : default);
+
+    public void OnNewTerm() => (_preVotes, _votes, _owed) = (0, 0, default);
+
+    public void StartPreVote()
+    {
+        (replica.Role, replica.Leader, _preVotes) = (Role.PreCandidate, ReplicaId.None, OwnBit);
+        timer.Restart();
+        AskVoters(MessageKind.PreVoteRequest, replica.Term + 1);
+    }
+
+    /// <summary>Votes for this replica in a term that has just begun.</summary>
+    public void StartVote(MessageKind request)
+    {
+        (replica.Role, replica.Vote, _owed) = (Role.Candidate, replica.Id, request);
+        timer.Restart();
+    }
+
+    /// <summary>Positive if the candidate's log is newer than this replica's, 0 if they end alike (section 5.4.1 of the paper).</summary>
+    public int CompareLog(in Message request) =>
+        request.LogTerm != Log.Entries.LastTerm ? request.LogTerm.CompareTo(Log.Entries.LastTerm) : request.Index.CompareTo(Log.LastIndex);
+
+    public void OnPreVoteRequest(in Message request)
+    {
+        int comparison = CompareLog(request);
+        if (request.Term <= replica.Term || comparison < 0)
+        {
+            Refuse(request);
+            if (comparison < 0 && replica.Role == Role.PreCandidate && replica.Membership.IsVoter(request.From))
+            {
+                // The rival may have ignored this replica's request while it was still loyal.
+                Ask(request.From, MessageKind.PreVoteRequest, replica.Term + 1);
+            }
+            return;
+        }
+        if (!replica.VoteIsSynced)
+        {
+            // The election of the present term is still waiting for this disk.
+            return;
+        }
+        Answer(request.From, MessageKind.PreVoteGranted, request.Term, request.Index);
+        if (replica.Role == Role.PreCandidate && (comparison > 0 || request.From.Value < replica.Id.Value))
+        {
+            // Followers notice a dead leader at the same moment. All but one give way, so that the vote is not split.
+            _preVotes = 0;
+        }
+    }
+
+    /// <summary>Answers a request of the present term.</summary>
+    public void OnVoteRequest(in Message request)
+    {
+        bool isFree = replica.Vote == request.From || (replica.Vote.IsNone && replica.Leader.IsNone);
+        if (!isFree || CompareLog(request) < 0)
+        {
+            Refuse(request);
+            return;
+        }
+        (replica.Vote, replica.Role, _owed, _candidateLastIndex) = (request.From, Role.Follower, MessageKind.VoteGranted, request.Index);
+        timer.Restart();
+    }
+
+    public void OnGranted(in Message grant)
+    {
+        ulong bit = replica.Membership.BitOf(grant.From);
+        if (grant.Kind == MessageKind.PreVoteGranted)
+        {
+            _preVotes |= _preVotes != 0 && grant.Term == replica.Term + 1 ? bit : 0;
+        }
+        else
+        {
+            _votes |= _votes != 0 && grant.Term == replica.Term ? bit : 0;
+        }
+    }
+
+    public void Refuse(in Message request) => Answer(request.From, MessageKind.VoteRefused, replica.Term, request.Index);
+
+    /// <summary>Sends what has waited for the vote to be synced. A candidate's own vote counts from then on.</summary>
+    public void Flush()
+    {
+        if (_owed == default || !replica.VoteIsSynced)
+        {
+            return;
+        }
+        if (_owed == MessageKind.VoteGranted)
+        {
+            Answer(replica.Vote, _owed, replica.Term, _candidateLastIndex);
+        }
+        else
+        {
+            _votes = OwnBit;
+            AskVoters(_owed, replica.Term);
+        }
+        _owed = default;
+    }
+
+    private void AskVoters(MessageKind kind, long term)
+    {
+        foreach (ReplicaId member in replica.Membership.Members)
+        {
+            if (member != replica.Id && replica.Membership.IsVoter(member))
+            {
+                Ask(member, kind, term);
+            }
+        }
+    }
+
+    private void Ask(ReplicaId voter, MessageKind kind, long term) =>
+        replica.Send(voter, WithCommit(Log.Commit) with { Kind = kind, Term = term, Index = Log.LastIndex, LogTerm = Log.Entries.LastTerm });
+
+    private void Answer(ReplicaId candidate, MessageKind kind, long term, long candidateLastIndex) =>
+        replica.Send(candidate, WithCommit(Math.Min(Log.Commit, candidateLastIndex)) with { Kind = kind, Term = term });
+
+    private Message WithCommit(long index) =>
+        index < Log.Entries.BaseIndex ? default : new Message { Commit = index, Hint = Log.Entries.TermAt(index) };
+}
