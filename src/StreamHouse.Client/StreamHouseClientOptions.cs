@@ -43,6 +43,12 @@ public sealed record StreamHouseClientOptions
     /// <summary>TLS settings for certificates that are not in PEM files; null uses the paths above.</summary>
     public SslClientAuthenticationOptions? Tls { get; set; }
 
+    /// <summary>
+    /// Opens the connections instead of the client, for example through a tunnel. The client adds TLS for an <c>https</c> address, unless the result
+    /// is an <see cref="SslStream"/>. Null connects by TCP.
+    /// </summary>
+    public Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? ConnectCallback { get; set; }
+
     /// <summary>The user and password, or the token. The client sends them with each request, so use TLS beyond one machine.</summary>
     public LoginOptions Login { get; set; } = new();
 
@@ -80,6 +86,10 @@ public sealed record StreamHouseClientOptions
         if (Tls is not null && !TlsFiles.IsEmpty)
         {
             throw new ArgumentException("Set either Tls or the paths of the TLS files, not both.", nameof(Tls));
+        }
+        if (ConnectCallback is not null && !TlsFiles.IsEmpty)
+        {
+            throw new ArgumentException("Set either ConnectCallback or the paths of the TLS files, not both.", nameof(ConnectCallback));
         }
         foreach (string address in AddressesInUse)
         {

@@ -128,7 +128,7 @@ internal sealed class GrpcTransport : IClientTransport
         {
             UseProxy = false,
             UseCookies = false,
-            ConnectCallback = tls is null ? null : tls.ConnectAsync,
+            ConnectCallback = tls is null ? options.ConnectCallback : tls.ConnectAsync,
             EnableMultipleHttp2Connections = true,
             InitialHttp2StreamWindowSize = StreamWindowBytes,
             PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,

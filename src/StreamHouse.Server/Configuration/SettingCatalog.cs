@@ -26,6 +26,7 @@ using StreamHouse.Server.Telemetry;
 using StreamHouse.Storage.Metadata.Postgres;
 using StreamHouse.Storage.Metadata.Sqlite;
 using StreamHouse.Storage.Objects;
+using StreamHouse.WebConsole.Sessions;
 
 namespace StreamHouse.Server.Configuration;
 
@@ -41,6 +42,7 @@ internal static class SettingCatalog
         OptionSection.Of<SecurityOptions>("Security"),
         OptionSection.Of<LimitOptions>("Limits"),
         OptionSection.Of<AuditOptions>("Audit"),
+        OptionSection.Of<ConsoleOptions>("Console"),
         OptionSection.Of<TelemetryOptions>("Telemetry"),
         new("Postgres", static () => new PostgresOptions()) { Problems = static o => ((PostgresOptions)o).Validate() },
         OptionSection.Of<KafkaOptions>("Kafka"),

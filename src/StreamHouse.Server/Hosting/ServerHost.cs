@@ -6,6 +6,7 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Contracts;
 using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Configuration;
+using StreamHouse.Server.ConsoleHosting;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Fleet.Peers;
 using StreamHouse.Server.Grpc;
@@ -18,6 +19,7 @@ using StreamHouse.Server.Kafka.Listeners;
 using StreamHouse.Server.Metrics;
 using StreamHouse.Server.Tls;
 using StreamHouse.Storage.Metadata.Postgres;
+using StreamHouse.WebConsole.Sessions;
 
 namespace StreamHouse.Server.Hosting;
 
@@ -116,10 +118,10 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
             fetches);
         await using WebListener http = new(
             new("HTTP", "--http-port", new(_options.BindAddress, _options.HttpPort), connections.Http) { Tls = tls.Http }, logs,
-            api => RegisterHttp(api.AddSingleton(fetches), engine, metrics, identity), static app => app.MapHttpApi());
+            api => RegisterHttp(api.AddSingleton(fetches), engine, metrics, identity), MapHttp);
         await using WebListener? peers = _tls is null ? null : new WebListener(
             new("peer", "--set Peers:Port", PeerAddress, peerConnections) { Tls = tls.Peers }, logs,
-            api => RegisterGrpc(api.AddSingleton(fetches), engine, metrics, identity), app => MapPeers(app, engine));
+            api => RegisterGrpc(api.AddSingleton(fetches), engine, metrics, identity), app => MapPeerPort(app, engine));
         BoundListener grpcListener = new(BoundListener.Grpc, "gRPC", await grpc.StartAsync(CancellationToken.None), () => grpc.Connections, tls.Grpc);
         BoundListener httpListener = new(BoundListener.Http, "HTTP", await http.StartAsync(CancellationToken.None), () => http.Connections, tls.Http);
         identity.Listeners =
@@ -242,6 +244,13 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
     private static void MapPeers(WebApplication app, Engine engine) =>
         new PeerSecret(engine.Access).Guard(app.MapGrpcService<PeerService>(), engine.Broker.Cluster);
 
+    // The consoles of other servers call the API here. See ConsoleConnections.
+    private static void MapPeerPort(WebApplication app, Engine engine)
+    {
+        app.MapGrpcApi();
+        MapPeers(app, engine);
+    }
+
     private void MapGrpc(WebApplication app, Engine engine)
     {
         app.MapGrpcApi();
@@ -260,6 +269,21 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
         services.AddSingleton(identity).AddSingleton<IBroker>(engine.Broker).AddSingleton(engine.Access).AddSingleton(metrics);
         services.AddSingleton(engine.Collector);
         services.AddHttpApi(settings.Get<HttpApiOptions>());
+        ConsoleOptions console = settings.Get<ConsoleOptions>();
+        if (console.Enabled ?? (IPAddress.IsLoopback(_options.BindAddress) || engine.Access.HasLogins))
+        {
+            ConsoleHost host = new(engine.Access, console, new ConsoleConnections(identity, engine.Broker.Cluster, _tls), engine.AuditTopic);
+            services.AddSingleton(listener => new ConsoleMount(host, console, listener));
+        }
+    }
+
+    private static void MapHttp(WebApplication app)
+    {
+        if (app.Services.GetService<ConsoleMount>() is { } console)
+        {
+            app.Use(console.ServeAsync);
+        }
+        app.MapHttpApi();
     }
 
     private void Announce(EndpointsFile endpointsFile, ServerIdentity identity)

@@ -43,7 +43,6 @@ internal sealed class WebListener : IAsyncDisposable
             kestrel.AddServerHeader = false;
             // Other servers encrypt connections below HTTP, so their requests have the scheme of clear text.
             kestrel.AllowAlternateSchemes = endpoint.Tls is not null;
-            kestrel.Limits.MaxConcurrentUpgradedConnections = 0;
             kestrel.Listen(endpoint.Address, listener =>
             {
                 if (endpoint.Tls is { } tls)

@@ -25,6 +25,7 @@ internal sealed class AccessControl : IAsyncDisposable
         Audit = new AuditLog(Metrics, clock, log);
         Limits = new ClientLimits(() => Rules.Current.Quotas, limits, Metrics, clock);
         Authenticator = new Authenticator(options, limits, Rules, Audit, Metrics, clock, log);
+        Passes = new ConsolePasses(Rules, clock);
         HasLogins = options.Logins ?? true;
         _superUsers =
         [
@@ -46,6 +47,8 @@ internal sealed class AccessControl : IAsyncDisposable
     public ClientLimits Limits { get; }
 
     public Authenticator Authenticator { get; }
+
+    public ConsolePasses Passes { get; }
 
     /// <summary>Whether clients log in, and ACLs apply. Otherwise every client may do everything. <see cref="StartAsync"/> decides it.</summary>
     public bool HasLogins { get; private set; }

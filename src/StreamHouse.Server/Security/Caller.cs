@@ -61,6 +61,10 @@ internal sealed class Caller(AccessControl access, Login login, Origin origin)
                 && Current.Grants.HasAnywhere(ResourceType.Topic, AclOperation.Write));
     }
 
+    /// <summary>Whether there can be a name for which the caller has a right.</summary>
+    public bool MayAny(Right right) => May(right, "") || ((Possible(right.Type) & Operations.Bit(right.Operation)) != 0
+        && access.HasLogins && !Current.IsRemoved && Current.Grants.HasAnywhere(right.Type, right.Operation));
+
     /// <summary>Like <see cref="May"/>, but records a denial. Use it for what a request asks for by name.</summary>
     public bool Check(Right right, string name = Acl.ClusterName)
     {
@@ -97,6 +101,7 @@ internal sealed class Caller(AccessControl access, Login login, Origin origin)
     public string ExplainDenial(Right right, string name) =>
         right.Type == ResourceType.Topic && AuditTopic.Is(name) && access.Audit.IsEnabled && ProtectsAudit(right.Operation)
             ? $"Only the servers can change the audit topic '{name}'."
+            : (Possible(right.Type) & Operations.Bit(right.Operation)) == 0 ? "This console is read-only (Console:ReadOnly)."
             : $"User '{login.User}' lacks the right {right.Operation} on " + right.Type switch
             {
                 ResourceType.Cluster => "the cluster.",
@@ -109,10 +114,10 @@ internal sealed class Caller(AccessControl access, Login login, Origin origin)
     {
         if (!access.HasLogins)
         {
-            return ~0;
+            return Possible(type);
         }
         Standing standing = Current;
-        return standing.IsRemoved ? 0 : standing.IsSuper ? ~0 : standing.Grants.On(type, name);
+        return Possible(type) & (standing.IsRemoved ? 0 : standing.IsSuper ? ~0 : standing.Grants.On(type, name));
     }
 
     /// <summary>Counts an amount against the caller's quota, and returns how long the caller must wait now.</summary>
@@ -135,6 +140,8 @@ internal sealed class Caller(AccessControl access, Login login, Origin origin)
     /// <summary>Creates the audit event for something that the caller does.</summary>
     public AuditEvent Describe(AuditAction action, string resource, string details = "") =>
         new(action, login.User, origin, resource) { Details = details };
+
+    private int Possible(ResourceType type) => login.IsReadOnly ? Operations.WithoutChanges(type) : ~0;
 
     private BrokerException Refuse(Right right, string name) => new(right.Refusal, ExplainDenial(right, name));
 

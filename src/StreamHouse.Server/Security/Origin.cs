@@ -6,7 +6,10 @@ namespace StreamHouse.Server.Security;
 
 /// <summary>Where a request comes from.</summary>
 /// <param name="FrontEnd">Its protocol.</param>
-/// <param name="Address">The address of the connection's other end. Headers of proxies do not count, because any client can send them.</param>
+/// <param name="Address">
+/// The address of the connection's other end, or of the browser that the console acts for. Headers of proxies do not count, because any client can
+/// send them.
+/// </param>
 /// <param name="ClientId">What the client calls itself. Empty if it does not say.</param>
 internal sealed record Origin(FrontEnd FrontEnd, IPAddress Address, string ClientId = "")
 {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Security;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using StreamHouse.Rpc.Tls;
 using StreamHouse.Server.Hosting;
@@ -21,6 +22,7 @@ internal sealed class ListenerTls
     private readonly ILogger _log;
     private readonly LogThrottle _refusals;
     private readonly Lock _renewing = new();
+    private readonly Lazy<SslStreamCertificateContext> _itself = new(CreateCertificateOfProcess);
     private volatile TlsCredentials _current;
     private string? _loggedFault;
 
@@ -102,8 +104,8 @@ internal sealed class ListenerTls
         {
             options.ClientCertificateRequired = true;
             options.CertificateChainPolicy = policy;
-            options.RemoteCertificateValidationCallback =
-                (_, certificate, chain, errors) => (certificate is null && IsCertificateOptional) || Accepts(chain, errors, onRefused);
+            options.RemoteCertificateValidationCallback = (_, certificate, chain, errors) => (certificate is null && IsCertificateOptional)
+                || (_itself.IsValueCreated && IsSame(certificate, _itself.Value)) || Accepts(chain, errors, onRefused);
 
             // A client that resumes a session does not send its chain again.
             options.AllowTlsResume = false;
@@ -123,6 +125,17 @@ internal sealed class ListenerTls
         return options;
     }
 
+    /// <summary>
+    /// Creates the options for a connection from this process to this listener. Each end accepts exactly the certificate that the other one has.
+    /// </summary>
+    public SslClientAuthenticationOptions ForItself()
+    {
+        SslClientAuthenticationOptions options = _current.ForClient("");
+        options.ClientCertificateContext = RequiresCertificate ? _itself.Value : null;
+        options.RemoteCertificateValidationCallback = (_, certificate, _, _) => IsSame(certificate, _current.Own!);
+        return options;
+    }
+
     /// <summary>Logs a refused connection, at most once a minute.</summary>
     public void LogRefusal(EndPoint? remote, string reason)
     {
@@ -135,6 +148,18 @@ internal sealed class ListenerTls
             string role = _section == PeersSection ? "a server of this fleet" : $"a client of {_section}";
             _log.HandshakeRefused(remote, role, reason);
         }
+    }
+
+    private static bool IsSame(X509Certificate? shown, SslStreamCertificateContext known) =>
+        shown is not null && shown.GetRawCertData().AsSpan().SequenceEqual(known.TargetCertificate.RawDataMemory.Span);
+
+    // Its key never leaves the memory of this process.
+    private static SslStreamCertificateContext CreateCertificateOfProcess()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        X509Certificate2 certificate = new CertificateRequest("CN=StreamHouse console", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(200));
+        return SslStreamCertificateContext.Create(certificate, additionalCertificates: null, offline: true);
     }
 
     private static bool Accepts(X509Chain? chain, SslPolicyErrors errors, Action<string> onRefused)

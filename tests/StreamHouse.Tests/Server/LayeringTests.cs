@@ -17,8 +17,8 @@ public sealed partial class LayeringTests
         ["Rpc"] = [],
         ["Client"] = ["Records", "Rpc"],
         ["Cli"] = ["Client", "Broker", "Storage"],
-        ["Console"] = ["Client"],
-        ["Server"] = ["Raft", "Records", "Contracts", "Broker", "Storage", "Kafka", "Rpc", "Client", "Console"],
+        ["WebConsole"] = ["Client"],
+        ["Server"] = ["Raft", "Records", "Contracts", "Broker", "Storage", "Kafka", "Rpc", "Client", "WebConsole"],
     };
 
     /// <summary>Packages that only the listed projects may use.</summary>
@@ -60,7 +60,7 @@ public sealed partial class LayeringTests
         var project = XDocument.Load(Repository.PathOf($"src/{folder}/{folder}.csproj"));
         bool isWeb = project.Root!.Attribute("Sdk")!.Value.EndsWith(".Web", StringComparison.Ordinal);
 
-        (isWeb && folder is not ("StreamHouse.Server" or "StreamHouse.Console")).ShouldBeFalse("Only the processes that listen are web projects.");
+        (isWeb && folder != "StreamHouse.Server").ShouldBeFalse("Only the processes that listen are web projects.");
         if (Packages.TryGetValue(folder["StreamHouse.".Length..], out string[]? allowed))
         {
             Names(project, "PackageReference").Except(allowed).ShouldBeEmpty($"{folder} must not use these packages.");

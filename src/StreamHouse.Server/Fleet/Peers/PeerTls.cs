@@ -30,9 +30,11 @@ internal sealed class PeerTls(ListenerTls tls, ILogger log)
 
     /// <summary>Connects to another server. For <see cref="SocketsHttpHandler.ConnectCallback"/>.</summary>
     /// <exception cref="IOException">The server does not belong to the fleet, or does not respond.</exception>
-    public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken ct)
+    public ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken ct) => ConnectAsync(context.DnsEndPoint, ct);
+
+    /// <summary>Connects to the port that another server has for servers.</summary>
+    public async ValueTask<Stream> ConnectAsync(DnsEndPoint address, CancellationToken ct)
     {
-        DnsEndPoint address = context.DnsEndPoint;
         string? refusal = null;
         try
         {

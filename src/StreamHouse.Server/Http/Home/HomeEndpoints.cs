@@ -27,6 +27,7 @@ internal static class HomeEndpoints
     private static readonly HomeLink[] Guides =
     [
         new("Kafka clients", "/guides/kafka", "examples for kcat, Python, Java, .NET and JavaScript"),
+        new("Web console", "/guides/console", "topics, records, groups and servers in a browser"),
         new("streamctl", "/guides/streamctl", "the command line"),
         new("HTTP API", "/guides/http-api", "commands to paste"),
         new("A fleet of servers", "/guides/fleet", "several servers over PostgreSQL and S3"),
@@ -74,8 +75,8 @@ internal static class HomeEndpoints
         return Results.Text(html, Html.ContentType);
     }
 
-    // Browsers ask for HTML first. curl accepts everything, and a terminal shows text best.
-    private static string? PreferredType(RequestHeaders headers) =>
+    /// <summary>Browsers ask for HTML first. curl accepts everything, and a terminal shows text best.</summary>
+    public static string? PreferredType(RequestHeaders headers) =>
         headers.Accept.OrderByDescending(a => a.Quality ?? 1).Select(a => a.MediaType.Value)
             .FirstOrDefault(t => t is MediaTypeNames.Text.Html or MediaTypeNames.Application.Json or MediaTypeNames.Text.Plain);
 }

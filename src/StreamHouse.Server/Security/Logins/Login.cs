@@ -21,6 +21,9 @@ internal sealed record Login(string User, LoginMethod Method, DateTimeOffset? Ex
     /// <summary>The <see cref="Users.User.Id"/> of a login by password.</summary>
     public Guid? UserId { get; init; }
 
+    /// <summary>Whether the login comes from a read-only console. It may change nothing then, whatever the ACLs say.</summary>
+    public bool IsReadOnly { get; init; }
+
     /// <summary>The login of clients that have none.</summary>
     public static Login Anonymous { get; } = new(Users.User.Anonymous, LoginMethod.None);
 }

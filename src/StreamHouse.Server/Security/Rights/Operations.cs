@@ -10,6 +10,10 @@ internal readonly record struct Operations(int Allowed, int Denied)
 
     public static int Bit(AclOperation operation) => 1 << (int)operation;
 
+    /// <summary>Returns the operations that change nothing. Reading a group is not among them, because it commits offsets.</summary>
+    public static int WithoutChanges(ResourceType type) =>
+        Bit(AclOperation.Describe) | Bit(AclOperation.DescribeConfigs) | (type == ResourceType.Topic ? Bit(AclOperation.Read) : 0);
+
     /// <summary>Returns the effect of an ACL. An allowed operation may imply another one. A denied one never does.</summary>
     public static Operations Of(Acl acl)
     {

@@ -20,7 +20,7 @@ internal static class WebLogins
     public static async ValueTask<Caller> IdentifyAsync(HttpContext context, AccessControl access, FrontEnd frontEnd)
     {
         WebConnection connection = context.Features.GetRequiredFeature<WebConnection>();
-        string header = access.HasLogins ? context.Request.Headers.Authorization.ToString() : "";
+        string header = context.Request.Headers.Authorization.ToString();
         string clientId = Uri.UnescapeDataString(context.Request.Headers[ClientIdHeader.Name].ToString());
         if (connection.Known is { } known && known.IsFor(header) && access.Authenticator.IsCurrent(known.Caller.Login))
         {
@@ -30,10 +30,18 @@ internal static class WebLogins
         // Clients behind a proxy share connections. Forget the header, or they could test guesses against it and bypass the brake.
         connection.Known = null;
         Origin origin = new Origin(frontEnd, context.Connection.RemoteIpAddress!.Unmapped()).WithClientId(clientId);
-        Caller caller = new(access, access.HasLogins ? await LogInAsync(context, header, origin, access) : Login.Anonymous, origin);
+        Caller caller = frontEnd == FrontEnd.Grpc && ConsolePasses.FindIn(header) is { } pass
+            ? await AdmitConsoleAsync(pass, origin, access)
+            : new(access, access.HasLogins ? await LogInAsync(context, header, origin, access) : Login.Anonymous, origin);
         connection.Known = new WebConnection.KnownLogin(header, caller);
         return caller;
     }
+
+    // The console has checked and recorded the login. While logins are being turned on, it may be on a server that has none yet.
+    private static async ValueTask<Caller> AdmitConsoleAsync(string pass, Origin origin, AccessControl access) =>
+        access.Passes.Read(pass) is var (login, browser) && (login.Method != LoginMethod.None || access.AdmitsAnonymous)
+            ? new Caller(access, login, origin with { Address = browser })
+            : throw await access.Authenticator.RefuseAsync(origin, LoginMethod.Token, "The console's login has ended. Log in again.");
 
     private static async ValueTask<Login> LogInAsync(HttpContext context, string header, Origin origin, AccessControl access)
     {

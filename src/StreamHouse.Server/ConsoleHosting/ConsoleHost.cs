@@ -1,0 +1,64 @@
+using StreamHouse.Contracts;
+using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Metrics;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Audit;
+using StreamHouse.Server.Security.Logins;
+using StreamHouse.Server.Security.Web;
+using StreamHouse.WebConsole.Sessions;
+
+namespace StreamHouse.Server.ConsoleHosting;
+
+/// <summary>Logs the console's users in like all other clients, with the browser's address.</summary>
+internal sealed class ConsoleHost(AccessControl access, ConsoleOptions options, ConsoleConnections connections, AuditTopic audit) : IConsoleHost
+{
+    /// <summary>The console's name in quotas and in the audit log.</summary>
+    public const string ClientId = "console";
+
+    public string Version => ServerIdentity.Version;
+
+    public bool HasLogins => access.HasLogins;
+
+    public bool AcceptsTokens => access.Authenticator.Keys is not null;
+
+    public string AuditTopic => audit.Name;
+
+    public ReadOnlyMemory<byte> SharedKey => access.Passes.Secret.Derive("console data protection");
+
+    public async Task<string> LogInAsync(HttpContext context, string? user, string secret)
+    {
+        Origin origin = OriginOf(context);
+        try
+        {
+            Login login = user is null
+                ? await access.Authenticator.LogInWithTokenAsync(origin, secret, context.RequestAborted)
+                : await access.Authenticator.LogInWithPasswordAsync(origin, user, secret, context.RequestAborted);
+            DateTimeOffset end = access.Clock.GetUtcNow() + options.LoginLifetime;
+            return access.Passes.Issue(login with { Expiry = login.Expiry < end ? login.Expiry : end }, origin.Address);
+        }
+        catch (BrokerException e)
+        {
+            throw new UnauthorizedAccessException(e.Message, e);
+        }
+    }
+
+    public async Task<IConsoleUser?> AdmitAsync(HttpContext context, string? proof)
+    {
+        Login? login = HasLogins && proof is not null ? access.Passes.Read(proof)?.Login : null;
+        try
+        {
+            // A certificate, a header from a proxy, or no login at all.
+            login ??= (await WebLogins.IdentifyAsync(context, access, FrontEnd.Http)).Login;
+        }
+        catch (BrokerException)
+        {
+            return null;
+        }
+
+        // A pass crosses the network, so it expires even if the login does not. The tab then loads itself again.
+        login = login with { IsReadOnly = options.ReadOnly, Expiry = login.Expiry ?? access.Clock.GetUtcNow() + options.LoginLifetime };
+        return new ConsoleUser(new Caller(access, login, OriginOf(context)), connections);
+    }
+
+    private static Origin OriginOf(HttpContext context) => new(FrontEnd.Http, context.Connection.RemoteIpAddress!.Unmapped(), ClientId);
+}

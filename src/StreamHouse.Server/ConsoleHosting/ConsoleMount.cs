@@ -1,0 +1,30 @@
+using System.Net.Mime;
+using Microsoft.Net.Http.Headers;
+using StreamHouse.Server.Http.Home;
+using StreamHouse.WebConsole.Hosting;
+using StreamHouse.WebConsole.Sessions;
+
+namespace StreamHouse.Server.ConsoleHosting;
+
+/// <summary>
+/// Hands the requests of browsers to the web console, before the API's login. The console has its own. It is built for the first such request, so
+/// a server that nobody looks at does not pay for it.
+/// </summary>
+internal sealed class ConsoleMount(IConsoleHost host, ConsoleOptions options, IServiceProvider listener) : IAsyncDisposable
+{
+    private readonly Lazy<ConsoleSite> _site = new(() => new ConsoleSite(host, options, listener));
+
+    public Task ServeAsync(HttpContext context, RequestDelegate next)
+    {
+        if (context.Request.Path != "/")
+        {
+            // A request that has matched a route of the API never reaches the console.
+            return context.GetEndpoint() is null && ConsoleSite.Owns(context.Request.Path) ? _site.Value.ServeAsync(context) : next(context);
+        }
+        context.Response.Headers.Vary = HeaderNames.Accept;
+        return HttpMethods.IsGet(context.Request.Method) && HomeEndpoints.PreferredType(context.Request.GetTypedHeaders()) == MediaTypeNames.Text.Html
+            ? _site.Value.ServeAsync(context) : next(context);
+    }
+
+    public ValueTask DisposeAsync() => _site.IsValueCreated ? _site.Value.DisposeAsync() : ValueTask.CompletedTask;
+}

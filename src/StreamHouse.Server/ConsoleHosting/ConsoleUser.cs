@@ -1,0 +1,37 @@
+using StreamHouse.Client;
+using StreamHouse.Server.Security;
+using StreamHouse.Server.Security.Logins;
+using StreamHouse.Server.Security.Rights;
+using StreamHouse.WebConsole.Sessions;
+
+namespace StreamHouse.Server.ConsoleHosting;
+
+/// <summary>Tells the console what to offer. It decides nothing: the API checks each call of the console's client again.</summary>
+internal sealed class ConsoleUser(Caller caller, ConsoleConnections connections) : IConsoleUser
+{
+    public string? Name => caller.Login.Method == LoginMethod.None ? null : caller.Login.User;
+
+    public bool HasEnded => caller.HasEnded || !caller.Access.Authenticator.IsCurrent(caller.Login);
+
+    public bool May(AccessOperation operation, AccessResource resource, string name) => caller.May(RightOf(operation, resource), name);
+
+    public bool MayAny(AccessOperation operation, AccessResource resource) => caller.MayAny(RightOf(operation, resource));
+
+    public StreamHouseClient CreateClient() => new(new StreamHouseClientOptions
+    {
+        Addresses = [connections.OwnAddress],
+        ConnectCallback = connections.UsesTls ? connections.ConnectAsync : null,
+        ConnectionsPerAddress = 1,
+        CallTimeout = TimeSpan.FromSeconds(10),
+        ClientId = ConsoleHost.ClientId,
+        Login = new LoginOptions { Token = caller.Access.Passes.Issue(caller.Login, caller.Origin.Address) },
+    });
+
+    // Both sets of enums have Kafka's numbers.
+    private static Right RightOf(AccessOperation operation, AccessResource resource) => (resource, operation) switch
+    {
+        (AccessResource.Topic, AccessOperation.Create) => Right.CreateTopic,
+        (AccessResource.Topic, AccessOperation.Delete) => Right.DeleteTopic,
+        _ => new Right((ResourceType)resource, (AclOperation)operation),
+    };
+}

@@ -1,0 +1,134 @@
+using System.Collections.Concurrent;
+using Deque.AxeCore.Commons;
+using Deque.AxeCore.Playwright;
+using Microsoft.Playwright;
+using StreamHouse.IntegrationTests.Guides;
+
+namespace StreamHouse.IntegrationTests.Browser;
+
+/// <summary>A browser tab with the console. It finds elements as a person does, by their role and name.</summary>
+public sealed class ConsoleTab
+{
+    public const int Width = 1280;
+    public const int Height = 800;
+    public const float PatienceMs = 60_000;
+
+    private static readonly string Pictures = Path.Combine(GuidePages.Root, "artifacts", "screenshots");
+
+    private readonly ConcurrentQueue<string> _errors = [];
+
+    public ConsoleTab(IPage page)
+    {
+        Page = page;
+        page.PageError += (_, error) => _errors.Enqueue(error);
+        page.Console += (_, message) =>
+        {
+            if (message.Type == "error")
+            {
+                _errors.Enqueue($"{message.Text} ({message.Location})");
+            }
+        };
+
+        // The console never calls alert(). A script from a record or a name would.
+        page.Dialog += (_, dialog) =>
+        {
+            _errors.Enqueue($"A script has opened a dialog: {dialog.Message}");
+            _ = dialog.DismissAsync();
+        };
+    }
+
+    public IPage Page { get; }
+
+    /// <summary>Parts of the errors that the test causes on purpose.</summary>
+    public List<string> ExpectedErrors { get; } = [];
+
+    /// <summary>What the browser has logged, without the expected errors.</summary>
+    public IEnumerable<string> Errors => _errors.Where(error => !ExpectedErrors.Exists(part => error.Contains(part, StringComparison.Ordinal)));
+
+    public ILocator Heading => Page.Locator("h1");
+
+    public ILocator Main => Page.Locator("main");
+
+    public ILocator Dialog => Page.GetByRole(AriaRole.Dialog);
+
+    public ILocator Button(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+
+    public ILocator DialogButton(string name) => Dialog.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+
+    public ILocator Link(string name) => Page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true });
+
+    public ILocator Field(string label) => Page.GetByLabel(label, new() { Exact = true });
+
+    /// <summary>The table rows that contain a text.</summary>
+    public ILocator Row(string text) => Page.Locator("tbody tr", new() { HasText = text });
+
+    /// <summary>The outcome of an action.</summary>
+    public ILocator Snackbar(string text) => Page.Locator(".mud-snackbar", new() { HasText = text });
+
+    public async Task GoToAsync(string path)
+    {
+        await Page.GotoAsync(path);
+        await Heading.WaitForAsync();
+    }
+
+    /// <summary>Types what a confirmation dialog demands, and presses its button.</summary>
+    public async Task ConfirmAsync(string verb, string? typed = null)
+    {
+        if (typed is not null)
+        {
+            await Assertions.Expect(DialogButton(verb)).ToBeDisabledAsync();
+            await Field("Confirmation").FillAsync(typed);
+        }
+        await DialogButton(verb).ClickAsync();
+    }
+
+    /// <summary>
+    /// Checks the page as it is now: with axe in light and dark, and that it fits into 360 pixels. Saves NAME-light.png, NAME-dark.png and
+    /// NAME-narrow.png in artifacts/screenshots.
+    /// </summary>
+    public async Task InspectAsync(string name)
+    {
+        await Assertions.Expect(Page.Locator(".loading")).ToHaveCountAsync(0);
+        await Page.Mouse.MoveAsync(0, 0);
+
+        // Only the colours differ in the dark.
+        await UseThemeAsync(ColorScheme.Dark);
+        await SaveAsync($"{name}-dark");
+        List<string> problems = [.. await RunAxeAsync("dark", new AxeRunOptions { RunOnly = new() { Type = "rule", Values = ["color-contrast"] } })];
+        await UseThemeAsync(ColorScheme.Light);
+        await SaveAsync($"{name}-light");
+        problems.AddRange(await RunAxeAsync("light", new AxeRunOptions()));
+
+        await Page.SetViewportSizeAsync(360, Height);
+        await SaveAsync($"{name}-narrow");
+        int width = await Page.EvaluateAsync<int>("document.documentElement.scrollWidth");
+        await Page.SetViewportSizeAsync(Width, Height);
+        problems.ShouldBeEmpty();
+        width.ShouldBeLessThanOrEqualTo(360, $"The page '{name}' scrolls sideways on a narrow screen.");
+    }
+
+    internal async Task CloseAsync(bool hasFailed)
+    {
+        if (hasFailed && !Page.IsClosed)
+        {
+            await SaveAsync($"failed-{TestContext.Current.TestMethod?.MethodName}");
+        }
+        await Page.CloseAsync();
+    }
+
+    private async Task UseThemeAsync(ColorScheme scheme)
+    {
+        await Page.EmulateMediaAsync(new() { ColorScheme = scheme });
+        await Assertions.Expect(Page.Locator("html")).ToHaveAttributeAsync("data-theme", scheme == ColorScheme.Dark ? "dark" : "light");
+    }
+
+    private Task<byte[]> SaveAsync(string name) => Page.ScreenshotAsync(new() { Path = Path.Combine(Pictures, $"{name}.png"), FullPage = true });
+
+    private async Task<IEnumerable<string>> RunAxeAsync(string theme, AxeRunOptions options)
+    {
+        (options.ResultTypes, options.Iframes) = ([ResultType.Violations], false);
+        AxeResult result = await Page.RunAxe(options);
+        return result.Violations.SelectMany(rule => rule.Nodes.Take(3).Select(
+            node => $"{theme}, {rule.Id}: {rule.Help}. {node.Any.FirstOrDefault()?.Message} {node.Html}"));
+    }
+}

@@ -1,0 +1,52 @@
+using System.Text.RegularExpressions;
+using Microsoft.Playwright;
+using StreamHouse.Client;
+
+namespace StreamHouse.IntegrationTests.Browser;
+
+/// <summary>What all pages share: the login, the navigation and the themes.</summary>
+public sealed class ShellTests(ConsoleFixture fixture) : BrowserTest(fixture)
+{
+    [Fact]
+    public async Task Person_logs_in_by_keyboard_arrives_at_the_requested_page_and_logs_out_of_all_tabs()
+    {
+        IBrowserContext profile = await Fixture.NewProfileAsync(Fixture.Server.Http);
+        ConsoleTab tab = await OpenAsync(profile, "/audit/nothing?a=1");
+        await Expect(tab.Heading).ToHaveTextAsync("Log in");
+        await tab.Field("User").FillAsync("admin");
+        await tab.Field("Password").FillAsync("not the password");
+        await tab.Page.Keyboard.PressAsync("Enter");
+        await Expect(tab.Page.GetByRole(AriaRole.Alert)).ToHaveTextAsync("The user name or the password is wrong.");
+        await tab.InspectAsync("login");
+
+        await tab.Field("Password").FillAsync("admin-secret");
+        await tab.Page.Keyboard.PressAsync("Enter");
+        await Expect(tab.Heading).ToHaveTextAsync("No such page");
+        tab.Page.Url.ShouldEndWith("/audit/nothing?a=1");
+        await Expect(tab.Page).ToHaveTitleAsync("No such page · StreamHouse");
+        await tab.InspectAsync("not-found");
+
+        ConsoleTab other = await OpenAsync(profile, "/audit/nothing");
+        await tab.Button("Log out admin").PressAsync("Enter");
+        await Expect(tab.Heading).ToHaveTextAsync("Log in");
+        await Expect(other.Heading).ToHaveTextAsync("Log in");
+    }
+
+    [Fact]
+    public async Task Navigation_offers_only_what_the_user_may_see_and_the_chosen_theme_stays()
+    {
+        await Fixture.AddUserAsync("visitor", (AccessOperation.Describe, AccessResource.Topic, "shop.*"));
+        ConsoleTab tab = await OpenAsync("/topics/a/b/c", "visitor");
+        await Expect(tab.Page.Locator(".side nav a")).ToHaveTextAsync(["Overview", "Topics", "Groups"]);
+
+        await tab.Button("Light or dark").PressAsync("Enter");
+        await tab.Page.ReloadAsync();
+        await Expect(tab.Page.Locator("html")).ToHaveAttributeAsync("data-theme", "dark");
+
+        await tab.Button("Skip to the content").PressAsync("Enter");
+        await Expect(tab.Main).ToBeFocusedAsync();
+        await tab.Link("Groups").PressAsync("Enter");
+        await Expect(tab.Page).ToHaveURLAsync(new Regex("/groups$"));
+        await Expect(tab.Link("Groups")).ToHaveAttributeAsync("aria-current", "page");
+    }
+}
