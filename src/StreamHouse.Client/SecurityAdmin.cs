@@ -77,6 +77,32 @@ public sealed class SecurityAdmin
         return _caller.CallAsync(SecurityService.ChangeQuotas, request, isRepeatable: true, ct);
     }
 
+    /// <summary>Lists audit events, the newest first. Needs the right to read the audit topic.</summary>
+    public async Task<AuditEvents> ListAuditEventsAsync(AuditQuery query, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        ListAuditEventsRequest request = new()
+        {
+            User = query.User ?? "",
+            Action = query.Action ?? "",
+            Outcome = query.Outcome ?? "",
+            Text = query.Text ?? "",
+            ToMs = query.To?.ToUnixTimeMilliseconds() ?? long.MaxValue,
+            Before = query.Before ?? long.MaxValue,
+            Limit = query.Limit,
+        };
+        if (query.From is { } from)
+        {
+            request.FromMs = Math.Max(0, from.ToUnixTimeMilliseconds());
+        }
+        ListAuditEventsResponse page = await _caller.CallAsync(AuditService.ListAuditEvents, request, isRepeatable: true, ct);
+        return new AuditEvents([.. page.Events.Select(Read)], page.HasNext ? page.Next : null, page.IsRecorded);
+    }
+
+    private static AuditEventInfo Read(ListAuditEventsResponse.Types.Event e) => new(
+        e.Offset, DateTimeOffset.FromUnixTimeMilliseconds(e.TimeMs), e.User, e.Action, e.Resource, e.Details, e.Outcome, e.Address, e.Protocol,
+        e.ClientId, e.Server, e.Count);
+
     private static void SetIfGiven(string? value, Action<string> set)
     {
         if (value is not null)

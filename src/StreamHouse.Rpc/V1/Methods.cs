@@ -61,6 +61,11 @@ public static partial class ProducerService
     internal static Method<InitProducerRequest, InitProducerResponse> InitProducer => __Method_InitProducer;
 }
 
+public static partial class AuditService
+{
+    internal static Method<ListAuditEventsRequest, ListAuditEventsResponse> ListAuditEvents => __Method_ListAuditEvents;
+}
+
 public static partial class SecurityService
 {
     internal static Method<WhoAmIRequest, WhoAmIResponse> WhoAmI => __Method_WhoAmI;

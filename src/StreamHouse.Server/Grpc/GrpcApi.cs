@@ -3,6 +3,7 @@ using Grpc.AspNetCore.Server.Model;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using StreamHouse.Server.Auditing;
 using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Grpc.Admin;
 using StreamHouse.Server.Grpc.Cluster;
@@ -57,6 +58,7 @@ internal static class GrpcApi
             .AddServiceOptions<ConsumerService>(Guard)
             .AddServiceOptions<GroupService>(Guard)
             .AddServiceOptions<SecurityService>(Guard)
+            .AddServiceOptions<AuditService>(Guard)
             .AddServiceOptions<TransactionService>(Guard)
             .AddServiceOptions<ProducerService>(grpc => grpc.Interceptors.Add<RequestRights>())
             .AddServiceOptions<HealthService>(grpc => grpc.MaxReceiveMessageSize = smallBytesMax);
@@ -76,6 +78,7 @@ internal static class GrpcApi
         services.AddSingleton<ClusterService>();
         services.AddSingleton<GroupService>();
         services.AddSingleton<SecurityService>();
+        services.AddSingleton<AuditReader>().AddSingleton<AuditService>();
         services.AddSingleton<TransactionService>();
         services.AddSingleton<RequestRights>();
         services.AddSingleton<ProducerService>();
@@ -100,6 +103,7 @@ internal static class GrpcApi
         endpoints.MapGrpcService<ClusterService>();
         endpoints.MapGrpcService<GroupService>();
         endpoints.MapGrpcService<SecurityService>();
+        endpoints.MapGrpcService<AuditService>().WithMetadata(new Metered(QuotaKind.FetchedBytes));
         endpoints.MapGrpcService<TransactionService>();
         endpoints.MapGrpcService<ProducerService>().WithMetadata(new Metered(QuotaKind.ProducedBytes));
         endpoints.MapGrpcService<ConsumerService>().WithMetadata(new Metered(QuotaKind.FetchedBytes));

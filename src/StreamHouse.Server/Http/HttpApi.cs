@@ -1,8 +1,10 @@
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using StreamHouse.Server.Auditing;
 using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Http.Auditing;
 using StreamHouse.Server.Http.Cluster;
 using StreamHouse.Server.Http.Consume;
 using StreamHouse.Server.Http.Cost;
@@ -37,6 +39,7 @@ internal static class HttpApi
         services.TryAddSingleton<MetricsCollector>();
         services.AddSingleton<ReadinessProbe>();
         services.AddSingleton<RequestBodies>();
+        services.AddSingleton<AuditReader>();
         services.AddSingleton<ResponseMemory>();
         services.AddSingleton<RecordPlacement>();
         services.AddSingleton<ProduceEndpoint>();
@@ -80,6 +83,7 @@ internal static class HttpApi
         ConsumeEndpoint.Map(api);
         EventsEndpoint.Map(api);
         api.MapCluster();
+        api.MapAudit();
         api.MapOffsets();
         api.MapGroups();
         api.MapCost();

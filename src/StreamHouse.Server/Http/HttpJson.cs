@@ -25,6 +25,7 @@ namespace StreamHouse.Server.Http;
 [JsonSerializable(typeof(AgentList))]
 [JsonSerializable(typeof(AlterTopic))]
 [JsonSerializable(typeof(AssignmentList))]
+[JsonSerializable(typeof(Server.Auditing.AuditEntries))]
 [JsonSerializable(typeof(ClusterDetails))]
 [JsonSerializable(typeof(CommitOffsets))]
 [JsonSerializable(typeof(Contracts.Diagnostics.CostReport))]

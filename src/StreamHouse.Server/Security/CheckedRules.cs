@@ -33,7 +33,7 @@ internal sealed class CheckedRules(Caller caller)
 
     public Task ChangePasswordAsync(string name, string password, CancellationToken ct)
     {
-        bool isOwn = caller.Login.Method == LoginMethod.Password && caller.Login.User == name;
+        bool isOwn = caller.Login.Method == LoginMethod.Password && caller.Login.User == name && !caller.Login.IsReadOnly;
         if (isOwn)
         {
             caller.Access.Limits.AdmitPasswordChange(name);

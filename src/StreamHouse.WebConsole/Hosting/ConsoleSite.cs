@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Components.Forms;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.AspNetCore.Hosting;
@@ -44,6 +45,7 @@ public sealed class ConsoleSite : IAsyncDisposable
         services.Configure<KeyManagementOptions>(keys => keys.XmlRepository = new SharedKeyRing(host.SharedKey));
         services.AddSingleton<Assets>().AddSingleton<LoginCookie>().AddSingleton<Gate>().AddScoped<ConsoleSession>();
         AddComponents(services);
+        services.AddScoped<AntiforgeryStateProvider, NoFormTokens>();
         _services = services.BuildServiceProvider();
 
         ApplicationBuilder app = new(_services);
@@ -109,7 +111,7 @@ public sealed class ConsoleSite : IAsyncDisposable
         endpoints.MapGet(Assets.Route, endpoints.ServiceProvider.GetRequiredService<Assets>().ServeAsync);
         endpoints.MapLogin();
 
-        // The gate checks the origin of requests, so forms need no tokens. Compression would let a record's author guess the page's other text.
+        // Compression would let a record's author guess the page's other text.
         endpoints.MapRazorComponents<App>().AddInteractiveServerRenderMode(circuits =>
         {
             circuits.DisableWebSocketCompression = true;

@@ -22,6 +22,9 @@ internal sealed class Gate(IConsoleHost host, ConsoleOptions options, LoginCooki
     // A tab that has lost its connection asks here whether it can come back.
     private const string Probe = Assets.Root + "/probe";
 
+    // Blazor asks here for further scripts. There are none.
+    private const string Initializers = Circuits + "/initializers";
+
     private const int BodyBytesMax = 32 * 1024;
 
     private readonly HashSet<string> _hosts = new(
@@ -34,15 +37,15 @@ internal sealed class Gate(IConsoleHost host, ConsoleOptions options, LoginCooki
         HttpRequest request = context.Request;
         Protect(context);
         bool isCircuit = request.Path.StartsWithSegments(Circuits, out PathString rest);
-        bool isRead = !isCircuit && (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method));
+        bool isPublic = request.Path == Initializers || (request.Path.StartsWithSegments(Assets.Root) && request.Path != Probe);
+        bool isRead = (isPublic || !isCircuit) && (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method));
         if (!isRead && !IsFromOwnPage(request))
         {
             await RefuseAsync(
                 context, StatusCodes.Status403Forbidden, "This request comes from another site",
                 "If a proxy changes the header Host, add the console's public name to the setting Console:Hosts.");
         }
-        else if (request.Path == LoginEndpoints.LoginPath || request.Path == LoginEndpoints.LogoutPath
-            || (isRead && request.Path.StartsWithSegments(Assets.Root) && request.Path != Probe))
+        else if (request.Path == LoginEndpoints.LoginPath || request.Path == LoginEndpoints.LogoutPath || (isRead && isPublic))
         {
             await next(context);
         }

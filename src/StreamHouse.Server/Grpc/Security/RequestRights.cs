@@ -75,6 +75,9 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         // Lists leave out what the caller may not see.
         ListTopicsRequest or ListGroupsRequest or ListConsumerGroupsRequest or ListTransactionsRequest => [],
 
+        // AuditReader knows the name of the topic.
+        ListAuditEventsRequest => [],
+
         // Appender checks each batch, also those of streams. CheckedRules knows who may change which password.
         ProduceRequest or ChangePasswordRequest => [],
         _ => throw new InvalidOperationException($"The rights of {request.GetType().Name} are not defined."),

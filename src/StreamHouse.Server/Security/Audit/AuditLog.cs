@@ -28,6 +28,9 @@ internal sealed class AuditLog(SecurityMetrics metrics, TimeProvider clock, ILog
 
     public bool IsEnabled => _queues.Length > 0;
 
+    /// <summary>The topic that gets the events. Null if there is none.</summary>
+    public string? TopicName { get; private set; }
+
     /// <summary>Starts writing.</summary>
     /// <param name="server">The name of this server in the events.</param>
     /// <param name="targets">The targets. Changes wait for the first one.</param>
@@ -35,6 +38,7 @@ internal sealed class AuditLog(SecurityMetrics metrics, TimeProvider clock, ILog
     public void Start(string server, IReadOnlyList<IAuditTarget> targets, BackgroundLoops loops)
     {
         _server = server;
+        TopicName = targets.OfType<AuditTopic>().FirstOrDefault()?.Name;
         _queues = [.. targets.Select(target => new AuditQueue(target, metrics, clock, log))];
         _writing = Task.WhenAll(_queues.Select(queue => loops.RunAsync(BackgroundLoop.Audit, queue.RunAsync, _stop.Token)));
         _summing = loops.RepeatAsync(BackgroundLoop.Audit, () => RepeatedEvents.Window, _ => WriteSummariesAsync(), _stop.Token);

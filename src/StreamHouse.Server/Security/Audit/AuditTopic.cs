@@ -17,7 +17,7 @@ internal sealed class AuditTopic(
     IBroker broker, string agentGroup, Func<ClusterNode, ReadOnlyMemory<byte>, CancellationToken, Task> sendTo, TimeProvider clock)
     : IAuditTarget
 {
-    private const string BaseName = "__audit";
+    public const string BaseName = "__audit";
 
     private static readonly TopicConfig Config = TopicConfig.Parse([KeyValuePair.Create("retention.ms", "7776000000")]);
 

@@ -93,6 +93,7 @@ internal static class GrpcRows
         Row("Security/ListAcls", new ListAclsRequest(), OnCluster(Describe)),
         Row("Security/AddAcls", new AddAclsRequest(), OnCluster(Alter)),
         Row("Security/RemoveAcls", new RemoveAclsRequest(), OnCluster(Alter)),
+        Row("Audit/ListAuditEvents", new ListAuditEventsRequest(), OnTopic(Read, "__audit")),
         Row("Security/ListQuotas", new ListQuotasRequest(), OnCluster(DescribeConfigs)),
         Row("Security/ChangeQuotas", new ChangeQuotasRequest(), OnCluster(AlterConfigs)),
 

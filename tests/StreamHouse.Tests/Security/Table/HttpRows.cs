@@ -61,6 +61,7 @@ internal static class HttpRows
         Row("GET /guides/{**page}"),
         Row("HEAD /guides/{**page}"),
         Row("GET /openapi/{documentName}.json"),
+        Row("GET /v1/audit", OnTopic(Read, "__audit")),
         Row("GET /health/live") with { IsPublic = true },
         Row("GET /health/ready") with { IsPublic = true },
     ];
