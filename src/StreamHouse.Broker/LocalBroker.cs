@@ -126,6 +126,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
                 ports.PeerCalls ?? throw new ArgumentException("A process that leads no partitions needs PeerCalls.", nameof(ports)),
                 cluster, _catalog, _memory, _zones, ports.Random, ports.Clock, options.Break)
             {
+                Activity = ports.Metrics.Activity,
                 Shared = shared.AppendsByReference
                     ? new SharedUploader(options.ObjectUploads, uploads, buffers, cluster, _catalog, start.Incarnation) : null,
             };
@@ -204,10 +205,12 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         HealthMonitor health = new(
             ports, CheckMetadataAsync, _storage, _memory, _catalog, agents, () => cluster?.View.Find(_leadership.Incarnation));
         CostAccounts cost = new(ports.Metadata, ports.Metrics.Usage, _catalog, options.Cost, start.Incarnation, shared?.AgentGroup, ports.Clock);
-        Monitor = new EngineMonitor(Observe(options.Metrics, shared ?? sole, cluster), cost, _memory, Uploads);
+        TopicGauges gauges = Observe(options.Metrics, shared ?? sole, cluster);
+        ActivityHistory activity = new(ports.Metrics.Activity, _catalog, () => gauges.Groups, shared?.AgentId ?? LoneServer.AgentId, ports.Clock);
+        Monitor = new EngineMonitor(gauges, cost, activity, _memory, Uploads);
         Server = new LocalServer(
-            options, _leadership, ports.Metadata, shared is null ? ports.Metadata : groups, health, _catalog, _led, marks, _zones, cost, Describe,
-            ports.Clock, forwardsAll: _forwarder is not null);
+            options, _leadership, ports.Metadata, shared is null ? ports.Metadata : groups, health, _catalog, _led, marks, _zones, cost, activity,
+            Describe, ports.Clock, forwardsAll: _forwarder is not null);
         _nodeLog.SpaceChanged += _memory.WakeWaiters;
     }
 

@@ -51,11 +51,15 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
         _logs = logs;
         RetryingCaller caller = new(_transport, _options.Retry, _options.CallTimeout, clock, random);
         Admin = new Admin(caller);
+        Insight = new Insight(caller);
         Security = new SecurityAdmin(caller);
     }
 
     /// <summary>Manages topics, groups and offsets.</summary>
     public Admin Admin { get; }
+
+    /// <summary>Reports traffic, latency, lag and health of the last minutes.</summary>
+    public Insight Insight { get; }
 
     /// <summary>Manages users, ACLs and quotas.</summary>
     public SecurityAdmin Security { get; }

@@ -1,6 +1,7 @@
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Insight;
 
 namespace StreamHouse.Contracts;
 
@@ -31,6 +32,10 @@ public interface IServerInfo
 
     /// <summary>Measures what the stores hold: the objects in use, and the lag of consumer groups.</summary>
     Task<BrokerUsage> MeasureUsageAsync(CancellationToken ct);
+
+    /// <summary>Returns the traffic, latency and lag of this server's last minutes. Reads memory only.</summary>
+    /// <param name="afterStep">Leaves out the samples up to this step.</param>
+    ServerActivity ReadActivity(long afterStep);
 
     /// <summary>Reports what each topic of this server's agent group costs.</summary>
     /// <param name="hours">Full hours to count besides the current one: 1 to <see cref="CostReport.HoursMax"/>.</param>

@@ -18,6 +18,7 @@ internal readonly record struct AssignmentMark(
 internal sealed class AssignmentHistory(TimeProvider clock)
 {
     private readonly Lock _lock = new();
+    private readonly ClusterTimeline _timeline = new(clock.GetUtcNow());
     private volatile ClusterState _state = new(ClusterView.Unknown, new Dictionary<TopicPartition, AssignmentMark>());
 
     /// <summary>Returns the state for the given view, or for a newer view if one was already observed.</summary>
@@ -28,6 +29,15 @@ internal sealed class AssignmentHistory(TimeProvider clock)
             Observe(view, Assignment.Compute(view));
         }
         return _state;
+    }
+
+    /// <summary>Returns what has changed since the first view.</summary>
+    public Timeline ReadTimeline()
+    {
+        lock (_lock)
+        {
+            return _timeline.Read();
+        }
     }
 
     /// <summary>Records a view with its assignment. Ignores a view that is not newer than the last one.</summary>
@@ -59,6 +69,7 @@ internal sealed class AssignmentHistory(TimeProvider clock)
                     lasts ? last.MayBeOlder : before.View == ClusterView.Unknown);
             }
             _state = new ClusterState(view, marks);
+            _timeline.Compare(before, _state, now);
         }
     }
 }

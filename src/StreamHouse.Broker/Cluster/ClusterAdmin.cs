@@ -21,6 +21,10 @@ internal sealed class ClusterAdmin(
         return history.At(await ReadAsync()).Describe(sessions);
     }
 
+    public ClusterSummary Summarize() => history.At(cluster.View).Summary;
+
+    public Timeline ReadTimeline() => history.ReadTimeline();
+
     public async Task<AssignmentPage> ListAssignmentsAsync(AssignmentQuery query, CancellationToken ct)
     {
         ClusterState state = history.At(await ReadAsync());

@@ -7,6 +7,11 @@ namespace StreamHouse.Broker.Cluster;
 /// <summary>A view of the cluster with the state of each partition. Explains both to operators. Immutable.</summary>
 internal sealed record ClusterState(ClusterView View, IReadOnlyDictionary<TopicPartition, AssignmentMark> Marks)
 {
+    private ClusterSummary? _summary;
+
+    /// <summary>The state in numbers. It is computed when it is first needed.</summary>
+    public ClusterSummary Summary => _summary ??= Summarize();
+
     /// <summary>The partitions of all topics, in no order.</summary>
     public IEnumerable<PartitionAssignment> Assignments => View.Leases.Where(l => !IsShard(l)).Select(Describe);
 
@@ -27,10 +32,7 @@ internal sealed record ClusterState(ClusterView View, IReadOnlyDictionary<TopicP
         AgentReport Report(ClusterNode known)
         {
             ClusterNode node = sessions.FirstOrDefault(n => n.Incarnation == known.Incarnation) ?? known;
-            AgentState state = node.HasExpired ? AgentState.Expired
-                : node.IsDraining ? AgentState.Draining
-                : Assignment.IsCutOff(View, known) ? AgentState.Unreachable
-                : AgentState.Running;
+            AgentState state = node.HasExpired ? AgentState.Expired : StateOf(known, node.IsDraining);
             return new AgentReport(node, state, [.. led[node.Incarnation].Order()], shards[node.Incarnation].Count())
             {
                 Reason = Explain(node, state) ?? (node.Session.Capacity == 0 || wanted.Contains(node.Incarnation) ? null : ExplainIdle(node, leases)),
@@ -38,6 +40,23 @@ internal sealed record ClusterState(ClusterView View, IReadOnlyDictionary<TopicP
             };
         }
     }
+
+    private ClusterSummary Summarize()
+    {
+        Dictionary<(Guid? Holder, bool IsShard), int> held = View.Leases.CountBy(l => (l.Holder, IsShard(l))).ToDictionary();
+        Dictionary<AssignmentState, int> states = View.Leases.Where(l => !IsShard(l)).CountBy(l => Marks[l.Partition].State).ToDictionary();
+        return new ClusterSummary(
+            View.Version,
+            [
+                .. View.Nodes.Select(n => new AgentSummary(
+                    n, StateOf(n, n.IsDraining), held.GetValueOrDefault((n.Incarnation, false)), held.GetValueOrDefault((n.Incarnation, true)))),
+            ],
+            View.Topics.Values.Count(t => !TopicName.IsHidden(t.Name)), states.Values.Sum(), states.GetValueOrDefault(AssignmentState.Offline),
+            states.GetValueOrDefault(AssignmentState.Moving));
+    }
+
+    private AgentState StateOf(ClusterNode node, bool isDraining) =>
+        isDraining ? AgentState.Draining : Assignment.IsCutOff(View, node) ? AgentState.Unreachable : AgentState.Running;
 
     private static string? Explain(ClusterNode node, AgentState state) => state switch
     {

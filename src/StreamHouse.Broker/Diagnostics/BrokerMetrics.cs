@@ -118,6 +118,9 @@ public sealed class BrokerMetrics : IDisposable
     /// <summary>Counts what each topic costs.</summary>
     internal UsageLedger Usage { get; } = new();
 
+    /// <summary>Counts traffic and latency for the history of the last minutes.</summary>
+    internal ActivityLedger Activity { get; } = new();
+
     /// <summary>Records a batch that got its offsets.</summary>
     public void BatchSequenced(int records, int bytes)
     {

@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Uploads;
+using StreamHouse.Contracts.Insight;
 
 namespace StreamHouse.Broker.Monitoring;
 
@@ -8,11 +9,12 @@ public sealed class EngineMonitor
 {
     private readonly TopicGauges _topics;
     private readonly CostAccounts _cost;
+    private readonly ActivityHistory _activity;
     private readonly TailMemory _memory;
     private readonly Uploaders _uploads;
 
-    internal EngineMonitor(TopicGauges topics, CostAccounts cost, TailMemory memory, Uploaders uploads) =>
-        (_topics, _cost, _memory, _uploads) = (topics, cost, memory, uploads);
+    internal EngineMonitor(TopicGauges topics, CostAccounts cost, ActivityHistory activity, TailMemory memory, Uploaders uploads) =>
+        (_topics, _cost, _activity, _memory, _uploads) = (topics, cost, activity, memory, uploads);
 
     /// <summary>The used share of the memory for records that are not in objects. It can exceed 1.</summary>
     public double TailLoad => _memory.Load;
@@ -22,6 +24,9 @@ public sealed class EngineMonitor
 
     /// <summary>Measures the lag of consumer groups. Call it every <see cref="MetricsOptions.LagInterval"/>.</summary>
     public Task MeasureLagAsync(CancellationToken ct) => _topics.MeasureLagAsync(ct);
+
+    /// <summary>Adds a sample to the history of traffic and latency. Call it after each <see cref="ActivitySample.UntilNext"/>.</summary>
+    public void SampleActivity() => _activity.Sample();
 
     /// <summary>Stores what topics have used. Call it every <see cref="CostOptions.ReportInterval"/>, and after the engine has stopped.</summary>
     public Task ReportUsageAsync(CancellationToken ct) => _cost.ReportAsync(ct);

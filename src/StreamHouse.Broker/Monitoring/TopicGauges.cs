@@ -5,6 +5,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Insight;
 using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Broker.Monitoring;
@@ -13,7 +14,11 @@ namespace StreamHouse.Broker.Monitoring;
 internal sealed class TopicGauges(IUsageStore store, TopicCatalog catalog, LedPartitions led, Leadership leadership, MetricsOptions options)
 {
     private volatile List<Position> _positions = [];
+    private volatile IReadOnlyList<LaggingGroup>? _groups;
     private long _omittedPositions;
+
+    /// <summary>The groups that lag in the led partitions, the largest lag first. Null before the first measurement and after a failed one.</summary>
+    public IReadOnlyList<LaggingGroup>? Groups => _groups;
 
     private IEnumerable<PartitionWriter> Open => led.Visible.Where(p => p.IsOpen);
 
@@ -40,6 +45,7 @@ internal sealed class TopicGauges(IUsageStore store, TopicCatalog catalog, LedPa
     public async Task MeasureLagAsync(CancellationToken ct)
     {
         List<Position> positions = [];
+        IReadOnlyList<LaggingGroup>? groups = null;
         try
         {
             (IReadOnlyList<CommittedOffset> offsets, long total) =
@@ -55,10 +61,11 @@ internal sealed class TopicGauges(IUsageStore store, TopicCatalog catalog, LedPa
                     positions.Add(new Position(GroupName.WithoutPrefix(committed.Group), partition, committed.Offset, GroupLag.In(log, committed)));
                 }
             }
+            groups = LaggingGroup.Rank(positions.Select(p => new LaggingGroup(p.Group, p.Lag)), options.SeriesMax);
         }
         finally
         {
-            _positions = positions;
+            (_positions, _groups) = (positions, groups);
         }
     }
 

@@ -328,6 +328,7 @@ internal sealed class LogWriter : IAsyncDisposable
         _metrics.NodeLogSynced(duration, frame.Length, batches);
         for (int i = _built - batches; i < _built; i++)
         {
+            _taken[i].WriteBeganAt = started;
             _taken[i].Trace?.AddStep(AppendStep.LogSync, duration, frame.Length);
         }
     }

@@ -27,6 +27,9 @@ public abstract class NodeLogEntry
     /// <summary>The trace of a sampled batch, or null.</summary>
     public IAppendTrace? Trace { get; init; }
 
+    /// <summary>When the log began to write the batch's frame, as a timestamp of the clock.</summary>
+    public long? WriteBeganAt { get; set; }
+
     /// <summary>Called when the batch is on disk and synced.</summary>
     public abstract void OnDurable();
 

@@ -94,15 +94,15 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
                 _ = partition.Refused.Find(stamp);
                 producers.NotePending(stamp, log.End, now);
             }
-            PendingAppend append = new(partition)
+            PendingAppend append = new(partition, services)
             {
                 Group = partition.Group, Epoch = partition.Epoch, BaseOffset = log.End, Count = batch.Count, Stamp = batch.Stamp,
-                Batch = default, ReferencedBytes = batch.Bytes,
+                Batch = default, ReferencedBytes = batch.Bytes, ArrivedAt = sequencedAt,
                 Acknowledgement = Acknowledge(log.End, batch.Count, -1), SequencedAt = sequencedAt, SequencedMs = now,
             };
             _inFlight.Enqueue(append);
             log.AddReferenced(batch.Count);
-            services.Metrics.BatchSequenced(batch.Count, batch.Bytes);
+            CountSequenced(batch.Count, batch.Bytes);
             first ??= append.Answer;
         }
         partition.Watch(sequencedAt);
@@ -298,7 +298,7 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         {
             producers.NotePending(known, baseOffset, now);
         }
-        PendingAppend append = new(partition)
+        PendingAppend append = new(partition, services)
         {
             Group = partition.Group,
             Epoch = partition.Epoch,
@@ -308,8 +308,10 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
             Stamp = stamp,
             Trace = request.Trace,
             Acknowledgement = Acknowledge(baseOffset, count, appendTime),
+            ArrivedAt = request.ArrivedAt ?? sequencedAt,
             SequencedAt = sequencedAt,
             SequencedMs = now,
+            IsAnsweredEarly = request.Acks != Acks.All,
         };
         _inFlight.Enqueue(append);
         if (request.Trace is { } trace && (_unsealedTraces ??= new()).Count < UnsealedTracesMax)
@@ -324,7 +326,7 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         {
             log.Show(log.End, stored.Length);
         }
-        services.Metrics.BatchSequenced(count, stored.Length);
+        CountSequenced(count, stored.Length);
         if (partition.Durability == Durability.Local)
         {
             services.NodeLog.Append(append);
@@ -335,6 +337,12 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
             partition.Watch(append.SequencedAt);
         }
         return Answer(append, request.Acks);
+    }
+
+    private void CountSequenced(int records, int bytes)
+    {
+        services.Metrics.BatchSequenced(records, bytes);
+        services.Metrics.Activity.CountAppended(partition.Partition.Topic, records, bytes);
     }
 
     // Copy small batches, because each would keep its whole request in memory.
@@ -348,8 +356,9 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         return batch;
     }
 
-    private static Task<AppendResult> Answer(PendingAppend append, Acks acks) =>
-        acks == Acks.All ? append.Answer : Task.FromResult(append.Acknowledgement with { Durability = AckDurability.Eventual });
+    private static Task<AppendResult> Answer(PendingAppend append, Acks acks) => acks == Acks.All
+        ? append.Answer
+        : Task.FromResult(append.Acknowledgement with { Durability = AckDurability.Eventual, Timing = append.IsAnsweredEarly ? append : null });
 
     private AppendResult Acknowledge(long baseOffset, int count, long appendTimeMs) => new(
         BrokerErrorCode.None, null, baseOffset, count, appendTimeMs, log.Start, partition.Epoch,
@@ -377,7 +386,9 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         {
             producers.NoteDurable(stamp, append.BaseOffset, append.SequencedMs);
         }
-        services.Metrics.BatchAcknowledged(append.Acknowledgement.Durability, services.Clock.GetElapsedTime(append.SequencedAt));
+        long now = services.Clock.GetTimestamp();
+        append.NoteDurable(now);
+        services.Metrics.BatchAcknowledged(append.Acknowledgement.Durability, services.Clock.GetElapsedTime(append.SequencedAt, now));
         EndReservation(append);
         log.Show(append.EndOffset, append.Batch.Length + append.ReferencedBytes);
     }

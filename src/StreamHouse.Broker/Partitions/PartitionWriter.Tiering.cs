@@ -193,6 +193,7 @@ internal sealed partial class PartitionWriter
         }
         foreach (PendingAppend append in durable)
         {
+            append.NoteUpload(slice);
             append.Acknowledge();
         }
     }

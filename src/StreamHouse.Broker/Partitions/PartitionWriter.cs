@@ -135,11 +135,13 @@ internal sealed partial class PartitionWriter : IReadablePartition
     /// <summary>See <see cref="IPartitions.Append"/>.</summary>
     public Task<AppendResult> Append(in AppendRequest request)
     {
+        long arrivedAt = _services.Clock.GetTimestamp();
         if (_services.Intake.Prepare(request, Config, out AppendRequest prepared) is { } refusal)
         {
             prepared.Trace?.EndWith(Task.FromResult(refusal));
             return Refuse(refusal.Error is BrokerErrorCode.InvalidRecord or BrokerErrorCode.InvalidTimestamp ? WithLogStart(refusal) : refusal);
         }
+        prepared = prepared with { ArrivedAt = arrivedAt };
         try
         {
             Task<AppendResult> answer = AppendPrepared(prepared.Transaction is { } claim ? StartCheck(prepared, claim) : prepared);

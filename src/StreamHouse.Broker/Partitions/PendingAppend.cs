@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts;
@@ -6,9 +7,12 @@ using StreamHouse.Contracts.Partitions;
 namespace StreamHouse.Broker.Partitions;
 
 /// <summary>A batch that has its offset but is not durable yet.</summary>
-internal sealed class PendingAppend(PartitionWriter partition) : NodeLogEntry
+internal sealed class PendingAppend(PartitionWriter partition, PartitionServices services) : NodeLogEntry, IAppendTiming
 {
     private readonly TaskCompletionSource<AppendResult> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private long? _storedAt;
+    private long? _durableAt;
+    private bool _isCounted;
 
     /// <summary>The producer's stamp, if the producer is idempotent.</summary>
     public ProducerStamp? Stamp { get; init; }
@@ -25,6 +29,28 @@ internal sealed class PendingAppend(PartitionWriter partition) : NodeLogEntry
     /// <summary>When the batch was sequenced, in ms since 1970.</summary>
     public required long SequencedMs { get; init; }
 
+    /// <summary>When the batch reached its partition, as a timestamp of the clock.</summary>
+    public required long ArrivedAt { get; init; }
+
+    /// <summary>Whether the producer gets its answer when the batch is sequenced.</summary>
+    public bool IsAnsweredEarly { get; init; }
+
+    /// <inheritdoc/>
+    public AppendSteps Steps
+    {
+        get
+        {
+            long end = AcknowledgedAt;
+            long began = IsAnsweredEarly ? end : WriteBeganAt ?? end;
+            long queue = Between(ArrivedAt, began);
+            return IsAnsweredEarly || _storedAt is not { } stored
+                ? new AppendSteps(queue, Between(began, end), 0, 0, 0)
+                : new AppendSteps(queue, 0, Between(began, stored), Between(stored, end), 0);
+        }
+    }
+
+    private long AcknowledgedAt => IsAnsweredEarly ? SequencedAt : _durableAt ?? SequencedAt;
+
     /// <summary>The offset after the last record.</summary>
     public long EndOffset => BaseOffset + Count;
 
@@ -38,9 +64,30 @@ internal sealed class PendingAppend(PartitionWriter partition) : NodeLogEntry
     public override void OnFailed(Exception cause) =>
         partition.Close(BrokerErrorCode.StorageFailed, $"The node log failed, so the batch may or may not be stored: {cause.Message}");
 
+    /// <summary>Notes the upload of the batch. A batch that an API server has stored has none here, and its commit begins at once.</summary>
+    public void NoteUpload(SealedSlice slice) => (WriteBeganAt, _storedAt) = slice.Upload ?? (SequencedAt, SequencedAt);
+
+    /// <summary>Notes when the batch became durable.</summary>
+    public void NoteDurable(long at) => _durableAt = at;
+
     /// <summary>Sends the acknowledgement.</summary>
-    public void Acknowledge() => _answer.TrySetResult(Acknowledgement);
+    public void Acknowledge() => _answer.TrySetResult(Acknowledgement with { Timing = this });
+
+    /// <inheritdoc/>
+    public void Answered()
+    {
+        // A producer that repeats a batch in flight shares the answer of the original.
+        if (!Interlocked.Exchange(ref _isCounted, true))
+        {
+            long now = services.Clock.GetTimestamp();
+            services.Metrics.Activity.CountAnswered(new TimedAppend(
+                partition.Partition, BaseOffset, Count, Batch.Length + ReferencedBytes,
+                IsAnsweredEarly ? AckDurability.Eventual : Acknowledgement.Durability, Steps with { Answer = Between(AcknowledgedAt, now) }, now));
+        }
+    }
 
     /// <summary>Sends a refusal.</summary>
     public void Refuse(in AppendResult refusal) => _answer.TrySetResult(refusal);
+
+    private long Between(long from, long to) => ActivityLedger.Microseconds(services.Clock, from, to);
 }

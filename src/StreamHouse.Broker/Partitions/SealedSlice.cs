@@ -45,6 +45,9 @@ internal sealed class SealedSlice(
     /// <summary>Set if an API server has stored the batches. Then <see cref="Batches"/> is empty, and the slice only needs its commit.</summary>
     public ReferencedSlice? Referenced { get; init; }
 
+    /// <summary>When the first attempt to upload it began, and when the last one ended, as timestamps of the clock. Null until then.</summary>
+    public (long BeganAt, long EndedAt)? Upload { get; set; }
+
     /// <summary>The traces of the sampled batches. Null if there are none.</summary>
     public IReadOnlyList<IAppendTrace>? Traces { get; init; }
 

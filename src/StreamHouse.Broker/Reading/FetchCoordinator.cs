@@ -198,6 +198,7 @@ internal sealed class FetchCoordinator(
             if (partition.Bytes > 0)
             {
                 metrics.BatchesRead(partition.Source, partition.Records, partition.Bytes);
+                metrics.Activity.CountRead(partition.Partition.Topic, partition.Records, partition.Bytes);
             }
         }
     }

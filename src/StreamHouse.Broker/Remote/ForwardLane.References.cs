@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
@@ -30,6 +31,7 @@ internal sealed partial class ForwardLane
         lock (_lock)
         {
             slice = _backlog!.TakeSlice(bytesMax, _committedEnd);
+            slice?.TakenAt = forwarder.Clock.GetTimestamp();
             slice?.Copy(forwarder.Shared!.Buffers);
             hasMore = _backlog.HasSlice;
         }
@@ -49,6 +51,11 @@ internal sealed partial class ForwardLane
         lock (_lock)
         {
             (slice.Reference, slice.UploadedAt) = (reference, forwarder.Clock.GetTimestamp());
+            long upload = ActivityLedger.Microseconds(forwarder.Clock, slice.TakenAt, slice.UploadedAt.Value);
+            foreach (Forwarded batch in slice.Batches)
+            {
+                batch.SharedUpload = upload;
+            }
             sent = SendBacklog();
         }
         sent.ForEach(a => _ = FinishAsync(a));

@@ -41,7 +41,7 @@ internal sealed partial class ForwardLane(Forwarder forwarder)
             return Task.FromResult(refusal);
         }
         request.Batch.Owner.Retain();
-        Forwarded append = new(request);
+        Forwarded append = new(request, forwarder);
         List<Forwarded>? sent = null;
         lock (_lock)
         {
@@ -171,6 +171,6 @@ internal sealed partial class ForwardLane(Forwarder forwarder)
     {
         forwarder.Memory.EndWait(append.Request.Batch.Length);
         append.Request.Batch.Owner.Release();
-        append.Answer.TrySetResult(result);
+        append.Complete(result);
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
@@ -25,6 +26,9 @@ internal sealed class Forwarder(
     public IRandomSource Random => random;
 
     public EngineBreak Break => broken;
+
+    /// <summary>Counts the times of the appends that this process answers.</summary>
+    public required ActivityLedger Activity { get; init; }
 
     /// <summary>Stores batches for appends by reference. Null if this process forwards all batches.</summary>
     public SharedUploader? Shared { get; init; }

@@ -77,7 +77,11 @@ public readonly record struct PeerAppend(AppendRequest Request, int Attempt, int
 /// <summary>The outcome of a batch that was meant for another process.</summary>
 /// <param name="Arrival">Whether there is an answer.</param>
 /// <param name="Result">The answer, or a refusal that says why there is none.</param>
-public readonly record struct PeerAnswer(PeerArrival Arrival, AppendResult Result);
+public readonly record struct PeerAnswer(PeerArrival Arrival, AppendResult Result)
+{
+    /// <summary>Where the leader's time went. Zero if it did not say.</summary>
+    public AppendSteps LeaderSteps { get; init; }
+}
 
 /// <summary>Whether a request reached another process.</summary>
 public enum PeerArrival

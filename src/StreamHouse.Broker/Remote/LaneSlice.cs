@@ -27,6 +27,9 @@ internal sealed class LaneSlice(ForwardLane lane, List<Forwarded> batches, long 
     /// <summary>The batches with offsets from 0. The uploader releases them.</summary>
     public BufferSlice Content { get; private set; }
 
+    /// <summary>When the uploader took the slice, as a timestamp of the clock.</summary>
+    public long TakenAt { get; set; }
+
     /// <summary>When the upload ended, as a timestamp of the clock. Null until then.</summary>
     public long? UploadedAt { get; set; }
 

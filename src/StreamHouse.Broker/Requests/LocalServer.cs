@@ -9,6 +9,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Insight;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
@@ -17,8 +18,8 @@ namespace StreamHouse.Broker.Requests;
 /// <summary>Reports the state of this process.</summary>
 internal sealed class LocalServer(
     BrokerOptions options, Leadership leadership, IMetadataStore metadata, IGroupStore groups, HealthMonitor health, TopicCatalog catalog,
-    LedPartitions led, PartitionMarks marks, IZoneTraffic zones, CostAccounts cost, Func<BrokerStatus> status, TimeProvider clock, bool forwardsAll)
-    : IServerInfo
+    LedPartitions led, PartitionMarks marks, IZoneTraffic zones, CostAccounts cost, ActivityHistory activity, Func<BrokerStatus> status,
+    TimeProvider clock, bool forwardsAll) : IServerInfo
 {
     private readonly SharedScan<ObjectTotals> _objects = new(metadata.MeasureObjectsAsync, clock);
 
@@ -33,6 +34,8 @@ internal sealed class LocalServer(
     public ServerLimits Limits { get; } = options.Limits;
 
     public Task<HealthReport> CheckHealthAsync(CancellationToken ct) => health.CheckAsync(ct);
+
+    public ServerActivity ReadActivity(long afterStep) => activity.Read(afterStep);
 
     public Task<CostReport> MeasureCostAsync(int hours, CancellationToken ct) => StorageFaults.TranslateAsync(() => cost.MeasureAsync(hours, ct));
 

@@ -13,7 +13,7 @@ namespace StreamHouse.Broker.Requests;
 internal sealed class LoneServer(Leadership leadership, TopicCatalog topics, LedPartitions led, StorageHealth health, TimeProvider clock)
     : IClusterAdmin
 {
-    private const string AgentId = "unified";
+    public const string AgentId = "unified";
 
     private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(1);
 
@@ -36,6 +36,19 @@ internal sealed class LoneServer(Leadership leadership, TopicCatalog topics, Led
         return Task.FromResult(new ClusterReport(
             [agent], online.Sum(p => p.Count()), [.. online[false].Select(a => new LeaderlessPartition(a.Partition, a.Reason!))]));
     }
+
+    public ClusterSummary Summarize()
+    {
+        (long version, int partitions) = (topics.Version, topics.PartitionCount);
+        int open = led.Visible.Count(p => p.IsOpen);
+
+        // A topic that was created or deleted between the two counts is not offline.
+        open = version == topics.Version ? Math.Min(open, partitions) : partitions;
+        AgentSummary agent = new(Node, AgentState.Running, open, GroupShards: 1);
+        return new ClusterSummary(version + partitions - open, [agent], topics.Count, partitions, partitions - open, Moving: 0);
+    }
+
+    public Timeline ReadTimeline() => new(_startedAt, [new TimelineEvent(_startedAt, TimelineKind.Joined, AgentId)]);
 
     public Task<AssignmentPage> ListAssignmentsAsync(AssignmentQuery query, CancellationToken ct) =>
         Task.FromResult(query.Apply(Assignments, [Node]));

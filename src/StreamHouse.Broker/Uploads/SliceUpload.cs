@@ -24,10 +24,16 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
     {
         try
         {
+            long beganAt = services.Clock.GetTimestamp();
             ObjectCommit commit;
             do
             {
                 commit = await StoreAsync(slices, stopped);
+                long endedAt = services.Clock.GetTimestamp();
+                for (int i = 0; i < slices.Count; i++)
+                {
+                    slices[i].Upload = (beganAt, endedAt);
+                }
                 if (services.Break == EngineBreak.TrimBeforeCommit)
                 {
                     foreach (SealedSlice slice in slices)

@@ -8,6 +8,12 @@ public interface IClusterAdmin
     /// <summary>Describes the processes and the partitions that have no leader.</summary>
     Task<ClusterReport> DescribeAsync(CancellationToken ct);
 
+    /// <summary>Counts what the processes lead. Reads memory only, so it works while the metadata does not respond.</summary>
+    ClusterSummary Summarize();
+
+    /// <summary>Returns the changes that this process has seen. Reads memory only.</summary>
+    Timeline ReadTimeline();
+
     /// <summary>Lists partitions with their leaders and states.</summary>
     /// <exception cref="BrokerException">The query is invalid, or the metadata did not respond.</exception>
     Task<AssignmentPage> ListAssignmentsAsync(AssignmentQuery query, CancellationToken ct);

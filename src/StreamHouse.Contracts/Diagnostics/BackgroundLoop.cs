@@ -60,6 +60,9 @@ public enum BackgroundLoop
     /// <summary>Samples the load of the process.</summary>
     LoadSamples,
 
+    /// <summary>Samples traffic and latency.</summary>
+    ActivitySamples,
+
     /// <summary>Measures the lag of consumer groups.</summary>
     ConsumerLag,
 

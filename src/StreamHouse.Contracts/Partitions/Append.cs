@@ -50,6 +50,9 @@ public readonly record struct AppendRequest(TopicPartition Partition, BufferSlic
     /// <summary>The check of <see cref="Transaction"/>. The leader starts it unless the transaction is already open in the partition.</summary>
     internal Task<ClaimVerdict>? Verdict { get; init; }
 
+    /// <summary>When the batch reached its partition, as a timestamp of the engine's clock.</summary>
+    internal long? ArrivedAt { get; init; }
+
     /// <summary>The size that the batch has without compression, header included. The engine measures it.</summary>
     internal int UncompressedBytes { get; init; }
 }
@@ -75,6 +78,9 @@ public readonly record struct AppendResult(
 {
     /// <summary>The records that caused the refusal; null if the batch as a whole is at fault.</summary>
     public IReadOnlyList<InvalidRecord>? InvalidRecords { get; init; }
+
+    /// <summary>Measures the append until its response. Null for a refusal, and for a duplicate of a durable batch.</summary>
+    public IAppendTiming? Timing { get; init; }
 
     /// <summary>Creates a refusal.</summary>
     public static AppendResult Refused(BrokerErrorCode error, string message) => new(error, message, -1, 0, -1, -1, -1, AckDurability.Eventual);

@@ -11,12 +11,14 @@ using StreamHouse.Server.Grpc.Consuming;
 using StreamHouse.Server.Grpc.Errors;
 using StreamHouse.Server.Grpc.Groups;
 using StreamHouse.Server.Grpc.Health;
+using StreamHouse.Server.Grpc.Insight;
 using StreamHouse.Server.Grpc.Limits;
 using StreamHouse.Server.Grpc.Producing;
 using StreamHouse.Server.Grpc.Security;
 using StreamHouse.Server.Grpc.Transactions;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Http;
+using StreamHouse.Server.Insight;
 using StreamHouse.Server.Security;
 using StreamHouse.Server.Security.Limits;
 using StreamHouse.Server.Security.Web;
@@ -57,6 +59,7 @@ internal static class GrpcApi
             .AddServiceOptions<ClusterService>(Guard)
             .AddServiceOptions<ConsumerService>(Guard)
             .AddServiceOptions<GroupService>(Guard)
+            .AddServiceOptions<InsightService>(Guard)
             .AddServiceOptions<SecurityService>(Guard)
             .AddServiceOptions<AuditService>(Guard)
             .AddServiceOptions<TransactionService>(Guard)
@@ -77,6 +80,7 @@ internal static class GrpcApi
         services.AddSingleton<AdminService>();
         services.AddSingleton<ClusterService>();
         services.AddSingleton<GroupService>();
+        services.AddSingleton<InsightService>().TryAddSingleton<FleetInsight>();
         services.AddSingleton<SecurityService>();
         services.AddSingleton<AuditReader>().AddSingleton<AuditService>();
         services.AddSingleton<TransactionService>();
@@ -102,6 +106,7 @@ internal static class GrpcApi
         endpoints.MapGrpcService<AdminService>();
         endpoints.MapGrpcService<ClusterService>();
         endpoints.MapGrpcService<GroupService>();
+        endpoints.MapGrpcService<InsightService>();
         endpoints.MapGrpcService<SecurityService>();
         endpoints.MapGrpcService<AuditService>().WithMetadata(new Metered(QuotaKind.FetchedBytes));
         endpoints.MapGrpcService<TransactionService>();

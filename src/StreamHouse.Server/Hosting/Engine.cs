@@ -9,6 +9,8 @@ using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Server.Configuration;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Fleet.Peers;
+using StreamHouse.Server.Http;
+using StreamHouse.Server.Insight;
 using StreamHouse.Server.Kafka.Polling;
 using StreamHouse.Server.Metrics;
 using StreamHouse.Server.Security;
@@ -39,6 +41,9 @@ internal sealed class Engine : IAsyncDisposable
     public required AccessControl Access { get; init; }
 
     public required AuditTopic AuditTopic { get; init; }
+
+    /// <summary>Reports on the whole fleet. All listeners share it.</summary>
+    public required FleetInsight Insight { get; init; }
 
     /// <summary>Runs the loops of the server's other parts.</summary>
     public required BackgroundLoops Loops { get; init; }
@@ -156,7 +161,11 @@ internal sealed class Engine : IAsyncDisposable
         metadata.FillReserve();
         AuditTopic audit = new(
             broker, folder is null ? settings.Get<ClusterMembership>().AgentGroup : "", peers.AppendAuditAsync, TimeProvider.System);
-        return new Engine(undo) { Broker = broker, Access = access, AuditTopic = audit, Loops = loops, Metrics = metrics, Collector = collector };
+        FleetInsight insight = new(broker, new ReadinessProbe(broker, settings.Get<HttpApiOptions>(), TimeProvider.System), TimeProvider.System, peers);
+        return new Engine(undo)
+        {
+            Broker = broker, Access = access, AuditTopic = audit, Insight = insight, Loops = loops, Metrics = metrics, Collector = collector,
+        };
     }
 
     private static ILogDevice OpenLog(DataFolder? folder, Stack<Func<ValueTask>> undo)

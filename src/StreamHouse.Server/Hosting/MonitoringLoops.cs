@@ -3,12 +3,13 @@ using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Monitoring;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Insight;
 using StreamHouse.Server.Configuration;
 using StreamHouse.Server.Metrics;
 
 namespace StreamHouse.Server.Hosting;
 
-/// <summary>Measures load, lag and usage in the background, so that a scrape never waits for the metadata.</summary>
+/// <summary>Measures load, activity, lag and usage in the background, so that a scrape never waits for the metadata.</summary>
 internal sealed class MonitoringLoops : IAsyncDisposable
 {
     /// <summary>How long a stop waits for the last report of usage.</summary>
@@ -31,6 +32,7 @@ internal sealed class MonitoringLoops : IAsyncDisposable
         BackgroundLoops loops = new(metrics.BackgroundLoopFailed, TimeProvider.System, logs.CreateLogger<BackgroundLoops>());
         _running = Task.WhenAll(
             Repeat(BackgroundLoop.LoadSamples, LoadMeter.Interval, SampleLoadAsync),
+            loops.RepeatAsync(BackgroundLoop.ActivitySamples, UntilNextSample, SampleActivityAsync, _stop.Token),
             Repeat(BackgroundLoop.ConsumerLag, settings.Get<MetricsOptions>().LagInterval, engine.MeasureLagAsync),
             Repeat(BackgroundLoop.UsageReports, settings.Get<CostOptions>().ReportInterval, engine.ReportUsageAsync));
 
@@ -67,6 +69,15 @@ internal sealed class MonitoringLoops : IAsyncDisposable
             // The other metrics matter most when the disk fails.
             return [];
         }
+    }
+
+    // Timers can fire a little early.
+    private static TimeSpan UntilNextSample() => ActivitySample.UntilNext(TimeProvider.System.GetUtcNow()) + TimeSpan.FromMilliseconds(10);
+
+    private Task SampleActivityAsync(CancellationToken ct)
+    {
+        _engine.SampleActivity();
+        return Task.CompletedTask;
     }
 
     private Task SampleLoadAsync(CancellationToken ct)

@@ -9,21 +9,12 @@ internal sealed class ReadinessProbe(IBroker broker, HttpApiOptions options, Tim
 {
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(100);
 
-    private readonly Lock _starting = new();
-    private Task<HealthReport>? _check;
-    private long _endedAt;
+    private readonly Reused<HealthReport> _check = new(() => RunAsync(broker, options, clock), options.HealthCacheTime, clock);
 
     /// <summary>Returns a report that is at most <see cref="HttpApiOptions.HealthCacheTime"/> old.</summary>
-    public Task<HealthReport> CheckAsync()
-    {
-        lock (_starting)
-        {
-            bool stale = _check is null || (_check.IsCompleted && clock.GetElapsedTime(Volatile.Read(ref _endedAt)) >= options.HealthCacheTime);
-            return stale ? _check = RunAsync() : _check!;
-        }
-    }
+    public Task<HealthReport> CheckAsync() => _check.ReadAsync();
 
-    private async Task<HealthReport> RunAsync()
+    private static async Task<HealthReport> RunAsync(IBroker broker, HttpApiOptions options, TimeProvider clock)
     {
         using var timeout = new CancellationTokenSource(options.HealthCheckTimeout, clock);
         try
@@ -35,10 +26,6 @@ internal sealed class ReadinessProbe(IBroker broker, HttpApiOptions options, Tim
         {
             string error = $"The health check did not complete within {options.HealthCheckTimeout.TotalSeconds} s.";
             return new HealthReport(HealthState.Unavailable, [new HealthCheck("broker", error, null)]);
-        }
-        finally
-        {
-            Volatile.Write(ref _endedAt, clock.GetTimestamp());
         }
     }
 }

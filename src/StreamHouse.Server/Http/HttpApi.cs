@@ -11,6 +11,7 @@ using StreamHouse.Server.Http.Cost;
 using StreamHouse.Server.Http.Events;
 using StreamHouse.Server.Http.Groups;
 using StreamHouse.Server.Http.Home;
+using StreamHouse.Server.Http.Insight;
 using StreamHouse.Server.Http.Offsets;
 using StreamHouse.Server.Http.Problems;
 using StreamHouse.Server.Http.Produce;
@@ -18,6 +19,7 @@ using StreamHouse.Server.Http.Requests;
 using StreamHouse.Server.Http.Segments;
 using StreamHouse.Server.Http.Status;
 using StreamHouse.Server.Http.Topics;
+using StreamHouse.Server.Insight;
 using StreamHouse.Server.Metrics;
 using StreamHouse.Server.Security;
 using StreamHouse.Server.Security.Web;
@@ -46,6 +48,7 @@ internal static class HttpApi
         services.AddSingleton<ConsumeEndpoint>();
         services.AddSingleton<EventStreams>();
         services.AddSingleton<ClusterEventsEndpoint>();
+        services.AddSingleton<ReportStreams>().TryAddSingleton<FleetInsight>();
         services.AddSingleton<EventsEndpoint>();
         services.AddSingleton<IStartupFilter, ProblemStartupFilter>();
 
@@ -54,6 +57,7 @@ internal static class HttpApi
         services.ConfigureHttpJsonOptions(json =>
         {
             json.SerializerOptions.TypeInfoResolverChain.Insert(0, HttpJson.Default);
+            InsightJson.WithNames(json.SerializerOptions).TypeInfoResolverChain.Insert(1, InsightJson.Default);
             json.SerializerOptions.NumberHandling = ApiJson.Context.Options.NumberHandling;
         });
         services.AddOpenApi("v1", o => o.AddDocumentTransformer((document, _, _) =>
@@ -84,6 +88,7 @@ internal static class HttpApi
         EventsEndpoint.Map(api);
         api.MapCluster();
         api.MapAudit();
+        api.MapInsight();
         api.MapOffsets();
         api.MapGroups();
         api.MapCost();

@@ -9,6 +9,7 @@ using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Insight;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
@@ -92,6 +93,8 @@ internal sealed class MemoryBroker : IBroker, ITopicCatalog, ITopicAdmin, IParti
     public bool ForwardsAll => false;
 
     public BrokerStatus Status => new(Guid.Empty, _topics.Count, _logs.Count, 7, 100, 42, "memory");
+
+    public ServerActivity ReadActivity(long afterStep) => throw new NotSupportedException();
 
     public Task<IClusterView?> ReadAsync(bool isFresh = false) => Task.FromResult(View);
 

@@ -13,4 +13,5 @@ public static partial class PeerService
     internal static Method<DeleteRecordsRequest, DeleteRecordsResponse> DeleteRecords => __Method_DeleteRecords;
     internal static Method<RefreshTopicsRequest, RefreshTopicsResponse> RefreshTopics => __Method_RefreshTopics;
     internal static Method<AppendAuditRequest, AppendAuditResponse> AppendAudit => __Method_AppendAudit;
+    internal static Method<ReadActivityRequest, ReadActivityResponse> ReadActivity => __Method_ReadActivity;
 }

@@ -66,7 +66,10 @@ internal sealed class AppendStream
                     AppendResponse response = call.ResponseStream.Current;
                     if (_open.TryRemove(response.Correlation, out Open? open))
                     {
-                        open.Answer.TrySetResult(new PeerAnswer(PeerArrival.Answered, PeerMessages.Of(response)));
+                        open.Answer.TrySetResult(new PeerAnswer(PeerArrival.Answered, PeerMessages.Of(response))
+                        {
+                            LeaderSteps = new(0, 0, response.UploadMicroseconds, response.CommitMicroseconds, 0),
+                        });
                     }
                 }
             }

@@ -11,6 +11,7 @@ using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.Peer.V1;
 using StreamHouse.Rpc.Wire;
 using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Insight;
 using StreamHouse.Server.Telemetry;
 
 namespace StreamHouse.Server.Fleet.Peers;
@@ -21,11 +22,14 @@ namespace StreamHouse.Server.Fleet.Peers;
 /// </summary>
 /// <param name="tls">TLS between servers. Null for clear text.</param>
 /// <param name="log">The log.</param>
-internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAsyncDisposable
+internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IReportingPeers, IAsyncDisposable
 {
     private const int ConnectionsPerServer = 5;
 
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>Longer than a health check of a store that hangs.</summary>
+    private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(4);
 
     private readonly ConcurrentDictionary<Guid, Peer> _peers = new();
     private readonly ByteString _sender = ByteString.CopyFrom(Guid.NewGuid().ToByteArray(bigEndian: true));
@@ -69,6 +73,12 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IAs
     /// <summary>Sends audit events to the agent that leads their topic.</summary>
     public Task AppendAuditAsync(ClusterNode leader, ReadOnlyMemory<byte> batch, CancellationToken ct) =>
         AskAsync(leader, c => c.AppendAuditAsync(new AppendAuditRequest { Batch = UnsafeByteOperations.UnsafeWrap(batch) }, OptionsOf(ct)));
+
+    public async Task<ServerReport> ReadActivityAsync(ClusterNode server, ReportQuery query)
+    {
+        ReadActivityRequest request = new() { AfterStep = query.AfterStep, TimelineBeforeMs = query.TimelineBefore.ToUnixTimeMilliseconds() };
+        return ActivityMessages.Of(await AskAsync(server, c => c.ReadActivityAsync(request, deadline: DateTime.UtcNow + ReportTimeout)));
+    }
 
     public async Task RefreshTopicsAsync(ClusterNode server)
     {

@@ -81,6 +81,7 @@ internal static class PeerMessages
 
     public static AppendResponse Of(in AppendResult result, ulong correlation)
     {
+        AppendSteps steps = result.Timing?.Steps ?? default;
         AppendResponse response = new()
         {
             Correlation = correlation,
@@ -92,6 +93,8 @@ internal static class PeerMessages
             LogStartOffset = result.LogStartOffset,
             LeaderEpoch = result.LeaderEpoch,
             Durability = (int)result.Durability,
+            UploadMicroseconds = steps.Upload,
+            CommitMicroseconds = steps.Commit,
         };
         foreach (Contracts.Partitions.InvalidRecord record in result.InvalidRecords ?? [])
         {

@@ -8,6 +8,7 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Rpc.Peer.V1;
 using StreamHouse.Rpc.Wire;
 using StreamHouse.Server.Grpc;
+using StreamHouse.Server.Insight;
 using StreamHouse.Server.Security.Audit;
 
 namespace StreamHouse.Server.Fleet.Peers;
@@ -47,6 +48,7 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.WriteMarker, [], static (service, request, call) => service.WriteMarkerAsync(request, call));
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.RefreshTopics, [], static (service, _, _) => service.RefreshTopicsAsync());
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.AppendAudit, [], static (_, request, call) => AppendAuditAsync(request, call));
+        context.AddUnaryMethod(Rpc.Peer.V1.PeerService.ReadActivity, [], static (_, request, call) => ReadActivityAsync(request, call));
     }
 
     private async Task AppendAsync(
@@ -128,6 +130,13 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
         AuditTopic audit = context.GetHttpContext().RequestServices.GetRequiredService<AuditTopic>();
         await audit.AppendAsync(request.Batch.Memory, context.CancellationToken);
         return new AppendAuditResponse();
+    }
+
+    private static async Task<ReadActivityResponse> ReadActivityAsync(ReadActivityRequest request, ServerCallContext context)
+    {
+        FleetInsight insight = context.GetHttpContext().RequestServices.GetRequiredService<FleetInsight>();
+        return ActivityMessages.Of(
+            await insight.ReportAsync(new ReportQuery(request.AfterStep, DateTimeOffset.FromUnixTimeMilliseconds(request.TimelineBeforeMs))));
     }
 
     private async Task<RefreshTopicsResponse> RefreshTopicsAsync()

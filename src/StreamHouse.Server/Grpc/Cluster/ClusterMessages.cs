@@ -15,14 +15,7 @@ internal static class ClusterMessages
         {
             Id = agent.Node.AgentId,
             NodeId = agent.Node.NodeId,
-            State = agent.State switch
-            {
-                AgentState.Running => Rpc.V1.AgentState.Running,
-                AgentState.Draining => Rpc.V1.AgentState.Draining,
-                AgentState.Expired => Rpc.V1.AgentState.Expired,
-                AgentState.Unreachable => Rpc.V1.AgentState.Unreachable,
-                _ => throw new InvalidOperationException($"{agent.State} is not a state."),
-            },
+            State = Of(agent.State),
             Role = agent.Role,
             Reason = agent.Reason ?? "",
             Fault = agent.Fault ?? "",
@@ -41,6 +34,15 @@ internal static class ClusterMessages
         message.Led.AddRange(withPartitions ? agent.Partitions.Select(Of) : []);
         return message;
     }
+
+    public static Rpc.V1.AgentState Of(AgentState state) => state switch
+    {
+        AgentState.Running => Rpc.V1.AgentState.Running,
+        AgentState.Draining => Rpc.V1.AgentState.Draining,
+        AgentState.Expired => Rpc.V1.AgentState.Expired,
+        AgentState.Unreachable => Rpc.V1.AgentState.Unreachable,
+        _ => throw new InvalidOperationException($"{state} is not a state."),
+    };
 
     public static PartitionName Of(NamedPartition partition) => new() { Topic = partition.Topic, Partition = partition.Partition };
 

@@ -128,6 +128,7 @@ internal sealed class ProduceStream(
 
     private ProduceStreamResponse ResponseOf(in PendingAnswer answer, in AppendResult result)
     {
+        result.Timing?.Answered();
         metrics.ProduceAnswered(FrontEnd.Grpc, result.Error, clock.GetElapsedTime(answer.Arrived));
         ProduceStreamResponse response = new() { Correlation = answer.Correlation };
         if (result.Error == BrokerErrorCode.None)

@@ -65,6 +65,7 @@ internal sealed class ProducerService(
         // The engine has its own copy of the records, and counts it.
         request.ClearPayload();
         AppendResult result = append.IsCompleted ? await append : await append.WaitAsync(context.CancellationToken);
+        result.Timing?.Answered();
         metrics.ProduceAnswered(FrontEnd.Grpc, result.Error, clock.GetElapsedTime(arrived));
         return result.Error == BrokerErrorCode.None
             ? Appender.ResponseOf(result, request.Acks, request.Partition)

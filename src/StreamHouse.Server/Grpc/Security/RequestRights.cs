@@ -66,6 +66,7 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         // Clients need these to route requests and check their login. The handlers return only the fields for that.
         GetStatusRequest { WithoutUsage: true } or DescribeClusterRequest { AddressesOnly: true } or WhoAmIRequest => [],
         GetStatusRequest or GetCostRequest or DescribeClusterRequest or ListAssignmentsRequest or WatchClusterRequest => [new(Right.DescribeCluster)],
+        GetOverviewRequest or GetHealthRequest or GetLatencyRequest or GetTimelineRequest => [new(Right.DescribeCluster)],
         DrainAgentRequest or MovePartitionRequest or RebalanceRequest => [new(Right.AlterCluster)],
         ListSettingsRequest or ListQuotasRequest => [new(Right.DescribeClusterSettings)],
         ChangeSettingsRequest or ChangeQuotasRequest => [new(Right.AlterClusterSettings)],
@@ -73,7 +74,7 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         AddUserRequest or RemoveUserRequest or AddAclsRequest or RemoveAclsRequest => [new(Right.AlterCluster)],
 
         // Lists leave out what the caller may not see.
-        ListTopicsRequest or ListGroupsRequest or ListConsumerGroupsRequest or ListTransactionsRequest => [],
+        ListTopicsRequest or ListGroupsRequest or ListConsumerGroupsRequest or ListTransactionsRequest or GetTopicRatesRequest => [],
 
         // AuditReader knows the name of the topic.
         ListAuditEventsRequest => [],

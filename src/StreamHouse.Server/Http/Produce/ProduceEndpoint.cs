@@ -53,6 +53,7 @@ internal sealed class ProduceEndpoint(
             {
                 results[i] = await answers[i].WaitAsync(context.RequestAborted);
             }
+            Array.ForEach(results, static r => r.Timing?.Answered());
             code = Array.Find(results, r => r.Error != BrokerErrorCode.None).Error;
             return Answer(context, topic, batches.Outcomes(broker, results), Array.Find(results, r => r.Error != BrokerErrorCode.None));
         }

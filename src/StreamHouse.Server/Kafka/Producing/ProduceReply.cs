@@ -162,6 +162,7 @@ internal sealed class ProduceReply : PendingReply
             KafkaErrorCode code = part.Code;
             if (code == KafkaErrorCode.None)
             {
+                part.Append?.Result.Timing?.Answered();
                 continue;
             }
             _metrics.Failed(ApiKey.Produce, code);

@@ -42,6 +42,12 @@ internal static class GrpcRows
         Row("Admin/GetStatus", _ => new GetStatusRequest { WithoutUsage = true }, "unified", OnCluster(Describe)),
         Row("Admin/GetCost", new GetCostRequest(), OnCluster(Describe)),
 
+        Row("Insight/GetOverview", new GetOverviewRequest(), OnCluster(Describe)),
+        Row("Insight/GetHealth", new GetHealthRequest(), OnCluster(Describe)),
+        Row("Insight/GetTopicRates", new GetTopicRatesRequest()),
+        Row("Insight/GetLatency", new GetLatencyRequest(), OnCluster(Describe)),
+        Row("Insight/GetTimeline", new GetTimelineRequest(), OnCluster(Describe)),
+
         Row("Cluster/Describe", new DescribeClusterRequest(), OnCluster(Describe)),
         Row("Cluster/Describe", new DescribeClusterRequest { AddressesOnly = true }),
         Row("Cluster/ListAssignments", new ListAssignmentsRequest(), OnCluster(Describe)),
