@@ -51,7 +51,7 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
         _logs = logs;
         RetryingCaller caller = new(_transport, _options.Retry, _options.CallTimeout, clock, random);
         Admin = new Admin(caller);
-        Insight = new Insight(caller);
+        Insight = new ClusterInsight(caller);
         Security = new SecurityAdmin(caller);
     }
 
@@ -59,7 +59,7 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
     public Admin Admin { get; }
 
     /// <summary>Reports traffic, latency, lag and health of the last minutes.</summary>
-    public Insight Insight { get; }
+    public ClusterInsight Insight { get; }
 
     /// <summary>Manages users, ACLs and quotas.</summary>
     public SecurityAdmin Security { get; }

@@ -48,6 +48,9 @@ internal sealed class GatedLogDevice(ILogDevice inner) : ILogDevice
 
     public Exception? WriteFailure { get; set; }
 
+    /// <summary>Runs before each durable write.</summary>
+    public Action? BeforeWrite { get; set; }
+
     public bool Full { get; set; }
 
     public void Close() => _gate.Close();
@@ -116,6 +119,7 @@ internal sealed class GatedLogDevice(ILogDevice inner) : ILogDevice
         public async ValueTask WriteDurablyAsync(long position, ReadOnlyMemory<byte> data, CancellationToken ct)
         {
             await device._gate.PassAsync(ct);
+            device.BeforeWrite?.Invoke();
             if (device.WriteFailure is { } failure)
             {
                 throw failure;

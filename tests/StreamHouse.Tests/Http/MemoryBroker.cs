@@ -82,7 +82,7 @@ internal sealed class MemoryBroker : IBroker, ITopicCatalog, ITopicAdmin, IParti
 
     public IZoneTraffic Zones { get; } = new ZoneTraffic("", new BrokerMetrics());
 
-    public IClusterAdmin Admin => throw new NotSupportedException();
+    public IClusterAdmin Admin { get => field ?? throw new NotSupportedException(); init; }
 
     public ClusterSettings Settings => ClusterSettings.None;
 

@@ -8,11 +8,11 @@ namespace StreamHouse.Client;
 /// Reports what the whole fleet has done in the last minutes. The figures change every two seconds, and all callers share the servers' work. Calls
 /// retry like those of <see cref="Admin"/>. All but <see cref="GetTopicRatesAsync"/> need the right to describe the cluster.
 /// </summary>
-public sealed class Insight
+public sealed class ClusterInsight
 {
     private readonly RetryingCaller _caller;
 
-    internal Insight(RetryingCaller caller) => _caller = caller;
+    internal ClusterInsight(RetryingCaller caller) => _caller = caller;
 
     /// <summary>Returns traffic, latency, lag, health, servers and cost.</summary>
     /// <param name="minutes">The length of the history: 0 to 15.</param>

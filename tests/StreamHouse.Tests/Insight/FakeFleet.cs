@@ -1,0 +1,84 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Insight;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Server.Fleet.Peers;
+using StreamHouse.Server.Insight;
+using StreamHouse.Tests.Support;
+
+namespace StreamHouse.Tests.Insight;
+
+/// <summary>Servers that report made-up figures. Their reports pass through the messages that real servers send.</summary>
+internal sealed class FakeFleet(ManualTimeProvider clock) : IClusterAdmin, IReportingPeers
+{
+    public List<FakeServer> Servers { get; } = [];
+
+    public int Offline { get; set; }
+
+    public Timeline OwnTimeline { get; set; } = new(clock.GetUtcNow(), []);
+
+    public FakeServer Add(string name, double recordsPerSecond, long microseconds = 1000)
+    {
+        Servers.Add(new FakeServer(name, recordsPerSecond, microseconds, ActivitySample.StepBefore(clock.GetUtcNow()) + 1));
+        return Servers[^1];
+    }
+
+    public ClusterSummary Summarize() => new(1, [.. Servers.Select(s => new AgentSummary(s.Node, AgentState.Running, 1, 0))], 1, 9, Offline, 0);
+
+    public Timeline ReadTimeline() => OwnTimeline;
+
+    public async Task<ServerReport> ReadActivityAsync(ClusterNode server, ReportQuery query)
+    {
+        FakeServer asked = Servers.Single(s => s.Node == server);
+        asked.Calls++;
+        await asked.Before();
+        return ActivityMessages.Of(ActivityMessages.Of(asked.Report(clock.GetUtcNow() + asked.ClockError, query)));
+    }
+
+    public Task<ClusterReport> DescribeAsync(CancellationToken ct) => throw new NotSupportedException();
+
+    public Task<AssignmentPage> ListAssignmentsAsync(AssignmentQuery query, CancellationToken ct) => throw new NotSupportedException();
+
+    public IAsyncEnumerable<IReadOnlyList<ClusterEvent>> WatchAsync(CancellationToken ct) => throw new NotSupportedException();
+
+    public Task SetDrainingAsync(string agentId, bool draining, CancellationToken ct) => throw new NotSupportedException();
+
+    public Task MoveAsync(TopicPartition partition, string? agentId, CancellationToken ct) => throw new NotSupportedException();
+
+    public Task<IReadOnlyList<PartitionMove>> RebalanceAsync(bool dryRun, CancellationToken ct) => throw new NotSupportedException();
+}
+
+/// <summary>A server with a steady rate, one append in each step, and a lag of 5.</summary>
+internal sealed class FakeServer(string name, double recordsPerSecond, long microseconds, long firstStep)
+{
+    public ClusterNode Node { get; set; } = new(new Session(Guid.NewGuid(), name, new Dictionary<string, string>()), 1, false, false, SessionReport.None);
+
+    public int Calls { get; set; }
+
+    public Func<Task> Before { get; set; } = () => Task.CompletedTask;
+
+    public TimeSpan ClockError { get; set; }
+
+    public HealthReport Health { get; set; } = new(HealthState.Ready, [new HealthCheck("objectStore", null, null)]);
+
+    public Timeline Timeline { get; set; } = new(DateTimeOffset.MaxValue, []);
+
+    public static BrokerException Silence => new(BrokerErrorCode.TimedOut, "It has not answered.");
+
+    public ServerReport Report(DateTimeOffset now, ReportQuery query)
+    {
+        Traffic rate = new(recordsPerSecond, recordsPerSecond * 10, 0, 0);
+        AppendSteps steps = new(0, 0, microseconds, 0, 0);
+        LatencyHistogram histogram = new();
+        histogram.Add(AckDurability.Object, steps);
+        ActivitySample sample = new(0, rate, 5, histogram.Take(), [new SlowAppend(now, name, "t", 0, 0, 1, 10, AckDurability.Object, steps)]);
+        long newest = ActivitySample.StepBefore(now);
+        long first = Math.Max(Math.Max(firstStep, query.AfterStep + 1), newest - ActivitySample.KeptSteps + 1);
+        List<ActivitySample> samples = [.. Enumerable.Range(0, (int)Math.Max(0, newest - first + 1)).Select(i => sample with { Step = first + i })];
+        return new ServerReport(
+            new ServerActivity(newest, samples, rate, [new TopicRate("t", rate)], [new LaggingGroup("g", 5)]), Health,
+            Timeline with { Events = [.. Timeline.Events.Where(e => e.Time < query.TimelineBefore)] });
+    }
+}
