@@ -14,6 +14,7 @@
 #   rights     the server with and without logins and 10,000 ACLs
 #   zones      appends by reference and forwarding, over three zones
 #   txn        syncs of a transaction, and read_committed against read_uncommitted
+#   raft       StreamHouse.Raft.Hosting beside etcd and DotNext; ten rounds take about five minutes
 # --against measures the server of another checkout in turn with this one and prints the ratios (bench/against.sh).
 # With --only reading it compares reads from objects (bench/reading.sh). That needs 1.5 GB of disk a round.
 set -euo pipefail
@@ -24,7 +25,7 @@ while [ $# -gt 0 ]; do
   case $1 in
     --only)
       case ${2:-} in
-        native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn) ;;
+        native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | raft) ;;
         reading) [ -n "$other" ] || usage ;;
         *) usage ;;
       esac
@@ -35,6 +36,12 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
+
+if [ "${parts[0]}" = raft ]; then
+  . bench/raft.sh
+  measure_raft "$rounds"
+  exit
+fi
 
 ./build.sh
 work=$(mktemp -d)

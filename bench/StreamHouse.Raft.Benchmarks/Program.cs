@@ -1,0 +1,51 @@
+// Measures StreamHouse.Raft.Hosting beside etcd and DotNext, and prints a table. "./bench.sh --only raft ROUNDS" builds and runs it.
+using System.Globalization;
+using StreamHouse.Raft.Benchmarks;
+using StreamHouse.Raft.Benchmarks.Nodes;
+using static StreamHouse.Raft.Benchmarks.Measurements;
+
+if (args is ["node", string library, string setting, string index, string portList, string folder])
+{
+    int[] ports = [.. portList.Split(',').Select(Number)];
+    INode node = library == "dotnext"
+        ? await DotNextNode.StartAsync(setting == "fast", Number(index), ports, folder)
+        : await StreamHouseNode.StartAsync(Number(setting), Number(index), ports, folder);
+    await node.ServeAsync();
+    return 0;
+}
+if (args is not ([_] or [_, "proposals" or "elections" or "idle"]) || !int.TryParse(args[0], out int rounds) || rounds < 1)
+{
+    Console.Error.WriteLine("usage: StreamHouse.Raft.Benchmarks ROUNDS [proposals | elections | idle]");
+    return 2;
+}
+
+Figures figures = new();
+Measurements measure = new(figures);
+for (int round = 0; Includes("proposals") && round < rounds; round++)
+{
+    (string System, int Groups)[] turns = [(Ours, 1), (Ours, 1000), (Etcd, 1), (DotNext, 1)];
+    foreach ((string system, int groups) in round % 2 == 0 ? turns : turns.Reverse())
+    {
+        await measure.ProposalsAsync(system, groups);
+    }
+    figures.Add("1,000 groups against one, by processor time, %", Ours,
+        100 * figures.Last("1,000 groups, proposals a processor second", Ours) / figures.Last("one group, proposals a processor second", Ours));
+}
+foreach (string system in Includes("elections") ? Systems : [])
+{
+    await measure.ElectionsAsync(system, kills: 2 * rounds);
+}
+if (Includes("idle"))
+{
+    foreach (string system in Systems)
+    {
+        await measure.OneIdleGroupAsync(system);
+    }
+    await measure.ManyIdleGroupsAsync();
+}
+figures.Print(Systems);
+return 0;
+
+bool Includes(string part) => args.Length == 1 || args[1] == part;
+
+static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);

@@ -1,0 +1,190 @@
+namespace StreamHouse.Raft.Hosting.Groups;
+
+/// <summary>Passes the requests of one group to the core, and completes them when their outcome is known. An idle group has no instance.</summary>
+internal sealed class OpenRequests(RaftNode node, GroupContext context)
+{
+    /// <summary>Reads wait for a leader, and a transfer for its target, for so many of the group's ticks.</summary>
+    private const int PatienceTicks = 40;
+
+    private readonly Queue<Request> _proposals = [];
+    private readonly Queue<Request> _unconfirmedReads = [];
+    private readonly Queue<Request> _confirmedReads = [];
+    private Request? _change;
+    private Request? _transfer;
+    private int _leaderlessTicks;
+    private int _transferTicks;
+
+    public bool IsEmpty => _proposals.Count + _unconfirmedReads.Count + _confirmedReads.Count == 0 && _change is null && _transfer is null;
+
+    private RequestBudget Budget => context.Budget;
+
+    private NodeId? Leader => node.Leader.IsNone ? null : NodeId.Of(node.Leader);
+
+    public void Add(Request request)
+    {
+        switch (request.Kind)
+        {
+            case RequestKind.Propose:
+                if (IsAccepted(request, node.Propose(request.Command)))
+                {
+                    _proposals.Enqueue(request);
+                }
+                break;
+            case RequestKind.Read:
+                request.Index = node.ReadIndex();
+                _unconfirmedReads.Enqueue(request);
+                break;
+            case RequestKind.ChangeMembership:
+                AddChange(request, (Membership)request.Target!);
+                break;
+            default:
+                AddTransfer(request, (NodeId)request.Target!);
+                break;
+        }
+    }
+
+    public void OnApplied(in Entry entry, object? result)
+    {
+        if (_proposals.TryPeek(out Request? first) && first.Index == entry.Index && first.Term == entry.Term)
+        {
+            Budget.Complete(_proposals.Dequeue(), result);
+        }
+    }
+
+    public void OnReadsConfirmed(ReadState confirmed)
+    {
+        while (_unconfirmedReads.TryPeek(out Request? read) && read.Index <= confirmed.Sequence)
+        {
+            read.Index = confirmed.Index;
+            _confirmedReads.Enqueue(_unconfirmedReads.Dequeue());
+        }
+    }
+
+    public void OnTick()
+    {
+        _leaderlessTicks = node.Leader.IsNone ? _leaderlessTicks + 1 : 0;
+        if (_leaderlessTicks >= PatienceTicks)
+        {
+            _leaderlessTicks = 0;
+            FailAll(_unconfirmedReads, ReplicaError.NotLeader, "The group has no leader that this node can reach. Retry, or ask another node.");
+        }
+        if (_transfer is not null && --_transferTicks <= 0)
+        {
+            Fail(ref _transfer, ReplicaError.OutcomeUnknown, "The target has not taken over in time. Check that it has caught up, and retry.");
+        }
+    }
+
+    /// <summary>Completes the requests that the replica's present state decides.</summary>
+    public void Settle()
+    {
+        while (_confirmedReads.TryPeek(out Request? read) && read.Index <= node.AppliedIndex)
+        {
+            Budget.Complete(_confirmedReads.Dequeue());
+        }
+        if (_change is not null && _change.Index <= node.AppliedIndex && node.Membership.Equals(_change.Target))
+        {
+            Budget.Complete(_change);
+            _change = null;
+        }
+        if (_transfer is not null && Leader == (NodeId)_transfer.Target!)
+        {
+            Budget.Complete(_transfer);
+            _transfer = null;
+        }
+
+        const string Lost = "This node has lost its leadership. The request may still take effect.";
+        while (_proposals.TryPeek(out Request? proposal) && !IsLeaderOf(proposal))
+        {
+            Budget.Fail(_proposals.Dequeue(), ReplicaError.OutcomeUnknown, Lost, Leader);
+        }
+        if (_change is not null && !IsLeaderOf(_change))
+        {
+            Fail(ref _change, ReplicaError.OutcomeUnknown, Lost);
+        }
+    }
+
+    public void Stop()
+    {
+        const string Unknown = "The host has stopped. The request may still take effect.";
+        FailAll(_proposals, ReplicaError.OutcomeUnknown, Unknown);
+        Fail(ref _change, ReplicaError.OutcomeUnknown, Unknown);
+        Fail(ref _transfer, ReplicaError.OutcomeUnknown, Unknown);
+        FailAll(_unconfirmedReads, ReplicaError.Stopped, Worker.StoppedMessage);
+        FailAll(_confirmedReads, ReplicaError.Stopped, Worker.StoppedMessage);
+    }
+
+    private bool IsLeaderOf(Request request) => node.Role == Role.Leader && node.Term == request.Term;
+
+    private void AddChange(Request request, Membership target)
+    {
+        foreach (ReplicaId member in target.Members)
+        {
+            if (member != node.Id && !node.Membership.Contains(member) && context.Network.Find(NodeId.Of(member)) is null)
+            {
+                Budget.Fail(request, ReplicaError.Invalid, $"Node {member.Node} is not a peer. Call AddPeer on every node first.");
+                return;
+            }
+        }
+        if (IsAccepted(request, _change is null ? node.ProposeMembership(target) : new(ProposalStatus.ChangePending)))
+        {
+            _change = request;
+        }
+    }
+
+    private void AddTransfer(Request request, NodeId target)
+    {
+        bool isLeader = node.Role == Role.Leader;
+        if (isLeader && target.Replica == node.Id)
+        {
+            Budget.Complete(request);
+        }
+        else if (isLeader && node.Membership.IsVoter(target.Replica) && !context.Network.IsReachable(target))
+        {
+            // The group would refuse all proposals while it waits for the target.
+            Budget.Fail(request, ReplicaError.Busy, $"Node {target} seems down. Retry when it is back, or choose another voter.");
+        }
+        else if (IsAccepted(request, new(_transfer is null ? node.TransferLeadership(target.Replica) : ProposalStatus.Transferring)))
+        {
+            (_transfer, _transferTicks) = (request, PatienceTicks);
+        }
+    }
+
+    private bool IsAccepted(Request request, Proposal proposal)
+    {
+        (request.Index, request.Term) = (proposal.Index, proposal.Term);
+        if (proposal.IsAccepted)
+        {
+            return true;
+        }
+        (ReplicaError error, string message) = proposal.Status switch
+        {
+            ProposalStatus.NotLeader when Leader is { } leader => (ReplicaError.NotLeader, $"Node {leader} leads this group. Ask that node."),
+            ProposalStatus.NotLeader => (ReplicaError.NotLeader, "This node knows no leader of the group. Retry."),
+            ProposalStatus.Transferring => (ReplicaError.Busy, "The leadership is moving to another node. Retry."),
+            ProposalStatus.ChangePending => (ReplicaError.Busy, "Another membership change is under way. Retry after it."),
+            ProposalStatus.Busy => (ReplicaError.Busy, "The leader has not applied its earlier entries yet. Retry."),
+            ProposalStatus.InvalidMembership => (ReplicaError.Invalid, "A group needs a voter, and has at most 64 members during a change."),
+            ProposalStatus.InvalidTarget => (ReplicaError.Invalid, "Only a voter can take over. Change the membership first."),
+            _ => (ReplicaError.Invalid, $"The group has refused the request: {proposal.Status}."),
+        };
+        Budget.Fail(request, error, message, Leader);
+        return false;
+    }
+
+    private void Fail(ref Request? request, ReplicaError error, string message)
+    {
+        if (request is not null)
+        {
+            Budget.Fail(request, error, message, Leader);
+            request = null;
+        }
+    }
+
+    private void FailAll(Queue<Request> requests, ReplicaError error, string message)
+    {
+        while (requests.TryDequeue(out Request? request))
+        {
+            Budget.Fail(request, error, message);
+        }
+    }
+}

@@ -1,0 +1,204 @@
+using StreamHouse.Raft.Hosting.Peers;
+using StreamHouse.Raft.Hosting.Transport;
+
+namespace StreamHouse.Raft.Hosting.Groups;
+
+/// <summary>Decides how often a replica ticks, and tells it what the node knows of its members.</summary>
+/// <remarks>
+/// The heartbeats of the nodes find dead leaders. So a group with a leader ticks slowly, only to repeat lost messages, and sleeps when it is idle.
+/// A group without a leader ticks fast at first, and sleeps if it cannot win an election. Safety never depends on any of this.
+/// </remarks>
+internal sealed class Pace(long group, RaftNode node, GroupContext context)
+{
+    /// <summary>A group with a leader takes one of so many ticks.</summary>
+    private const int SlowPeriod = 10;
+
+    /// <summary>A leader lets its group sleep after so many of its own ticks without a request.</summary>
+    private const int IdleTicks = 4;
+
+    /// <summary>The period of a group without a leader grows by one after so many of its ticks, so that slow elections can finish.</summary>
+    private const int BackoffTicks = 16;
+
+    private int _period;
+    private int _countdown;
+    private int _quietTicks;
+
+    private PeerNetwork Network => context.Network;
+
+    /// <summary>Whether the replica needs ticks. Requests that wait need them too.</summary>
+    public bool NeedsTicks { get; private set; }
+
+    /// <summary>Counts a tick of the node, and returns whether the replica takes it.</summary>
+    public bool IsDue() => --_countdown <= 0;
+
+    public void Tick()
+    {
+        _quietTicks = Math.Min(_quietTicks + 1, SlowPeriod * BackoffTicks);
+        if (Network.IsAdmitted)
+        {
+            node.Tick();
+        }
+        if (node.Role != Role.Leader)
+        {
+            ForgetDeadLeader();
+        }
+        else if (_quietTicks >= IdleTicks)
+        {
+            ReportMembers();
+            node.TryQuiesce();
+        }
+        Choose();
+        _countdown = _period;
+    }
+
+    public void OnRequest(bool needsLeader)
+    {
+        if (!node.Leader.IsNone)
+        {
+            _quietTicks = 0;
+        }
+        else if (needsLeader)
+        {
+            SeekLeader();
+        }
+    }
+
+    public void OnLeadershipChanged(bool hasLeaderChanged, bool hasResigned)
+    {
+        _quietTicks = hasLeaderChanged ? 0 : _quietTicks;
+        if (hasResigned)
+        {
+            NudgeMembers();
+        }
+        if (hasLeaderChanged && node.Role == Role.Leader)
+        {
+            ReportMembers();
+        }
+        Choose();
+    }
+
+    /// <summary>Reacts to the start of the replica, to a new membership, or to a change of a member's node.</summary>
+    public void OnMembersChanged(NodeId? member)
+    {
+        if (node.Role == Role.Leader)
+        {
+            ReportMembers(member?.Replica);
+        }
+        else if (node.Leader.IsNone)
+        {
+            _quietTicks = 0;
+            SeekLeader();
+        }
+        else
+        {
+            ForgetDeadLeader();
+        }
+        Choose();
+    }
+
+    /// <summary>A member knows no leader.</summary>
+    public void OnNudge(NodeId from)
+    {
+        if (node.Role == Role.Leader)
+        {
+            node.Wake();
+            node.Tick(context.Core.HeartbeatTicks);
+        }
+        else if (node.Leader == from.Replica)
+        {
+            node.ForgetLeader();
+        }
+        else if (node.Leader.IsNone)
+        {
+            TryCampaignFirst();
+        }
+    }
+
+    /// <summary>Updates <see cref="NeedsTicks"/> after the replica has worked.</summary>
+    public void Settle()
+    {
+        if (node.IsQuiesced && node.Role != Role.Leader && !Network.IsAlive(NodeId.Of(node.Leader)))
+        {
+            node.Wake();
+        }
+        NeedsTicks = node.Leader.IsNone ? node.Membership.IsVoter(node.Id) && ReachesQuorum() : !node.IsQuiesced;
+    }
+
+    private void Choose()
+    {
+        _period = node.Leader.IsNone ? 1 + (_quietTicks / BackoffTicks) : node.Role == Role.Leader && !ReachesQuorum() ? 1 : SlowPeriod;
+        _countdown = Math.Min(_countdown, _period);
+    }
+
+    private void ForgetDeadLeader()
+    {
+        if (!node.Leader.IsNone && !Network.IsAlive(NodeId.Of(node.Leader)))
+        {
+            node.ForgetLeader();
+        }
+    }
+
+    private void ReportMembers(ReplicaId? only = null)
+    {
+        foreach (ReplicaId member in node.Membership.Members)
+        {
+            if (member == node.Id || (only ?? member) != member)
+            {
+                continue;
+            }
+            if (Network.IsReachable(NodeId.Of(member)))
+            {
+                node.ReportReachable(member);
+            }
+            else
+            {
+                node.ReportUnreachable(member);
+            }
+        }
+    }
+
+    private void SeekLeader()
+    {
+        if (!TryCampaignFirst())
+        {
+            NudgeMembers();
+        }
+    }
+
+    /// <summary>The group's id picks the voter that campaigns without a time-out. That spreads the leaders of new groups evenly.</summary>
+    private bool TryCampaignFirst()
+    {
+        IReadOnlyList<ReplicaId> voters = node.Membership.Voters;
+        if (voters.Count == 0 || voters[(int)(group % voters.Count)] != node.Id || node.Role == Role.Candidate || !ReachesQuorum())
+        {
+            return false;
+        }
+        node.Campaign();
+        return true;
+    }
+
+    private void NudgeMembers()
+    {
+        foreach (ReplicaId member in node.Membership.Members)
+        {
+            Network.TrySend(NodeId.Of(member), Lane.Control, new OutgoingNudge(group));
+        }
+    }
+
+    private bool ReachesQuorum()
+    {
+        Membership membership = node.Membership;
+        (int voters, int reached) = (0, 0);
+        foreach (ReplicaId member in membership.Members)
+        {
+            if (membership.IsVoter(member))
+            {
+                voters++;
+                reached += member == node.Id || Network.IsReachable(NodeId.Of(member)) ? 1 : 0;
+            }
+        }
+
+        // Two majorities can be fewer than half of all voters. A joint membership is brief, so it simply stays awake.
+        return Network.IsAdmitted && (membership.IsJoint || 2 * reached > voters);
+    }
+}

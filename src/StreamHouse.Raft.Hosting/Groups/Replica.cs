@@ -1,0 +1,244 @@
+using StreamHouse.Raft.Hosting.Transport;
+
+namespace StreamHouse.Raft.Hosting.Groups;
+
+/// <summary>Drives the core of one group: it stores, sends and applies what the core asks for. Only its worker's thread changes it.</summary>
+internal sealed class Replica(long group, RaftNode node, IStateMachine machine, Worker worker)
+{
+    /// <summary>A larger append travels in the bulk lane.</summary>
+    private const int ControlBytesMax = 16 << 10;
+
+    private readonly Pace _pace = new(group, node, worker.Context);
+    private OpenRequests? _requests;
+    private volatile int _leader;
+    private long _term;
+    private (long Bytes, int Count) _sinceSnapshot;
+    private StepResult _lastRefusal;
+
+    // Appends must not overtake each other. So after one has taken the bulk lane, all do, until the group sleeps.
+    private bool _usesBulk;
+
+    public long Group => group;
+
+    public Worker Worker => worker;
+
+    public NodeId? Leader => _leader is var leader and > 0 ? new NodeId(leader) : null;
+
+    public bool NeedsTicks => _pace.NeedsTicks || _requests is { IsEmpty: false };
+
+    /// <summary>Whether the replica is in its worker's list of replicas with work.</summary>
+    public bool IsDirty { get; set; }
+
+    /// <summary>Whether the replica is in its worker's list of replicas that tick.</summary>
+    public bool IsAwake { get; set; }
+
+    private GroupContext Context => worker.Context;
+
+    /// <param name="isNew">Whether the log lacks the group.</param>
+    public void Start(bool isNew)
+    {
+        if (isNew)
+        {
+            worker.Batch.Records.Add(GroupRecords.Of(group, node.Snapshot, replacesLog: true));
+        }
+        _pace.OnMembersChanged(null);
+    }
+
+    public void Step(in Message message)
+    {
+        StepResult result = node.Step(message);
+        if (result == StepResult.LogLost)
+        {
+            throw new InvalidDataException(
+                $"Group {group} lacks entries that this node has acknowledged, so its log is an old copy. Start it with a new id and an empty folder.");
+        }
+        if (result == StepResult.Accepted && message.Kind == MessageKind.PreVoteRequest && node.Role == Role.Leader)
+        {
+            _pace.OnNudge(NodeId.Of(message.From));
+        }
+        else if (result != StepResult.Accepted && result != _lastRefusal)
+        {
+            _lastRefusal = result;
+            Context.Logger.MessageRefused(group, message.From.Node, result);
+        }
+    }
+
+    public void OnNudge(NodeId from)
+    {
+        if (node.Membership.Contains(from.Replica))
+        {
+            _pace.OnNudge(from);
+        }
+    }
+
+    /// <summary>Returns whether the change concerns this group. Null stands for all peers.</summary>
+    public bool OnPeerChanged(NodeId? peer)
+    {
+        if (peer is { Replica: var member } && member != node.Leader && !node.Membership.Contains(member))
+        {
+            return false;
+        }
+        _pace.OnMembersChanged(peer);
+        return true;
+    }
+
+    public void OnStored(long write) => node.ReportStored(write);
+
+    /// <summary>Returns whether the group has taken this tick of the node.</summary>
+    public bool Tick()
+    {
+        if (!_pace.IsDue())
+        {
+            return false;
+        }
+        _pace.Tick();
+        _requests?.OnTick();
+        return true;
+    }
+
+    public void Submit(Request request)
+    {
+        if (request.Kind == RequestKind.Status)
+        {
+            Membership members = node.Membership;
+            Context.Budget.Complete(request, new GroupStatus(
+                node.Role, node.Term, node.AppliedIndex, [.. members.Voters.Select(NodeId.Of)], [.. members.Learners.Select(NodeId.Of)]));
+            return;
+        }
+        _pace.OnRequest(needsLeader: request.Kind == RequestKind.Read && _requests is not { IsEmpty: false });
+        (_requests ??= new(node, Context)).Add(request);
+    }
+
+    /// <summary>Does all the work that the core has.</summary>
+    public void Drive(Ready ready)
+    {
+        while (node.TakeReady(ready))
+        {
+            Store(ready);
+            foreach (ref readonly Message message in ready.Messages)
+            {
+                Send(message);
+            }
+            Apply(ready);
+            if (ready.Read is { } read)
+            {
+                _requests?.OnReadsConfirmed(read);
+            }
+            if (ready.LeadershipChanged)
+            {
+                OnLeadershipChanged();
+            }
+            if (ready.MembershipChanged)
+            {
+                _pace.OnMembersChanged(null);
+            }
+        }
+        _requests?.Settle();
+        _pace.Settle();
+        if (!NeedsTicks)
+        {
+            (_requests, _usesBulk) = (null, false);
+        }
+    }
+
+    public void Stop()
+    {
+        _leader = 0;
+        _requests?.Stop();
+    }
+
+    private void OnLeadershipChanged()
+    {
+        (int before, long termBefore) = (_leader, _term);
+        (_leader, _term) = ((int)node.Leader.Node, node.Term);
+        _pace.OnLeadershipChanged(before != _leader, hasResigned: before == node.Id.Node && node.Leader.IsNone && termBefore == _term);
+        if (node.Role == Role.Leader)
+        {
+            Context.Logger.Leading(group, _term);
+        }
+    }
+
+    private void Store(Ready ready)
+    {
+        if (ready.Write == 0)
+        {
+            return;
+        }
+        WriteBatch batch = worker.Batch;
+        batch.Records.Add(GroupRecords.Of(group, ready.HardState));
+        if (ready.Snapshot is { } snapshot)
+        {
+            batch.Records.Add(GroupRecords.Of(group, snapshot, ready.SnapshotReplacesLog));
+        }
+        foreach (ref readonly Entry entry in ready.Entries.Span)
+        {
+            batch.Records.Add(GroupRecords.Of(group, entry));
+        }
+        batch.Writes.Add((this, ready.Write));
+    }
+
+    private void Send(in Message message)
+    {
+        bool carriesLog = message.Kind is MessageKind.Append or MessageKind.Snapshot;
+        _usesBulk = _usesBulk || (carriesLog && IsLarge(message));
+        bool isQueued = Context.Network.TrySend(NodeId.Of(message.To), carriesLog && _usesBulk ? Lane.Bulk : Lane.Control, new OutgoingMessage(group, message));
+        if (message.Kind == MessageKind.Snapshot)
+        {
+            // The leader's next probe follows in the same lane, and shows whether the snapshot has arrived.
+            node.ReportSnapshot(message.To, isQueued);
+        }
+        else if (carriesLog && !isQueued)
+        {
+            node.ReportUnreachable(message.To);
+        }
+    }
+
+    private static bool IsLarge(in Message message)
+    {
+        long bytes = 0;
+        foreach (ref readonly Entry entry in message.Entries.Span)
+        {
+            bytes += entry.SizeBytes;
+        }
+        return bytes > ControlBytesMax || message.Snapshot is not null;
+    }
+
+    private void Apply(Ready ready)
+    {
+        if (ready.SnapshotToApply is { } snapshot)
+        {
+            machine.Restore(snapshot.Data);
+            node.ReportApplied(snapshot.Index);
+            _sinceSnapshot = default;
+        }
+        ReadOnlySpan<Entry> entries = ready.CommittedEntries.Span;
+        foreach (ref readonly Entry entry in entries)
+        {
+            object? result = entry.Kind == EntryKind.Command ? machine.Apply(entry.Index, entry.Data) : null;
+            _requests?.OnApplied(entry, result);
+            _sinceSnapshot = (_sinceSnapshot.Bytes + entry.SizeBytes, _sinceSnapshot.Count + 1);
+        }
+        if (!entries.IsEmpty)
+        {
+            node.ReportApplied(entries[^1].Index);
+            CompactIfDue();
+        }
+    }
+
+    private void CompactIfDue()
+    {
+        if (_sinceSnapshot.Bytes < Math.Max(worker.SnapshotAfterBytes, node.Snapshot.Data.Length))
+        {
+            return;
+        }
+        ReadOnlyMemory<byte> data = machine.TakeSnapshot();
+        if (data.Length > Context.Options.SnapshotBytesMax)
+        {
+            throw new InvalidDataException($"The snapshot of group {group} has {data.Length} bytes. Raise SnapshotBytesMax on all nodes.");
+        }
+
+        // The newer half of the entries stays in memory, so that a follower that is a little behind needs no snapshot.
+        node.Compact(node.AppliedIndex, data, keepCount: _sinceSnapshot.Count / 2);
+        _sinceSnapshot = default;
+    }
+}

@@ -1,0 +1,293 @@
+using System.Runtime.InteropServices;
+
+namespace StreamHouse.Raft.Hosting.Groups;
+
+/// <summary>A thread that runs a share of the groups.</summary>
+/// <remarks>
+/// A round takes all waiting work, drives each replica that the work has touched once, and then hands over one batch of records and one frame
+/// for each peer. Replicas without work cost nothing.
+/// </remarks>
+internal sealed class Worker
+{
+    public const string StoppedMessage = "The host has stopped. Its Completion tells why.";
+
+    /// <summary>The worker drops messages while this much waits. Raft sends them again.</summary>
+    private const long InboxBytesMax = 64 << 20;
+    private const int WorkOverheadBytes = 160;
+
+    /// <summary>All groups of a node keep about this much in entries before they take snapshots.</summary>
+    private const int EntryBytesPerNode = 256 << 20;
+
+    /// <summary>Lists that a burst has grown beyond this are not kept while the worker is idle.</summary>
+    private const int KeptCapacityMax = 256;
+
+    private readonly object _lock = new();
+    private readonly Thread _thread;
+    private readonly Ready _ready = new();
+    private readonly List<Replica> _replicas = [];
+    private readonly List<Replica> _dirty = [];
+    private readonly List<Replica> _awake = [];
+    private readonly Stack<WriteBatch> _spareBatches = [];
+    private readonly HashSet<NodeId?> _changedPeers = [];
+    private List<Work> _inbox = [];
+    private long _inboxBytes;
+    private volatile int _awakeCount;
+    private bool _isTickDue;
+    private bool _isWaiting;
+    private bool _isStopped;
+
+    public Worker(GroupContext context)
+    {
+        (Context, Batch) = (context, new(this));
+        _thread = new(Run) { Name = "raft groups", IsBackground = true };
+        _thread.Start();
+    }
+
+    private enum WorkKind : byte
+    {
+        Start,
+        Request,
+        Message,
+        Nudge,
+        Durable,
+    }
+
+    public GroupContext Context { get; }
+
+    /// <summary>The records of the present round.</summary>
+    public WriteBatch Batch { get; private set; }
+
+    public int AwakeCount => _awakeCount;
+
+    public int SnapshotAfterBytes => Math.Min(Context.Options.SnapshotAfterBytes, EntryBytesPerNode / Context.Options.Workers / _replicas.Count);
+
+    /// <param name="publish">Lets messages reach the replica. None comes before its start, and no response to its start is missed.</param>
+    public void Add(Replica replica, bool isNew, Action publish)
+    {
+        lock (_lock)
+        {
+            publish();
+            TryPost(new(WorkKind.Start, replica, isNew));
+        }
+    }
+
+    public void Submit(Replica replica, Request request)
+    {
+        if (!TryPost(new(WorkKind.Request, replica, request)))
+        {
+            Context.Budget.Fail(request, ReplicaError.Stopped, StoppedMessage);
+        }
+    }
+
+    public void OnMessage(Replica replica, in Message message, int bytes) => TryPost(new(WorkKind.Message, replica, null, message), bytes);
+
+    public void OnNudge(Replica replica, NodeId from) => TryPost(new(WorkKind.Nudge, replica, null, new() { From = from.Replica }), bytes: 1);
+
+    public void OnDurable(WriteBatch batch) => TryPost(new(WorkKind.Durable, null, batch));
+
+    /// <param name="peer">Null stands for all peers.</param>
+    public void OnPeerChanged(NodeId? peer)
+    {
+        lock (_lock)
+        {
+            _changedPeers.Add(peer);
+            Signal();
+        }
+    }
+
+    /// <summary>Ticks never add up. A worker that was late reads its messages before its groups can time out.</summary>
+    public void Tick()
+    {
+        lock (_lock)
+        {
+            _isTickDue = true;
+            Signal();
+        }
+    }
+
+    /// <summary>Fails all open requests, and waits for the end of the thread.</summary>
+    public void Stop()
+    {
+        lock (_lock)
+        {
+            _isStopped = true;
+            Signal();
+        }
+        _thread.Join();
+    }
+
+    /// <param name="bytes">The size of work from the network, which may be dropped. Other work has bounds of its own.</param>
+    private bool TryPost(in Work work, int bytes = 0)
+    {
+        lock (_lock)
+        {
+            if (_isStopped || (bytes > 0 && _inboxBytes >= InboxBytesMax))
+            {
+                return false;
+            }
+            _inboxBytes += bytes > 0 ? bytes + WorkOverheadBytes : 0;
+            _inbox.Add(work);
+            Signal();
+            return true;
+        }
+    }
+
+    private void Signal()
+    {
+        if (_isWaiting)
+        {
+            _isWaiting = false;
+            Monitor.Pulse(_lock);
+        }
+    }
+
+    private void Run()
+    {
+        List<Work> round = [];
+        try
+        {
+            while (Take(ref round, out NodeId?[] changedPeers, out bool isTickDue))
+            {
+                foreach (ref Work work in CollectionsMarshal.AsSpan(round))
+                {
+                    Do(work);
+                    work = default;
+                }
+                round.Clear();
+                Array.ForEach(changedPeers, Announce);
+                if (isTickDue)
+                {
+                    TickAwakeReplicas();
+                }
+                FinishRound();
+                if (_awakeCount == 0 && round.Capacity > KeptCapacityMax)
+                {
+                    round = [];
+                    _spareBatches.Clear();
+                }
+            }
+        }
+        catch (Exception e)
+        {
+            Context.Fail(e);
+        }
+        lock (_lock)
+        {
+            _isStopped = true;
+        }
+        _replicas.ForEach(r => r.Stop());
+        foreach (Request request in round.Concat(_inbox).Select(w => w.Item).OfType<Request>())
+        {
+            Context.Budget.Fail(request, ReplicaError.Stopped, StoppedMessage);
+        }
+    }
+
+    private bool Take(ref List<Work> round, out NodeId?[] changedPeers, out bool isTickDue)
+    {
+        lock (_lock)
+        {
+            while (_inbox.Count == 0 && _changedPeers.Count == 0 && !_isTickDue && !_isStopped)
+            {
+                _isWaiting = true;
+                Monitor.Wait(_lock);
+            }
+            (round, _inbox, _inboxBytes) = (_inbox, round, 0);
+            (changedPeers, isTickDue, _isTickDue) = (_changedPeers.Count == 0 ? [] : [.. _changedPeers], _isTickDue, false);
+            _changedPeers.Clear();
+            return !_isStopped;
+        }
+    }
+
+    private void Do(in Work work)
+    {
+        switch (work.Kind)
+        {
+            case WorkKind.Start:
+                _replicas.Add(work.Replica!);
+                Touch(work.Replica!).Start(isNew: (bool)work.Item!);
+                break;
+            case WorkKind.Request:
+                Touch(work.Replica!).Submit((Request)work.Item!);
+                break;
+            case WorkKind.Message:
+                Touch(work.Replica!).Step(work.Message);
+                break;
+            case WorkKind.Nudge:
+                Touch(work.Replica!).OnNudge(NodeId.Of(work.Message.From));
+                break;
+            default:
+                var batch = (WriteBatch)work.Item!;
+                foreach ((Replica replica, long write) in batch.Writes)
+                {
+                    Touch(replica).OnStored(write);
+                }
+                batch.Records.Clear();
+                batch.Writes.Clear();
+                _spareBatches.Push(batch);
+                break;
+        }
+    }
+
+    private void Announce(NodeId? peer)
+    {
+        foreach (Replica replica in _replicas)
+        {
+            if (replica.OnPeerChanged(peer))
+            {
+                Touch(replica);
+            }
+        }
+    }
+
+    private void TickAwakeReplicas()
+    {
+        foreach (Replica replica in _awake)
+        {
+            replica.IsAwake = replica.NeedsTicks;
+            if (replica.IsAwake && replica.Tick())
+            {
+                Touch(replica);
+            }
+        }
+        _awake.RemoveAll(static r => !r.IsAwake);
+    }
+
+    private Replica Touch(Replica replica)
+    {
+        if (!replica.IsDirty)
+        {
+            replica.IsDirty = true;
+            _dirty.Add(replica);
+        }
+        return replica;
+    }
+
+    private void FinishRound()
+    {
+        foreach (Replica replica in _dirty)
+        {
+            replica.IsDirty = false;
+            replica.Drive(_ready);
+            if (replica.NeedsTicks && !replica.IsAwake)
+            {
+                replica.IsAwake = true;
+                _awake.Add(replica);
+            }
+        }
+        _dirty.Clear();
+        if (Batch.Records.Count > 0)
+        {
+            Context.Log.Write(Batch.Records, Batch);
+            Batch = _spareBatches.TryPop(out WriteBatch? spare) ? spare : new(this);
+        }
+        Context.Network.Flush();
+        bool wakes = _awakeCount == 0 && _awake.Count > 0;
+        _awakeCount = _awake.Count;
+        if (wakes)
+        {
+            Context.OnWake();
+        }
+    }
+
+    private readonly record struct Work(WorkKind Kind, Replica? Replica, object? Item, Message Message = default);
+}

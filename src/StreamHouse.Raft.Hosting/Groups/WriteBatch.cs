@@ -1,0 +1,13 @@
+using StreamHouse.Raft.Hosting.Logs;
+
+namespace StreamHouse.Raft.Hosting.Groups;
+
+/// <summary>The records of one round of a worker, and the writes of the core that they complete.</summary>
+internal sealed class WriteBatch(Worker worker) : IWriteWaiter
+{
+    public List<LogRecord> Records { get; } = [];
+
+    public List<(Replica Replica, long Write)> Writes { get; } = [];
+
+    public void OnDurable() => worker.OnDurable(this);
+}

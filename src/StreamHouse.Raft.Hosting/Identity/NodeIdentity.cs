@@ -1,0 +1,121 @@
+using System.Text;
+using StreamHouse.Raft.Hosting.Logs;
+
+namespace StreamHouse.Raft.Hosting.Identity;
+
+/// <summary>Keeps a node that has lost its log from voting under its old id.</summary>
+/// <remarks>
+/// An empty log gets a random disk id. Each node stores the first disk id that it hears from each peer, and refuses any other. A new log takes part
+/// only after a majority of its peers have stored its id. Two such majorities overlap, so only one disk is ever admitted for a node id.
+/// </remarks>
+internal sealed class NodeIdentity
+{
+    public const long Group = 0;
+
+    private readonly Lock _lock = new();
+    private readonly string _cluster;
+    private readonly NodeId _self;
+    private readonly Func<LogRecord, Task> _store;
+    private readonly Dictionary<NodeId, Guid> _disks = [];
+    private readonly HashSet<NodeId> _acceptedBy = [];
+    private volatile bool _isAdmitted;
+
+    /// <param name="stored">The group that holds the identity, or null if the log is empty.</param>
+    /// <param name="store">Writes a record, in the order of the calls.</param>
+    public NodeIdentity(string cluster, NodeId self, StoredGroup? stored, Func<LogRecord, Task> store)
+    {
+        (_cluster, _self, _store) = (cluster, self, store);
+        if (stored is null)
+        {
+            _disks.Add(self, Guid.NewGuid());
+            Stored = Store();
+            return;
+        }
+        using BinaryReader reader = new(new MemoryStream(stored.Snapshot.Payload.ToArray()), Encoding.UTF8);
+        (string storedCluster, NodeId storedSelf, _isAdmitted) = (reader.ReadString(), new NodeId(reader.ReadInt32()), reader.ReadBoolean());
+        if (storedCluster != cluster || storedSelf != self)
+        {
+            throw new InvalidDataException(
+                $"The log belongs to node {storedSelf} of cluster '{storedCluster}', not to node {self} of '{cluster}'. Check the ids and the folder.");
+        }
+        while (reader.BaseStream.Position < reader.BaseStream.Length)
+        {
+            _disks.Add(new NodeId(reader.ReadInt32()), new Guid(reader.ReadBytes(16)));
+        }
+    }
+
+    /// <summary>Whether this node may take part in its groups.</summary>
+    public bool IsAdmitted => _isAdmitted;
+
+    /// <summary>Completes when the latest change is durable. A node neither sends nor accepts a greeting before that.</summary>
+    public Task Stored { get; private set; } = Task.CompletedTask;
+
+    public Greeting GreetingFor(NodeId peer)
+    {
+        lock (_lock)
+        {
+            return new(_cluster, _self, peer, _disks[_self]);
+        }
+    }
+
+    /// <summary>Returns null if the greeting is accepted. The sender's disk id is durable then.</summary>
+    public async Task<Refusal?> CheckAsync(Greeting greeting, bool isPeer)
+    {
+        if (greeting.Cluster != _cluster || greeting.To != _self)
+        {
+            return new($"This address belongs to node {_self} of cluster '{_cluster}'. Check the cluster id and the addresses of the peers.");
+        }
+        if (!isPeer)
+        {
+            return new($"Node {_self} does not know node {greeting.From}. Add it to the peers of node {_self}.");
+        }
+        lock (_lock)
+        {
+            if (_disks.TryAdd(greeting.From, greeting.Disk))
+            {
+                Stored = Store();
+            }
+            else if (_disks[greeting.From] != greeting.Disk)
+            {
+                return new($"Node {_self} knows node {greeting.From} with another log. A node that has lost its log must not vote under its old id. " +
+                    "Start it with its old folder, or with a new id and an empty folder.", IsWiped: true);
+            }
+        }
+        await Stored;
+        return null;
+    }
+
+    /// <summary>Counts the peer, if any, as one that has stored this node's disk id. Returns true if this call admits the node.</summary>
+    public bool TryAdmit(NodeId? acceptedBy, int peers)
+    {
+        lock (_lock)
+        {
+            if (acceptedBy is { } peer)
+            {
+                _acceptedBy.Add(peer);
+            }
+            if (_isAdmitted || (peers > 0 && _acceptedBy.Count <= peers / 2))
+            {
+                return false;
+            }
+            _isAdmitted = true;
+            Stored = Store();
+            return true;
+        }
+    }
+
+    private Task Store()
+    {
+        MemoryStream bytes = new();
+        using BinaryWriter writer = new(bytes, Encoding.UTF8);
+        writer.Write(_cluster);
+        writer.Write(_self.Value);
+        writer.Write(_isAdmitted);
+        foreach ((NodeId node, Guid disk) in _disks)
+        {
+            writer.Write(node.Value);
+            writer.Write(disk.ToByteArray());
+        }
+        return _store(new(Group, LogRecordKind.Snapshot, 0, 0, 0, bytes.ToArray()));
+    }
+}

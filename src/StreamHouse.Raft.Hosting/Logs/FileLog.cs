@@ -1,0 +1,266 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace StreamHouse.Raft.Hosting.Logs;
+
+/// <summary>A log in the files of one folder. Each write is one frame and one sync, however many groups it concerns.</summary>
+/// <remarks>
+/// Each snapshot is stored as an image: the snapshot, the state and all later entries. A group needs no record from before its newest image. The
+/// oldest file is deleted when it holds no newest image. The images of slow groups are copied forward, so that they pin no file.
+/// </remarks>
+public sealed class FileLog : IRaftLog
+{
+    private const int CopiedBytesPerWriteMin = 1 << 20;
+
+    private readonly string _folder;
+    private readonly int _fileBytes;
+    private readonly Dictionary<long, (StoredGroup Group, FileUse Image)> _groups = [];
+    private readonly List<FileUse> _files = [];
+    private ArrayBufferWriter<byte> _body = new();
+    private SafeFileHandle? _lock;
+    private LogFile? _current;
+    private long _liveBytes;
+    private bool _isWritable;
+
+    /// <summary>Creates a log. <see cref="Recover"/> creates the folder if necessary, and locks it.</summary>
+    /// <param name="folder">A folder for this log alone.</param>
+    /// <param name="fileBytes">The size at which the log starts a new file, 16 KiB to 256 MiB.</param>
+    public FileLog(string folder, int fileBytes = 16 << 20)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(fileBytes, 16 << 10);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(fileBytes, 256 << 20);
+        (_folder, _fileBytes) = (Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)), fileBytes);
+    }
+
+    /// <inheritdoc/>
+    public IReadOnlyCollection<StoredGroup> Recover()
+    {
+        LockFolder();
+        File.Delete(Path.Combine(_folder, LogFile.UnfinishedName));
+        _current = ReadFiles() is { } last ? Reopen(last) : StartFile(1);
+        _isWritable = true;
+        return [.. _groups.Values.Select(g => g.Group)];
+    }
+
+    /// <inheritdoc/>
+    public void Write(ReadOnlySpan<LogRecord> records)
+    {
+        if (!_isWritable)
+        {
+            throw new InvalidOperationException("The log is not open, or a write has failed. Open the folder again with a new FileLog.");
+        }
+
+        // After a failed sync the system may drop the data and report success for the next sync. So a failure is final.
+        _isWritable = false;
+        if (_current!.Position >= _fileBytes - FrameHeader.AlignmentBytes)
+        {
+            using LogFile full = _current;
+            _current = StartFile(_files[^1].Number + 1);
+            full.MarkContinued();
+        }
+        _body.GetSpan(sizeof(long));
+        _body.Advance(sizeof(long));
+        foreach (ref readonly LogRecord record in records)
+        {
+            StoredGroup group = Apply(record);
+            if (record.Kind is LogRecordKind.Snapshot or LogRecordKind.Compaction)
+            {
+                WriteImage(group);
+            }
+            else
+            {
+                RecordFormat.Write(_body, record);
+            }
+        }
+        CopySlowGroupsForward();
+
+        // The body begins with the number of the oldest file that is still needed, so that recovery notices the loss of that file.
+        int unused = _files.FindIndex(f => f.Images.Count > 0) is var used and >= 0 ? used : _files.Count - 1;
+        BinaryPrimitives.WriteInt64LittleEndian(MemoryMarshal.AsMemory(_body.WrittenMemory).Span, _files[unused].Number);
+        _current.Append(_body.WrittenMemory);
+        _files[^1].Bytes = _current.Position;
+        _body = _body.Capacity > 16 << 20 ? new() : _body;
+        _body.ResetWrittenCount();
+        DeleteOldestFiles(unused);
+        _isWritable = true;
+    }
+
+    /// <summary>Closes the files and unlocks the folder.</summary>
+    public void Dispose()
+    {
+        _isWritable = false;
+        _current?.Dispose();
+        _lock?.Dispose();
+    }
+
+    private void LockFolder()
+    {
+        Directory.CreateDirectory(_folder);
+        try
+        {
+            _lock = File.OpenHandle(Path.Combine(_folder, "lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+        }
+        catch (IOException e)
+        {
+            throw new IOException($"{_folder} cannot be locked. If another node uses it, stop that node or choose another folder. {e.Message}", e);
+        }
+        Disk.SyncFolder(Path.GetDirectoryName(_folder) ?? _folder);
+        Disk.SyncFolder(_folder);
+    }
+
+    /// <summary>Replays all files, and returns the last one.</summary>
+    private ScannedFile? ReadFiles()
+    {
+        long[] numbers = [.. Directory.EnumerateFiles(_folder, "*.log").Select(NumberOf).Where(n => n > 0).Order()];
+        long oldestNeeded = 1;
+        ScannedFile? last = null;
+        foreach (long number in numbers)
+        {
+            string path = LogFile.PathOf(_folder, number);
+            if (last is not null && number != _files[^1].Number + 1)
+            {
+                throw ScannedFile.Damage(LogFile.PathOf(_folder, _files[^1].Number + 1), "is missing");
+            }
+            if (last is { IsContinued: false })
+            {
+                // A crash came between the creation of this file and the last frame of the one before. Then this file is the last, and empty.
+                if (number != numbers[^1] || !ScannedFile.Read(path, number, _ => { }).IsEmpty)
+                {
+                    throw ScannedFile.Damage(LogFile.PathOf(_folder, number - 1), $"has a damaged frame at byte {last.End}, which was synced");
+                }
+                File.Delete(path);
+                Disk.SyncFolder(_folder);
+                break;
+            }
+            _files.Add(new(number));
+            last = ScannedFile.Read(path, number, Replay);
+            oldestNeeded = last.OldestNeeded ?? oldestNeeded;
+            _files[^1].Bytes = last.End;
+        }
+        if (last is { IsContinued: true })
+        {
+            throw ScannedFile.Damage(LogFile.PathOf(_folder, _files[^1].Number + 1), "is missing");
+        }
+        if (last is not null && oldestNeeded < _files[0].Number)
+        {
+            throw ScannedFile.Damage(LogFile.PathOf(_folder, _files[0].Number - 1), "is missing");
+        }
+        return last;
+    }
+
+    /// <summary>Skips the records of a group whose image was in a deleted file. A newer image follows them.</summary>
+    private void Replay(LogRecord record)
+    {
+        if (record.Kind == LogRecordKind.Snapshot)
+        {
+            MoveImage(Apply(record));
+        }
+        else if (_groups.ContainsKey(record.Group))
+        {
+            Apply(record);
+        }
+    }
+
+    private LogFile Reopen(ScannedFile last)
+    {
+        var file = LogFile.Open(LogFile.PathOf(_folder, _files[^1].Number), last.Salt, last.Unproven?.Position ?? last.End);
+        try
+        {
+            if (last.Unproven is { } frame)
+            {
+                file.Append(frame.Body);
+            }
+            file.MarkEnd();
+            file.Sync();
+            return file;
+        }
+        catch
+        {
+            file.Dispose();
+            throw;
+        }
+    }
+
+    private LogFile StartFile(long number)
+    {
+        _files.Add(new(number));
+        return LogFile.Create(_folder, number, _fileBytes);
+    }
+
+    private StoredGroup Apply(in LogRecord record)
+    {
+        if (!_groups.TryGetValue(record.Group, out (StoredGroup Group, FileUse Image) known))
+        {
+            _groups.Add(record.Group, known = (new(record.Group), _files[^1]));
+            _liveBytes += known.Group.Bytes;
+        }
+        _liveBytes -= known.Group.Bytes;
+        known.Group.Apply(record);
+        _liveBytes += known.Group.Bytes;
+        return known.Group;
+    }
+
+    private void WriteImage(StoredGroup group)
+    {
+        RecordFormat.Write(_body, group.Snapshot);
+        RecordFormat.Write(_body, group.State);
+        for (int i = 0; i < group.Entries.Count; i++)
+        {
+            RecordFormat.Write(_body, group.Entries[i]);
+        }
+        MoveImage(group);
+    }
+
+    private void MoveImage(StoredGroup group)
+    {
+        _groups[group.Id].Image.Images.Remove(group);
+        _groups[group.Id] = (group, _files[^1]);
+        _files[^1].Images.Add(group);
+    }
+
+    /// <summary>Copies only when over half of the log is garbage, and little in each write, so that the write stays short.</summary>
+    private void CopySlowGroupsForward()
+    {
+        if (_files.Count < 3 || _files.Sum(f => f.Bytes) <= 2 * (_liveBytes + _fileBytes))
+        {
+            return;
+        }
+        long limit = _body.WrittenCount + (long)Math.Max(_body.WrittenCount, CopiedBytesPerWriteMin);
+        foreach (StoredGroup group in _files[0].Images.ToArray())
+        {
+            WriteImage(group);
+            if (_body.WrittenCount >= limit)
+            {
+                break;
+            }
+        }
+    }
+
+    private void DeleteOldestFiles(int count)
+    {
+        for (int i = 0; i < count; i++)
+        {
+            // Each deletion is synced, so that a crash never leaves a gap between the files.
+            File.Delete(LogFile.PathOf(_folder, _files[0].Number));
+            Disk.SyncFolder(_folder);
+            _files.RemoveAt(0);
+        }
+    }
+
+    private static long NumberOf(string path) =>
+        Path.GetFileNameWithoutExtension(path) is { Length: 16 } name
+        && long.TryParse(name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long number) ? number : 0;
+
+    /// <summary>A file, and the groups whose newest image it holds.</summary>
+    private sealed class FileUse(long number)
+    {
+        public long Number => number;
+
+        public long Bytes { get; set; }
+
+        public HashSet<StoredGroup> Images { get; } = [];
+    }
+}

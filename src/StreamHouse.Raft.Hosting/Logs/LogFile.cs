@@ -1,0 +1,79 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Security.Cryptography;
+using Microsoft.Win32.SafeHandles;
+
+namespace StreamHouse.Raft.Hosting.Logs;
+
+/// <summary>The file of the log that takes the next frames.</summary>
+internal sealed class LogFile : IDisposable
+{
+    public const string UnfinishedName = "next.tmp";
+
+    private readonly SafeFileHandle _handle;
+    private readonly string _path;
+    private readonly long _salt;
+    private readonly byte[] _header = new byte[FrameHeader.Bytes];
+    private readonly ReadOnlyMemory<byte>[] _parts = new ReadOnlyMemory<byte>[2];
+
+    private LogFile(SafeFileHandle handle, string path, long salt, int position) => (_handle, _path, _salt, Position) = (handle, path, salt, position);
+
+    /// <summary>The position of the next frame.</summary>
+    public int Position { get; private set; }
+
+    public static string PathOf(string folder, long number) => Path.Combine(folder, number.ToString("x16", CultureInfo.InvariantCulture) + ".log");
+
+    /// <summary>Creates a file and reserves its space. The file gets its name only when its first frame is durable.</summary>
+    public static LogFile Create(string folder, long number, int bytes)
+    {
+        string unfinished = Path.Combine(folder, UnfinishedName);
+        long salt = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
+        using (LogFile file = new(File.OpenHandle(unfinished, FileMode.Create, FileAccess.Write, preallocationSize: bytes), unfinished, salt, 0))
+        {
+            byte[] body = new byte[2 * sizeof(long)];
+            BinaryPrimitives.WriteInt64LittleEndian(body, number);
+            BinaryPrimitives.WriteInt64LittleEndian(body.AsSpan(sizeof(long)), bytes);
+            RandomAccess.SetLength(file._handle, bytes);
+            file.Write(FrameKind.Start, body);
+            file.Sync();
+        }
+        File.Move(unfinished, PathOf(folder, number));
+        Disk.SyncFolder(folder);
+        return Open(PathOf(folder, number), salt, FrameHeader.AlignmentBytes);
+    }
+
+    public static LogFile Open(string path, long salt, int position) => new(File.OpenHandle(path, FileMode.Open, FileAccess.Write), path, salt, position);
+
+    /// <summary>Writes a frame and syncs it.</summary>
+    public void Append(ReadOnlyMemory<byte> records)
+    {
+        int next = Write(FrameKind.Records, records);
+        Sync();
+        Position = next;
+        MarkEnd();
+    }
+
+    /// <summary>Writes the proof that the last frame was synced. Without it, a flipped bit in that frame would look like a torn write.</summary>
+    public void MarkEnd() => Write(FrameKind.End, default);
+
+    /// <summary>Records that a next file exists, so that recovery notices its loss.</summary>
+    public void MarkContinued()
+    {
+        Write(FrameKind.Continued, default);
+        Sync();
+    }
+
+    public void Sync() => Disk.Sync(_handle, _path);
+
+    public void Dispose() => _handle.Dispose();
+
+    private int Write(FrameKind kind, ReadOnlyMemory<byte> body)
+    {
+        FrameHeader header = new(kind, _salt, Position, body.Length, FrameHeader.Checksum(body.Span));
+        header.WriteTo(_header);
+        (_parts[0], _parts[1]) = (_header, body);
+        RandomAccess.Write(_handle, _parts, Position);
+        _parts[1] = default;
+        return header.NextPosition;
+    }
+}

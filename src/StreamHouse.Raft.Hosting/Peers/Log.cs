@@ -1,0 +1,21 @@
+using Microsoft.Extensions.Logging;
+
+namespace StreamHouse.Raft.Hosting.Peers;
+
+internal static partial class Log
+{
+    [LoggerMessage(LogLevel.Information, "Node {Peer} is alive.")]
+    public static partial void PeerAlive(this ILogger logger, int peer);
+
+    [LoggerMessage(LogLevel.Information, "Node {Peer} seems down.")]
+    public static partial void PeerSuspected(this ILogger logger, int peer);
+
+    [LoggerMessage(LogLevel.Warning, "Node {Peer} refuses this node: {Reason}")]
+    public static partial void Refused(this ILogger logger, int peer, string reason);
+
+    [LoggerMessage(LogLevel.Information, "The log is new. This node takes part once {Count} of its peers have been reached.")]
+    public static partial void AwaitingAdmission(this ILogger logger, int count);
+
+    [LoggerMessage(LogLevel.Warning, "The log makes no progress. This node leaves its groups to its peers until the write ends. Check the disk.")]
+    public static partial void DiskStalled(this ILogger logger);
+}

@@ -1,0 +1,142 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Logging;
+using StreamHouse.Raft.Hosting.Groups;
+using StreamHouse.Raft.Hosting.Identity;
+using StreamHouse.Raft.Hosting.Liveness;
+using StreamHouse.Raft.Hosting.Logs;
+using StreamHouse.Raft.Hosting.Peers;
+using StreamHouse.Raft.Hosting.Transport;
+
+namespace StreamHouse.Raft.Hosting;
+
+/// <summary>One node of a cluster. It runs any number of Raft groups over one log, a few threads and two streams to each peer.</summary>
+public sealed class RaftHost : IAsyncDisposable
+{
+    private readonly TaskCompletionSource<Exception?> _stop = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Clock _clock = new();
+    private readonly RaftHostOptions _options;
+    private readonly Pacemaker _pacemaker;
+    private readonly LogWriter _writer;
+    private readonly NodeIdentity _identity;
+    private readonly GroupTable _groups;
+    private readonly PeerNetwork _network;
+    private readonly WebApplication _listener;
+
+    private RaftHost(RaftHostOptions options, IRaftLog log)
+    {
+        options.Validate();
+        ILogger logger = options.Loggers.CreateLogger<RaftHost>();
+        var stored = log.Recover().ToDictionary(g => g.Id);
+        (_options, _pacemaker, _writer) = (options, new(options.Tick), new(log, Fail));
+        _identity = new(options.ClusterId, options.Node, stored.GetValueOrDefault(NodeIdentity.Group), _writer.WriteAsync);
+        _groups = new(stored);
+        _network = new(options, _identity, _groups, logger, Fail);
+
+        // A queue takes one more message while it is below its limit. An append has at most 1 MiB, unless it has a single entry.
+        int frameBytesMax = PeerProtocol.QueueBytesMax + Math.Max(options.EntryBytesMax, options.SnapshotBytesMax) + (2 << 20);
+        _listener = PeerListener.Create(options.Listen, frameBytesMax, _network);
+        _writer.Start();
+        _groups.Start(new(options, _network, _writer, logger, _clock.Interrupt, Fail));
+        Completion = RunAsync(log);
+    }
+
+    /// <summary>Completes when the host has stopped. It fails with a <see cref="ReplicaException"/> if the host has stopped by itself.</summary>
+    /// <remarks>A host stops when its log or a state machine throws, or when a peer knows it with another log. End the process then.</remarks>
+    public Task Completion { get; }
+
+    /// <summary>Whether the node takes part in its groups. A node with a new log does so once a majority of its peers know that log.</summary>
+    public bool IsAdmitted => _identity.IsAdmitted;
+
+    /// <summary>What this node knows of the other nodes.</summary>
+    public IReadOnlyList<PeerStatus> Peers => _network.Status;
+
+    /// <summary>The number of groups that do not sleep.</summary>
+    public int AwakeGroups => _groups.AwakeCount;
+
+    /// <summary>Recovers the log, opens the port, and begins to connect to the peers.</summary>
+    /// <param name="options">The settings of the node.</param>
+    /// <param name="log">The log of this node. The host disposes it, also if the start fails.</param>
+    /// <exception cref="IOException">The log or the port is in use.</exception>
+    /// <exception cref="InvalidDataException">The log is damaged, or belongs to another node.</exception>
+    /// <exception cref="ReplicaException">The first write to the log has failed.</exception>
+    public static async Task<RaftHost> StartAsync(RaftHostOptions options, IRaftLog log, CancellationToken ct)
+    {
+        RaftHost? host = null;
+        try
+        {
+            host = new(options, log);
+            await await Task.WhenAny(host._identity.Stored, host.Completion).WaitAsync(ct);
+            await host._listener.StartAsync(ct);
+            host._network.Start();
+            host._clock.Start(host.Advance);
+            return host;
+        }
+        catch when (host is null)
+        {
+            log.Dispose();
+            throw;
+        }
+        catch
+        {
+            await host.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Runs a group on this node. Call it for each group at every start.</summary>
+    /// <param name="id">The id of the group in the cluster, from 1.</param>
+    /// <param name="founders">
+    /// The first voters, which must be the same on all of them. A node that joins an existing group passes none. They only count while the log
+    /// lacks the group.
+    /// </param>
+    /// <param name="machine">An empty state machine.</param>
+    /// <exception cref="DamagedStateException">The log's records of the group are damaged.</exception>
+    public RaftGroup AddGroup(long id, IEnumerable<NodeId> founders, IStateMachine machine)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(id);
+        ArgumentNullException.ThrowIfNull(machine);
+        return _groups.Add(id, new(founders.Select(f => f.Replica)), machine);
+    }
+
+    /// <summary>Lets another node connect, and connects to it. The next start needs it in <see cref="RaftHostOptions.Peers"/>.</summary>
+    public void AddPeer(NodeId node, EndPoint address) => _network.Add([new(node, address)]);
+
+    /// <summary>Disconnects a node. Remove it from all groups first.</summary>
+    public void RemovePeer(NodeId node) => _network.Remove(node);
+
+    /// <summary>Stops the node. Open requests fail. The peers see the closed port, and elect new leaders at once.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        _stop.TrySetResult(null);
+        await Completion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private void Fail(Exception failure) => _stop.TrySetResult(failure);
+
+    private TimeSpan Advance(TimeSpan elapsed)
+    {
+        (TimeSpan counted, TimeSpan? heartbeat) = _pacemaker.Advance(elapsed, isIdle: AwakeGroups == 0);
+        _network.Advance(counted, heartbeat, isDiskStalled: _writer.WriteDuration > _options.DiskStallTimeout);
+        _groups.Tick();
+        return _pacemaker.Delay;
+    }
+
+    private async Task RunAsync(IRaftLog log)
+    {
+        Exception? failure = await _stop.Task.ConfigureAwait(false);
+        _groups.Stop();
+        _clock.Stop();
+        await _network.DisposeAsync();
+
+        // The streams of the peers never end by themselves, so the server must not wait for them.
+        await _listener.StopAsync(new CancellationToken(canceled: true));
+        await _listener.DisposeAsync();
+        _writer.Stop();
+        log.Dispose();
+        if (failure is not null)
+        {
+            throw new ReplicaException(ReplicaError.Stopped, $"Node {_options.Node} has stopped: {failure.Message}", cause: failure);
+        }
+    }
+}

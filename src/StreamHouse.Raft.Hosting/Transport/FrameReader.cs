@@ -1,0 +1,87 @@
+using StreamHouse.Raft.Hosting.Liveness;
+using static System.Buffers.Binary.BinaryPrimitives;
+
+namespace StreamHouse.Raft.Hosting.Transport;
+
+/// <summary>Reads the items of a frame. It checks every length before it allocates, and throws <see cref="InvalidDataException"/>.</summary>
+internal ref struct FrameReader(ReadOnlySpan<byte> frame)
+{
+    /// <summary>The longest interval that any valid tick gives.</summary>
+    private const int HeartbeatMillisecondsMax = Pacemaker.IdleHeartbeatTicks * 60_000;
+
+    private ReadOnlySpan<byte> _rest = frame;
+
+    public readonly int RemainingBytes => _rest.Length;
+
+    public ItemKind ReadKind() => (ItemKind)Take(1)[0] is var kind and >= ItemKind.Heartbeat and <= ItemKind.Message ? kind : throw Malformed("an unknown item");
+
+    public long ReadNumber() => ReadInt64LittleEndian(Take(sizeof(long)));
+
+    public Heartbeat ReadHeartbeat() =>
+        new(Take(1)[0] == 1, ReadInt() is var next and > 0 and <= HeartbeatMillisecondsMax ? next : throw Malformed("an impossible interval"));
+
+    /// <summary>Reads a message without its addresses. The core checks what the fields mean.</summary>
+    public Message ReadMessage()
+    {
+        Message message = new()
+        {
+            Kind = (MessageKind)Take(1)[0],
+            Term = ReadNumber(),
+            Index = ReadNumber(),
+            LogTerm = ReadNumber(),
+            Commit = ReadNumber(),
+            Hint = ReadNumber(),
+            Sequence = ReadNumber(),
+        };
+        int count = ReadInt();
+        if (count < 0 || count > _rest.Length / OutgoingMessage.EntryHeaderBytes)
+        {
+            throw Malformed("more entries than bytes");
+        }
+        return message with
+        {
+            Entries = count == 0 ? default : ReadEntries(message.Index, count),
+            Snapshot = message.Kind == MessageKind.Snapshot ? ReadSnapshot() : null,
+        };
+    }
+
+    private static InvalidDataException Malformed(string problem) => new($"A frame contains {problem}. Check that all nodes run the same version.");
+
+    /// <summary>The entries share one copy of their bytes, so that they do not keep the other groups' part of the frame alive.</summary>
+    private Entry[] ReadEntries(long previousIndex, int count)
+    {
+        ReadOnlySpan<byte> start = _rest;
+        for (int i = 0; i < count; i++)
+        {
+            Take(OutgoingMessage.EntryHeaderBytes - sizeof(int));
+            Take(ReadInt());
+        }
+        ReadOnlyMemory<byte> copy = start[..^_rest.Length].ToArray();
+        var entries = new Entry[count];
+        for (int i = 0; i < count; i++)
+        {
+            ReadOnlySpan<byte> header = copy.Span;
+            ReadOnlyMemory<byte> data = copy.Slice(OutgoingMessage.EntryHeaderBytes, ReadInt32LittleEndian(header[13..]));
+            entries[i] = new(previousIndex + 1 + i, ReadInt64LittleEndian(header), (EntryKind)header[8], data, ReadUInt32LittleEndian(header[9..]));
+            copy = copy[(OutgoingMessage.EntryHeaderBytes + data.Length)..];
+        }
+        return entries;
+    }
+
+    private Snapshot ReadSnapshot()
+    {
+        (long index, long term, uint checksum) = (ReadNumber(), ReadNumber(), (uint)ReadInt());
+        return Membership.TryDecode(Take(ReadInt()), out Membership? membership)
+            ? new(index, term, membership, Take(ReadInt()).ToArray(), checksum)
+            : throw Malformed("an invalid membership");
+    }
+
+    private int ReadInt() => ReadInt32LittleEndian(Take(sizeof(int)));
+
+    private ReadOnlySpan<byte> Take(int count)
+    {
+        ReadOnlySpan<byte> taken = (uint)count <= (uint)_rest.Length ? _rest[..count] : throw Malformed("an item that is cut short");
+        _rest = _rest[count..];
+        return taken;
+    }
+}

@@ -1,0 +1,23 @@
+using StreamHouse.Raft.Hosting.Identity;
+
+namespace StreamHouse.Raft.Hosting.Transport;
+
+/// <summary>What the transport reports to its node. The calls come from any thread.</summary>
+internal interface ITransportEvents
+{
+    /// <summary>A peer opens a stream. Returns null to accept it.</summary>
+    Task<Refusal?> OnGreetingAsync(Greeting greeting);
+
+    /// <summary>A frame has arrived. Its bytes are valid only during the call. Returns false if the sender is no longer a peer.</summary>
+    /// <exception cref="InvalidDataException">The frame is malformed.</exception>
+    bool OnFrame(NodeId from, ReadOnlySpan<byte> frame);
+
+    /// <summary>A peer has accepted a stream of this node. Earlier messages may be lost.</summary>
+    void OnAccepted(NodeId peer);
+
+    /// <summary>A peer has refused a stream of this node.</summary>
+    void OnRefused(NodeId peer, Refusal refusal);
+
+    /// <summary>The peer's port refuses connections, so its process has ended.</summary>
+    void OnPortClosed(NodeId peer);
+}

@@ -1,0 +1,184 @@
+using System.Buffers;
+using System.Net;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using System.Threading.Channels;
+using Grpc.Core;
+using Grpc.Net.Client;
+using StreamHouse.Raft.Hosting.Identity;
+
+namespace StreamHouse.Raft.Hosting.Transport;
+
+/// <summary>The outgoing stream of one lane to one peer. It sends all waiting messages as one frame, and reconnects when the stream breaks.</summary>
+internal sealed class PeerLink : IAsyncDisposable
+{
+    private const int ImmediateRetries = 3;
+    private static readonly TimeSpan RetryDelayMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _lock = new();
+    private readonly EndPoint _address;
+    private readonly Lane _lane;
+    private readonly Greeting _greeting;
+    private readonly ITransportEvents _events;
+    private readonly CancellationTokenSource _stop = new();
+    private readonly SemaphoreSlim _retry = new(0);
+    private readonly Channel<bool> _flushes = Channel.CreateBounded<bool>(
+        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, AllowSynchronousContinuations = true });
+
+    private ArrayBufferWriter<byte> _queue = new();
+    private Task _running = Task.CompletedTask;
+    private volatile bool _isOpen;
+    private int _failures;
+
+    public PeerLink(EndPoint address, Lane lane, Greeting greeting, ITransportEvents events) =>
+        (_address, _lane, _greeting, _events) = (address, lane, greeting, events);
+
+    public bool IsOpen => _isOpen;
+
+    public void Start() => _running = Task.Run(RunAsync);
+
+    /// <summary>Queues a message until the next <see cref="Flush"/>. Returns false if the stream is closed or its queue is full.</summary>
+    public bool TrySend<T>(in T message)
+        where T : struct, IOutgoing
+    {
+        lock (_lock)
+        {
+            if (!_isOpen || _queue.WrittenCount >= PeerProtocol.QueueBytesMax)
+            {
+                return false;
+            }
+            message.WriteTo(_queue);
+            return true;
+        }
+    }
+
+    public void Flush()
+    {
+        if (Volatile.Read(ref _queue).WrittenCount > 0)
+        {
+            _flushes.Writer.TryWrite(true);
+        }
+    }
+
+    /// <summary>Ends the delay before the next attempt to connect.</summary>
+    public void RetryNow()
+    {
+        if (_retry.CurrentCount == 0)
+        {
+            _retry.Release();
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _running;
+    }
+
+    private async Task RunAsync()
+    {
+        while (!_stop.IsCancellationRequested)
+        {
+            try
+            {
+                await ConnectAndSendAsync();
+            }
+            catch (RpcException e) when (PeerProtocol.FromStatus(e.Status) is { } refusal)
+            {
+                _events.OnRefused(_greeting.To, refusal);
+            }
+            catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionRefused)
+            {
+                _events.OnPortClosed(_greeting.To);
+            }
+            catch (Exception e) when (e is RpcException or SocketException or IOException or OperationCanceledException or InvalidOperationException)
+            {
+                // The stream has broken. The peer's silence shows whether that matters.
+            }
+
+            // A dying process can close its connections before its port. So the first attempts follow each other at once.
+            if (++_failures > ImmediateRetries)
+            {
+                TimeSpan delay = TimeSpan.FromMilliseconds(Math.Min(RetryDelayMax.TotalMilliseconds, 25.0 * _failures));
+                await ((Task)_retry.WaitAsync(delay, _stop.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    private async Task ConnectAndSendAsync()
+    {
+        using var session = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        session.CancelAfter(ConnectTimeout);
+
+        // The link connects by itself, because a gRPC channel hides the refusal and delays the next attempt.
+        using Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        await socket.ConnectAsync(_address, session.Token);
+        using GrpcChannel channel = ChannelOver(socket);
+        using AsyncDuplexStreamingCall<Frame, Frame> call = channel.CreateCallInvoker().AsyncDuplexStreamingCall(
+            PeerProtocol.MethodOf(_lane), null, new CallOptions(PeerProtocol.ToHeaders(_greeting), cancellationToken: session.Token));
+        if (!await call.ResponseStream.MoveNext(CancellationToken.None))
+        {
+            return;
+        }
+        session.CancelAfter(Timeout.InfiniteTimeSpan);
+        long opened = Environment.TickCount64;
+        SetOpen(true);
+        _events.OnAccepted(_greeting.To);
+        Task sending = SendAsync(call.RequestStream, session.Token);
+        Task ended = call.ResponseStream.MoveNext(CancellationToken.None);
+        await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        SetOpen(false);
+        await session.CancelAsync();
+        await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // A peer that accepts each stream and ends it at once must not cause a busy loop.
+        _failures = Environment.TickCount64 - opened > 100 ? 0 : _failures;
+        if (ended.Exception?.InnerException is RpcException failure && PeerProtocol.FromStatus(failure.Status) is { } refusal)
+        {
+            _events.OnRefused(_greeting.To, refusal);
+        }
+    }
+
+    private async Task SendAsync(IClientStreamWriter<Frame> stream, CancellationToken ct)
+    {
+        ArrayBufferWriter<byte> frame = new();
+        while (await _flushes.Reader.WaitToReadAsync(ct))
+        {
+            _flushes.Reader.TryRead(out _);
+            lock (_lock)
+            {
+                (frame, _queue) = (_queue, frame);
+            }
+            if (frame.WrittenCount > 0 && MemoryMarshal.TryGetArray(frame.WrittenMemory, out ArraySegment<byte> bytes))
+            {
+                await stream.WriteAsync(new(bytes), CancellationToken.None);
+            }
+            frame = frame.Capacity > PeerProtocol.QueueBytesMax ? new() : frame;
+            frame.ResetWrittenCount();
+        }
+    }
+
+    private void SetOpen(bool isOpen)
+    {
+        lock (_lock)
+        {
+            (_isOpen, _queue) = (isOpen, new());
+        }
+    }
+
+    private static GrpcChannel ChannelOver(Socket socket)
+    {
+        Stream? connection = new NetworkStream(socket);
+        SocketsHttpHandler handler = new()
+        {
+            ConnectCallback = (_, _) => new(Interlocked.Exchange(ref connection, null) ?? throw new IOException("The connection has ended.")),
+            UseProxy = false,
+            ActivityHeadersPropagator = null,
+            // A network that drops packets resets nothing. Pings end such a connection.
+            KeepAlivePingDelay = TimeSpan.FromSeconds(2),
+            KeepAlivePingTimeout = ConnectTimeout,
+        };
+        return GrpcChannel.ForAddress("http://peer", new() { HttpHandler = handler, DisposeHttpClient = true, MaxReceiveMessageSize = 0 });
+    }
+}

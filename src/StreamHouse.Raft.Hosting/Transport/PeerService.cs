@@ -1,0 +1,69 @@
+using System.Buffers;
+using Grpc.AspNetCore.Server.Model;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http;
+using StreamHouse.Raft.Hosting.Identity;
+
+namespace StreamHouse.Raft.Hosting.Transport;
+
+/// <summary>Receives the streams of the peers. It reads no frame before it has accepted the greeting.</summary>
+internal sealed class PeerService(ITransportEvents events) : IServiceMethodProvider<PeerService>
+{
+    private readonly Dictionary<(NodeId, Lane), HttpContext> _streams = [];
+
+    public void OnServiceMethodDiscovery(ServiceMethodProviderContext<PeerService> context)
+    {
+        foreach (Lane lane in Enum.GetValues<Lane>())
+        {
+            context.AddDuplexStreamingMethod(
+                PeerProtocol.MethodOf(lane), [], (service, frames, responses, call) => service.ReceiveAsync(lane, frames, responses, call));
+        }
+    }
+
+    private async Task ReceiveAsync(Lane lane, IAsyncStreamReader<Frame> frames, IServerStreamWriter<Frame> responses, ServerCallContext call)
+    {
+        Greeting greeting = PeerProtocol.FromHeaders(call.RequestHeaders)
+            ?? throw new RpcException(new(StatusCode.InvalidArgument, "The headers contain no greeting of a Raft node."));
+        if (await events.OnGreetingAsync(greeting) is { } refusal)
+        {
+            call.Status = PeerProtocol.ToStatus(refusal);
+            return;
+        }
+
+        // A peer has one stream in each lane. That bounds the memory for frames, and ends the streams that a cut has left behind.
+        HttpContext stream = call.GetHttpContext();
+        lock (_streams)
+        {
+            _streams.GetValueOrDefault((greeting.From, lane))?.Abort();
+            _streams[(greeting.From, lane)] = stream;
+        }
+        try
+        {
+            await responses.WriteAsync(new(ArraySegment<byte>.Empty));
+            bool isPeer = true;
+            while (isPeer && await frames.MoveNext(CancellationToken.None))
+            {
+                isPeer = events.OnFrame(greeting.From, frames.Current.Bytes);
+                ArrayPool<byte>.Shared.Return(frames.Current.Bytes.Array!);
+            }
+        }
+        catch (InvalidDataException e)
+        {
+            call.Status = new(StatusCode.InvalidArgument, e.Message);
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException)
+        {
+            // The peer is gone, or has opened a new stream.
+        }
+        finally
+        {
+            lock (_streams)
+            {
+                if (_streams.GetValueOrDefault((greeting.From, lane)) == stream)
+                {
+                    _streams.Remove((greeting.From, lane));
+                }
+            }
+        }
+    }
+}

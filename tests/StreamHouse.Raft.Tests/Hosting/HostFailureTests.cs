@@ -1,0 +1,119 @@
+using StreamHouse.Raft.Hosting.Groups;
+using static StreamHouse.Raft.Tests.Hosting.TestCluster;
+
+namespace StreamHouse.Raft.Tests.Hosting;
+
+public sealed class HostFailureTests
+{
+    private static CancellationToken Never => CancellationToken.None;
+
+    [Theory]
+    [InlineData("disk")]
+    [InlineData("state machine")]
+    public async Task Failure_stops_the_host_and_acknowledges_nothing(string part)
+    {
+        await using TestCluster cluster = new() { Size = 1 };
+        TestNode node = await cluster.StartAsync(1);
+        await cluster.WriteAsync("first");
+        (node.Log.Fails, node.Journals[0].Fails) = (part == "disk", part != "disk");
+
+        (await FailureOf(node.Group.ProposeAsync("second"u8.ToArray(), Never))).Error.ShouldBeOneOf(ReplicaError.OutcomeUnknown, ReplicaError.Stopped);
+
+        (await FailureOf(node.Host.Completion)).Message.ShouldContain($"The {part} is broken.");
+        (await FailureOf(node.Group.ReadBarrierAsync(Never))).Error.ShouldBe(ReplicaError.Stopped);
+        node.Commands.ShouldBe(["first"]);
+    }
+
+    [Fact]
+    public async Task Nothing_is_acknowledged_before_a_majority_has_synced_it()
+    {
+        await using TestCluster cluster = new();
+        await cluster.StartAllAsync();
+        TestNode leader = await cluster.WriteAsync("first");
+        TestNode[] followers = [.. cluster.Nodes.Where(n => n != leader)];
+        Array.ForEach(followers, f => f.Log.Hang());
+
+        Task write = cluster.WriteAsync("second");
+        await Patience.UntilAsync(() => followers.All(f => f.Log.IsHanging), "both followers write");
+        await Task.WhenAll(cluster.Nodes.Select(n => n.Group.GetStatusAsync(Never)));
+
+        cluster.Nodes.SelectMany(n => n.Commands).ShouldNotContain("second");
+        followers[0].Log.Resume();
+        followers[1].Log.Resume();
+        await write;
+    }
+
+    [Fact]
+    public async Task Node_whose_disk_hangs_loses_its_leadership()
+    {
+        await using TestCluster cluster = new() { Configure = o => o with { DiskStallTimeout = TimeSpan.FromMilliseconds(500) } };
+        await cluster.StartAllAsync();
+        TestNode hung = await cluster.WriteAsync("first");
+
+        hung.Log.Hang();
+        await cluster.WriteAsync("second");
+        await Patience.UntilAsync(
+            () => cluster.Nodes.All(n => n == hung || !n.Host.Peers.Single(p => p.Node == hung.Id).IsAlive), "the peers suspect the node");
+        await cluster.WriteAsync("third", except: hung);
+
+        hung.Log.Resume();
+        (await ReadAsync(hung)).ShouldBe(["first", "second", "third"]);
+    }
+
+    [Fact]
+    public async Task Closed_port_starts_the_election_without_any_time_out()
+    {
+        await using TestCluster cluster = new() { Configure = o => o with { Tick = TimeSpan.FromMinutes(1) } };
+        await cluster.StartAllAsync();
+        TestNode old = await cluster.WriteAsync("first");
+        await Patience.UntilAsync(() => cluster.Nodes.All(n => n.Commands.Contains("first")), "all nodes have the entry");
+
+        await cluster.StopAsync(old.Id.Value);
+
+        (await ReadAsync(await cluster.WriteAsync("second"))).ShouldBe(["first", "second"]);
+    }
+
+    [Fact]
+    public async Task Wiped_node_never_takes_part_under_its_old_id()
+    {
+        await using TestCluster cluster = new();
+        await cluster.StartAllAsync();
+        await cluster.WriteAsync("first");
+        await ReadAsync(cluster[3]);
+        for (int node = 1; node <= 3; node++)
+        {
+            await cluster.StopAsync(node);
+        }
+        Directory.Delete(cluster.FolderOf(2), recursive: true);
+        Directory.Delete(cluster.FolderOf(3), recursive: true);
+
+        // Two wiped nodes would be a majority with an empty log. They accept each other, but that does not admit them.
+        TestNode[] wiped = [await cluster.StartAsync(2), await cluster.StartAsync(3)];
+        await Patience.UntilAsync(() => wiped.All(n => n.Host.Peers.Any(p => p.IsConnected)), "the wiped nodes are connected");
+        wiped.ShouldAllBe(n => !n.Host.IsAdmitted);
+        TestNode intact = await cluster.StartAsync(1);
+
+        foreach (TestNode node in wiped)
+        {
+            (await FailureOf(node.Host.Completion)).Message.ShouldContain("must not vote under its old id");
+            node.Group.Leader.ShouldBeNull();
+        }
+        intact.Group.IsLeader.ShouldBeFalse();
+        intact.Host.Completion.IsCompleted.ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task Folder_of_another_node_or_cluster_is_refused()
+    {
+        await using TestCluster cluster = new() { Size = 1 };
+        await cluster.StartAsync(1);
+        await cluster.StopAsync(1);
+
+        cluster.Configure = o => o with { Node = new(7) };
+        (await Should.ThrowAsync<InvalidDataException>(() => cluster.StartAsync(1))).Message.ShouldContain("of cluster 'test', not to node");
+        cluster.Configure = o => o with { ClusterId = "other" };
+        (await Should.ThrowAsync<InvalidDataException>(() => cluster.StartAsync(1))).Message.ShouldContain("of 'other'");
+        cluster.Configure = o => o with { Workers = 0 };
+        (await Should.ThrowAsync<ArgumentException>(() => cluster.StartAsync(1))).Message.ShouldContain("Workers");
+    }
+}
