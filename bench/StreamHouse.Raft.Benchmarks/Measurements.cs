@@ -9,12 +9,12 @@ internal sealed class Measurements(Figures figures)
 {
     public const string Ours = "StreamHouse.Raft";
     public const string Etcd = "etcd";
-    public const string DotNext = "DotNext";
+    public const string Dotnext = "DotNext";
 
     private const int IdleGroups = 10_000;
     private static readonly TimeSpan IdleWindow = TimeSpan.FromSeconds(3);
 
-    public static string[] Systems => [Ours, Etcd, DotNext];
+    public static string[] Systems => [Ours, Etcd, Dotnext];
 
     public async Task ProposalsAsync(string system, int groups)
     {

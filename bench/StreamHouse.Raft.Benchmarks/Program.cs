@@ -23,7 +23,7 @@ Figures figures = new();
 Measurements measure = new(figures);
 for (int round = 0; Includes("proposals") && round < rounds; round++)
 {
-    (string System, int Groups)[] turns = [(Ours, 1), (Ours, 1000), (Etcd, 1), (DotNext, 1)];
+    (string System, int Groups)[] turns = [(Ours, 1), (Ours, 1000), (Etcd, 1), (Dotnext, 1)];
     foreach ((string system, int groups) in round % 2 == 0 ? turns : turns.Reverse())
     {
         await measure.ProposalsAsync(system, groups);

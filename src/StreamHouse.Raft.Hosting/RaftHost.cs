@@ -79,7 +79,7 @@ public sealed class RaftHost : IAsyncDisposable
         }
         catch
         {
-            await host.DisposeAsync();
+            await host!.DisposeAsync();
             throw;
         }
     }

@@ -5,7 +5,7 @@ using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 
 namespace StreamHouse.Raft.Benchmarks.Nodes;
 
-/// <summary>DotNext.Net.Cluster with its TCP transport, and its write-ahead log set to sync before it acknowledges.</summary>
+/// <summary>DotNext.Net.Cluster with its TCP transport, and its write-ahead log with the default flushing.</summary>
 internal sealed class DotNextNode(RaftCluster cluster) : INode
 {
     public bool KnowsLeaders => cluster.Leader is not null;
@@ -25,7 +25,7 @@ internal sealed class DotNextNode(RaftCluster cluster) : INode
         var members = ((InMemoryClusterConfigurationStorage<EndPoint>)configuration.ConfigurationStorage!).CreateInitialConfigurationBuilder();
         Array.ForEach(ports, port => members.Add(new IPEndPoint(IPAddress.Loopback, port)));
         members.Build();
-        WriteAheadLog.Options log = new() { Location = folder, FlushOnCommit = true, ChunkSize = 16 << 20 };
+        WriteAheadLog.Options log = new() { Location = folder, ChunkSize = 16 << 20 };
         RaftCluster cluster = new(configuration) { AuditTrail = new WriteAheadLog(log, IStateMachine.CreateNoOp(long.MaxValue / 4)) };
         await cluster.StartAsync(CancellationToken.None);
         return new DotNextNode(cluster);

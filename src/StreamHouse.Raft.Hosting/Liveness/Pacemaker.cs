@@ -10,7 +10,7 @@ internal sealed class Pacemaker(TimeSpan tick)
     private bool _hasAnnouncedIdle;
 
     /// <summary>The time until the next call of <see cref="Advance"/>.</summary>
-    public TimeSpan Delay { get; private set; } = tick;
+    public TimeSpan Delay { get; private set; }
 
     /// <summary>Returns the time that counts, and the interval to announce if a heartbeat is due.</summary>
     /// <param name="elapsed">The time since the last call.</param>

@@ -8,6 +8,9 @@ namespace StreamHouse.IntegrationTests.Guides;
 /// <summary>Checks every fenced block of every Markdown page: programs and commands run, C# compiles, JSON is what the server accepts or returns.</summary>
 public sealed partial class GuideTests
 {
+    /// <summary>StoreProgramTests of StreamHouse.Raft.Tests runs this page.</summary>
+    private const string StorePage = "samples/ReplicatedStore/README.md";
+
     /// <summary>Blocks that nothing checks, by page and language, with the reason.</summary>
     private static readonly Dictionary<(string Page, string Language), string> Unchecked = new()
     {
@@ -19,7 +22,7 @@ public sealed partial class GuideTests
     public static TheoryData<string> Pages =>
     [
         .. GuidePages.All.Except(FleetGuide.Pages).Except(Deploying.Site.Pages)
-            .Where(p => p != DotnetGuideTests.Page && GuidePages.BlocksOf(p).Any(b => b.IsRun)),
+            .Where(p => p is not (DotnetGuideTests.Page or StorePage) && GuidePages.BlocksOf(p).Any(b => b.IsRun)),
     ];
 
     public static TheoryData<string, int> CSharpBlocks => [.. BlocksIn("csharp").Select(b => (b.Page, b.Line))];

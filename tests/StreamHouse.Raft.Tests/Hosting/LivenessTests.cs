@@ -46,6 +46,8 @@ public sealed class LivenessTests
     [Fact]
     public void Stall_of_this_process_does_not_count_as_silence_of_the_peer()
     {
+        _pacemaker.Advance(TimeSpan.Zero, isIdle: false);
+
         (TimeSpan counted, TimeSpan? heartbeat) = _pacemaker.Advance(TimeSpan.FromMinutes(1), isIdle: false);
         _peer.Advance(counted);
 

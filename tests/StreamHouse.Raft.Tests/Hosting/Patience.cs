@@ -24,6 +24,12 @@ internal static class FreePorts
 {
     private static int _next = Random.Shared.Next(9000);
 
+    public static IPEndPoint[] TakeConsecutive(int count)
+    {
+        IPEndPoint[] taken = [.. Enumerable.Range(0, count).Select(_ => Take())];
+        return taken[^1].Port - taken[0].Port == count - 1 ? taken : TakeConsecutive(count);
+    }
+
     public static IPEndPoint Take()
     {
         while (true)

@@ -9,6 +9,7 @@ public sealed partial class LayeringTests
     private static readonly Dictionary<string, string[]> Allowed = new()
     {
         ["Raft"] = [],
+        ["Raft.Hosting"] = ["Raft"],
         ["Records"] = [],
         ["Contracts"] = ["Records"],
         ["Broker"] = ["Contracts", "Raft"],

@@ -1,0 +1,150 @@
+using System.Buffers;
+using System.Net;
+using Grpc.Core;
+using Grpc.Net.Client;
+using StreamHouse.Raft.Hosting;
+using StreamHouse.Raft.Hosting.Identity;
+using StreamHouse.Raft.Hosting.Transport;
+
+namespace StreamHouse.Raft.Tests.Hosting;
+
+public sealed class TransportTests
+{
+    private static readonly Message Append = new()
+    {
+        Kind = MessageKind.Append, Term = 5, Index = 7, LogTerm = 4, Commit = 6, Hint = 2, Sequence = 3,
+        Entries = new[] { Entry.Create(8, 5, EntryKind.Command, "hi"u8.ToArray()), Entry.Create(9, 5, EntryKind.Empty, default) },
+    };
+
+    private static readonly Message Image = new()
+    {
+        Kind = MessageKind.Snapshot, Term = 5, Snapshot = Snapshot.Create(9, 4, new([new(1, 1)], [new(2, 1)]), "state"u8.ToArray()),
+    };
+
+    [Fact]
+    public void Messages_have_the_documented_bytes_and_arrive_unchanged()
+    {
+        byte[] frame = Encode(Append);
+        Convert.ToHexString(frame, 0, 71).ShouldBe(
+            "03" + "0100000000000000" + "07" + "0500000000000000" + "0700000000000000" + "0400000000000000" + "0600000000000000"
+            + "0200000000000000" + "0300000000000000" + "02000000" + "0500000000000000" + "00");
+
+        Message append = Decode(frame);
+        (append with { Entries = default }).ShouldBe(Append with { Entries = default });
+        append.Entries.ToArray().Select(e => (e.Checksum, e.IsIntact)).ShouldBe(Append.Entries.ToArray().Select(e => (e.Checksum, true)));
+        Snapshot snapshot = Decode(Encode(Image)).Snapshot!;
+        (snapshot.Checksum, snapshot.IsIntact).ShouldBe((Image.Snapshot!.Checksum, true));
+    }
+
+    [Fact]
+    public void Damaged_frames_never_crash_the_reader_or_make_it_allocate_much()
+    {
+        foreach (byte[] frame in new[] { Encode(Append), Encode(Image) })
+        {
+            for (int at = 0; at < frame.Length; at++)
+            {
+                Should.Throw<InvalidDataException>(() => Decode(frame[..at]));
+                foreach (byte value in new byte[] { 0x7F, 0xFF })
+                {
+                    long before = GC.GetAllocatedBytesForCurrentThread();
+                    (Record.Exception(() => Decode([.. frame[..at], value, .. frame[(at + 1)..]])) is null or InvalidDataException).ShouldBeTrue();
+                    (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBeLessThan(100_000);
+                }
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Strangers_and_hostile_frames_are_refused_and_the_node_keeps_working()
+    {
+        await using TestCluster cluster = new() { Size = 1, Configure = o => o with { SnapshotBytesMax = 1000, EntryBytesMax = 1000 } };
+        TestNode node = await cluster.StartAsync(1);
+        await cluster.WriteAsync("first");
+        node.Host.AddPeer(new(2), cluster.AddressOf(2));
+        Greeting peer = new("test", new(2), new(1), Guid.NewGuid());
+        IPEndPoint address = cluster.AddressOf(1);
+
+        (await SendAsync(address, null, [])).Detail.ShouldContain("no greeting");
+        (await SendAsync(address, peer with { Cluster = "other" }, [])).Detail.ShouldContain("of cluster 'test'");
+        (await SendAsync(address, peer with { To = new(3) }, [])).Detail.ShouldContain("belongs to node 1");
+        (await SendAsync(address, peer with { From = new(3) }, [])).Detail.ShouldContain("does not know node 3");
+        (await SendAsync(address, peer, [9])).Detail.ShouldContain("unknown item");
+        (await SendAsync(address, peer, [1, 1, 255, 255, 255, 127])).Detail.ShouldContain("impossible interval");
+        (await SendAsync(address, peer, new byte[11 << 20])).StatusCode.ShouldBe(StatusCode.ResourceExhausted);
+        (await SendAsync(address, peer with { Disk = Guid.NewGuid() }, [])).Detail.ShouldContain("another log");
+        Entry forged = Entry.Create(3, 9, EntryKind.Command, "intact"u8.ToArray()) with { Data = "forged"u8.ToArray() };
+        Message damaged = new() { Kind = MessageKind.Append, Term = 9, Index = 2, LogTerm = 1, Commit = 3, Entries = new[] { forged } };
+        (await SendAsync(address, peer, [.. Encode(Append, group: 77), .. Encode(damaged), 9])).Detail.ShouldContain("unknown item");
+
+        await cluster.WriteAsync("second");
+        node.Commands.ShouldBe(["first", "second"]);
+    }
+
+    [Fact]
+    public async Task Node_of_another_cluster_learns_why_it_is_refused()
+    {
+        await using TestCluster cluster = new() { Size = 2, Configure = o => o with { ClusterId = $"cluster-{o.Node}" } };
+        await cluster.StartAllAsync();
+
+        await Patience.UntilAsync(() => cluster[1].Host.Peers.Single().Refusal is not null, "node 2 refuses node 1");
+
+        cluster[1].Host.Peers.Single().Refusal!.ShouldContain("cluster 'cluster-2'");
+        cluster[1].Host.IsAdmitted.ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task Queue_to_a_peer_is_bounded()
+    {
+        await using TestCluster cluster = new() { Size = 1 };
+        (await cluster.StartAsync(1)).Host.AddPeer(new(2), cluster.AddressOf(2));
+        await using PeerLink link = new(cluster.AddressOf(1), Lane.Bulk, new("test", new(2), new(1), Guid.NewGuid()), new NoEvents());
+        OutgoingMessage large = new(1, Append with { Entries = new[] { Entry.Create(8, 5, EntryKind.Command, new byte[1 << 20]) } });
+        link.TrySend(large).ShouldBeFalse();
+        link.Start();
+        await Patience.UntilAsync(() => link.IsOpen, "the stream is accepted");
+
+        Enumerable.Range(0, 20).Count(_ => link.TrySend(large)).ShouldBe(PeerProtocol.QueueBytesMax >> 20);
+    }
+
+    private static byte[] Encode(Message message, long group = 1)
+    {
+        ArrayBufferWriter<byte> frame = new();
+        new OutgoingMessage(group, message).WriteTo(frame);
+        return frame.WrittenSpan.ToArray();
+    }
+
+    private static Message Decode(byte[] frame)
+    {
+        FrameReader reader = new(frame);
+        reader.ReadKind();
+        reader.ReadNumber();
+        return reader.ReadMessage();
+    }
+
+    private static async Task<Status> SendAsync(IPEndPoint address, Greeting? greeting, byte[] frame)
+    {
+        using var channel = GrpcChannel.ForAddress($"http://{address}", new() { HttpHandler = new SocketsHttpHandler { UseProxy = false } });
+        using AsyncDuplexStreamingCall<Frame, Frame> call = channel.CreateCallInvoker().AsyncDuplexStreamingCall(
+            PeerProtocol.MethodOf(Lane.Control), null, new CallOptions(greeting is null ? null : PeerProtocol.ToHeaders(greeting)));
+        RpcException refusal = await Should.ThrowAsync<RpcException>(async () =>
+        {
+            await call.ResponseStream.MoveNext().WaitAsync(Patience.Limit);
+            await call.RequestStream.WriteAsync(new(frame)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await call.ResponseStream.MoveNext().WaitAsync(Patience.Limit);
+        });
+        return refusal.Status;
+    }
+
+    private sealed class NoEvents : ITransportEvents
+    {
+        public Task<Refusal?> OnGreetingAsync(Greeting greeting) => throw new NotSupportedException();
+
+        public bool OnFrame(NodeId from, ReadOnlySpan<byte> frame) => throw new NotSupportedException();
+
+        public void OnAccepted(NodeId peer) => peer.Value.ShouldBe(1);
+
+        public void OnRefused(NodeId peer, Refusal refusal) => Assert.Fail(refusal.Reason);
+
+        public void OnPortClosed(NodeId peer) => Assert.Fail("The port is closed.");
+    }
+}
