@@ -15,6 +15,7 @@
 #   zones      appends by reference and forwarding, over three zones
 #   txn        syncs of a transaction, and read_committed against read_uncommitted
 #   raft       StreamHouse.Raft.Hosting beside etcd and DotNext; ten rounds take about five minutes
+#   console    the first page of the web console, and the cost of an open tab
 # --against measures the server of another checkout in turn with this one and prints the ratios (bench/against.sh).
 # With --only reading it compares reads from objects (bench/reading.sh). That needs 1.5 GB of disk a round.
 set -euo pipefail
@@ -25,7 +26,7 @@ while [ $# -gt 0 ]; do
   case $1 in
     --only)
       case ${2:-} in
-        native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | raft) ;;
+        native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | raft | console) ;;
         reading) [ -n "$other" ] || usage ;;
         *) usage ;;
       esac

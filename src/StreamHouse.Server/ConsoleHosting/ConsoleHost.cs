@@ -2,7 +2,6 @@ using StreamHouse.Contracts;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Metrics;
 using StreamHouse.Server.Security;
-using StreamHouse.Server.Security.Audit;
 using StreamHouse.Server.Security.Logins;
 using StreamHouse.Server.Security.Web;
 using StreamHouse.WebConsole.Sessions;
@@ -10,7 +9,7 @@ using StreamHouse.WebConsole.Sessions;
 namespace StreamHouse.Server.ConsoleHosting;
 
 /// <summary>Logs the console's users in like all other clients, with the browser's address.</summary>
-internal sealed class ConsoleHost(AccessControl access, ConsoleOptions options, ConsoleConnections connections, AuditTopic audit) : IConsoleHost
+internal sealed class ConsoleHost(AccessControl access, ConsoleOptions options, ConsoleConnections connections, string auditTopic) : IConsoleHost
 {
     /// <summary>The console's name in quotas and in the audit log.</summary>
     public const string ClientId = "console";
@@ -21,7 +20,7 @@ internal sealed class ConsoleHost(AccessControl access, ConsoleOptions options, 
 
     public bool AcceptsTokens => access.Authenticator.Keys is not null;
 
-    public string AuditTopic => audit.Name;
+    public string AuditTopic => auditTopic;
 
     public ReadOnlyMemory<byte> SharedKey => access.Passes.Secret.Derive("console data protection");
 

@@ -16,6 +16,10 @@ internal sealed class ConsoleMount(IConsoleHost host, ConsoleOptions options, IS
 
     public Task ServeAsync(HttpContext context, RequestDelegate next)
     {
+        if (context.GetEndpoint() is { } route && route.Metadata.GetMetadata<GuideRoute>() is not null && context.Request.Headers.Cookie.Count > 0)
+        {
+            return ServeGuideAsync(context, route.RequestDelegate!, next);
+        }
         if (context.Request.Path != "/")
         {
             // A request that has matched a route of the API never reaches the console.
@@ -27,4 +31,8 @@ internal sealed class ConsoleMount(IConsoleHost host, ConsoleOptions options, IS
     }
 
     public ValueTask DisposeAsync() => _site.IsValueCreated ? _site.Value.DisposeAsync() : ValueTask.CompletedTask;
+
+    // The console links to the guides. Without this, the browser would ask for the password again, and keep it after a logout.
+    private async Task ServeGuideAsync(HttpContext context, RequestDelegate guide, RequestDelegate next) =>
+        await (await _site.Value.IsLoggedInAsync(context) ? guide(context) : next(context));
 }

@@ -273,7 +273,7 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
         ConsoleOptions console = settings.Get<ConsoleOptions>();
         if (console.Enabled ?? (IPAddress.IsLoopback(_options.BindAddress) || engine.Access.HasLogins))
         {
-            ConsoleHost host = new(engine.Access, console, new ConsoleConnections(identity, engine.Broker.Cluster, _tls), engine.AuditTopic);
+            ConsoleHost host = new(engine.Access, console, new ConsoleConnections(identity, engine.Broker.Cluster, _tls), engine.AuditTopic.Name);
             services.AddSingleton(listener => new ConsoleMount(host, console, listener));
         }
     }

@@ -59,6 +59,10 @@ public sealed class ConsoleSite : IAsyncDisposable
     /// <summary>Whether a path below <c>/</c> belongs to the console.</summary>
     public static bool Owns(PathString path) => Array.Exists(Roots, root => path.StartsWithSegments(root, StringComparison.Ordinal));
 
+    /// <summary>Whether a request carries the cookie of a valid login.</summary>
+    public async Task<bool> IsLoggedInAsync(HttpContext context) => _services.GetRequiredService<LoginCookie>().Read(context) is { } proof
+        && await _services.GetRequiredService<IConsoleHost>().AdmitAsync(context, proof) is not null;
+
     /// <summary>Serves a request for <c>/</c> or for a path that the console <see cref="Owns"/>.</summary>
     public async Task ServeAsync(HttpContext context)
     {

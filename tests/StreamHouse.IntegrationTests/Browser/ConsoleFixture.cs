@@ -50,6 +50,10 @@ public sealed class ConsoleFixture : IAsyncLifetime
         }
     }
 
+    /// <summary>Creates a client of a user of the shared server.</summary>
+    public StreamHouseClient ClientOf(string user) =>
+        new(new StreamHouseClientOptions { Addresses = [Server.Grpc.ToString()], Login = SecuredServer.LoginOf(user) });
+
     /// <summary>Returns the browser profile of a user of a server. Tests share it, so that they find the scripts in its cache.</summary>
     /// <param name="server">The HTTP port.</param>
     /// <param name="user">Null logs nobody in.</param>

@@ -10,6 +10,7 @@ public sealed partial class MarkdownTests
     [InlineData("## A `b`: c\n", "<h2 id=\"a-b-c\">A <code>b</code>: c</h2>\n")]
     [InlineData("one\ntwo **three** *four*\n", "<p>one two <strong>three</strong> <em>four</em></p>\n")]
     [InlineData("- a\n  b\n- `*c*`\n", "<ul>\n<li>a b</li>\n<li><code>*c*</code></li>\n</ul>\n")]
+    [InlineData("a\n![b](pictures/c.png)\n", "<p>a</p>\n")]
     [InlineData("1. a\n2. b\n", "<ol>\n<li>a</li>\n<li>b</li>\n</ol>\n")]
     [InlineData("```sh\na <b\n# c\n```\n", "<pre><code>a &lt;b\n# c</code></pre>\n")]
     [InlineData("[x](kafka.md#tls) [y](../LICENSE)\n", "<p><a href=\"kafka#tls\">x</a> y</p>\n")]

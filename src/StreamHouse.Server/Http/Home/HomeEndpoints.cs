@@ -12,6 +12,9 @@ using StreamHouse.Server.Security.Web;
 
 namespace StreamHouse.Server.Http.Home;
 
+/// <summary>Marks the route of the guides. It shows nothing of the cluster.</summary>
+internal sealed record GuideRoute;
+
 /// <summary>The start page at <c>/</c>, and the guides.</summary>
 internal static class HomeEndpoints
 {
@@ -43,7 +46,7 @@ internal static class HomeEndpoints
     {
         string[] methods = [HttpMethods.Get, HttpMethods.Head];
         endpoints.MapMethods("/", methods, ShowHomeAsync).NeedsLogin().ExcludeFromDescription();
-        endpoints.MapMethods("/guides/{**page}", methods, ShowGuide).NeedsLogin().ExcludeFromDescription();
+        endpoints.MapMethods("/guides/{**page}", methods, ShowGuide).NeedsLogin().WithMetadata(new GuideRoute()).ExcludeFromDescription();
     }
 
     private static async Task<IResult> ShowHomeAsync(HttpContext context, ReadinessProbe probe, ServerIdentity identity)

@@ -17,7 +17,9 @@ internal static partial class Markdown
         for (int at = 0; at < lines.Length;)
         {
             string line = lines[at];
-            if (line.Length == 0)
+
+            // The server does not contain the pictures.
+            if (line.Length == 0 || line.StartsWith("![", StringComparison.Ordinal))
             {
                 at++;
             }
@@ -50,7 +52,8 @@ internal static partial class Markdown
 
     private static string[] TakeWhile(string[] lines, int from, Func<string, bool> belongs) => [.. lines.Skip(from).TakeWhile(belongs)];
 
-    private static bool IsText(string line) => line.Length > 0 && line[0] is not ('#' or '|') && !line.StartsWith(Fence, StringComparison.Ordinal);
+    private static bool IsText(string line) => line.Length > 0 && line[0] is not ('#' or '|')
+        && !line.StartsWith(Fence, StringComparison.Ordinal) && !line.StartsWith("![", StringComparison.Ordinal);
 
     private static string Heading(string line)
     {
