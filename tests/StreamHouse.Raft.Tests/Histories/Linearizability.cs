@@ -38,15 +38,49 @@ internal sealed record Operation(string Key, OperationKind Kind, string? Value, 
 
 /// <summary>Checks that a history of a key-value store has an order that respects both real time and the rules of a register.</summary>
 /// <remarks>
-/// The check sweeps over the starts and ends of each key's calls. It keeps all states that are still possible: the register's value, and which
-/// of the open calls have taken effect. Time and memory grow with the number of concurrent calls, but only linearly with the history.
-/// Give each write a value of its own: writes of unknown outcome then cost nothing.
+/// Give each write a value of its own: the check is then fast for any number of concurrent calls. With repeated values or compare-and-set, it
+/// sweeps over the starts and ends of the calls, and keeps all states that are still possible. That is exponential in the concurrent writes.
 /// </remarks>
 internal static class Linearizability
 {
     /// <summary>Returns null if the history is linearizable, and otherwise the first call that no order explains.</summary>
     public static string? FindViolation(IEnumerable<Operation> history) =>
-        history.GroupBy(o => o.Key).Select(key => CheckRegister(Simplify([.. key]))).FirstOrDefault(violation => violation is not null);
+        history.GroupBy(o => o.Key).Select(key => Check(Simplify([.. key]))).FirstOrDefault(violation => violation is not null);
+
+    private static string? Check(List<Operation> calls)
+    {
+        Operation[] writes = [.. calls.Where(o => o.Kind != OperationKind.Read)];
+        bool areDistinct = writes.All(o => o is { Kind: OperationKind.Write, Value: not null }) && writes.DistinctBy(o => o.Value).Count() == writes.Length;
+        return areDistinct ? CheckDistinctValues(calls) : CheckRegister(calls);
+    }
+
+    /// <summary>A write and its reads are neighbours in any valid order. So no two such groups may each have to come before the other.</summary>
+    private static string? CheckDistinctValues(List<Operation> calls)
+    {
+        List<(Operation FirstToEnd, Operation LastToStart)> groups = [];
+        foreach (IGrouping<string?, Operation> group in calls.Append(Operation.Write("", null, long.MinValue, long.MinValue)).GroupBy(o => o.Value))
+        {
+            (Operation firstToEnd, Operation lastToStart) = (group.MinBy(o => o.End)!, group.MaxBy(o => o.Start)!);
+            if (!group.Any(o => o.Kind == OperationKind.Write && o.Start <= firstToEnd.End))
+            {
+                return $"No order explains '{firstToEnd}': no write of that value had begun.";
+            }
+            groups.Add((firstToEnd, lastToStart));
+        }
+        groups.Sort((a, b) => a.FirstToEnd.End.CompareTo(b.FirstToEnd.End));
+        for (int i = 0; i < groups.Count; i++)
+        {
+            for (int k = i + 1; k < groups.Count && groups[k].FirstToEnd.End < groups[i].LastToStart.Start; k++)
+            {
+                if (groups[i].FirstToEnd.End < groups[k].LastToStart.Start)
+                {
+                    return $"No order explains '{groups[i].LastToStart}' after '{groups[k].FirstToEnd}', "
+                        + $"because '{groups[k].LastToStart}' came after '{groups[i].FirstToEnd}'.";
+                }
+            }
+        }
+        return null;
+    }
 
     /// <summary>Drops the unknown writes that no call can have seen, and ends those that a read has seen.</summary>
     private static List<Operation> Simplify(List<Operation> calls)
