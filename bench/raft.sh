@@ -3,8 +3,10 @@
 measure_raft() {
   local project=bench/StreamHouse.Raft.Benchmarks
   command -v etcd >/dev/null || { echo "etcd is missing:  sudo apt-get install --no-install-recommends etcd-server" >&2; exit 1; }
-  dotnet build "$project" --configuration Release --nologo --verbosity quiet -p:RunAnalyzers=false >&2
-  "$project/bin/Release/net10.0/StreamHouse.Raft.Benchmarks" "$1"
+  # Both libraries are compiled ahead of time, like the server. Otherwise the first election of a process would measure the compiler.
+  dotnet publish "$project" --configuration Release --use-current-runtime --self-contained false --output artifacts/raft-bench --nologo \
+    --verbosity quiet -p:PublishReadyToRun=true -p:RunAnalyzers=false >&2
+  "artifacts/raft-bench/StreamHouse.Raft.Benchmarks" "$1"
   cat <<T
 
 Machine: $(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -1), $(nproc) cores; load average over the run: $(cut -d' ' -f1-3 /proc/loadavg)

@@ -9,8 +9,11 @@ internal sealed class Figures
 
     public void Add(string row, string system, double value)
     {
-        _values.TryAdd((row, system), []);
-        _values[(row, system)].Add(value);
+        lock (_values)
+        {
+            _values.TryAdd((row, system), []);
+            _values[(row, system)].Add(value);
+        }
         Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{system}: {row}: {value:N2}"));
     }
 

@@ -19,7 +19,7 @@ internal static class Load
                 if (!await write(writer))
                 {
                     // Another node leads the writer's group. That may change, so the writer looks again.
-                    await Task.Delay((int)Math.Clamp(end - Environment.TickCount64, 0, 250));
+                    await Task.Delay((int)Math.Clamp(end - Environment.TickCount64, 0, 1000));
                     continue;
                 }
                 committed++;

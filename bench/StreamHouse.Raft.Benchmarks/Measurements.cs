@@ -14,29 +14,50 @@ internal sealed class Measurements(Figures figures)
     private const int IdleGroups = 10_000;
     private static readonly TimeSpan IdleWindow = TimeSpan.FromSeconds(3);
 
+    /// <summary>The runtime compiles a method again after 30 calls. That takes an idle node a while.</summary>
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(15);
+
     public static string[] Systems => [Ours, Etcd, Dotnext];
 
-    public async Task ProposalsAsync(string system, int groups)
+    /// <summary>The clusters take turns. They live through all rounds, so that no round measures the compiler.</summary>
+    public async Task ProposalsAsync(int rounds)
     {
-        using Cluster cluster = Create(system, electsFast: false, groups);
-        await cluster.LoadAsync(await cluster.StartAsync(), system == Etcd ? 300 : 2000);
-        int leader = await cluster.FindLeaderAsync();
-        double busy = cluster.ProcessorSeconds;
-        var watch = Stopwatch.StartNew();
-        long committed = await cluster.LoadAsync(leader, 1000);
-        string name = groups == 1 ? "one group" : $"{groups:N0} groups";
-        figures.Add($"{name}, proposals a second", system, committed / watch.Elapsed.TotalSeconds);
-        figures.Add($"{name}, proposals a processor second", system, committed / (cluster.ProcessorSeconds - busy));
+        using Cluster one = Create(Ours), many = Create(Ours, groups: 1000), etcd = Create(Etcd), dotNext = Create(Dotnext);
+        (Cluster Cluster, string System, string Name)[] turns =
+            [(one, Ours, "one group"), (many, Ours, "1,000 groups"), (etcd, Etcd, "one group"), (dotNext, Dotnext, "one group")];
+        foreach ((Cluster cluster, string system, _) in turns)
+        {
+            await cluster.LoadAsync(await cluster.StartAsync(), system == Etcd ? 1000 : 8000);
+        }
+        for (int round = 0; round < rounds; round++)
+        {
+            foreach ((Cluster cluster, string system, string name) in round % 2 == 0 ? turns : turns.Reverse())
+            {
+                int leader = await cluster.FindLeaderAsync();
+                long term = await cluster.TermAsync(leader);
+                double busy = cluster.ProcessorSeconds;
+                var watch = Stopwatch.StartNew();
+                long committed = await cluster.LoadAsync(leader, 2000);
+                figures.Add($"{name}, proposals a second", system, committed / watch.Elapsed.TotalSeconds);
+                figures.Add($"{name}, proposals a processor second", system, committed / (cluster.ProcessorSeconds - busy));
+                if (cluster != many)
+                {
+                    figures.Add($"{name}, elections during a round", system, await cluster.TermAsync(leader) - term);
+                }
+            }
+            figures.Add("1,000 groups against one, by processor time, %", Ours,
+                100 * figures.Last("1,000 groups, proposals a processor second", Ours) / figures.Last("one group, proposals a processor second", Ours));
+        }
     }
 
     /// <summary>Measures the time from SIGKILL of the leader until another node has committed a write.</summary>
     public async Task ElectionsAsync(string system, int kills)
     {
-        using Cluster cluster = Create(system, electsFast: true, groups: 1);
+        using Cluster cluster = Create(system, electsFast: true);
         for (int kill = 0; kill < kills; kill++)
         {
             await cluster.StartAsync();
-            await Task.Delay(200);
+            await Task.Delay(500);
             int leader = await cluster.FindLeaderAsync();
             var watch = Stopwatch.StartNew();
             cluster.Kill(leader);
@@ -46,14 +67,14 @@ internal sealed class Measurements(Figures figures)
     }
 
     /// <summary>The peers have one group in a cluster, so this is what compares with their idle cost.</summary>
-    public async Task OneIdleGroupAsync(string system)
+    public Task OneIdleGroupAsync() => Task.WhenAll(Systems.Select(async system =>
     {
-        using Cluster cluster = Create(system, electsFast: false, groups: 1);
+        using Cluster cluster = Create(system);
         await cluster.StartAsync();
-        await Task.Delay(IdleWindow);
+        await Task.Delay(WarmUp);
         figures.Add("one idle group, three processes, % of a core", system, await PercentOfCoreAsync(() => cluster.ProcessorSeconds));
         figures.Add("one idle group, three processes, resident MiB", system, cluster.ResidentBytes / 1048576.0);
-    }
+    }));
 
     public async Task ManyIdleGroupsAsync()
     {
@@ -80,7 +101,7 @@ internal sealed class Measurements(Figures figures)
     private async Task MeasureIdleAsync(string remark, StreamHouseNode[] nodes)
     {
         await UntilAsync(() => nodes.All(n => n.KnowsLeaders && n.Host.AwakeGroups == 0));
-        await Task.Delay(IdleWindow);
+        await Task.Delay(WarmUp / 3);
         for (int window = 0; window < 3; window++)
         {
             double percent = await PercentOfCoreAsync(() => Environment.CpuUsage.TotalTime.TotalSeconds);
@@ -88,7 +109,7 @@ internal sealed class Measurements(Figures figures)
         }
     }
 
-    private static Cluster Create(string system, bool electsFast, int groups) => system switch
+    private static Cluster Create(string system, bool electsFast = false, int groups = 1) => system switch
     {
         Ours => new LibraryCluster("streamhouse", $"{groups}"),
         Etcd => new EtcdCluster(electsFast),

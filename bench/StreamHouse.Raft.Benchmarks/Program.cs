@@ -21,15 +21,9 @@ if (args is not ([_] or [_, "proposals" or "elections" or "idle"]) || !int.TryPa
 
 Figures figures = new();
 Measurements measure = new(figures);
-for (int round = 0; Includes("proposals") && round < rounds; round++)
+if (Includes("proposals"))
 {
-    (string System, int Groups)[] turns = [(Ours, 1), (Ours, 1000), (Etcd, 1), (Dotnext, 1)];
-    foreach ((string system, int groups) in round % 2 == 0 ? turns : turns.Reverse())
-    {
-        await measure.ProposalsAsync(system, groups);
-    }
-    figures.Add("1,000 groups against one, by processor time, %", Ours,
-        100 * figures.Last("1,000 groups, proposals a processor second", Ours) / figures.Last("one group, proposals a processor second", Ours));
+    await measure.ProposalsAsync(rounds);
 }
 foreach (string system in Includes("elections") ? Systems : [])
 {
@@ -37,10 +31,7 @@ foreach (string system in Includes("elections") ? Systems : [])
 }
 if (Includes("idle"))
 {
-    foreach (string system in Systems)
-    {
-        await measure.OneIdleGroupAsync(system);
-    }
+    await measure.OneIdleGroupAsync();
     await measure.ManyIdleGroupsAsync();
 }
 figures.Print(Systems);

@@ -61,6 +61,8 @@ internal abstract class Cluster : IDisposable
     /// <summary>Runs <see cref="Load"/>, and returns the number of commits.</summary>
     public abstract Task<long> LoadAsync(int leader, int milliseconds);
 
+    public abstract Task<long> TermAsync(int node);
+
     public virtual void Dispose()
     {
         Array.ForEach([0, 1, 2], Kill);

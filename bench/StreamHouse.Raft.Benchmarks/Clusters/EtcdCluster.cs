@@ -14,6 +14,8 @@ internal sealed class EtcdCluster(bool electsFast) : Cluster
 
     public override Task<long> LoadAsync(int leader, int milliseconds) => Load.RunAsync(writer => PutAsync(leader, writer), milliseconds);
 
+    public override async Task<long> TermAsync(int node) => (long)(await StatusAsync(node))!.RaftTerm;
+
     public override void Dispose()
     {
         Array.ForEach(_channels, c => c?.Dispose());
@@ -49,7 +51,7 @@ internal sealed class EtcdCluster(bool electsFast) : Cluster
     {
         try
         {
-            return await new Maintenance.MaintenanceClient(_channels[node]).StatusAsync(new(), deadline: DateTime.UtcNow.AddSeconds(5));
+            return await new Maintenance.MaintenanceClient(_channels[node]).StatusAsync(new(), deadline: DateTime.UtcNow.AddMinutes(1));
         }
         catch (RpcException)
         {

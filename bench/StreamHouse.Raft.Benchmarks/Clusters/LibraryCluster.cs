@@ -11,6 +11,8 @@ internal sealed class LibraryCluster(params string[] library) : Cluster
     public override async Task<long> LoadAsync(int leader, int milliseconds) =>
         (await Task.WhenAll(Enumerable.Range(0, 3).Select(node => AskAsync(node, $"load {milliseconds}")))).Sum();
 
+    public override Task<long> TermAsync(int node) => AskAsync(node, "term");
+
     protected override Process Start(int node) => Process.Start(
         new ProcessStartInfo(Environment.ProcessPath!, ["node", .. library, $"{node}", string.Join(',', Ports[..3]), $"{Folder}/{node}"])
         {

@@ -31,6 +31,8 @@ internal sealed class DotNextNode(RaftCluster cluster) : INode
         return new DotNextNode(cluster);
     }
 
+    public Task<long> TermAsync() => Task.FromResult(cluster.AuditTrail.Term);
+
     public async ValueTask<bool> WriteAsync(int writer)
     {
         if (cluster.Leader is not { IsRemote: false })

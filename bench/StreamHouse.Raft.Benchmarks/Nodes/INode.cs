@@ -8,6 +8,9 @@ internal interface INode
     /// <summary>Whether the node knows the leader of each of its groups.</summary>
     bool KnowsLeaders { get; }
 
+    /// <summary>Returns the term of the first group.</summary>
+    Task<long> TermAsync();
+
     /// <summary>Commits one proposal. Returns false if this node does not lead the writer's group.</summary>
     ValueTask<bool> WriteAsync(int writer);
 
@@ -24,6 +27,7 @@ internal interface INode
             {
                 ["load", string milliseconds] => await Load.RunAsync(WriteAsync, int.Parse(milliseconds, CultureInfo.InvariantCulture)),
                 ["write"] => await WriteAsync(0) ? 1 : 0,
+                ["term"] => await TermAsync(),
                 _ => 0,
             });
         }

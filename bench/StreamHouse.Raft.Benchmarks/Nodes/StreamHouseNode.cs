@@ -31,17 +31,18 @@ internal sealed class StreamHouseNode(RaftHost host) : INode, IStateMachine
 
     public void AddGroups(int count) => Groups = [.. Enumerable.Range(1, count).Select(id => host.AddGroup(id, [new(1), new(2), new(3)], this))];
 
+    public async Task<long> TermAsync() => (await Groups[0].GetStatusAsync(CancellationToken.None)).Term;
+
     public async ValueTask<bool> WriteAsync(int writer)
     {
         RaftGroup group = Groups[writer % Groups.Length];
-        try
-        {
-            return group.IsLeader && await group.ProposeAsync(Load.Proposal, CancellationToken.None) is null;
-        }
-        catch (ReplicaException)
+        if (!group.IsLeader)
         {
             return false;
         }
+        Task proposal = group.ProposeAsync(Load.Proposal, CancellationToken.None);
+        await proposal.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return proposal.IsCompletedSuccessfully;
     }
 
     public object? Apply(long index, ReadOnlyMemory<byte> command) => null;

@@ -32,8 +32,14 @@ internal sealed class GroupTable(Dictionary<long, StoredGroup> stored) : IGroupI
             bool isNew = !stored.TryGetValue(id, out StoredGroup? known);
             StoredState state = isNew ? new() { Snapshot = _founding } : GroupRecords.ToState(known!);
             Worker worker = _workers[_replicas.Count % _workers.Length];
+            GroupContext context = worker.Context;
+            NodeId[] strangers = [.. founders.Voters.Select(NodeId.Of).Where(n => n != context.Options.Node && context.Network.Find(n) is null)];
+            if (isNew && strangers.Length > 0)
+            {
+                throw new ArgumentException($"Founder {strangers[0]} of group {id} is not a peer. Add it to Peers.");
+            }
             ulong seed = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
-            RaftNode node = new(worker.Context.Options.Node.Replica, worker.Context.Core, state, seed);
+            RaftNode node = new(context.Options.Node.Replica, context.Core, state, seed);
             if (state.Snapshot!.Index > 0)
             {
                 machine.Restore(state.Snapshot.Data);

@@ -11,7 +11,7 @@ internal sealed class OpenRequests(RaftNode node, GroupContext context)
     private readonly Queue<Request> _confirmedReads = [];
     private Request? _change;
     private Request? _transfer;
-    private int _leaderlessTicks;
+    private int _unconfirmedTicks;
     private int _transferTicks;
 
     public bool IsEmpty => _proposals.Count + _unconfirmedReads.Count + _confirmedReads.Count == 0 && _change is null && _transfer is null;
@@ -55,18 +55,18 @@ internal sealed class OpenRequests(RaftNode node, GroupContext context)
     {
         while (_unconfirmedReads.TryPeek(out Request? read) && read.Index <= confirmed.Sequence)
         {
-            read.Index = confirmed.Index;
+            (read.Index, _unconfirmedTicks) = (confirmed.Index, 0);
             _confirmedReads.Enqueue(_unconfirmedReads.Dequeue());
         }
     }
 
     public void OnTick()
     {
-        _leaderlessTicks = node.Leader.IsNone ? _leaderlessTicks + 1 : 0;
-        if (_leaderlessTicks >= PatienceTicks)
+        _unconfirmedTicks = _unconfirmedReads.Count > 0 ? _unconfirmedTicks + 1 : 0;
+        if (_unconfirmedTicks >= PatienceTicks)
         {
-            _leaderlessTicks = 0;
-            FailAll(_unconfirmedReads, ReplicaError.NotLeader, "The group has no leader that this node can reach. Retry, or ask another node.");
+            _unconfirmedTicks = 0;
+            FailAll(_unconfirmedReads, ReplicaError.NotLeader, "No leader has confirmed the read. Retry, or ask another node.");
         }
         if (_transfer is not null && --_transferTicks <= 0)
         {

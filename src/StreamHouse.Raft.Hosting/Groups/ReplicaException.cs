@@ -3,7 +3,7 @@ namespace StreamHouse.Raft.Hosting.Groups;
 /// <summary>Why a request has failed. Only after <see cref="OutcomeUnknown"/> can it still take effect.</summary>
 public enum ReplicaError
 {
-    /// <summary>This node does not lead. For a read: it knows no leader. Ask <see cref="ReplicaException.Leader"/>, or retry.</summary>
+    /// <summary>This node does not lead. For a read: no leader confirms it. Ask <see cref="ReplicaException.Leader"/>, or retry.</summary>
     NotLeader,
 
     /// <summary>The node or the group cannot take the request now. Retry.</summary>

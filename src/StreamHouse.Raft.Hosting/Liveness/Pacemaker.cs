@@ -4,7 +4,7 @@ namespace StreamHouse.Raft.Hosting.Liveness;
 internal sealed class Pacemaker(TimeSpan tick)
 {
     public const int HeartbeatTicks = 3;
-    public const int IdleHeartbeatTicks = 20;
+    public const int IdleHeartbeatTicks = 40;
 
     private TimeSpan _untilHeartbeat;
     private bool _hasAnnouncedIdle;

@@ -1,12 +1,20 @@
 namespace StreamHouse.Raft.Hosting.Liveness;
 
 /// <summary>Decides whether one peer is alive. The result only changes when groups act. It never grants a vote or a read.</summary>
+/// <remarks>A peer whose heartbeats were late recently gets more time. So a busy machine causes one needless election, and not a series.</remarks>
 /// <param name="changed">Called after <see cref="IsAlive"/> has changed.</param>
-internal sealed class PeerLiveness(Action changed)
+internal sealed class PeerLiveness(TimeSpan tick, Action changed)
 {
+    /// <summary>A longer silence was an outage, and says nothing about the next heartbeat.</summary>
+    private const int LatenessTicksMax = 100;
+
+    private static readonly TimeSpan LatenessHalfLife = TimeSpan.FromSeconds(30);
+
     private readonly Lock _lock = new();
-    private TimeSpan _patience;
+    private TimeSpan _interval;
     private TimeSpan _silence;
+    private TimeSpan _lateness;
+    private bool _isSilenceExplained = true;
     private volatile bool _isAlive;
     private volatile bool _wasHeard;
 
@@ -19,8 +27,8 @@ internal sealed class PeerLiveness(Action changed)
     {
         lock (_lock)
         {
-            // The peer may miss one heartbeat, and be late with the next.
-            (_patience, _wasHeard) = (TimeSpan.FromMilliseconds(heartbeat.NextMilliseconds * 8.0 / 3), true);
+            EndSilence();
+            (_interval, _wasHeard) = (TimeSpan.FromMilliseconds(heartbeat.NextMilliseconds), true);
             Set(heartbeat.IsAble);
         }
     }
@@ -29,6 +37,7 @@ internal sealed class PeerLiveness(Action changed)
     {
         lock (_lock)
         {
+            (_isSilenceExplained, _wasHeard) = (true, false);
             Set(false);
         }
     }
@@ -38,9 +47,25 @@ internal sealed class PeerLiveness(Action changed)
     {
         lock (_lock)
         {
-            (_silence, _wasHeard) = (_wasHeard ? TimeSpan.Zero : _silence + elapsed, false);
-            Set(_isAlive && _silence <= _patience);
+            _lateness *= Math.Pow(0.5, elapsed / LatenessHalfLife);
+            if (_wasHeard)
+            {
+                _wasHeard = false;
+                EndSilence();
+                return;
+            }
+
+            // The peer may miss one heartbeat, and be late with the next.
+            _silence += elapsed;
+            Set(_isAlive && _silence <= (_interval * 8 / 3) + (2 * _lateness));
         }
+    }
+
+    private void EndSilence()
+    {
+        TimeSpan late = _silence - _interval;
+        _lateness = !_isSilenceExplained && late > _lateness && late <= tick * LatenessTicksMax ? late : _lateness;
+        (_silence, _isSilenceExplained) = (TimeSpan.Zero, false);
     }
 
     private void Set(bool isAlive)

@@ -6,7 +6,7 @@ using StreamHouse.Raft.Hosting.Transport;
 namespace StreamHouse.Raft.Hosting.Peers;
 
 /// <summary>Another node: the two streams to it, and its liveness.</summary>
-internal sealed class Peer(EndPoint address, Greeting greeting, ITransportEvents events, Action livenessChanged) : IAsyncDisposable
+internal sealed class Peer(EndPoint address, Greeting greeting, ITransportEvents events, PeerLiveness liveness) : IAsyncDisposable
 {
     public NodeId Id => greeting.To;
 
@@ -14,7 +14,7 @@ internal sealed class Peer(EndPoint address, Greeting greeting, ITransportEvents
 
     public PeerLink Bulk { get; } = new(address, Lane.Bulk, greeting, events);
 
-    public PeerLiveness Liveness { get; } = new(livenessChanged);
+    public PeerLiveness Liveness => liveness;
 
     public string? Refusal { get; set; }
 

@@ -44,7 +44,8 @@ internal sealed class PeerNetwork(RaftHostOptions options, NodeIdentity identity
         lock (_lock)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
-            Peer[] added = [.. addresses.Select(a => new Peer(a.Value, identity.GreetingFor(a.Key), this, () => OnLivenessChanged(a.Key)))];
+            Peer[] added =
+                [.. addresses.Select(a => new Peer(a.Value, identity.GreetingFor(a.Key), this, new(options.Tick, () => OnLivenessChanged(a.Key))))];
             if (added.Any(p => p.Id.Value <= 0 || p.Id == options.Node || Find(p.Id) is not null))
             {
                 throw new ArgumentException("A new peer needs an id from 1 that neither this node nor another peer has.");

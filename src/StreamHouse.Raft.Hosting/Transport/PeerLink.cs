@@ -12,7 +12,6 @@ namespace StreamHouse.Raft.Hosting.Transport;
 /// <summary>The outgoing stream of one lane to one peer. It sends all waiting messages as one frame, and reconnects when the stream breaks.</summary>
 internal sealed class PeerLink : IAsyncDisposable
 {
-    private const int ImmediateRetries = 3;
     private static readonly TimeSpan RetryDelayMax = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
@@ -29,6 +28,7 @@ internal sealed class PeerLink : IAsyncDisposable
     private ArrayBufferWriter<byte> _queue = new();
     private Task _running = Task.CompletedTask;
     private volatile bool _isOpen;
+    private bool _hasRehearsed;
     private int _failures;
 
     public PeerLink(EndPoint address, Lane lane, Greeting greeting, ITransportEvents events) =>
@@ -88,21 +88,13 @@ internal sealed class PeerLink : IAsyncDisposable
             {
                 _events.OnRefused(_greeting.To, refusal);
             }
-            catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionRefused)
-            {
-                _events.OnPortClosed(_greeting.To);
-            }
             catch (Exception e) when (e is RpcException or SocketException or IOException or OperationCanceledException or InvalidOperationException)
             {
                 // The stream has broken. The peer's silence shows whether that matters.
             }
 
-            // A dying process can close its connections before its port. So the first attempts follow each other at once.
-            if (++_failures > ImmediateRetries)
-            {
-                TimeSpan delay = TimeSpan.FromMilliseconds(Math.Min(RetryDelayMax.TotalMilliseconds, 25.0 * _failures));
-                await ((Task)_retry.WaitAsync(delay, _stop.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
+            TimeSpan delay = TimeSpan.FromMilliseconds(Math.Min(RetryDelayMax.TotalMilliseconds, 25.0 * ++_failures));
+            await ((Task)_retry.WaitAsync(delay, _stop.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -110,11 +102,12 @@ internal sealed class PeerLink : IAsyncDisposable
     {
         using var session = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
         session.CancelAfter(ConnectTimeout);
-
-        // The link connects by itself, because a gRPC channel hides the refusal and delays the next attempt.
-        using Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        await socket.ConnectAsync(_address, session.Token);
-        using GrpcChannel channel = ChannelOver(socket);
+        await using PeerConnection? connection = await PeerConnection.OpenAsync(_address, () => _events.OnPortClosed(_greeting.To), session.Token);
+        if (connection is null)
+        {
+            return;
+        }
+        using GrpcChannel channel = ChannelOver(connection);
         using AsyncDuplexStreamingCall<Frame, Frame> call = channel.CreateCallInvoker().AsyncDuplexStreamingCall(
             PeerProtocol.MethodOf(_lane), null, new CallOptions(PeerProtocol.ToHeaders(_greeting), cancellationToken: session.Token));
         if (!await call.ResponseStream.MoveNext(CancellationToken.None))
@@ -122,18 +115,24 @@ internal sealed class PeerLink : IAsyncDisposable
             return;
         }
         session.CancelAfter(Timeout.InfiniteTimeSpan);
-        long opened = Environment.TickCount64;
-        SetOpen(true);
-        _events.OnAccepted(_greeting.To);
+        _failures = 0;
+        if (_lane == Lane.Bulk && !_hasRehearsed)
+        {
+            // The first broken stream costs a process about 100 ms of compilation. That must not fall into the first election, so one breaks now.
+            _hasRehearsed = true;
+            connection.Socket.Shutdown(SocketShutdown.Both);
+        }
+        else
+        {
+            SetOpen(true);
+            _events.OnAccepted(_greeting.To);
+        }
         Task sending = SendAsync(call.RequestStream, session.Token);
         Task ended = call.ResponseStream.MoveNext(CancellationToken.None);
         await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         SetOpen(false);
         await session.CancelAsync();
         await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-        // A peer that accepts each stream and ends it at once must not cause a busy loop.
-        _failures = Environment.TickCount64 - opened > 100 ? 0 : _failures;
         if (ended.Exception?.InnerException is RpcException failure && PeerProtocol.FromStatus(failure.Status) is { } refusal)
         {
             _events.OnRefused(_greeting.To, refusal);
@@ -167,9 +166,8 @@ internal sealed class PeerLink : IAsyncDisposable
         }
     }
 
-    private static GrpcChannel ChannelOver(Socket socket)
+    private static GrpcChannel ChannelOver(Stream? connection)
     {
-        Stream? connection = new NetworkStream(socket);
         SocketsHttpHandler handler = new()
         {
             ConnectCallback = (_, _) => new(Interlocked.Exchange(ref connection, null) ?? throw new IOException("The connection has ended.")),

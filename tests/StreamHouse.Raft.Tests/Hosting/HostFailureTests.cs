@@ -63,14 +63,21 @@ public sealed class HostFailureTests
     [Fact]
     public async Task Closed_port_starts_the_election_without_any_time_out()
     {
-        await using TestCluster cluster = new() { Configure = o => o with { Tick = TimeSpan.FromMinutes(1) } };
+        await using TestCluster cluster = new() { Groups = 0, Configure = o => o with { Tick = TimeSpan.FromMinutes(1) } };
         await cluster.StartAllAsync();
-        TestNode old = await cluster.WriteAsync("first");
-        await Patience.UntilAsync(() => cluster.Nodes.All(n => n.Commands.Contains("first")), "all nodes have the entry");
 
-        await cluster.StopAsync(old.Id.Value);
+        // Without ticks no lost message is repeated. So all nodes are ready before node 2 campaigns for group 1.
+        await Patience.UntilAsync(() => cluster.Nodes.All(n => n.Host.Peers.All(p => p.IsAlive && p.IsConnected)), "all nodes are connected");
+        Journal[] journals = [new(), new(), new()];
+        RaftGroup[] groups = [.. Ids(1, 3, 2).Select((node, i) => cluster[node.Value].Host.AddGroup(1, Ids(1, 2, 3), journals[i]))];
+        await Patience.UntilAsync(() => groups[2].IsLeader, "node 2 leads");
+        await groups[2].ProposeAsync("first"u8.ToArray(), Never).WaitAsync(Patience.Limit);
+        await Patience.UntilAsync(() => journals.All(j => j.Commands.Count == 1), "all nodes have the entry");
 
-        (await ReadAsync(await cluster.WriteAsync("second"))).ShouldBe(["first", "second"]);
+        await cluster.StopAsync(2);
+
+        await Patience.UntilAsync(() => groups[..2].Any(g => g.IsLeader), "another node leads");
+        (await groups.Single(g => g.IsLeader).ProposeAsync("second"u8.ToArray(), Never).WaitAsync(Patience.Limit)).ShouldBe(2);
     }
 
     [Fact]
@@ -79,7 +86,7 @@ public sealed class HostFailureTests
         await using TestCluster cluster = new();
         await cluster.StartAllAsync();
         await cluster.WriteAsync("first");
-        await ReadAsync(cluster[3]);
+        await Patience.UntilAsync(() => cluster.Nodes.All(n => n.Host.IsAdmitted), "all nodes are admitted");
         for (int node = 1; node <= 3; node++)
         {
             await cluster.StopAsync(node);

@@ -12,7 +12,7 @@ public sealed class LivenessTests
 
     public LivenessTests()
     {
-        _peer = new(() => _changes++);
+        _peer = new(Tick, () => _changes++);
         _peer.OnHeartbeat(new(IsAble: true, NextMilliseconds: 15));
         _peer.Advance(Tick);
     }
@@ -27,6 +27,27 @@ public sealed class LivenessTests
         _peer.Advance(Tick);
 
         (_peer.IsAlive, _changes).ShouldBe((false, 2));
+    }
+
+    [Theory]
+    [InlineData(115, false, 0, 240)]
+    [InlineData(115, false, 600, 40)]
+    [InlineData(115, true, 0, 40)]
+    [InlineData(5000, false, 0, 40)]
+    public void Peer_that_was_late_gets_more_time_for_a_while(int silenceMilliseconds, bool wasKilled, int secondsSince, int patienceMilliseconds)
+    {
+        _peer.Advance(TimeSpan.FromMilliseconds(silenceMilliseconds));
+        if (wasKilled)
+        {
+            _peer.OnPortClosed();
+        }
+        _peer.OnHeartbeat(new(IsAble: true, NextMilliseconds: 15));
+        _peer.Advance(TimeSpan.FromSeconds(secondsSince));
+
+        _peer.Advance(TimeSpan.FromMilliseconds(patienceMilliseconds - 2));
+        _peer.IsAlive.ShouldBeTrue();
+        _peer.Advance(Tick);
+        _peer.IsAlive.ShouldBeFalse();
     }
 
     [Fact]
@@ -60,6 +81,6 @@ public sealed class LivenessTests
         bool[] idle = [false, true, true, true, true, false];
 
         idle.Select(isIdle => (_pacemaker.Advance(isIdle ? _pacemaker.Delay : Tick, isIdle).Heartbeat?.Milliseconds, _pacemaker.Delay.Milliseconds))
-            .ToArray().ShouldBe([(15, 5), (null, 5), (null, 5), (100, 100), (100, 100), (15, 5)]);
+            .ToArray().ShouldBe([(15, 5), (null, 5), (null, 5), (200, 200), (200, 200), (15, 5)]);
     }
 }

@@ -113,6 +113,20 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    public async Task Snapshot_above_the_limit_stops_the_host_and_a_higher_limit_starts_it()
+    {
+        await using TestCluster cluster = new() { Size = 1, Configure = o => o with { SnapshotAfterBytes = 200, SnapshotBytesMax = 100 } };
+        TestNode node = await cluster.StartAsync(1);
+        await cluster.WriteAsync(new('x', 200));
+
+        (await FailureOf(node.Host.Completion)).Message.ShouldContain("Raise SnapshotBytesMax");
+
+        await cluster.StopAsync(1);
+        cluster.Configure = o => o with { SnapshotAfterBytes = 200 };
+        (await ReadAsync(await cluster.StartAsync(1))).ShouldBe([new('x', 200)]);
+    }
+
+    [Fact]
     public async Task Bad_requests_are_refused_with_the_reason()
     {
         await using TestCluster cluster = new() { Size = 1, Configure = o => o with { EntryBytesMax = 2000, PendingBytesMax = 5000 } };
@@ -124,6 +138,7 @@ public sealed class ReplicationTests
         (await FailureOf(group.ChangeMembershipAsync(Ids(1, 9), [], Never))).Message.ShouldContain("AddPeer");
         (await FailureOf(group.TransferLeadershipAsync(new(9), Never))).Error.ShouldBe(ReplicaError.Invalid);
         Should.Throw<ArgumentException>(() => node.Host.AddGroup(1, Ids(1), new Journal())).Message.ShouldContain("already");
+        Should.Throw<ArgumentException>(() => node.Host.AddGroup(2, Ids(1, 9), new Journal())).Message.ShouldContain("not a peer");
 
         node.Host.AddPeer(new(2), cluster.AddressOf(2));
         node.Log.Hang();

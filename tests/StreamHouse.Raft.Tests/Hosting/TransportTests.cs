@@ -81,6 +81,19 @@ public sealed class TransportTests
     }
 
     [Fact]
+    public async Task Node_stops_when_its_leader_knows_of_acknowledged_entries_that_it_lacks()
+    {
+        await using TestCluster cluster = new() { Size = 1 };
+        TestNode node = await cluster.StartAsync(1);
+        node.Host.AddPeer(new(2), cluster.AddressOf(2));
+        byte[] heartbeat = Encode(new() { Kind = MessageKind.Heartbeat, Term = 9, Index = 50 });
+
+        await SendAsync(cluster.AddressOf(1), new("test", new(2), new(1), Guid.NewGuid()), heartbeat);
+
+        (await TestCluster.FailureOf(node.Host.Completion)).Message.ShouldContain("old copy");
+    }
+
+    [Fact]
     public async Task Node_of_another_cluster_learns_why_it_is_refused()
     {
         await using TestCluster cluster = new() { Size = 2, Configure = o => o with { ClusterId = $"cluster-{o.Node}" } };
@@ -97,7 +110,7 @@ public sealed class TransportTests
     {
         await using TestCluster cluster = new() { Size = 1 };
         (await cluster.StartAsync(1)).Host.AddPeer(new(2), cluster.AddressOf(2));
-        await using PeerLink link = new(cluster.AddressOf(1), Lane.Bulk, new("test", new(2), new(1), Guid.NewGuid()), new NoEvents());
+        await using PeerLink link = new(cluster.AddressOf(1), Lane.Control, new("test", new(2), new(1), Guid.NewGuid()), new NoEvents());
         OutgoingMessage large = new(1, Append with { Entries = new[] { Entry.Create(8, 5, EntryKind.Command, new byte[1 << 20]) } });
         link.TrySend(large).ShouldBeFalse();
         link.Start();

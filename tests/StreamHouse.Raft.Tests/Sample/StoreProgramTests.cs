@@ -57,10 +57,17 @@ public sealed partial class StoreProgramTests : IDisposable
         }
 
         using StoreProcess again = new(new(StoreProcess.Program, arguments));
-        await Patience.UntilAsync(async () => await SendAsync(http, HttpMethod.Get, $"k{acknowledged - 1}") == HttpStatusCode.OK, "the last key is read");
-        (await SendAsync(http, HttpMethod.Delete, "k0?if=other")).ShouldBe(HttpStatusCode.PreconditionFailed);
-        (await SendAsync(http, HttpMethod.Delete, "k0")).ShouldBe(HttpStatusCode.OK);
-        (await SendAsync(http, HttpMethod.Get, "k0")).ShouldBe(HttpStatusCode.NotFound);
+        await ExpectAsync(HttpMethod.Get, $"k{acknowledged - 1}", HttpStatusCode.OK);
+        await ExpectAsync(HttpMethod.Delete, "k0?if=other", HttpStatusCode.PreconditionFailed);
+        await ExpectAsync(HttpMethod.Delete, "k0", HttpStatusCode.OK);
+        await ExpectAsync(HttpMethod.Get, "k0", HttpStatusCode.NotFound);
+
+        async Task ExpectAsync(HttpMethod method, string key, HttpStatusCode expected)
+        {
+            HttpStatusCode? status = null;
+            await Patience.UntilAsync(async () => (status = await SendAsync(http, method, key)) < HttpStatusCode.InternalServerError, "the store answers");
+            status.ShouldBe(expected);
+        }
     }
 
     private static async Task<HttpStatusCode?> SendAsync(HttpClient http, HttpMethod method, string key)
