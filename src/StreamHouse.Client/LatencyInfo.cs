@@ -4,7 +4,7 @@ namespace StreamHouse.Client;
 /// <param name="Appends">The number of appends in the period.</param>
 /// <param name="Percentiles">The percentiles 50, 90, 99 and 99.9. Empty if there was no append.</param>
 /// <param name="History">The 99th percentile of every two seconds, the oldest first.</param>
-/// <param name="Slowest">The 20 slowest appends, the slowest first. Every two seconds contribute three of each durability at most.</param>
+/// <param name="Slowest">The 20 slowest appends, the slowest first. At most three of a durability are from the same two seconds.</param>
 /// <param name="SilentAgents">The servers that do not respond, so that their newest appends are missing.</param>
 public sealed record LatencyInfo(
     long Appends, IReadOnlyList<LatencyPercentile> Percentiles, IReadOnlyList<LatencyPoint> History, IReadOnlyList<SlowAppendInfo> Slowest,

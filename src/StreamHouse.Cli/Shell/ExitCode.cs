@@ -27,6 +27,12 @@ internal static class ExitCode
     /// <summary>The login was refused, or the user lacks a right.</summary>
     public const int NotAllowed = 7;
 
+    /// <summary><c>health</c>: a check fails, but all partitions accept records.</summary>
+    public const int Degraded = 8;
+
+    /// <summary><c>health</c>: a partition has no leader, or no server accepts records.</summary>
+    public const int Unavailable = 9;
+
     /// <summary>Ctrl+C (SIGINT) interrupted the command.</summary>
     public const int Interrupted = 130;
 

@@ -56,6 +56,8 @@ internal sealed class HelpWithExamples(HelpAction usual) : SynchronousCommandLin
           5    stored data is damaged
           6    the thing to create already exists
           7    the login was refused, or the user lacks a right
+          8    health: degraded
+          9    health: unavailable
           130  interrupted (Ctrl+C)
           143  terminated (SIGTERM)
 

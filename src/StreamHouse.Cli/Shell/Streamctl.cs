@@ -120,6 +120,8 @@ internal static class Streamctl
             SegmentCommands.Build(globals, terminal),
             WalCommands.Build(terminal),
             StatusCommand.Build(globals, terminal),
+            HealthCommand.Build(globals, terminal),
+            TopCommand.Build(globals, terminal),
             CostCommand.Build(globals, terminal),
             ClusterCommands.Build(globals, terminal),
             AgentCommands.Build(globals, terminal),

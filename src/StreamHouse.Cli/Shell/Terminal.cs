@@ -17,6 +17,9 @@ internal sealed class Terminal
     /// <summary>The input comes from a terminal.</summary>
     public bool IsInputInteractive { get; init; }
 
+    /// <summary>Results go to a terminal, so the screen can be redrawn.</summary>
+    public bool IsOutputInteractive { get; init; }
+
     /// <summary>Messages go to a terminal, so a line can be overwritten.</summary>
     public bool IsErrorInteractive { get; init; }
 
@@ -36,6 +39,7 @@ internal sealed class Terminal
         Output = new GuardedOutput(Console.OpenStandardOutput()),
         Error = Console.Error,
         IsInputInteractive = !Console.IsInputRedirected,
+        IsOutputInteractive = !Console.IsOutputRedirected,
         IsErrorInteractive = !Console.IsErrorRedirected,
         AskForSecret = Console.IsInputRedirected ? null : ReadHidden,
         Environment = System.Environment.GetEnvironmentVariable,

@@ -14,6 +14,9 @@ internal static class Formats
     /// <summary>An exact number, such as 1,234,567.</summary>
     public static string Number(long value) => value.ToString("N0", CultureInfo.InvariantCulture);
 
+    /// <summary>Such as 1 topic or 1,234 topics.</summary>
+    public static string Count(long count, string thing) => $"{Number(count)} {thing}{(count == 1 ? "" : "s")}";
+
     /// <summary>A rounded number, such as 1.23M.</summary>
     public static string Compact(double value) => Scale(value, CountUnits);
 

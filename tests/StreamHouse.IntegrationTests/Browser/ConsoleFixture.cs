@@ -112,7 +112,7 @@ public sealed class ConsoleFixture : IAsyncLifetime
 
     private async Task StartServerAsync()
     {
-        _server = await SecuredServer.StartAsync();
+        _server = await SecuredServer.StartAsync("Metrics:LagInterval=2s");
         await Admin.Admin.CreateTopicAsync(new NewTopic(BusyTopic) { Partitions = 3 });
         _load = ProduceAsync(_stop.Token);
     }

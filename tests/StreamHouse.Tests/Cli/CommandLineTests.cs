@@ -39,10 +39,10 @@ public sealed class CommandLineTests
 
     [Theory]
     [InlineData("nonsense", "'nonsense' is not a command of 'streamctl'.")]
-    [InlineData("topc list", "Did you mean 'topic'?")]
+    [InlineData("topik list", "Did you mean 'topic'?")]
     [InlineData("topic lst", "'lst' is not a command of 'streamctl topic'. Did you mean 'list'?")]
-    [InlineData("help topc", "Did you mean 'topic'?")]
-    [InlineData("topc --help", "Did you mean 'topic'?")]
+    [InlineData("help topik", "Did you mean 'topic'?")]
+    [InlineData("topik --help", "Did you mean 'topic'?")]
     [InlineData("topic list --outptu json", "'--outptu' is not an option of 'streamctl topic list'. Did you mean '--output'?")]
     [InlineData("produce orders --kye a b", "Did you mean '--key'? To pass it as an argument, put '--' before it.")]
     [InlineData("topic list extra", "Unexpected argument 'extra'")]

@@ -6,7 +6,7 @@ namespace StreamHouse.Tests.Cli;
 public sealed class CompleterTests
 {
     [Theory]
-    [InlineData("to", "topic")]
+    [InlineData("to", "topic top")]
     [InlineData("topic d", "describe delete")]
     [InlineData("topic create orders --dur", "--durability")]
     [InlineData("topic create orders --durability ", "local object")]
@@ -23,7 +23,7 @@ public sealed class CompleterTests
     [InlineData("produce orders -- --k", "")]
     [InlineData("topic describe o", "")]
     [InlineData("nonsense ",
-        "topic produce consume offsets group transaction segment wal status cost cluster agent partition user acl quota context bench completion help")]
+        "topic produce consume offsets group transaction segment wal status health top cost cluster agent partition user acl quota context bench completion help")]
     public async Task Words_that_can_follow_are_found(string line, string expected)
     {
         List<string> found = await FindAsync(line);

@@ -48,8 +48,8 @@ internal sealed class GatedLogDevice(ILogDevice inner) : ILogDevice
 
     public Exception? WriteFailure { get; set; }
 
-    /// <summary>Runs before each durable write.</summary>
-    public Action? BeforeWrite { get; set; }
+    /// <summary>Gets the bytes of each durable write, before it begins.</summary>
+    public Action<ReadOnlyMemory<byte>>? BeforeWrite { get; set; }
 
     public bool Full { get; set; }
 
@@ -119,7 +119,7 @@ internal sealed class GatedLogDevice(ILogDevice inner) : ILogDevice
         public async ValueTask WriteDurablyAsync(long position, ReadOnlyMemory<byte> data, CancellationToken ct)
         {
             await device._gate.PassAsync(ct);
-            device.BeforeWrite?.Invoke();
+            device.BeforeWrite?.Invoke(data);
             if (device.WriteFailure is { } failure)
             {
                 throw failure;

@@ -18,20 +18,21 @@ public sealed class AppendTimingTests
         await using EngineRig rig = await EngineRig.StartAsync(clock: _clock);
         TopicDescription topic = await rig.CreateTopicAsync();
         TaskCompletionSource<Task<AppendResult>> late = new();
-        rig.Log.BeforeWrite = () =>
+        rig.Log.BeforeWrite = written =>
         {
-            if (late.Task.IsCompleted)
+            if (written.Span.IndexOf("first"u8) >= 0)
+            {
+                late.SetResult(rig.Append(topic, EngineRig.Batch(["second", "third"])));
+                Pass(5);
+            }
+            else if (written.Span.IndexOf("second"u8) >= 0)
             {
                 Pass(7);
-                return;
             }
-            late.SetResult(rig.Append(topic, EngineRig.Batch(["b", "c"])));
-            Pass(5);
         };
 
-        AppendResult first = await rig.Append(topic, EngineRig.Batch(["a"]));
+        AppendResult first = await rig.Append(topic, EngineRig.Batch(["first"]));
         AppendResult second = await await late.Task;
-        rig.Log.BeforeWrite = null;
         Pass(2);
         second.Timing!.Answered();
         first.Timing!.Answered();
@@ -72,11 +73,16 @@ public sealed class AppendTimingTests
     {
         await using EngineRig rig = await EngineRig.StartAsync(clock: _clock);
         TopicDescription topic = await rig.CreateTopicAsync();
-        rig.Log.BeforeWrite = () => Pass(5);
+        rig.Log.BeforeWrite = written =>
+        {
+            if (written.Span.IndexOf("first"u8) >= 0)
+            {
+                Pass(5);
+            }
+        };
 
-        AppendResult result = await rig.Append(topic, EngineRig.Batch(["a"]), acks: Acks.Leader);
+        AppendResult result = await rig.Append(topic, EngineRig.Batch(["first"]), acks: Acks.Leader);
         await EngineRig.UntilAsync(() => rig.Status(topic).HighWatermark == 1);
-        rig.Log.BeforeWrite = null;
         result.Timing!.Answered();
 
         SlowAppend append = Slowest(rig).ShouldHaveSingleItem();
