@@ -22,7 +22,6 @@ internal sealed class ConsoleUser(Caller caller, ConsoleConnections connections)
         Addresses = [connections.OwnAddress],
         ConnectCallback = connections.UsesTls ? connections.ConnectAsync : null,
         ConnectionsPerAddress = 1,
-        CallTimeout = TimeSpan.FromSeconds(10),
         ClientId = ConsoleHost.ClientId,
         Login = new LoginOptions { Token = caller.Access.Passes.Issue(caller.Login, caller.Origin.Address) },
     });

@@ -96,6 +96,7 @@ public sealed class ConsoleSite : IAsyncDisposable
         {
             // The text of a form's field arrives as one message.
             hub.MaximumReceiveMessageSize = 2 << 20;
+            hub.HandshakeTimeout = TimeSpan.FromSeconds(60);
             hub.KeepAliveInterval = TimeSpan.FromSeconds(5);
 
             // Browsers run the timers of a background tab only once a minute.

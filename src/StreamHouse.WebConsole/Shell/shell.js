@@ -70,7 +70,7 @@ window.streamhouse = {};
   const start = () => Blazor.start({
     ssr: { disableDomPreservation: true },
     circuit: {
-      configureSignalR: signalR => signalR.withUrl('/_blazor', { skipNegotiation: true, transport: 1 }).withServerTimeout(20000),
+      configureSignalR: signalR => signalR.withUrl('/_blazor', { skipNegotiation: true, transport: 1 }),
       reconnectionHandler: { onConnectionDown: reconnect, onConnectionUp: () => {} },
     },
   });

@@ -12,7 +12,8 @@ namespace StreamHouse.IntegrationTests.Browser;
 public sealed class ConsoleHostingTests(ConsoleFixture fixture) : BrowserTest(fixture)
 {
     /// <summary>What a browser logs while it cannot reach the server.</summary>
-    internal static readonly string[] ConnectionErrors = ["WebSocket", "Connection disconnected", "/_console/probe", "Failed to start the"];
+    internal static readonly string[] ConnectionErrors =
+        ["WebSocket", "Connection disconnected", "/_console/probe", "Failed to start the", "not in the 'Connected' State", "Invocation canceled"];
 
     [Fact]
     public async Task Console_starts_with_the_first_browser_limits_names_and_tabs_and_survives_a_broken_connection()
@@ -54,7 +55,7 @@ public sealed class ConsoleHostingTests(ConsoleFixture fixture) : BrowserTest(fi
         await Expect(tab.Main).ToContainTextAsync("No events match");
         (!wasShort || await tab.Page.EvaluateAsync<bool>("window.isSamePage === true")).ShouldBeTrue("After a short break, the page resumes.");
 
-        ConsoleTab second = await OpenAsync("/topics", user: null, new Uri($"http://{link.Address}"));
+        ConsoleTab second = await OpenAsync("/audit/nothing", user: null, new Uri($"http://{link.Address}"));
         (await (await browser.GetAsync("/")).Content.ReadAsStringAsync()).ShouldContain("Too many tabs are open");
         await second.Page.CloseAsync();
         await Site.UntilAsync(async () => await StatusOfAsync("localhost") == HttpStatusCode.OK, "A closed tab makes room");

@@ -1,0 +1,44 @@
+using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Support;
+
+namespace StreamHouse.IntegrationTests.Browser;
+
+public sealed class ConsoleTlsTests(ConsoleFixture fixture, S3Server s3) : BrowserTest(fixture), IClassFixture<S3Server>
+{
+    [Fact]
+    public async Task Console_reaches_other_agents_when_all_ports_have_tls_and_grpc_demands_certificates()
+    {
+        Assert.SkipUnless(Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1", "Runs with STREAMHOUSE_TEST_LONG=1.");
+        string folder = Directory.CreateTempSubdirectory("streamhouse-console-").FullName;
+        using TestAuthority servers = new(folder, "servers"), clients = new(folder, "clients");
+        string database = await PostgresServer.CreateDatabaseAsync();
+        await using ServerProcess one = await StartAsync("one");
+        await using ServerProcess two = await StartAsync("two");
+
+        // Only one of them leads the audit topic.
+        foreach (ServerProcess agent in (ServerProcess[])[one, two])
+        {
+            ConsoleTab tab = await OpenAsync("/audit", "admin", agent.Http);
+            await Expect(tab.Row("super user")).ToBeVisibleAsync();
+            await tab.Page.CloseAsync();
+        }
+        await Task.WhenAll(one.KillAsync(), two.KillAsync());
+        Directory.Delete(folder, recursive: true);
+
+        Task<ServerProcess> StartAsync(string name)
+        {
+            string data = Directory.CreateDirectory(Path.Combine(folder, name)).FullName;
+            (string certificate, string key) = servers.Issue(name);
+            string[] settings =
+            [
+                .. ConsoleFleetTests.Logins, "Mode=Distributed", $"Cluster:AgentId={name}",
+                $"EndpointsFile={data}/endpoints.json", "Peers:Port=0",
+                $"TlsCertificatePath={certificate}", $"TlsKeyPath={key}", $"Grpc:TlsAuthorityPath={clients.Path}",
+                $"Peers:TlsCertificatePath={certificate}", $"Peers:TlsKeyPath={key}", $"Peers:TlsAuthorityPath={servers.Path}",
+            ];
+            return ServerProcess.StartAsync(
+                data, settings.SelectMany(s => new[] { "--set", s }), new Dictionary<string, string>(s3.Environment) { ["DATABASE_URL"] = database });
+        }
+    }
+}
