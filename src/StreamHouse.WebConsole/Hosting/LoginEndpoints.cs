@@ -33,8 +33,8 @@ internal static class LoginEndpoints
         (string user, string token) = (form["user"].ToString(), form["token"].ToString().Trim());
         try
         {
-            cookie.Write(
-                context, await (token.Length > 0 ? host.LogInAsync(context, null, token) : host.LogInAsync(context, user, form["password"].ToString())));
+            (string? name, string secret) = token.Length > 0 ? (null, token) : (user, form["password"].ToString());
+            cookie.Write(context, await host.LogInAsync(context, name, secret));
         }
         catch (UnauthorizedAccessException e)
         {

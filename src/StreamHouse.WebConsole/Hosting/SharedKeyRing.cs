@@ -13,7 +13,8 @@ internal sealed class SharedKeyRing(ReadOnlyMemory<byte> key) : IXmlRepository
     public IReadOnlyCollection<XElement> GetAllElements()
     {
         using Secret secret = new(key.ToArray());
-        XmlSerializedDescriptorInfo descriptor = new AuthenticatedEncryptorDescriptor(new AuthenticatedEncryptorConfiguration(), secret).ExportToXml();
+        XmlSerializedDescriptorInfo descriptor =
+            new AuthenticatedEncryptorDescriptor(new AuthenticatedEncryptorConfiguration(), secret).ExportToXml();
         return
         [
             new XElement(

@@ -11,7 +11,7 @@ public sealed record ConsoleOptions
     /// <summary>Whether the server refuses every change that comes from the console.</summary>
     public bool ReadOnly { get; init; }
 
-    /// <summary>The names under which browsers reach the console, separated by commas. Each is a host, with a port unless that is the default.</summary>
+    /// <summary>The names under which browsers reach the console, separated by commas. Each is a host, or a host and a port.</summary>
     public string Hosts { get; init; } = "";
 
     /// <summary>The most browser tabs that this server serves at once.</summary>

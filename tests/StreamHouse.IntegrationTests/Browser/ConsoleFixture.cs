@@ -125,7 +125,8 @@ public sealed class ConsoleFixture : IAsyncLifetime
         {
             for (int end = order + Random.Shared.Next(2, 6); order < end; order++)
             {
-                string value = $$"""{"order":{{order}},"city":"{{cities[order % cities.Length]}}","items":{{1 + (order % 4)}},"cents":{{order * 37 % 9000}}}""";
+                string value =
+                    $$"""{"order":{{order}},"city":"{{cities[order % cities.Length]}}","items":{{1 + (order % 4)}},"cents":{{order * 37 % 9000}}}""";
                 await producer.EnqueueAsync(BusyTopic, Encoding.UTF8.GetBytes($"customer-{order % 50}"), Encoding.UTF8.GetBytes(value), ct: ct);
             }
         }

@@ -70,7 +70,8 @@ public sealed class ConsoleGateTests(ConsoleFixture fixture) : BrowserTest(fixtu
     public async Task First_page_needs_less_than_a_megabyte_and_browsers_keep_its_files()
     {
         using HttpClient http = Connect(Fixture.Server.Http);
-        http.DefaultRequestHeaders.Add("Cookie", (await LogInAsync(http, "admin", "admin-secret")).Headers.GetValues("Set-Cookie").Single().Split(';')[0]);
+        HttpResponseMessage login = await LogInAsync(http, "admin", "admin-secret");
+        http.DefaultRequestHeaders.Add("Cookie", login.Headers.GetValues("Set-Cookie").Single().Split(';')[0]);
         string page = await http.GetStringAsync("/");
         http.DefaultRequestHeaders.Add("Accept-Encoding", "gzip");
         long bytes = page.Length;

@@ -112,7 +112,8 @@ public sealed class ConsolePassTests
 
     private static ConsoleHost HostOf(SecuredRig rig, ConsoleOptions options)
     {
-        ServerIdentity identity = new(null) { Listeners = [new(BoundListener.Grpc, "gRPC", new(IPAddress.Loopback, rig.Grpc.Address.Port), () => 0)] };
+        IPEndPoint grpc = new(IPAddress.Loopback, rig.Grpc.Address.Port);
+        ServerIdentity identity = new(null) { Listeners = [new(BoundListener.Grpc, "gRPC", grpc, () => 0)] };
         return new ConsoleHost(rig.Access, options, new ConsoleConnections(identity, rig.Engine.Broker.Cluster, peers: null), "__audit");
     }
 

@@ -50,9 +50,10 @@ internal sealed class ConsolePasses(RuleKeeper rules, TimeProvider clock)
             return null;
         }
         PassContent content = JsonSerializer.Deserialize(json, PassJson.Default.PassContent)!;
-        ScramCredential? credential = content.Mechanism is { } mechanism ? rules.Current.Users.GetValueOrDefault(content.User)?.Find(mechanism) : null;
+        ScramCredential? credential = content.Mechanism is { } kind ? rules.Current.Users.GetValueOrDefault(content.User)?.Find(kind) : null;
         Login login = new(content.User, content.Method, content.Expiry, credential) { UserId = content.UserId, IsReadOnly = content.IsReadOnly };
-        return content.Expiry <= clock.GetUtcNow() || content.Fingerprint != Fingerprint(credential) ? null : (login, IPAddress.Parse(content.Address));
+        return content.Expiry <= clock.GetUtcNow() || content.Fingerprint != Fingerprint(credential)
+            ? null : (login, IPAddress.Parse(content.Address));
     }
 
     private byte[] Sign(ReadOnlySpan<byte> json) => HMACSHA256.HashData(Secret.Derive("console passes"), json);
