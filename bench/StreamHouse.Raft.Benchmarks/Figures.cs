@@ -25,7 +25,8 @@ internal sealed class Figures
         Console.WriteLine($"| | {string.Join(" | ", systems)} |\n| --- |{string.Concat(systems.Select(_ => " --- |"))}");
         foreach (string row in _values.Keys.Select(k => k.Row).Distinct())
         {
-            Console.WriteLine($"| {row} | {string.Join(" | ", systems.Select(s => _values.TryGetValue((row, s), out List<double>? v) ? Summary(v) : ""))} |");
+            IEnumerable<string> cells = systems.Select(s => _values.TryGetValue((row, s), out List<double>? values) ? Summary(values) : "");
+            Console.WriteLine($"| {row} | {string.Join(" | ", cells)} |");
         }
     }
 

@@ -46,7 +46,8 @@ internal sealed class Measurements(Figures figures)
                 }
             }
             figures.Add("1,000 groups against one, by processor time, %", Ours,
-                100 * figures.Last("1,000 groups, proposals a processor second", Ours) / figures.Last("one group, proposals a processor second", Ours));
+                100 * figures.Last("1,000 groups, proposals a processor second", Ours)
+                / figures.Last("one group, proposals a processor second", Ours));
         }
     }
 

@@ -1,7 +1,6 @@
 // A key-value store in three processes. It keeps every acknowledged write, and serves requests while any two of them run. See README.md.
 using System.Net;
 using ReplicatedStore;
-using StreamHouse.Raft;
 using StreamHouse.Raft.Hosting;
 using StreamHouse.Raft.Hosting.Groups;
 using StreamHouse.Raft.Hosting.Logs;
@@ -12,7 +11,8 @@ IConfiguration settings = builder.Configuration.AddEnvironmentVariables("STORE_"
 // Node 1 has the first address of each list, node 2 the second, and so on.
 IPEndPoint[] raft = Addresses(settings["raft"] ?? "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003");
 IPEndPoint[] http = Addresses(settings["http"] ?? "127.0.0.1:8001,127.0.0.1:8002,127.0.0.1:8003");
-if (!int.TryParse(settings["node"], out int node) || node < 1 || node > raft.Length || http.Length != raft.Length || settings["folder"] is not { } folder)
+if (!int.TryParse(settings["node"], out int node) || node < 1 || node > raft.Length || http.Length != raft.Length
+    || settings["folder"] is not { } folder)
 {
     Console.Error.WriteLine("usage: ReplicatedStore --node 1|2|3 --folder FOLDER [--raft IP:PORT,IP:PORT,IP:PORT] [--http IP:PORT,IP:PORT,IP:PORT]");
     return 2;
@@ -98,4 +98,5 @@ async Task<(int Status, string Text)> AnswerAsync(HttpContext context, RaftGroup
     }
 }
 
-static IPEndPoint[] Addresses(string list) => [.. list.Split(',').Select(a => IPEndPoint.TryParse(a, out IPEndPoint? found) ? found : null).OfType<IPEndPoint>()];
+static IPEndPoint[] Addresses(string list) =>
+    [.. list.Split(',').Select(a => IPEndPoint.TryParse(a, out IPEndPoint? found) ? found : null).OfType<IPEndPoint>()];

@@ -63,7 +63,8 @@ internal sealed class EtcdCluster(bool electsFast) : Cluster
     {
         try
         {
-            PutRequest request = new() { Key = ByteString.CopyFrom(BitConverter.GetBytes(writer)), Value = ByteString.CopyFrom(Load.Proposal.Span[4..]) };
+            PutRequest request =
+                new() { Key = ByteString.CopyFrom(BitConverter.GetBytes(writer)), Value = ByteString.CopyFrom(Load.Proposal.Span[4..]) };
             await new KV.KVClient(_channels[node]).PutAsync(request);
             return true;
         }

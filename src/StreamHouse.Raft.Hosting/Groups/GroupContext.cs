@@ -7,7 +7,8 @@ namespace StreamHouse.Raft.Hosting.Groups;
 /// <summary>What all groups of a node share.</summary>
 /// <param name="OnWake">Called when a worker whose groups all slept needs ticks again.</param>
 /// <param name="Fail">Stops the host.</param>
-internal sealed record GroupContext(RaftHostOptions Options, PeerNetwork Network, LogWriter Log, ILogger Logger, Action OnWake, Action<Exception> Fail)
+internal sealed record GroupContext(
+    RaftHostOptions Options, PeerNetwork Network, LogWriter Log, ILogger Logger, Action OnWake, Action<Exception> Fail)
 {
     public RequestBudget Budget { get; } = new(Options.PendingBytesMax);
 

@@ -9,7 +9,8 @@ internal static class GroupRecords
     public static LogRecord Of(long group, in Entry entry) =>
         new(group, LogRecordKind.Entry, entry.Term, entry.Index, entry.Checksum | ((long)entry.Kind << 32), entry.Data);
 
-    public static LogRecord Of(long group, in HardState state) => new(group, LogRecordKind.State, state.Term, state.Commit, (long)state.Vote.Value, default);
+    public static LogRecord Of(long group, in HardState state) =>
+        new(group, LogRecordKind.State, state.Term, state.Commit, (long)state.Vote.Value, default);
 
     public static LogRecord Of(long group, Snapshot snapshot, bool replacesLog)
     {

@@ -30,7 +30,7 @@ public sealed class RaftGroup
     /// <summary>Waits until this node's state machine contains everything that was committed before the call. It works on any member.</summary>
     public Task ReadBarrierAsync(CancellationToken ct) => SubmitAsync(new(RequestKind.Read), ct);
 
-    /// <summary>Changes the members, on the leader. Any number can change at once. Add a new node as a learner first, so that it catches up.</summary>
+    /// <summary>Changes the members, on the leader. Any number can change at once. Let a new node catch up as a learner first.</summary>
     /// <exception cref="ArgumentException">A node is both voter and learner, or there are over 64.</exception>
     public Task ChangeMembershipAsync(IEnumerable<NodeId> voters, IEnumerable<NodeId> learners, CancellationToken ct) =>
         SubmitAsync(new(RequestKind.ChangeMembership, target: new Membership(voters.Select(v => v.Replica), learners.Select(l => l.Replica))), ct);

@@ -50,7 +50,8 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
         if (result == StepResult.LogLost)
         {
             throw new InvalidDataException(
-                $"Group {group} lacks entries that this node has acknowledged, so its log is an old copy. Start it with a new id and an empty folder.");
+                $"Group {group} lacks entries that this node has acknowledged, so its log is an old copy. " +
+                "Start the node with a new id and an empty folder.");
         }
         if (result == StepResult.Accepted && message.Kind == MessageKind.PreVoteRequest && node.Role == Role.Leader)
         {
@@ -181,7 +182,8 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
     {
         bool carriesLog = message.Kind is MessageKind.Append or MessageKind.Snapshot;
         _usesBulk = _usesBulk || (carriesLog && IsLarge(message));
-        bool isQueued = Context.Network.TrySend(NodeId.Of(message.To), carriesLog && _usesBulk ? Lane.Bulk : Lane.Control, new OutgoingMessage(group, message));
+        Lane lane = carriesLog && _usesBulk ? Lane.Bulk : Lane.Control;
+        bool isQueued = Context.Network.TrySend(NodeId.Of(message.To), lane, new OutgoingMessage(group, message));
         if (message.Kind == MessageKind.Snapshot)
         {
             // The leader's next probe follows in the same lane, and shows whether the snapshot has arrived.

@@ -36,7 +36,8 @@ internal sealed class NodeIdentity
         if (storedCluster != cluster || storedSelf != self)
         {
             throw new InvalidDataException(
-                $"The log belongs to node {storedSelf} of cluster '{storedCluster}', not to node {self} of '{cluster}'. Check the ids and the folder.");
+                $"The log belongs to node {storedSelf} of cluster '{storedCluster}', not to node {self} of '{cluster}'. " +
+                "Check the ids and the folder.");
         }
         while (reader.BaseStream.Position < reader.BaseStream.Length)
         {
@@ -77,7 +78,8 @@ internal sealed class NodeIdentity
             }
             else if (_disks[greeting.From] != greeting.Disk)
             {
-                return new($"Node {_self} knows node {greeting.From} with another log. A node that has lost its log must not vote under its old id. " +
+                return new($"Node {_self} knows node {greeting.From} with another log. " +
+                    "A node that has lost its log must not vote under its old id. " +
                     "Start it with its old folder, or with a new id and an empty folder.", IsWiped: true);
             }
         }

@@ -43,11 +43,13 @@ internal readonly record struct FrameHeader(FrameKind Kind, long Salt, int Posit
             return null;
         }
         ReadOnlySpan<byte> bytes = file.Slice(position, Bytes);
-        if (!bytes.StartsWith(Magic) || ReadUInt32LittleEndian(bytes[28..]) != Checksum(bytes[..28]) || ReadInt32LittleEndian(bytes[16..]) != position)
+        if (!bytes.StartsWith(Magic) || ReadUInt32LittleEndian(bytes[28..]) != Checksum(bytes[..28])
+            || ReadInt32LittleEndian(bytes[16..]) != position)
         {
             return null;
         }
-        return new((FrameKind)bytes[5], ReadInt64LittleEndian(bytes[8..]), position, ReadInt32LittleEndian(bytes[20..]), ReadUInt32LittleEndian(bytes[24..]))
+        return new(
+            (FrameKind)bytes[5], ReadInt64LittleEndian(bytes[8..]), position, ReadInt32LittleEndian(bytes[20..]), ReadUInt32LittleEndian(bytes[24..]))
         {
             Version = bytes[4],
         };

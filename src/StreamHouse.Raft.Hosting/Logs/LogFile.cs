@@ -16,7 +16,8 @@ internal sealed class LogFile : IDisposable
     private readonly byte[] _header = new byte[FrameHeader.Bytes];
     private readonly ReadOnlyMemory<byte>[] _parts = new ReadOnlyMemory<byte>[2];
 
-    private LogFile(SafeFileHandle handle, string path, long salt, int position) => (_handle, _path, _salt, Position) = (handle, path, salt, position);
+    private LogFile(SafeFileHandle handle, string path, long salt, int position) =>
+        (_handle, _path, _salt, Position) = (handle, path, salt, position);
 
     /// <summary>The position of the next frame.</summary>
     public int Position { get; private set; }
@@ -42,7 +43,8 @@ internal sealed class LogFile : IDisposable
         return Open(PathOf(folder, number), salt, FrameHeader.AlignmentBytes);
     }
 
-    public static LogFile Open(string path, long salt, int position) => new(File.OpenHandle(path, FileMode.Open, FileAccess.Write), path, salt, position);
+    public static LogFile Open(string path, long salt, int position) =>
+        new(File.OpenHandle(path, FileMode.Open, FileAccess.Write), path, salt, position);
 
     /// <summary>Writes a frame and syncs it.</summary>
     public void Append(ReadOnlyMemory<byte> records)

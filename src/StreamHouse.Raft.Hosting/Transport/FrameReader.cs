@@ -13,7 +13,8 @@ internal ref struct FrameReader(ReadOnlySpan<byte> frame)
 
     public readonly int RemainingBytes => _rest.Length;
 
-    public ItemKind ReadKind() => (ItemKind)Take(1)[0] is var kind and >= ItemKind.Heartbeat and <= ItemKind.Message ? kind : throw Malformed("an unknown item");
+    public ItemKind ReadKind() =>
+        (ItemKind)Take(1)[0] is var kind and >= ItemKind.Heartbeat and <= ItemKind.Message ? kind : throw Malformed("an unknown item");
 
     public long ReadNumber() => ReadInt64LittleEndian(Take(sizeof(long)));
 

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace StreamHouse.Raft.Hosting.Transport;
 
-/// <summary>Builds the web server for the streams of the peers. It is separate from the application's, so that no client competes with a vote.</summary>
+/// <summary>Builds the web server for the streams of the peers. It is separate from any server of the application.</summary>
 internal static class PeerListener
 {
     public static WebApplication Create(IPEndPoint address, int frameBytesMax, ITransportEvents events)

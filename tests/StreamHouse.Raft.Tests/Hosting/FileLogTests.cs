@@ -21,7 +21,8 @@ public sealed class FileLogTests : IDisposable
         for (int run = 0; run < 8; run++)
         {
             using FileLog log = new(_folder, FileBytes);
-            log.Recover().OrderBy(g => g.Id).Select(g => $"{g.Id} {g.Snapshot.Index} {string.Join(',', g.Entries.Select(e => e.Term))} {g.State.Detail}")
+            log.Recover().OrderBy(g => g.Id)
+                .Select(g => $"{g.Id} {g.Snapshot.Index} {string.Join(',', g.Entries.Select(e => e.Term))} {g.State.Detail}")
                 .ShouldBe(model.OrderBy(g => g.Key).Select(g => $"{g.Key} {g.Value.Snapshot} {string.Join(',', g.Value.Terms)} {g.Value.Vote}"));
             for (int write = 0; write < 15; write++)
             {
@@ -65,7 +66,8 @@ public sealed class FileLogTests : IDisposable
         Convert.ToHexString(frame, 0, 8).ShouldBe("5348524C01020000");
         Convert.ToHexString(frame, 16, 8).ShouldBe("00100000" + "79000000");
         Convert.ToHexString(frame, 32, 8).ShouldBe("0100000000000000");
-        Convert.ToHexString(frame, 114, 39).ShouldBe("0200000001" + "0700000000000000" + "0200000000000000" + "0100000000000000" + "03000000000000006869");
+        Convert.ToHexString(frame, 114, 39).ShouldBe(
+            "0200000001" + "0700000000000000" + "0200000000000000" + "0100000000000000" + "03000000000000006869");
         BitConverter.ToUInt32(frame, 24).ShouldBe(FrameHeader.Checksum(frame.AsSpan(32, 0x79)));
         FrameHeader.Checksum("123456789"u8).ShouldBe(0xE3069283);
     }

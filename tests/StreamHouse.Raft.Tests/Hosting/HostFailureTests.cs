@@ -17,7 +17,8 @@ public sealed class HostFailureTests
         await cluster.WriteAsync("first");
         (node.Log.Fails, node.Journals[0].Fails) = (part == "disk", part != "disk");
 
-        (await FailureOf(node.Group.ProposeAsync("second"u8.ToArray(), Never))).Error.ShouldBeOneOf(ReplicaError.OutcomeUnknown, ReplicaError.Stopped);
+        (await FailureOf(node.Group.ProposeAsync("second"u8.ToArray(), Never)))
+            .Error.ShouldBeOneOf(ReplicaError.OutcomeUnknown, ReplicaError.Stopped);
 
         (await FailureOf(node.Host.Completion)).Message.ShouldContain($"The {part} is broken.");
         (await FailureOf(node.Group.ReadBarrierAsync(Never))).Error.ShouldBe(ReplicaError.Stopped);

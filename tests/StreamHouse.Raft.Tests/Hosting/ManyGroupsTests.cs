@@ -70,7 +70,7 @@ public sealed class ManyGroupsTests
         (node.Log.Writes - before).ShouldBeLessThan(10);
     }
 
-    private static Task WriteToAllAsync(TestCluster cluster, string command) =>
+    private static Task<TestNode[]> WriteToAllAsync(TestCluster cluster, string command) =>
         Task.WhenAll(Enumerable.Range(0, Groups).Select(group => cluster.WriteAsync(command, group)));
 
     private static Task UntilAllSleepAsync(TestCluster cluster) => Patience.UntilAsync(

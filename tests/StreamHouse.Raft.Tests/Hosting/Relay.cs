@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace StreamHouse.Raft.Tests.Hosting;
 
-/// <summary>Carries the connections of one node to another. A cut holds back all bytes and resets nothing, like a network that drops packets.</summary>
+/// <summary>Carries the connections of one node to another. A cut holds back all bytes and resets nothing, like packet loss.</summary>
 internal sealed class Relay : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

@@ -49,7 +49,7 @@ internal sealed class TestCluster : IAsyncDisposable
             ClusterId = "test",
             Node = new(node),
             Listen = AddressOf(node),
-            Peers = first.Where(p => p.Value != node).ToDictionary(p => p, p => RouteOf(node, p.Value)),
+            Peers = first.Where(p => p.Value != node).ToDictionary(p => p, EndPoint (p) => RouteOf(node, p.Value)),
             Tick = TimeSpan.FromMilliseconds(10),
             Workers = 2,
             DiskStallTimeout = TimeSpan.FromMinutes(5),
@@ -82,7 +82,8 @@ internal sealed class TestCluster : IAsyncDisposable
     public async Task<TestNode> OnLeaderAsync(Func<RaftGroup, Task> action, int group = 0, TestNode? except = null)
     {
         TestNode? leader = null;
-        await Patience.UntilAsync(async () => await SucceedsAsync(action((leader = await LeaderAsync(group, except)).Groups[group])), "the leader succeeds");
+        await Patience.UntilAsync(
+            async () => await SucceedsAsync(action((leader = await LeaderAsync(group, except)).Groups[group])), "the leader succeeds");
         return leader!;
     }
 
@@ -122,6 +123,6 @@ internal sealed class TestCluster : IAsyncDisposable
         }
     }
 
-    private EndPoint RouteOf(int from, int to) =>
+    private IPEndPoint RouteOf(int from, int to) =>
         !HasRelays ? AddressOf(to) : (_relays.GetValueOrDefault((from, to)) ?? (_relays[(from, to)] = new(AddressOf(to)))).Address;
 }

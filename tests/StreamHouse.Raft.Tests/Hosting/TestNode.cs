@@ -28,7 +28,8 @@ internal sealed class Journal : IStateMachine
 
     public ReadOnlyMemory<byte> TakeSnapshot() => Encoding.UTF8.GetBytes(string.Concat(Commands.Select(c => c + "\n")));
 
-    public void Restore(ReadOnlyMemory<byte> snapshot) => (Commands, Restores) = ([.. Encoding.UTF8.GetString(snapshot.Span).Split('\n')[..^1]], Restores + 1);
+    public void Restore(ReadOnlyMemory<byte> snapshot) =>
+        (Commands, Restores) = ([.. Encoding.UTF8.GetString(snapshot.Span).Split('\n')[..^1]], Restores + 1);
 }
 
 /// <summary>A file log that counts its writes, and can hang or fail.</summary>

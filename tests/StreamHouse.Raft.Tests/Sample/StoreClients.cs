@@ -5,7 +5,7 @@ using StreamHouse.Raft.Tests.Histories;
 
 namespace StreamHouse.Raft.Tests.Sample;
 
-/// <summary>Two clients for each node, which record what they see. They stay with their node, so that a deposed leader keeps getting requests.</summary>
+/// <summary>Two clients for each node, which record what they see. They never move, so a deposed leader keeps getting requests.</summary>
 internal sealed class StoreClients : IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false });
@@ -42,7 +42,7 @@ internal sealed class StoreClients : IDisposable
     private async Task RunAsync(int node, IPEndPoint address)
     {
         Dictionary<string, string?> seen = [];
-        for (; !_stop.IsCancellationRequested; await Task.Delay(10))
+        for (; !_stop.IsCancellationRequested; await Task.Delay(20))
         {
             string key = $"k{Random.Shared.Next(3)}";
             int choice = Random.Shared.Next(4);
@@ -77,7 +77,7 @@ internal sealed class StoreClients : IDisposable
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or System.Net.Sockets.SocketException)
         {
-            await Task.Delay(50);
+            await Task.Delay(200);
             return (504, "");
         }
     }

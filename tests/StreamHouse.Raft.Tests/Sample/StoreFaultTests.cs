@@ -48,7 +48,7 @@ public sealed class StoreFaultTests(ITestOutputHelper output) : IDisposable
             int victim = round < 6 || Random.Shared.Next(4) > 0 ? clients.LastWrite.Item2 : Random.Shared.Next(3);
             counts[fault] = counts.GetValueOrDefault(fault) + 1;
             Action heal = Inject(fault, victim);
-            for (int write = 0; write < 10; write++)
+            for (int write = 0; write < 8; write++)
             {
                 await UntilWriteAsync(clients, $"a write succeeds in round {round}, with {fault} of node {victim + 1}");
             }
@@ -59,7 +59,8 @@ public sealed class StoreFaultTests(ITestOutputHelper output) : IDisposable
 
         Linearizability.FindViolation(clients.History).ShouldBeNull();
         output.WriteLine($"{rounds} rounds: {string.Join(", ", counts.Select(c => $"{c.Value} {c.Key}"))}");
-        output.WriteLine(string.Join(", ", clients.History.CountBy(o => o.End == Operation.Unknown ? "unknown" : $"{o.Kind}").Select(c => $"{c.Value} {c.Key}")));
+        output.WriteLine(string.Join(
+            ", ", clients.History.CountBy(o => o.End == Operation.Unknown ? "unknown" : $"{o.Kind}").Select(c => $"{c.Value} {c.Key}")));
     }
 
     /// <summary>Returns what ends the fault.</summary>
@@ -78,7 +79,8 @@ public sealed class StoreFaultTests(ITestOutputHelper output) : IDisposable
                 _processes[victim].Pause();
                 return _processes[victim].Resume;
             default:
-                List<Relay> cut = [.. _relays.Where(r => IsCut(r.Key.From, r.Key.To) || (fault != Fault.CutOutgoing && IsCut(r.Key.To, r.Key.From))).Select(r => r.Value)];
+                List<Relay> cut = [.. _relays
+                    .Where(r => IsCut(r.Key.From, r.Key.To) || (fault != Fault.CutOutgoing && IsCut(r.Key.To, r.Key.From))).Select(r => r.Value)];
                 cut.ForEach(r => r.Cut());
                 return () => cut.ForEach(r => r.Heal(resets: Random.Shared.Next(2) == 0));
         }

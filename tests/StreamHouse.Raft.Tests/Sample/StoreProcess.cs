@@ -48,7 +48,10 @@ internal sealed partial class StoreProcess : IDisposable
     }
 
     public static string[] Arguments(int node, string folder, IEnumerable<IPEndPoint> raft, IEnumerable<IPEndPoint> http) =>
-        ["--node", $"{node}", "--folder", folder, "--raft", string.Join(',', raft), "--http", string.Join(',', http), "--snapshot-after-bytes", "1000"];
+    [
+        $"--node={node}", $"--folder={folder}", $"--raft={string.Join(',', raft)}", $"--http={string.Join(',', http)}",
+        "--snapshot-after-bytes=1000",
+    ];
 
     public void Pause() => Signal(_process.Id, SignalStop).ShouldBe(0);
 

@@ -65,7 +65,8 @@ public sealed partial class StoreProgramTests : IDisposable
         async Task ExpectAsync(HttpMethod method, string key, HttpStatusCode expected)
         {
             HttpStatusCode? status = null;
-            await Patience.UntilAsync(async () => (status = await SendAsync(http, method, key)) < HttpStatusCode.InternalServerError, "the store answers");
+            await Patience.UntilAsync(
+                async () => (status = await SendAsync(http, method, key)) < HttpStatusCode.InternalServerError, "the store answers");
             status.ShouldBe(expected);
         }
     }
@@ -79,7 +80,7 @@ public sealed partial class StoreProgramTests : IDisposable
         }
         catch (HttpRequestException)
         {
-            await Task.Delay(50);
+            await Task.Delay(200);
             return null;
         }
     }
