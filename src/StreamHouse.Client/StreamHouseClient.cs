@@ -52,6 +52,7 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
         RetryingCaller caller = new(_transport, _options.Retry, _options.CallTimeout, clock, random);
         Admin = new Admin(caller);
         Insight = new ClusterInsight(caller);
+        Records = new RecordBrowser(caller);
         Security = new SecurityAdmin(caller);
     }
 
@@ -60,6 +61,8 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
 
     /// <summary>Reports traffic, latency, lag and health of the last minutes.</summary>
     public ClusterInsight Insight { get; }
+    /// <summary>Browses, searches and replays records, and manages schemas and masks.</summary>
+    public RecordBrowser Records { get; }
 
     /// <summary>Manages users, ACLs and quotas.</summary>
     public SecurityAdmin Security { get; }

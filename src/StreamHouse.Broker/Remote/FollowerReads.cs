@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Reading;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Remote;
 
@@ -8,6 +9,9 @@ namespace StreamHouse.Broker.Remote;
 /// <param name="fetches">Reads the partitions that <see cref="FollowedPartitions.FindReadable"/> finds.</param>
 internal sealed class FollowerReads(FollowedPartitions followed, FetchCoordinator fetches)
 {
+    /// <summary>Finds a partition that another process leads. Null if this process leads it, or if there is no such partition.</summary>
+    public FollowedPartition? FindFollowed(TopicPartition partition) => followed.FindReadable(partition) as FollowedPartition;
+
     /// <summary>See <see cref="IPartitions.FetchAsync"/>.</summary>
     public async ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken ct)
     {

@@ -69,6 +69,16 @@ internal sealed class LocalPartitions(
             return await offsets.FindAsync(RequireLed(partition), query, timestampMs, patience, ct);
         });
 
+    public Task<OffsetResult> FindOffsetAsFollowerAsync(
+        TopicPartition partition, OffsetQuery query, long timestampMs, OffsetPatience patience, CancellationToken ct) =>
+        followerReads?.FindFollowed(partition) is not { } followed
+            ? FindOffsetAsync(partition, query, timestampMs, ReadConsistency.Strong, patience, ct)
+            : StorageFaults.TranslateAsync(async () =>
+            {
+                await linearizable.ConfirmAsync(followed, ct);
+                return await offsets.FindAsync(followed, query, timestampMs, patience, ct);
+            });
+
     public Task<EpochEnd> FindEpochEndAsync(TopicPartition partition, long epoch, CancellationToken ct) =>
         StorageFaults.TranslateAsync(async () =>
         {

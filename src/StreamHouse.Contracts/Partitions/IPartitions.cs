@@ -41,6 +41,11 @@ public interface IPartitions
     Task<OffsetResult> FindOffsetAsync(
         TopicPartition partition, OffsetQuery query, long timestampMs, ReadConsistency consistency, OffsetPatience patience, CancellationToken ct);
 
+    /// <summary>Like <see cref="FindOffsetAsync"/>, but also for partitions that other servers lead.</summary>
+    Task<OffsetResult> FindOffsetAsFollowerAsync(
+        TopicPartition partition, OffsetQuery query, long timestampMs, OffsetPatience patience, CancellationToken ct) =>
+        FindOffsetAsync(partition, query, timestampMs, ReadConsistency.Strong, patience, ct);
+
     /// <summary>Looks up where a leader epoch ends. A reader that knows the epoch of its position uses this to detect truncated records.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="epoch">The leader epoch. 0 counts as the first one, which is 1.</param>

@@ -12,6 +12,7 @@ using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Broker.Transactions;
 using StreamHouse.Broker.Uploads;
+using StreamHouse.Server.Browsing;
 using StreamHouse.Server.Fleet.Peers;
 using StreamHouse.Server.Grpc;
 using StreamHouse.Server.Grpc.Consuming;
@@ -50,6 +51,7 @@ internal static class SettingCatalog
         OptionSection.Of<ProduceOptions>("Produce"),
         OptionSection.Of<ConsumeOptions>("Consume"),
         OptionSection.Of<HttpApiOptions>("Http"),
+        OptionSection.Of<SearchOptions>("Search"),
         OptionSection.Of<BrokerOptions>("Broker"),
         OptionSection.Of<TopicOptions>("Topics"),
         OptionSection.Of<GroupOptions>("Groups"),

@@ -4,8 +4,10 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using StreamHouse.Server.Auditing;
+using StreamHouse.Server.Browsing;
 using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Grpc.Admin;
+using StreamHouse.Server.Grpc.Browsing;
 using StreamHouse.Server.Grpc.Cluster;
 using StreamHouse.Server.Grpc.Consuming;
 using StreamHouse.Server.Grpc.Errors;
@@ -60,6 +62,7 @@ internal static class GrpcApi
             .AddServiceOptions<ConsumerService>(Guard)
             .AddServiceOptions<GroupService>(Guard)
             .AddServiceOptions<InsightService>(Guard)
+            .AddServiceOptions<RecordService>(Guard)
             .AddServiceOptions<SecurityService>(Guard)
             .AddServiceOptions<AuditService>(Guard)
             .AddServiceOptions<TransactionService>(Guard)
@@ -84,6 +87,7 @@ internal static class GrpcApi
         services.AddSingleton<SecurityService>();
         services.AddSingleton<AuditReader>().AddSingleton<AuditService>();
         services.AddSingleton<TransactionService>();
+        services.AddBrowsing().AddSingleton<RecordService>();
         services.AddSingleton<RequestRights>();
         services.AddSingleton<ProducerService>();
         services.AddSingleton<IServiceMethodProvider<ProducerService>>(static s => s.GetRequiredService<ProducerService>());
@@ -112,6 +116,7 @@ internal static class GrpcApi
         endpoints.MapGrpcService<TransactionService>();
         endpoints.MapGrpcService<ProducerService>().WithMetadata(new Metered(QuotaKind.ProducedBytes));
         endpoints.MapGrpcService<ConsumerService>().WithMetadata(new Metered(QuotaKind.FetchedBytes));
+        endpoints.MapGrpcService<RecordService>().WithMetadata(new Metered(QuotaKind.FetchedBytes));
         endpoints.MapGrpcReflectionService();
     }
 

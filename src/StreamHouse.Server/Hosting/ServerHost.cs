@@ -4,6 +4,7 @@ using System.Runtime.InteropServices;
 using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Contracts;
+using StreamHouse.Server.Browsing;
 using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Configuration;
 using StreamHouse.Server.ConsoleHosting;
@@ -28,6 +29,7 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
 {
     private readonly ServerOptions _options = settings.Get<ServerOptions>();
     private readonly ILogger _log = logs.CreateLogger("StreamHouse.Server");
+    private readonly BrowsingTurns _browsing = new(settings.Get<SearchOptions>(), TimeProvider.System);
     private PeerTls? _tls;
 
     /// <summary>Runs the server until a signal stops it or it fails, and logs the reason.</summary>
@@ -238,6 +240,7 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
         services.AddSingleton(settings.Get<ProduceOptions>()).AddSingleton(settings.Get<ConsumeOptions>());
         services.AddSingleton(settings.Get<HttpApiOptions>());
         services.AddSingleton(engine.Insight);
+        services.AddSingleton(settings.Get<HttpApiOptions>()).AddSingleton(_browsing);
         services.AddGrpcApi(settings.Get<GrpcOptions>());
         PeerService.Register(services.AddSingleton(engine.AuditTopic), engine.Broker.Peer);
     }
@@ -269,6 +272,7 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
     {
         services.AddSingleton(identity).AddSingleton<IBroker>(engine.Broker).AddSingleton(engine.Access).AddSingleton(metrics);
         services.AddSingleton(engine.Collector).AddSingleton(engine.Insight);
+        services.AddSingleton(engine.Collector).AddSingleton(_browsing);
         services.AddHttpApi(settings.Get<HttpApiOptions>());
         ConsoleOptions console = settings.Get<ConsoleOptions>();
         if (console.Enabled ?? (IPAddress.IsLoopback(_options.BindAddress) || engine.Access.HasLogins))

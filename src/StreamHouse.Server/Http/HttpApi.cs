@@ -2,9 +2,11 @@ using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using StreamHouse.Server.Auditing;
+using StreamHouse.Server.Browsing;
 using StreamHouse.Server.Budgets;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Http.Auditing;
+using StreamHouse.Server.Http.Browsing;
 using StreamHouse.Server.Http.Cluster;
 using StreamHouse.Server.Http.Consume;
 using StreamHouse.Server.Http.Cost;
@@ -46,6 +48,7 @@ internal static class HttpApi
         services.AddSingleton<RecordPlacement>();
         services.AddSingleton<ProduceEndpoint>();
         services.AddSingleton<ConsumeEndpoint>();
+        services.AddBrowsing().AddSingleton<SearchEndpoints>();
         services.AddSingleton<EventStreams>();
         services.AddSingleton<ClusterEventsEndpoint>();
         services.AddSingleton<ReportStreams>().TryAddSingleton<FleetInsight>();
@@ -85,6 +88,8 @@ internal static class HttpApi
         api.MapTopics();
         ProduceEndpoint.Map(api);
         ConsumeEndpoint.Map(api);
+        SearchEndpoints.Map(api);
+        api.MapRecordActions();
         EventsEndpoint.Map(api);
         api.MapCluster();
         api.MapAudit();

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using StreamHouse.Server.Http.Browsing;
 using StreamHouse.Server.Http.Cluster;
 using StreamHouse.Server.Http.Consume;
 using StreamHouse.Server.Http.Events;
@@ -47,6 +48,14 @@ namespace StreamHouse.Server.Http;
 [JsonSerializable(typeof(ProduceBody))]
 [JsonSerializable(typeof(Rebalance))]
 [JsonSerializable(typeof(RebalancePlan))]
+[JsonSerializable(typeof(RecordLookup))]
+[JsonSerializable(typeof(RecordLookupAnswer))]
+[JsonSerializable(typeof(RecordMasksBody))]
+[JsonSerializable(typeof(RecordPage))]
+[JsonSerializable(typeof(RecordReplay))]
+[JsonSerializable(typeof(RecordReplayAnswer))]
+[JsonSerializable(typeof(RecordRulesAnswer))]
+[JsonSerializable(typeof(RecordSchemaBody))]
 [JsonSerializable(typeof(SegmentList))]
 [JsonSerializable(typeof(ServerStatus))]
 [JsonSerializable(typeof(SharedSettings))]

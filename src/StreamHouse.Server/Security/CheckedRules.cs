@@ -127,6 +127,29 @@ internal sealed class CheckedRules(Caller caller)
         }
     }
 
+    /// <summary>Changes the schema or the masks of a topic, and returns the new rules.</summary>
+    /// <param name="change">The audit event. Its resource is the topic.</param>
+    /// <param name="apply">Makes the new rules from the old ones.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    public async Task<RecordRules> ChangeRecordRulesAsync(AuditEvent change, Func<RecordRules, RecordRules> apply, CancellationToken ct)
+    {
+        // Every server reads all documents after each change.
+        const long CharsMax = 8 << 20;
+        caller.Demand(Right.AlterTopicSettings, change.Resource);
+        RecordRules changed = new(change.Resource);
+        await ChangeAsync(change, Apply, ct);
+        return changed;
+
+        void Apply(AccessRules rules, RuleChanges changes)
+        {
+            RecordRules old = rules.Records.GetValueOrDefault(change.Resource) ?? new(change.Resource);
+            changed = apply(old);
+            long growth = changed.CountChars() - old.CountChars();
+            changes.Put(growth <= 0 || rules.Records.Values.Sum(r => r.CountChars()) + growth <= CharsMax ? changed : throw new BrokerException(
+                BrokerErrorCode.InvalidRequest, "The schemas and masks of all topics take 8 MiB, which is the limit. Remove some first."));
+        }
+    }
+
     private static User Require(User? user, string name) =>
         user ?? throw new BrokerException(BrokerErrorCode.UnknownUser, $"There is no user '{name}'.");
 

@@ -43,6 +43,12 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         ReadObjectRequest => [new(Right.ReadObjects)],
         FetchRequest r => [new(Right.Consume, r.Topic, r.TopicId)],
         SubscribeRequest r => [new(Right.Consume, r.Topic, r.TopicId)],
+        SearchRecordsRequest r => [new(Right.Consume, r.Topic)],
+        LookupRecordsRequest r => [new(Right.Consume, r.Topic)],
+        ReplayRecordsRequest r => [new(Right.Consume, r.Topic), new(Right.Produce, r.Target)],
+        GetRecordRulesRequest r => [new(Right.Consume, r.Topic)],
+        SetRecordSchemaRequest r => [new(Right.AlterTopicSettings, r.Topic)],
+        SetRecordMasksRequest r => [new(Right.AlterTopicSettings, r.Topic)],
         InitProducerRequest => [new(Right.GetProducerId)],
 
         JoinGroupRequest r => [new(Right.UseGroup, r.Group)],

@@ -1,4 +1,5 @@
 using System.Reflection;
+using Microsoft.AspNetCore.Mvc;
 
 namespace StreamHouse.Server.Http.Requests;
 
@@ -7,7 +8,7 @@ internal static class KnownParameters
 {
     public static EndpointFilterDelegate Require(EndpointFilterFactoryContext context, EndpointFilterDelegate next)
     {
-        string[] known = [.. context.MethodInfo.GetParameters().Where(IsFromText).Select(p => p.Name!)];
+        string[] known = [.. context.MethodInfo.GetParameters().SelectMany(Expand).Where(IsFromText).Select(NameOf)];
         return invocation =>
         {
             HttpRequest request = invocation.HttpContext.Request;
@@ -23,6 +24,11 @@ internal static class KnownParameters
             return next(invocation);
         };
     }
+
+    private static string NameOf(ParameterInfo parameter) => parameter.GetCustomAttribute<FromQueryAttribute>()?.Name ?? parameter.Name!;
+
+    private static ParameterInfo[] Expand(ParameterInfo parameter) =>
+        parameter.IsDefined(typeof(AsParametersAttribute)) ? parameter.ParameterType.GetConstructors().Single().GetParameters() : [parameter];
 
     private static bool IsFromText(ParameterInfo parameter)
     {

@@ -29,6 +29,9 @@ internal enum AuditAction
     AddAcl,
     RemoveAcl,
     ChangeQuotas,
+    ChangeSchema,
+    ChangeMasks,
+    ReplayRecords,
 }
 
 /// <summary>How an action ended.</summary>

@@ -16,6 +16,7 @@ internal sealed class AccessRules
         Acls = new AclIndex([.. byId.Values.Select(r => r.Acl).OfType<Acl>()]);
         Quotas = new QuotaIndex([.. byId.Values.Select(r => r.Quota).OfType<Quota>()]);
         Users = byId.Values.Select(r => r.User).OfType<User>().ToDictionary(u => u.Name, StringComparer.Ordinal);
+        Records = byId.Values.Select(r => r.Records).OfType<RecordRules>().ToDictionary(r => r.Topic, StringComparer.Ordinal);
         Credentials = Enum.GetValues<ScramMechanism>().ToDictionary(
             m => m, m => Users.Values.OrderBy(u => u.Id).Select(u => u.Find(m)).OfType<ScramCredential>().ToArray());
     }
@@ -33,6 +34,9 @@ internal sealed class AccessRules
     public QuotaIndex Quotas { get; }
 
     public IReadOnlyDictionary<string, User> Users { get; }
+
+    /// <summary>The schemas and masks, by topic.</summary>
+    public IReadOnlyDictionary<string, RecordRules> Records { get; }
 
     /// <summary>The credentials of all users, in the same order on every server.</summary>
     public IReadOnlyDictionary<ScramMechanism, ScramCredential[]> Credentials { get; }

@@ -90,6 +90,13 @@ internal static class GrpcRows
         Row("Transaction/Describe", new DescribeTransactionRequest { TransactionalId = Id }, OnTransaction(Describe)),
         Row("Transaction/List", _ => new ListTransactionsRequest(), Id, OnTransaction(Describe)),
 
+        Row("Record/Search", new SearchRecordsRequest { Topic = Topic }, OnTopic(Read)),
+        Row("Record/Lookup", new LookupRecordsRequest { Topic = Topic }, OnTopic(Read)),
+        Row("Record/Replay", new ReplayRecordsRequest { Topic = Topic, Target = NewTopic }, OnTopic(Read), OnTopic(Write, NewTopic)),
+        Row("Record/GetRules", new GetRecordRulesRequest { Topic = Topic }, OnTopic(Read)),
+        Row("Record/SetSchema", new SetRecordSchemaRequest { Topic = Topic }, OnTopic(AlterConfigs)),
+        Row("Record/SetMasks", new SetRecordMasksRequest { Topic = Topic }, OnTopic(AlterConfigs)),
+
         Row("Security/WhoAmI", new WhoAmIRequest()),
         Row("Security/ListUsers", new ListUsersRequest(), OnCluster(Describe)),
         Row("Security/AddUser", new AddUserRequest(), OnCluster(Alter)),

@@ -1,16 +1,17 @@
 using System.Buffers;
 using StreamHouse.Contracts.Buffers;
-using StreamHouse.Contracts.Partitions;
 
-namespace StreamHouse.Server.Http.Consume;
+namespace StreamHouse.Contracts.Partitions;
 
 /// <summary>The fetched batches of a partition in contiguous memory. Copies them only if the broker returned several pieces.</summary>
-internal readonly struct FetchedBytes : IDisposable
+public readonly struct FetchedBytes : IDisposable
 {
     private readonly byte[]? _rented;
 
+    /// <summary>Takes the batches of a fetch, which must outlive this value.</summary>
     public FetchedBytes(PartitionFetch fetch)
     {
+        ArgumentNullException.ThrowIfNull(fetch);
         if (fetch.Slices.Count == 1)
         {
             Memory = fetch.Slices[0].Memory;
@@ -26,8 +27,10 @@ internal readonly struct FetchedBytes : IDisposable
         Memory = _rented.AsMemory(0, at);
     }
 
+    /// <summary>The batches.</summary>
     public ReadOnlyMemory<byte> Memory { get; }
 
+    /// <summary>Returns the copy to its pool.</summary>
     public void Dispose()
     {
         if (_rented is not null)

@@ -1,0 +1,169 @@
+using System.Numerics;
+using System.Text.Json;
+using Avro;
+using Avro.IO;
+
+namespace StreamHouse.Server.Browsing.Decoding;
+
+/// <summary>Turns Avro's binary encoding into plain JSON. A union is shown as its value, without the name of its branch.</summary>
+internal sealed class AvroDecoder(Schema root) : IValueDecoder
+{
+    /// <exception cref="InvalidDataException">The schema is invalid.</exception>
+    public static AvroDecoder Parse(string text)
+    {
+        try
+        {
+            // Avro's parser recurses without a limit. This one refuses deep documents.
+            JsonDocument.Parse(text, new JsonDocumentOptions { MaxDepth = JsonValues.DepthMax }).Dispose();
+            return new AvroDecoder(Schema.Parse(text.Trim()));
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            throw new InvalidDataException(e.Message, e);
+        }
+    }
+
+    public void Decode(ArraySegment<byte> value, bool isFramed, Utf8JsonWriter json)
+    {
+        using MemoryStream stream = new(value.Array!, value.Offset, value.Count);
+        new Walk(value, stream, json).Write(root);
+        if (stream.Position < stream.Length)
+        {
+            throw new InvalidDataException("Bytes follow its end.");
+        }
+    }
+
+    private sealed class Walk(ArraySegment<byte> value, MemoryStream stream, Utf8JsonWriter json)
+    {
+        private const int DecimalBytesMax = 64;
+
+        private readonly BinaryDecoder _reader = new(stream);
+
+        public void Write(Schema schema)
+        {
+            switch (schema)
+            {
+                case RecordSchema record:
+                    json.WriteStartObject();
+                    foreach (Field field in record.Fields)
+                    {
+                        json.WritePropertyName(field.Name);
+                        Write(field.Schema);
+                    }
+                    json.WriteEndObject();
+                    break;
+                case ArraySchema array:
+                    json.WriteStartArray();
+                    WriteBlocks(array.ItemSchema, hasKeys: false);
+                    json.WriteEndArray();
+                    break;
+                case MapSchema map:
+                    json.WriteStartObject();
+                    WriteBlocks(map.ValueSchema, hasKeys: true);
+                    json.WriteEndObject();
+                    break;
+                case UnionSchema union:
+                    Write(union[_reader.ReadUnionIndex()]);
+                    break;
+                case EnumSchema symbols:
+                    json.WriteStringValue(symbols.Symbols[_reader.ReadEnum()]);
+                    break;
+                case LogicalSchema logical:
+                    WriteLogical(logical);
+                    break;
+                default:
+                    WritePrimitive(schema);
+                    break;
+            }
+        }
+
+        // Items can take no bytes, so only the limit of the output ends a block with a hostile count.
+        private void WriteBlocks(Schema items, bool hasKeys)
+        {
+            for (long count = _reader.ReadArrayStart(); count != 0; count = _reader.ReadArrayNext())
+            {
+                for (; count > 0; count--)
+                {
+                    if (hasKeys)
+                    {
+                        json.WritePropertyName(JsonValues.TextOf(Take(_reader.ReadLong())));
+                    }
+                    Write(items);
+                }
+            }
+        }
+
+        private void WriteLogical(LogicalSchema schema)
+        {
+            switch (schema.LogicalTypeName, schema.BaseSchema.Tag)
+            {
+                case ("timestamp-millis", Schema.Type.Long):
+                    json.WriteStringValue(DateTimeOffset.FromUnixTimeMilliseconds(_reader.ReadLong()).UtcDateTime);
+                    break;
+                case ("timestamp-micros", Schema.Type.Long):
+                    json.WriteStringValue(DateTime.UnixEpoch.AddTicks(checked(10 * _reader.ReadLong())));
+                    break;
+                case ("date", Schema.Type.Int):
+                    json.WriteStringValue($"{DateTime.UnixEpoch.AddDays(_reader.ReadInt()):yyyy-MM-dd}");
+                    break;
+                case ("decimal", Schema.Type.Bytes or Schema.Type.Fixed):
+                    WriteDecimal(TakeBytes(schema.BaseSchema), int.TryParse(schema.GetProperty("scale"), out int scale) ? scale : 0);
+                    break;
+                default:
+                    Write(schema.BaseSchema);
+                    break;
+            }
+        }
+
+        private void WriteDecimal(ReadOnlySpan<byte> unscaled, int scale)
+        {
+            if (unscaled.Length > DecimalBytesMax || scale is < 0 or > 2 * DecimalBytesMax)
+            {
+                throw new InvalidDataException("A decimal has too many digits.");
+            }
+            BigInteger number = new(unscaled, isBigEndian: true);
+            string digits = $"{BigInteger.Abs(number)}".PadLeft(scale + 1, '0');
+            json.WriteRawValue((number.Sign < 0 ? "-" : "") + (scale > 0 ? digits.Insert(digits.Length - scale, ".") : digits));
+        }
+
+        private void WritePrimitive(Schema schema)
+        {
+            switch (schema.Tag)
+            {
+                case Schema.Type.Null:
+                    json.WriteNullValue();
+                    break;
+                case Schema.Type.Boolean:
+                    json.WriteBooleanValue(_reader.ReadBoolean());
+                    break;
+                case Schema.Type.Int or Schema.Type.Long:
+                    json.WriteNumberValue(_reader.ReadLong());
+                    break;
+                case Schema.Type.Float:
+                    json.WriteFloating(_reader.ReadFloat());
+                    break;
+                case Schema.Type.Double:
+                    json.WriteFloating(_reader.ReadDouble());
+                    break;
+                case Schema.Type.String:
+                    json.WriteStringValue(JsonValues.TextOf(TakeBytes(schema)));
+                    break;
+                default:
+                    json.WriteBase64StringValue(TakeBytes(schema));
+                    break;
+            }
+        }
+
+        private ReadOnlySpan<byte> TakeBytes(Schema schema) => Take(schema is FixedSchema sized ? sized.Size : _reader.ReadLong());
+
+        private ReadOnlySpan<byte> Take(long length)
+        {
+            if (length < 0 || length > stream.Length - stream.Position)
+            {
+                throw new InvalidDataException("A field is longer than the value.");
+            }
+            stream.Position += length;
+            return value.AsSpan((int)(stream.Position - length), (int)length);
+        }
+    }
+}
