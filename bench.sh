@@ -12,6 +12,7 @@
 #   puts       the latency on a slow store
 #   telemetry  the server with and without the OTLP export
 #   rights     the server with and without logins and 10,000 ACLs
+#   search     searches in records, and the live tail in a browser
 #   zones      appends by reference and forwarding, over three zones
 #   txn        syncs of a transaction, and read_committed against read_uncommitted
 #   raft       StreamHouse.Raft.Hosting beside etcd and DotNext; ten rounds take about five minutes
@@ -27,6 +28,7 @@ while [ $# -gt 0 ]; do
     --only)
       case ${2:-} in
         native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | raft | console) ;;
+        native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | search | zones | txn) ;;
         reading) [ -n "$other" ] || usage ;;
         *) usage ;;
       esac

@@ -93,7 +93,8 @@ public sealed class RecordBrowser
     /// <summary>Returns the schema and the masks of a topic.</summary>
     public async Task<RecordRules> GetRulesAsync(string topic, CancellationToken ct = default)
     {
-        RecordRulesResponse rules = await _caller.CallAsync(RecordService.GetRules, new GetRecordRulesRequest { Topic = topic }, isRepeatable: true, ct);
+        RecordRulesResponse rules =
+            await _caller.CallAsync(RecordService.GetRules, new GetRecordRulesRequest { Topic = topic }, isRepeatable: true, ct);
         return new RecordRules(
             rules.Schema is { } schema ? new RecordSchema(Enum.Parse<SchemaType>(schema.Type, ignoreCase: true), schema.Text, schema.Message) : null,
             new RecordMasks { Paths = rules.Masks.Paths, Headers = rules.Masks.Headers, Patterns = rules.Masks.Patterns, Key = rules.Masks.Key });
@@ -125,7 +126,8 @@ public sealed class RecordBrowser
             Limit = query.Limit, BytesMax = query.BytesMax, Cursor = query.Cursor ?? "",
             Conditions = new SearchConditions
             {
-                Key = query.Key ?? "", Header = query.Header ?? "", Text = query.Text ?? "", JsonPath = query.JsonPath ?? "", Regex = query.Regex ?? "",
+                Key = query.Key ?? "", Header = query.Header ?? "", Text = query.Text ?? "", JsonPath = query.JsonPath ?? "",
+                Regex = query.Regex ?? "",
             },
         };
         if (query.Offset is { } offset)

@@ -32,7 +32,8 @@ internal static class BrowsingServices
         foreach (int partition in partitions.Where(p => p < 0 || p >= topic.Partitions))
         {
             throw new BrokerException(
-                BrokerErrorCode.UnknownPartition, $"Topic '{topic.Name}' has no partition {partition}. Its partitions are 0 to {topic.Partitions - 1}.");
+                BrokerErrorCode.UnknownPartition,
+                $"Topic '{topic.Name}' has no partition {partition}. Its partitions are 0 to {topic.Partitions - 1}.");
         }
     }
 

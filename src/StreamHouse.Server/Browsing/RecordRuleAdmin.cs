@@ -19,7 +19,8 @@ internal sealed class RecordRuleAdmin(IBroker broker, BrowsingTurns turns)
     {
         StoredSchema? stored = schema is null ? null : new(schema.Type, schema.Text, schema.Message);
         string details = stored is null ? "removed"
-            : $"{stored.Type} {stored.Message}".TrimEnd() + $", SHA-256 {Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(stored.Text)))}";
+            : $"{stored.Type} {stored.Message}".TrimEnd()
+                + $", SHA-256 {Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(stored.Text)))}";
         return ChangeAsync(caller, caller.Describe(AuditAction.ChangeSchema, topic, details), rules => rules with { Schema = stored }, ct);
     }
 

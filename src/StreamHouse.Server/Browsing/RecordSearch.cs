@@ -131,7 +131,8 @@ internal sealed class RecordSearch(IBroker broker, BrowsingTurns turns, Response
         RecordFilter filter = new(request, lens, Compile);
         ranges = ranges.Count > 0 ? ranges : await finder.FindAsync(partitions);
         using ChunkReader reader = new(broker, topic, memory, clock, ct);
-        PartitionScan[] scans = [.. partitions.Zip(ranges, (p, r) => new PartitionScan(p, r, request.Order == SearchOrder.Unspecified, filter, limit))];
+        PartitionScan[] scans =
+            [.. partitions.Zip(ranges, (p, r) => new PartitionScan(p, r, request.Order == SearchOrder.Unspecified, filter, limit))];
         List<(PartitionScan Scan, long Offset)> matches = await PageScan.FindAsync(scans, reader, limit, clock);
         LookupRecordsResponse shown = await ShowAsync(
             reader, lens, [.. matches.Select(m => new RecordAddress { Partition = m.Scan.Partition, Offset = m.Offset })], bytesMax);

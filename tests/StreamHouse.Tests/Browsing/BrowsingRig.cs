@@ -57,7 +57,8 @@ public sealed class BrowsingRig : IAsyncLifetime
         result.Error.ShouldBe(BrokerErrorCode.None, result.Message);
     }
 
-    public async Task<List<BrowsedRecord>> FindAsync(RecordQuery query) => await Records.SearchAsync(query).SelectMany(page => page.Records).ToListAsync();
+    public async Task<List<BrowsedRecord>> FindAsync(RecordQuery query) =>
+        await Records.SearchAsync(query).SelectMany(page => page.Records).ToListAsync();
 
     public async Task<long[]> OffsetsAsync(RecordQuery query) => [.. (await FindAsync(query)).Select(record => record.Position.Offset)];
 

@@ -22,8 +22,9 @@ public sealed class DecodingTests(BrowsingRig rig)
           {"name":"total","type":{"type":"bytes","logicalType":"decimal","precision":9,"scale":2}},{"name":"next","type":["null","Order"]}]}
         """;
 
-    private const string OrderJson =
-        """{"id":0,"email":"anna@example.org","tags":["a","b"],"state":"PAID","rates":{"vat":0.19},"at":"2026-01-01T00:00:00Z","total":-0.05,"next":null}""";
+    private static readonly string OrderJson =
+        """{"id":0,"email":"anna@example.org","tags":["a","b"],"state":"PAID","rates":{"vat":0.19},"""
+        + """ "at":"2026-01-01T00:00:00Z","total":-0.05,"next":null}""".Trim();
 
     private const string Shop = """
         syntax = "proto3";
@@ -45,7 +46,8 @@ public sealed class DecodingTests(BrowsingRig rig)
         object?[] fields =
         [
             0L, "anna@example.org", "a b".Split(' '), new GenericEnum((Avro.EnumSchema)schema["state"].Schema, "PAID"),
-            new Dictionary<string, object> { ["vat"] = 0.19f }, new DateTime(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc), new Avro.AvroDecimal(-0.05m), null,
+            new Dictionary<string, object> { ["vat"] = 0.19f }, new DateTime(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc), new Avro.AvroDecimal(-0.05m),
+            null,
         ];
         schema.Fields.ForEach(field => order.Add(field.Name, fields[field.Pos]));
         using MemoryStream bytes = new();
@@ -60,7 +62,8 @@ public sealed class DecodingTests(BrowsingRig rig)
         await rig.Records.SetSchemaAsync(topic, new RecordSchema(SchemaType.Avro, Order));
 
         List<BrowsedRecord> shown = await rig.AllAsync(topic);
-        shown.Select(r => (r.Format, Text(r.Value))).ShouldBe([(ValueFormat.Avro, OrderJson), (ValueFormat.Avro, OrderJson), (ValueFormat.Text, "plain")]);
+        shown.Select(r => (r.Format, Text(r.Value)))
+            .ShouldBe([(ValueFormat.Avro, OrderJson), (ValueFormat.Avro, OrderJson), (ValueFormat.Text, "plain")]);
         shown[2].Problem.ShouldNotBeNull().ShouldContain("cannot be read as Avro");
         (await rig.OffsetsAsync(new RecordQuery(topic) { JsonPath = "$.state == 'PAID'" })).ShouldBe([1, 0]);
         (await rig.AllAsync(topic, ValueDecoding.None))[0].Value!.Value.ToArray().ShouldBe(AvroOrder());
@@ -73,7 +76,8 @@ public sealed class DecodingTests(BrowsingRig rig)
     [Fact]
     public async Task Protobuf_uses_the_message_of_the_framing_or_the_named_one()
     {
-        const string Json = """{"id":-7,"counts":[1,-1,3],"state":"PAID","extra":{"fields":{"k":{"bool_value":true}}},"rates":{"9":0},"#15":"(not in the schema)"}""";
+        const string Json = """{"id":-7,"counts":[1,-1,3],"state":"PAID","extra":{"fields":{"k":{"bool_value":true}}},"rates":{"9":0"""
+            + """},"#15":"(not in the schema)"}""";
         string topic = await rig.TopicWithAsync([.. Frame, 4, 2, 0, .. ProtoOrder()], [.. Frame, 0, 0x0a, 1, (byte)'x'], ProtoOrder());
 
         await rig.Records.SetSchemaAsync(topic, new RecordSchema(SchemaType.Protobuf, Shop));
@@ -110,7 +114,8 @@ public sealed class DecodingTests(BrowsingRig rig)
             (AvroDecoder.Parse("""{"type":"array","items":"null"}"""), huge), (AvroDecoder.Parse("\"bytes\""), [0xfe, 0xff, 0xff, 0xff, 0x07]),
             (AvroDecoder.Parse("""{"type":"fixed","name":"F","size":2000000000}"""), [1]),
             (AvroDecoder.Parse("""{"type":"record","name":"R","fields":[{"name":"r","type":"R"}]}"""), []),
-            (MessagePackDecoder.Instance, [.. Enumerable.Repeat((byte)0x91, 1_000_000)]), (MessagePackDecoder.Instance, [0xdd, 0x7f, 0xff, 0xff, 0xff]),
+            (MessagePackDecoder.Instance, [.. Enumerable.Repeat((byte)0x91, 1_000_000)]),
+            (MessagePackDecoder.Instance, [0xdd, 0x7f, 0xff, 0xff, 0xff]),
             (MessagePackDecoder.Instance, [0xc6, 0x7f, 0xff, 0xff, 0xff]), (tree, nested), (tree, [0x0a, 0xff, 0xff, 0xff, 0xff, 0x07]),
             (tree, [.. Enumerable.Repeat((byte)0x13, 1_000_000)]), (tree, [.. Enumerable.Repeat<byte[]>([0x0a, 0], 200_000).SelectMany(b => b)]),
         ];

@@ -33,7 +33,8 @@ public sealed class MaskTests(BrowsingRig rig)
         {
             List<BrowsedRecord> shown = await rig.AllAsync(topic, decoding);
             shown.Select(r => Text(r.Value))
-                .ShouldBe(["""{"id":1,"user":{"em\u0061il":"***","email":"***"},"cards":["***","***"]}""", """{"email":"***"}""", "", "", "", "", ""]);
+                .ShouldBe(
+                    ["""{"id":1,"user":{"em\u0061il":"***","email":"***"},"cards":["***","***"]}""", """{"email":"***"}""", "", "", "", "", ""]);
             shown.ShouldAllBe(r => r.IsMasked && !r.ToJson().Contains("secret"));
             shown[0].Headers.Select(h => Text(h.Value)).Prepend(Text(shown[0].Key)).ShouldBe(["***", "***", "abc"]);
             (await rig.Records.LookupAsync(topic, shown.Select(r => r.Position), decoding).Select(r => r.ToJson()).ToListAsync())
@@ -83,7 +84,7 @@ public sealed class MaskTests(BrowsingRig rig)
         await rig.Admin.Admin.DeleteTopicAsync(topic);
         await rig.Records.SetSchemaAsync(topic, null);
         await rig.Records.SetMasksAsync(topic, new RecordMasks());
-        (await other.ReadAsync(default)).Records.ShouldNotContainKey(topic);
+        (await other.ReadAsync(default)).Records.Keys.ShouldNotContain(topic);
         await EngineRig.UntilAsync(() => Events(topic).Count(e => e.StartsWith("change_", StringComparison.Ordinal)) == 4);
         Events(topic).ShouldContain(e => e.StartsWith("change_masks", StringComparison.Ordinal) && e.Contains("$..email"));
     }

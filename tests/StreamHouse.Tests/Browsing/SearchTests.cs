@@ -77,7 +77,8 @@ public sealed class SearchTests(BrowsingRig rig)
             (all with { JsonPath = "$.city == \"Köln\"" }, [0, 1]), (all with { JsonPath = "$.id == 9007199254740993" }, [0]),
             (all with { JsonPath = "$.items[*].n > 7" }, [0]), (all with { JsonPath = "$.items[0].n > 7" }, []),
             (all with { JsonPath = "$..n <= 1" }, [0]), (all with { JsonPath = "$['a b'] == null" }, [1]), (all with { JsonPath = "$.items" }, [0]),
-            (all with { JsonPath = "$.n" }, []), (all with { JsonPath = "$.id != 9007199254740993" }, [1]), (all with { JsonPath = "$.* < 'L'" }, [0, 1]),
+            (all with { JsonPath = "$.n" }, []), (all with { JsonPath = "$.id != 9007199254740993" }, [1]),
+            (all with { JsonPath = "$.* < 'L'" }, [0, 1]),
         ];
         foreach ((RecordQuery query, long[] expected) in cases)
         {
@@ -171,11 +172,11 @@ public sealed class SearchTests(BrowsingRig rig)
         foreach (string value in new[] { "first", "aborted", "second", "aborted" })
         {
             await using ProducerTransaction transaction = await producer.BeginTransactionAsync();
-            await producer.SendAsync(topic, null, Utf8(value));
+            await producer.SendAsync(topic, OptionalBytes.Null, Utf8(value));
             await (value == "aborted" ? transaction.AbortAsync() : transaction.CommitAsync());
         }
         await using ProducerTransaction open = await producer.BeginTransactionAsync();
-        await producer.SendAsync(topic, null, Utf8("open"));
+        await producer.SendAsync(topic, OptionalBytes.Null, Utf8("open"));
 
         (await rig.FindAsync(new RecordQuery(topic) { Limit = 1 })).Select(r => Text(r.Value)).ShouldBe(["second", "first"]);
         (await rig.AllAsync(topic)).Select(r => Text(r.Value)).ShouldBe(["first", "second"]);
@@ -202,7 +203,8 @@ public sealed class SearchTests(BrowsingRig rig)
         string topic = await rig.TopicWithAsync(Utf8("match old"));
         await rig.Server.SetAclsAsync(SecuredRig.Allow("alice", AclOperation.Read, ResourceType.Topic, topic));
         await using IAsyncEnumerator<RecordPage> tail =
-            rig.Server.ClientOf("alice").Records.SearchAsync(new RecordQuery(topic) { Order = RecordOrder.Live, Text = "match" }).GetAsyncEnumerator();
+            rig.Server.ClientOf("alice").Records.SearchAsync(new RecordQuery(topic) { Order = RecordOrder.Live, Text = "match" })
+                .GetAsyncEnumerator();
         await tail.MoveNextAsync();
         tail.Current.Records.ShouldBeEmpty();
 
@@ -242,9 +244,11 @@ public sealed class SearchTests(BrowsingRig rig)
         (await http.GetStringAsync($"{path}?cursor={page["cursor"]}")).ShouldContain(expected[2]);
         (await http.GetStringAsync($"{path}/lines?limit=1")).ShouldBe(string.Concat(expected.Select(line => line + "\n")));
 
-        using HttpRequestMessage resumed = new(HttpMethod.Get, $"{path}/events?limit=1") { Headers = { { "Last-Event-ID", (string?)page["cursor"] } } };
+        using HttpRequestMessage resumed =
+            new(HttpMethod.Get, $"{path}/events?limit=1") { Headers = { { "Last-Event-ID", (string?)page["cursor"] } } };
         (await (await http.SendAsync(resumed)).Content.ReadAsStringAsync()).ShouldBe(
-            $$"""data: {"records":[{{expected[2]}}],"scanned":1,"remaining":0,"partitionsLeft":0,"partlySearched":0}""" + "\n\nevent: end\ndata: {}\n\n");
+            $$"""data: {"records":[{{expected[2]}}],"scanned":1,"remaining":0,"partitionsLeft":0,"partlySearched":0}"""
+            + "\n\nevent: end\ndata: {}\n\n");
         (await http.GetAsync($"{path}/events?regex=(")).StatusCode.ShouldBe(HttpStatusCode.BadRequest);
         (await (await http.GetAsync($"{path}?txet=a")).Content.ReadAsStringAsync()).ShouldContain("Known here: partitions, order");
         (await http.GetStringAsync("/openapi/v1.json")).ShouldContain("\"name\": \"regex\"");

@@ -12,15 +12,19 @@ internal delegate bool RecordVisitor(in Record record);
 /// <param name="First">The first offset.</param>
 /// <param name="Next">The offset after the last one.</param>
 /// <param name="Bytes">The size of the batches without compression.</param>
-internal readonly record struct Chunk(long First, long Next, long Bytes);
+/// <param name="Time">How long the visitor took.</param>
+internal readonly record struct Chunk(long First, long Next, long Bytes, TimeSpan Time);
 
 /// <summary>Reads the committed records of a topic, wherever its partitions are led. It serves one request. Not thread-safe.</summary>
 internal sealed class ChunkReader(IBroker broker, TopicDescription topic, IFetchBudget memory, TimeProvider clock, CancellationToken ct) : IDisposable
 {
     public const int BytesMax = 1 << 20;
 
+    /// <summary>A read ends with the batch at which its visitor has taken this long.</summary>
+    public static readonly TimeSpan Time = TimeSpan.FromMilliseconds(100);
+
     // A batch of hostile values can take any time to decode or to match, and other requests wait for their turn meanwhile.
-    private static readonly TimeSpan ReadTimeMax = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan BatchTimeMax = TimeSpan.FromSeconds(20);
 
     private readonly RecordBatchReader _reader = new(broker.Server.Limits.DecompressedBatchBytesMax);
 
@@ -44,7 +48,7 @@ internal sealed class ChunkReader(IBroker broker, TopicDescription topic, IFetch
             PartitionFetch fetch = result.Partitions[0];
             if (fetch.Error == BrokerErrorCode.OffsetOutOfRange && fetch.LogStartOffset > offset)
             {
-                return new Chunk(offset, Math.Min(fetch.LogStartOffset, range.To), 0);
+                return new Chunk(offset, Math.Min(fetch.LogStartOffset, range.To), 0, TimeSpan.Zero);
             }
             ThrowIfFailed(fetch);
             if (fetch.Bytes > 0 || !isPolled)
@@ -99,7 +103,7 @@ internal sealed class ChunkReader(IBroker broker, TopicDescription topic, IFetch
         AbortedFilter filter = new(fetch.Aborted);
 
         // Compressed batches can be a thousand times smaller than their records.
-        while (next < range.To && bytes < 4 * BytesMax && batches.Read())
+        while (next < range.To && bytes < 4 * BytesMax && (next == offset || clock.GetElapsedTime(began) < Time) && batches.Read())
         {
             RecordBatchView batch = batches.Current;
             first = Math.Clamp(batch.BaseOffset, range.From, first);
@@ -111,13 +115,13 @@ internal sealed class ChunkReader(IBroker broker, TopicDescription topic, IFetch
                 {
                     if (records.Current.Offset >= range.From && !visit(records.Current))
                     {
-                        return new Chunk(first, records.Current.Offset + 1, bytes);
+                        return new Chunk(first, records.Current.Offset + 1, bytes, clock.GetElapsedTime(began));
                     }
-                    if (count % 16 == 1 && clock.GetElapsedTime(began) > ReadTimeMax)
+                    if (count % 16 == 1 && clock.GetElapsedTime(began) > BatchTimeMax)
                     {
                         throw new BrokerException(
                             BrokerErrorCode.InvalidRequest,
-                            $"The records at offset {batch.BaseOffset} of partition {fetch.Partition.Partition} take too long to decode or to match.");
+                            $"The records at offset {batch.BaseOffset} of partition {fetch.Partition.Partition} take too long to search.");
                     }
                     ct.ThrowIfCancellationRequested();
                 }
@@ -126,7 +130,7 @@ internal sealed class ChunkReader(IBroker broker, TopicDescription topic, IFetch
             next = Math.Clamp(batch.NextOffset, next, range.To);
         }
         ThrowIfDamaged(batches.Error, fetch, next);
-        return new Chunk(first, next, bytes);
+        return new Chunk(first, next, bytes, clock.GetElapsedTime(began));
     }
 
     private static void ThrowIfDamaged(RecordBatchError error, PartitionFetch fetch, long offset)

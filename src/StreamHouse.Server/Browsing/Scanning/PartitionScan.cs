@@ -32,7 +32,7 @@ internal sealed class PartitionScan(int partition, OffsetRange range, bool isBac
 
     public long Take() => _matches.Dequeue().Offset;
 
-    /// <summary>Reads one chunk. Call it only if no match is waiting. Chunks grow, because a first page needs few records of each partition.</summary>
+    /// <summary>Reads one chunk. Call it only if no match is waiting. Chunks begin small, because a page may need few records.</summary>
     public async ValueTask ReadOnAsync(ChunkReader reader)
     {
         if (isBackward)
@@ -53,20 +53,20 @@ internal sealed class PartitionScan(int partition, OffsetRange range, bool isBac
         long? reachedBefore = _reachedMs;
         _reachedMs = null;
         Chunk read = await ReadAsync(reader, Math.Max(_unread.From, _unread.To - _window), _unread, VisitBackward);
-        while (read.Next < _unread.To && read.Bytes < 8 * ChunkReader.BytesMax)
+        while (read.Next < _unread.To && read.Bytes < 8 * ChunkReader.BytesMax && read.Time < 8 * ChunkReader.Time)
         {
             Chunk more = await ReadAsync(reader, read.Next, _unread with { From = read.Next }, VisitBackward);
-            read = new Chunk(read.First, more.Next, read.Bytes + more.Bytes);
+            read = new Chunk(read.First, more.Next, read.Bytes + more.Bytes, read.Time + more.Time);
         }
         if (read.Next < _unread.To)
         {
-            // The records are far larger than those before. Try again with a smaller window.
+            // The records are far larger or slower than those before. Try again with a smaller window.
             (_window, _reachedMs) = (Math.Max(1, Math.Min(_window / 2, read.Next - read.First)), reachedBefore);
             _matches.Clear();
             return;
         }
-        double offsets = read.Next - read.First;
-        _window = (long)Math.Clamp(offsets * Math.Min(16, 0.8 * _chunkBytes / Math.Max(1, read.Bytes)), 1, WindowMax);
+        double growth = Math.Min(0.8 * _chunkBytes / read.Bytes, ChunkReader.Time / read.Time);
+        _window = (long)Math.Clamp((read.Next - read.First) * Math.Min(16, growth), 1, WindowMax);
         _unread = _unread with { To = _hasDropped ? _matches.Peek().Offset : read.First };
         _reachedMs = _hasDropped ? _matches.Peek().Timestamp : _reachedMs ?? reachedBefore;
         (long, long)[] ascending = [.. _matches];

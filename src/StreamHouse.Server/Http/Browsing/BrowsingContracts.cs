@@ -52,7 +52,8 @@ internal sealed record RecordReplay
 /// <param name="Remaining">Positions to send again.</param>
 /// <param name="Failed">Positions that have no record, or whose record was not acknowledged.</param>
 /// <param name="Problem">The reason for the first failure.</param>
-internal sealed record RecordReplayAnswer(int Replayed, IReadOnlyList<RecordPosition> Remaining, IReadOnlyList<RecordPosition> Failed, string? Problem);
+internal sealed record RecordReplayAnswer(
+    int Replayed, IReadOnlyList<RecordPosition> Remaining, IReadOnlyList<RecordPosition> Failed, string? Problem);
 
 /// <summary>A schema of the type <c>avro</c> or <c>protobuf</c>, and optionally the name of the Protobuf message.</summary>
 internal sealed record RecordSchemaBody

@@ -66,7 +66,8 @@ internal static class RecordActionEndpoints
     private static async Task<IResult> SetMasksAsync(string topic, HttpContext context, RecordRuleAdmin rules)
     {
         RecordMasksBody body = await JsonBody.ReadAsync(context, ApiJson.Context.RecordMasksBody);
-        MaskRules masks = new() { Paths = { Items(body.Paths) }, Headers = { Items(body.Headers) }, Patterns = { Items(body.Patterns) }, Key = body.Key };
+        MaskRules masks =
+            new() { Paths = { Items(body.Paths) }, Headers = { Items(body.Headers) }, Patterns = { Items(body.Patterns) }, Key = body.Key };
         return Answer(await rules.SetMasksAsync(context.Caller(), topic, masks, context.RequestAborted));
     }
 

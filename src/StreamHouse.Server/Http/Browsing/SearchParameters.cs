@@ -34,7 +34,8 @@ internal sealed record SearchParameters(
                 "live" => SearchOrder.Live,
                 _ => throw Arguments.Invalid($"'order' is '{Order}'. It must be newest, oldest or live."),
             },
-            Conditions = new SearchConditions { Key = Key ?? "", Header = Header ?? "", Text = Text ?? "", JsonPath = Path ?? "", Regex = Regex ?? "" },
+            Conditions =
+                new SearchConditions { Key = Key ?? "", Header = Header ?? "", Text = Text ?? "", JsonPath = Path ?? "", Regex = Regex ?? "" },
             Decoding = ParseDecoding(Decoding), Limit = Limit ?? 0, BytesMax = BytesMax ?? 0, Cursor = Cursor ?? "",
         };
         if (Offset is { } offset)

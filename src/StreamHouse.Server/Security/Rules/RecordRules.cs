@@ -7,7 +7,8 @@ namespace StreamHouse.Server.Security.Rules;
 internal sealed record RecordRules(string Topic, StoredSchema? Schema = null, StoredMasks? Masks = null)
 {
     /// <summary>Roughly the size of the document.</summary>
-    public long CountChars() => 200 + (Schema?.Text.Length ?? 0) + (Masks?.Paths.Concat(Masks.Headers).Concat(Masks.Patterns).Sum(t => t.Length) ?? 0);
+    public long CountChars() =>
+        200 + (Schema?.Text.Length ?? 0) + (Masks?.Paths.Concat(Masks.Headers).Concat(Masks.Patterns).Sum(t => t.Length) ?? 0);
 }
 
 /// <summary>An uploaded schema.</summary>

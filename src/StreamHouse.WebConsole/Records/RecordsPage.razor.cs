@@ -1,0 +1,269 @@
+using System.Text;
+using Microsoft.AspNetCore.Components;
+using Microsoft.JSInterop;
+using MudBlazor;
+using StreamHouse.Client;
+using StreamHouse.WebConsole.Parts;
+
+namespace StreamHouse.WebConsole.Records;
+
+/// <summary>Browses, searches and follows the records of a topic.</summary>
+public sealed partial class RecordsPage
+{
+    private const int OpenBytesMax = 256 * 1024;
+
+    private static readonly string[] Orders = ["Newest", "Oldest", "Live"], Views = ["Decoded", "Text", "Hex", "MessagePack"];
+
+    private readonly HashSet<RecordPosition> _selected = [];
+    private SearchForm _form = new();
+    private (string, SearchForm, string?, ValueDecoding)? _searched;
+    private RecordFeed? _feed;
+    private CancellationTokenSource? _running;
+    private RecordRules? _rules;
+    private BrowsedRecord? _open;
+    private RecordPosition? _lookedUp;
+    private ElementReference _heading;
+    private bool _mayReplay, _mustFocus, _isExporting;
+
+    /// <summary>The topic's name.</summary>
+    [Parameter] public string Topic { get; set; } = "";
+
+    /// <inheritdoc/>
+    protected override TimeSpan RefreshInterval => Timeout.InfiniteTimeSpan;
+
+    [Inject] private IJSRuntime Browser { get; set; } = null!;
+
+    [SupplyParameterFromQuery] private string? Order { get; set; }
+
+    [SupplyParameterFromQuery] private string? View { get; set; }
+
+    [SupplyParameterFromQuery] private string? Record { get; set; }
+
+    [SupplyParameterFromQuery] private string? Text { get; set; }
+
+    [SupplyParameterFromQuery] private string? Key { get; set; }
+
+    [SupplyParameterFromQuery] private string? Header { get; set; }
+
+    [SupplyParameterFromQuery] private string? Path { get; set; }
+
+    [SupplyParameterFromQuery] private string? Regex { get; set; }
+
+    [SupplyParameterFromQuery] private string? Partitions { get; set; }
+
+    [SupplyParameterFromQuery] private string? Offset { get; set; }
+
+    [SupplyParameterFromQuery] private string? Since { get; set; }
+
+    [SupplyParameterFromQuery] private string? Until { get; set; }
+
+    private RecordPosition? OpenPosition { get; set; }
+
+    private ValueDecoding Decoding =>
+        View switch { "text" or "hex" => ValueDecoding.None, "messagepack" => ValueDecoding.MessagePack, _ => ValueDecoding.Automatic };
+
+    private int MaskCount => _rules?.Masks is { } masks ? masks.Paths.Count + masks.Headers.Count + masks.Patterns.Count + (masks.Key ? 1 : 0) : 0;
+
+    private int SelectedCount => _selected.Count == 0 ? 0 : _feed!.Rows.Count(row => _selected.Contains(row.Position));
+
+    // The selected rows, or all if none is selected.
+    private RecordPosition[] Chosen => [.. _feed!.Rows.Select(row => row.Position).Where(SelectedCount > 0 ? _selected.Contains : _ => true)];
+
+    private string Status => string.Join(" · ", new[]
+    {
+        RecordText.Count(_feed!.Rows.Count),
+        SelectedCount > 0 ? $"{SelectedCount} selected" : null,
+        _feed.IsLive ? null : $"{Formats.Number(_feed.Scanned)} of {Formats.Number(_feed.Scanned + _feed.Remaining)} offsets read",
+        _feed.IsLive && _form.HasConditions ? $"{Formats.Number(_feed.Scanned)} new offsets searched" : null,
+        _feed.PartitionsLeft > 0 ? $"{Formats.Number(_feed.PartitionsLeft)} more partitions to read" : null,
+        _feed.HasSkipped ? "some were skipped to keep up" : null,
+    }.OfType<string>());
+
+    /// <inheritdoc/>
+    protected override Task OnParametersSetAsync()
+    {
+        _form = new SearchForm
+        {
+            Text = Text, Key = Key, Header = Header, Path = Path, Regex = Regex,
+            Partitions = Partitions, Offset = Offset, Since = Since, Until = Until,
+        };
+        OpenPosition = Record?.Split('-') is [var p, var o] && int.TryParse(p, out int partition) && long.TryParse(o, out long offset)
+            ? new RecordPosition(partition, offset) : null;
+        return base.OnParametersSetAsync();
+    }
+
+    /// <inheritdoc/>
+    protected override async Task LoadAsync(CancellationToken ct)
+    {
+        (string, SearchForm, string?, ValueDecoding) wanted = (Topic, _form, Order, Decoding);
+        if (_searched != wanted)
+        {
+            Stop();
+            _searched = null;
+            RecordQuery query = _form.ToQuery(Topic, Clock.GetUtcNow()) with
+            {
+                Order = Order switch { "oldest" => RecordOrder.Oldest, "live" => RecordOrder.Live, _ => RecordOrder.Newest }, Decoding = Decoding,
+            };
+            _rules = await Client.Records.GetRulesAsync(Topic, ct);
+            ct.ThrowIfCancellationRequested();
+            _mayReplay = Session.MayAny(AccessOperation.Write, AccessResource.Topic);
+            _selected.Clear();
+            (_searched, _feed) = (wanted, new RecordFeed(Session, query, Clock, StateHasChanged));
+            Run();
+        }
+        RecordPosition? position = OpenPosition;
+        _open =
+            position is null ? null : await Client.Records.LookupAsync(Topic, [position.Value], Decoding, OpenBytesMax, ct).FirstOrDefaultAsync(ct);
+        _lookedUp = position;
+    }
+
+    /// <inheritdoc/>
+    protected override async Task OnAfterRenderAsync(bool firstRender)
+    {
+        if (_mustFocus && IsLoaded && OpenPosition is not null && _lookedUp == OpenPosition)
+        {
+            _mustFocus = false;
+            await TellBrowserAsync("focus", _heading);
+        }
+    }
+
+    private void Run()
+    {
+        if (!_feed!.IsRunning)
+        {
+            _ = RunFeedAsync(_feed);
+        }
+    }
+
+    private async Task RunFeedAsync(RecordFeed feed)
+    {
+        using var running = CancellationTokenSource.CreateLinkedTokenSource(Leaving);
+        _running = running;
+        try
+        {
+            await feed.RunAsync(running.Token);
+        }
+        catch (Exception e)
+        {
+            await DispatchExceptionAsync(e);
+        }
+        finally
+        {
+            _running = _running == running ? null : _running;
+        }
+    }
+
+    private void Stop() => _running?.Cancel();
+
+    // The same search again finds the newest records.
+    private void Search(SearchForm form)
+    {
+        _searched = null;
+        if (form.ToAddress().Select(field => $"{field.Value}").SequenceEqual(_form.ToAddress().Select(field => $"{field.Value}")))
+        {
+            _ = RefreshAsync();
+            return;
+        }
+        SetQuery(form.ToAddress());
+    }
+
+    private void Open(RecordPosition position)
+    {
+        _mustFocus = true;
+        SetQuery("record", $"{position.Partition}-{position.Offset}");
+    }
+
+    private void Toggle(RecordPosition position)
+    {
+        _selected.IntersectWith(_feed!.Rows.Select(row => row.Position));
+        _selected.SymmetricExceptWith([position]);
+        StateHasChanged();
+    }
+
+    private void ToggleAll()
+    {
+        bool wasAll = SelectedCount == _feed!.Rows.Count;
+        _selected.Clear();
+        _selected.UnionWith(wasAll ? [] : _feed.Rows.Select(row => row.Position));
+    }
+
+    private Task ProduceAsync() => ShowAsync<ProduceDialog>($"Produce to {Topic}", restarts: Order != "live", new() { { d => d.Topic, Topic } });
+
+    private Task EditSchemaAsync() =>
+        ShowAsync<SchemaDialog>($"Schema of {Topic}", restarts: true, new() { { d => d.Topic, Topic }, { d => d.Schema, _rules!.Schema } });
+
+    private Task EditMasksAsync() =>
+        ShowAsync<MasksDialog>($"Masks of {Topic}", restarts: true, new() { { d => d.Topic, Topic }, { d => d.Masks, _rules!.Masks } });
+
+    private Task ReplayAsync() => SelectedCount == 0 ? Task.CompletedTask : ShowAsync<ReplayDialog>(
+        $"Replay {RecordText.Count(SelectedCount)}", restarts: false, new() { { d => d.Topic, Topic }, { d => d.Positions, Chosen } });
+
+    private async Task ShowAsync<T>(string title, bool restarts, DialogParameters<T> parameters)
+        where T : IComponent
+    {
+        IDialogReference dialog = await Dialogs.ShowAsync<T>(title, parameters);
+        if (await dialog.Result is { Canceled: false } && restarts)
+        {
+            _searched = null;
+            await RefreshAsync();
+        }
+    }
+
+    private Task ExportAsync(RecordPosition[] positions, bool isDownload) =>
+        ExportAsync(positions, static record => record.ToJson() + "\n", isDownload ? $"{Topic}.jsonl" : null);
+
+    private Task CopyValueAsync(RecordPosition position) => ExportAsync([position], ValueOf, file: null);
+
+    private string ValueOf(BrowsedRecord record) => View == "hex" || record.Format == ValueFormat.Binary
+        ? Convert.ToHexStringLower(record.Value.GetValueOrDefault().Span) : Encoding.UTF8.GetString(record.Value.GetValueOrDefault().Span);
+
+    // The rows hold only the beginnings of their records. The whole records pass through to the browser, a few at a time.
+    private async Task ExportAsync(RecordPosition[] positions, Func<BrowsedRecord, string> format, string? file)
+    {
+        if (_isExporting)
+        {
+            return;
+        }
+        _isExporting = true;
+        try
+        {
+            (int count, int cut, bool isWhole) = (0, 0, await TellBrowserAsync("begin"));
+            StringBuilder text = new();
+            await foreach (BrowsedRecord record in Client.Records.LookupAsync(Topic, positions, Decoding, ct: Leaving))
+            {
+                (count, cut) = (count + 1, cut + (record.IsCut ? 1 : 0));
+                if (text.Append(format(record)).Length > 256 * 1024)
+                {
+                    isWhole = isWhole && await TellBrowserAsync("add", text.ToString());
+                    text.Clear();
+                }
+            }
+            isWhole = isWhole && await TellBrowserAsync("add", text.ToString()) && await TellBrowserAsync(file is null ? "copy" : "save", file);
+            string done = $"{(file is null ? "Copied" : "Downloaded")} {RecordText.Count(count)}." + (cut > 0 ? $" Cut at 1 MiB: {cut}." : "")
+                + (count < positions.Length ? $" Removed meanwhile: {positions.Length - count}." : "");
+            Snackbar.Add(
+                isWhole ? done : "The browser has refused the records.", !isWhole ? Severity.Error : cut > 0 ? Severity.Warning : Severity.Success);
+        }
+        catch (StreamHouseException e)
+        {
+            Snackbar.Add(e.Message, Severity.Error);
+        }
+        finally
+        {
+            _isExporting = false;
+        }
+    }
+
+    private async Task<bool> TellBrowserAsync(string function, object? argument = null)
+    {
+        try
+        {
+            await Browser.InvokeVoidAsync($"streamhouse.records.{function}", argument);
+            return true;
+        }
+        catch (Exception e) when (e is JSException or JSDisconnectedException or OperationCanceledException)
+        {
+            return false;
+        }
+    }
+}
