@@ -50,7 +50,7 @@ public sealed class RecordsPageTests(ConsoleFixture fixture) : BrowserTest(fixtu
         (await ClipboardAsync(tab)).ShouldBe(Payment(138));
         await tab.Button("Hex").ClickAsync();
         await Expect(value).ToContainTextAsync("0000  7b 22 69 64");
-        await tab.Button("Close").ClickAsync();
+        await tab.Field("Record").GetByText("Close").ClickAsync();
 
         IDownload download = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Button("Download").ClickAsync());
         (await File.ReadAllLinesAsync(await download.PathAsync())).Select(line => (int)JsonNode.Parse(line)!["value"]!["id"]!)

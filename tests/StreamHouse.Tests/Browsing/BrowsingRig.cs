@@ -23,7 +23,7 @@ public sealed class BrowsingRig : IAsyncLifetime
     public static string? Text(ReadOnlyMemory<byte>? bytes) => bytes is { } some ? Encoding.UTF8.GetString(some.Span) : null;
 
     public static async Task ShouldRefuseAsync(Task call, string words) =>
-        (await Should.ThrowAsync<StreamHouseException>(call)).Message.ShouldContain(words);
+        (await Should.ThrowAsync<StreamHouseException>(call, words)).Message.ShouldContain(words);
 
     public async ValueTask InitializeAsync()
     {

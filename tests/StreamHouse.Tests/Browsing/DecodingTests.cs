@@ -103,7 +103,7 @@ public sealed class DecodingTests(BrowsingRig rig)
     public void Hostile_values_take_neither_memory_nor_stack()
     {
         byte[] huge = [0xfe, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f];
-        byte[] nested = [];
+        byte[] nested = [0x10, 1];
         for (int level = 0; level < 500; level++)
         {
             nested = new BytesValue { Value = ByteString.CopyFrom(nested) }.ToByteArray();
@@ -164,11 +164,11 @@ public sealed class DecodingTests(BrowsingRig rig)
         string file = Path.Combine(AppContext.BaseDirectory, "StreamHouse.Tests.deps.json");
         (SchemaType, string, string)[] cases =
         [
-            (SchemaType.Avro, new string('[', 100_000), "depth"), (SchemaType.Avro, """{"type":"nothing"}""", "nothing"),
+            (SchemaType.Avro, new string('[', 100_000), "depth"), (SchemaType.Avro, """{"type":"nothing"}""", "type is unknown"),
             (SchemaType.Avro, new string(' ', 200_000), "128 KiB"), (SchemaType.Protobuf, "message A { B b = 1; }", "Line 1"),
             (SchemaType.Protobuf, string.Concat(Enumerable.Repeat("message A{/*}*/", 1500)), "32 levels"),
             (SchemaType.Protobuf, $"message A {{ {string.Concat(Enumerable.Repeat("map<int32,", 12_000))} }}", "Line 1"),
-            (SchemaType.Protobuf, $"syntax = \"proto3\"; import \"{file}\"; message A {{}}", "unable to find"),
+            (SchemaType.Protobuf, $"syntax = \"proto3\"; import \"{file}\"; message A {{}}", "disallowed"),
             (SchemaType.Protobuf, "", "no message"),
         ];
         foreach ((SchemaType type, string text, string words) in cases)

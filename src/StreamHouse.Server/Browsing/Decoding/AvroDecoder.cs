@@ -15,7 +15,7 @@ internal sealed class AvroDecoder(Schema root) : IValueDecoder
         {
             // Avro's parser recurses without a limit. This one refuses deep documents.
             JsonDocument.Parse(text, new JsonDocumentOptions { MaxDepth = JsonValues.DepthMax }).Dispose();
-            return new AvroDecoder(Schema.Parse(text.Trim()));
+            return new AvroDecoder(Schema.Parse(text.Trim()) ?? throw new InvalidDataException("Its type is unknown."));
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
