@@ -27,8 +27,7 @@ while [ $# -gt 0 ]; do
   case $1 in
     --only)
       case ${2:-} in
-        native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | raft | console) ;;
-        native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | search | zones | txn) ;;
+        native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | raft | console | search) ;;
         reading) [ -n "$other" ] || usage ;;
         *) usage ;;
       esac

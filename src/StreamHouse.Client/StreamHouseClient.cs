@@ -61,6 +61,7 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
 
     /// <summary>Reports traffic, latency, lag and health of the last minutes.</summary>
     public ClusterInsight Insight { get; }
+
     /// <summary>Browses, searches and replays records, and manages schemas and masks.</summary>
     public RecordBrowser Records { get; }
 

@@ -239,8 +239,7 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
         services.AddSingleton(identity).AddSingleton<IBroker>(engine.Broker).AddSingleton(engine.Access).AddSingleton(metrics);
         services.AddSingleton(settings.Get<ProduceOptions>()).AddSingleton(settings.Get<ConsumeOptions>());
         services.AddSingleton(settings.Get<HttpApiOptions>());
-        services.AddSingleton(engine.Insight);
-        services.AddSingleton(settings.Get<HttpApiOptions>()).AddSingleton(_browsing);
+        services.AddSingleton(engine.Insight).AddSingleton(_browsing);
         services.AddGrpcApi(settings.Get<GrpcOptions>());
         PeerService.Register(services.AddSingleton(engine.AuditTopic), engine.Broker.Peer);
     }
@@ -271,8 +270,7 @@ internal sealed class ServerHost(ServerSettings settings, ILoggerFactory logs)
     private void RegisterHttp(IServiceCollection services, Engine engine, FrontEndMetrics metrics, ServerIdentity identity)
     {
         services.AddSingleton(identity).AddSingleton<IBroker>(engine.Broker).AddSingleton(engine.Access).AddSingleton(metrics);
-        services.AddSingleton(engine.Collector).AddSingleton(engine.Insight);
-        services.AddSingleton(engine.Collector).AddSingleton(_browsing);
+        services.AddSingleton(engine.Collector).AddSingleton(engine.Insight).AddSingleton(_browsing);
         services.AddHttpApi(settings.Get<HttpApiOptions>());
         ConsoleOptions console = settings.Get<ConsoleOptions>();
         if (console.Enabled ?? (IPAddress.IsLoopback(_options.BindAddress) || engine.Access.HasLogins))

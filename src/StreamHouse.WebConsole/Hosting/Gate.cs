@@ -15,8 +15,8 @@ internal sealed class Gate(IConsoleHost host, ConsoleOptions options, LoginCooki
     /// <summary>The path of the WebSockets.</summary>
     public const string Circuits = "/_blazor";
 
-    // MudBlazor positions its parts with style attributes. Those cannot load or run anything under this policy.
-    private const string SecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; style-src-attr 'unsafe-inline'; "
+    // MudBlazor uses style attributes, and its snackbars have style elements. Those cannot load or run anything under this policy.
+    private const string SecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; "
         + "img-src 'self' data:; connect-src 'self'; form-action 'self'; base-uri 'self'; frame-ancestors 'none'";
 
     // A tab that has lost its connection asks here whether it can come back.
