@@ -71,6 +71,7 @@ public sealed class ClusterInsight
             PageSize = query.Limit, PageToken = query.Page ?? "",
         };
         ListAssignmentsResponse page = await _caller.CallAsync(ClusterService.ListAssignments, request, isRepeatable: true, ct);
-        return new LeasePage([.. page.Assignments.Select(ClusterConversions.ToAssignment)], page.NextPageToken.Length > 0 ? page.NextPageToken : null);
+        return new LeasePage(
+            [.. page.Assignments.Select(ClusterConversions.ToAssignment)], page.NextPageToken.Length > 0 ? page.NextPageToken : null);
     }
 }

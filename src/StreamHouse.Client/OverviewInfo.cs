@@ -55,7 +55,8 @@ public sealed record ActivityPoint(DateTimeOffset Time, TrafficInfo PerSecond, T
 /// <param name="GroupShards">The number of shards of consumer groups that it coordinates.</param>
 /// <param name="PerSecond">What it appends as a leader, and what it serves to readers. Null if it does not respond.</param>
 /// <param name="Fault">Why it does not respond, or its first failing check. Null if it is well.</param>
-public sealed record ServerOverview(string Id, AgentRole Role, AgentState State, int Partitions, int GroupShards, TrafficInfo? PerSecond, string? Fault)
+public sealed record ServerOverview(
+    string Id, AgentRole Role, AgentState State, int Partitions, int GroupShards, TrafficInfo? PerSecond, string? Fault)
 {
     /// <summary>Its failure zone. Empty if the cluster has no zones.</summary>
     public string Zone { get; init; } = "";

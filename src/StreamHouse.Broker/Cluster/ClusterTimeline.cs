@@ -40,7 +40,8 @@ internal sealed class ClusterTimeline(DateTimeOffset since)
 
     private void CompareNodes(ClusterView before, ClusterView after, DateTimeOffset now)
     {
-        _events.AddRange(before.Nodes.Where(n => after.Find(n.Incarnation) is null).Select(n => new TimelineEvent(now, TimelineKind.Left, n.AgentId)));
+        _events.AddRange(
+            before.Nodes.Where(n => after.Find(n.Incarnation) is null).Select(n => new TimelineEvent(now, TimelineKind.Left, n.AgentId)));
         foreach (ClusterNode node in after.Nodes)
         {
             ClusterNode? known = before.Find(node.Incarnation);

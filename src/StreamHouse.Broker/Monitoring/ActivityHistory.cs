@@ -63,7 +63,6 @@ internal sealed class ActivityHistory(
 
     private ActivitySample Take(long step, DateTimeOffset now)
     {
-        // A sample that follows a late one covers a very short time. The lower limit keeps its few batches from looking like a burst.
         long at = clock.GetTimestamp();
         double seconds = clock.GetElapsedTime(_sampledAt, at).TotalSeconds;
         _sampledAt = at;
@@ -74,6 +73,8 @@ internal sealed class ActivityHistory(
             _recent.Dequeue();
         }
         (LatencyBucket[] buckets, TimedAppend[] slowest) = ledger.TakeLatency();
+
+        // A sample that follows a late one covers a very short time. The lower limit keeps its few batches from looking like a burst.
         return new ActivitySample(
             step, Sum(traffic.Select(t => t.Value)).Divide(Math.Max(seconds, ActivitySample.StepSeconds / 2.0)), lag()?.Sum(g => g.Lag), buckets,
             Array.ConvertAll(slowest, a => new SlowAppend(

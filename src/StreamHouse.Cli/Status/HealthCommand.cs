@@ -15,7 +15,7 @@ internal static class HealthCommand
 
     public static Command Build(GlobalOptions globals, Terminal terminal)
     {
-        Option<bool> nagios = new("--nagios") { Description = "Print one line, and exit like a Nagios plugin: 0 OK, 1 warning, 2 critical, 3 unknown" };
+        Option<bool> nagios = new("--nagios") { Description = "One line, and the exit codes of Nagios: 0 OK, 1 warning, 2 critical, 3 unknown" };
         Option<OutputFormat> output = Output.Option();
         HelpfulCommand command = new(
             "health",
@@ -25,7 +25,8 @@ internal static class HealthCommand
         {
             nagios, output,
         };
-        command.Check(parse => parse.GetValue(nagios) && parse.GetValue(output) == OutputFormat.Json, "--nagios has a format of its own. Remove --output.");
+        command.Check(
+            parse => parse.GetValue(nagios) && parse.GetValue(output) == OutputFormat.Json, "--nagios has a format of its own. Remove --output.");
         command.SetAction(async (parse, ct) =>
         {
             if (parse.GetValue(nagios))
@@ -76,7 +77,8 @@ internal static class HealthCommand
         try
         {
             FleetHealthInfo health = await reading;
-            (code, text) = (health.State switch { FleetHealthState.Ready => Ok, FleetHealthState.Degraded => Warning, _ => Critical }, Summarize(health));
+            code = health.State switch { FleetHealthState.Ready => Ok, FleetHealthState.Degraded => Warning, _ => Critical };
+            text = Summarize(health);
         }
         catch (Exception e) when (FailureReport.Of(e) is { } report)
         {

@@ -161,7 +161,8 @@ internal sealed class Engine : IAsyncDisposable
         metadata.FillReserve();
         AuditTopic audit = new(
             broker, folder is null ? settings.Get<ClusterMembership>().AgentGroup : "", peers.AppendAuditAsync, TimeProvider.System);
-        FleetInsight insight = new(broker, new ReadinessProbe(broker, settings.Get<HttpApiOptions>(), TimeProvider.System), TimeProvider.System, peers);
+        ReadinessProbe probe = new(broker, settings.Get<HttpApiOptions>(), TimeProvider.System);
+        FleetInsight insight = new(broker, probe, TimeProvider.System, peers);
         return new Engine(undo)
         {
             Broker = broker, Access = access, AuditTopic = audit, Insight = insight, Loops = loops, Metrics = metrics, Collector = collector,

@@ -18,7 +18,7 @@ public sealed class ClusterPageTests(ConsoleFixture fixture, S3Server s3) : Brow
     [Fact]
     public async Task Api_server_shows_the_whole_fleet_while_partitions_are_moved_drained_and_taken_over()
     {
-        string[] patient = ["Cluster:SessionTimeToLive=30s"];
+        string[] patient = ["Cluster:SessionTimeToLive=15s"];
         await using TestFleet fleet = await TestFleet.StartWithAsync(patient, s3, nodes: 2, apiServers: 1, "eu-a", "eu-b", "eu-a");
         FleetNode api = fleet.Nodes[2];
         await using StreamHouseClient client = new(new StreamHouseClientOptions { Addresses = [api.Grpc], CallTimeout = TimeSpan.FromMinutes(1) });
@@ -28,7 +28,8 @@ public sealed class ClusterPageTests(ConsoleFixture fixture, S3Server s3) : Brow
         await CheckAppendsAsync(fleet, client);
 
         ConsoleTab tab = await OpenAsync("/cluster", user: null, api.Http);
-        await Expect(tab.Field("Zones").Locator("tbody tr")).ToHaveTextAsync([new Regex(@"eu-a\s*node-[13], node-[13]"), new Regex(@"eu-b\s*node-2")]);
+        await Expect(tab.Field("Zones").Locator("tbody tr"))
+            .ToHaveTextAsync([new Regex(@"eu-a\s*node-[13], node-[13]"), new Regex(@"eu-b\s*node-2")]);
         await FilterLeasesAsync(tab);
         await MoveAsync(tab, client);
         await DrainAsync(tab);

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Microsoft.Playwright;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Deploying;
 
@@ -65,11 +66,12 @@ public sealed class OverviewPageTests(ConsoleFixture fixture) : BrowserTest(fixt
         }
 
         ConsoleTab tab = await OpenAsync("/latency?minutes=15&durability=object");
+        ILocator median = tab.Row("p50").Locator("td");
 
         await Expect(tab.Field("The slowest appends").Locator("tbody tr").First).ToContainTextAsync("unified");
-        await Expect(tab.Row("p50").Locator("td")).ToHaveTextAsync([new("s$"), new("^"), new("."), new("–"), new("s$"), new("s$"), new Regex(".")]);
+        await Expect(median).ToHaveTextAsync([new("s$"), new("^"), new("."), new("–"), new("s$"), new("s$"), new Regex(".")]);
         await tab.Link("Local").ClickAsync();
-        await Expect(tab.Row("p50").Locator("td")).ToHaveTextAsync([new("s$"), new("^"), new("."), new("s$"), new("–"), new("–"), new Regex(".")]);
+        await Expect(median).ToHaveTextAsync([new("s$"), new("^"), new("."), new("s$"), new("–"), new("–"), new Regex(".")]);
         await Expect(tab.Row("shop.invoices/")).ToHaveCountAsync(0);
 
         await tab.Link("All").ClickAsync();

@@ -53,7 +53,8 @@ internal sealed class FakeFleet(ManualTimeProvider clock) : IClusterAdmin, IRepo
 /// <summary>A server with a steady rate, one append in each step, and a lag of 5.</summary>
 internal sealed class FakeServer(string name, double recordsPerSecond, long microseconds, long firstStep)
 {
-    public ClusterNode Node { get; set; } = new(new Session(Guid.NewGuid(), name, new Dictionary<string, string>()), 1, false, false, SessionReport.None);
+    public ClusterNode Node { get; set; } =
+        new(new Session(Guid.NewGuid(), name, new Dictionary<string, string>()), 1, false, false, SessionReport.None);
 
     public int Calls { get; set; }
 

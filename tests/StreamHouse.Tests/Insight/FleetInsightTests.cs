@@ -113,7 +113,8 @@ public sealed class FleetInsightTests
         {
             _clock.Advance(TimeSpan.FromSeconds(1));
             FleetHealth health = await _insight.ReadHealthAsync(Ct);
-            return health.State + string.Concat(health.Checks.Where(c => c.Error is not null).Select(c => $" {c.Name}({string.Join(',', c.Agents)})"));
+            return health.State
+                + string.Concat(health.Checks.Where(c => c.Error is not null).Select(c => $" {c.Name}({string.Join(',', c.Agents)})"));
         }
     }
 

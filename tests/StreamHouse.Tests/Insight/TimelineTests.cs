@@ -11,7 +11,8 @@ public sealed class TimelineTests
 {
     private const int Partitions = 20;
 
-    private static readonly TopicDescription Topic = new(new TopicId(Guid.NewGuid()), "t", Partitions, Durability.Object, TopicConfig.Default, default);
+    private static readonly TopicDescription Topic =
+        new(new TopicId(Guid.NewGuid()), "t", Partitions, Durability.Object, TopicConfig.Default, default);
     private static readonly ClusterNode A = Node("a");
     private static readonly ClusterNode B = Node("b");
 

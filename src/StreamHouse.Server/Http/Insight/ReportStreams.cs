@@ -7,7 +7,7 @@ using StreamHouse.Server.Security.Web;
 
 namespace StreamHouse.Server.Http.Insight;
 
-/// <summary>Sends a report as server-sent events: at once, and then whenever it has changed. A slow client misses reports, so none queue up.</summary>
+/// <summary>Sends a report as server-sent events: at once, and after each change. A slow client misses reports, so none queue up.</summary>
 internal sealed class ReportStreams(HttpApiOptions options, EventStreams streams, IHostApplicationLifetime lifetime, TimeProvider clock)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(ActivitySample.StepSeconds);
