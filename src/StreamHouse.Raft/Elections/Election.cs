@@ -13,6 +13,7 @@ internal sealed class Election(Replica replica, ElectionTimer timer)
     // The request for votes, or the vote, that waits for the disk.
     private MessageKind _owed;
     private long _candidateLastIndex;
+    private bool _hasGivenWay;
 
     /// <summary>Whether a quorum has voted for this replica in the present term. Late votes count during the next pre-vote too.</summary>
     public bool IsWon => replica.Membership.IsQuorum(_votes);
@@ -26,7 +27,7 @@ internal sealed class Election(Replica replica, ElectionTimer timer)
 
     private ulong OwnBit => replica.Membership.BitOf(replica.Id);
 
-    public void EndCampaign() => (_preVotes, _votes, _owed) = (0, 0, _owed == MessageKind.VoteGranted ? _owed : default);
+    public void EndCampaign() => (_preVotes, _votes, _hasGivenWay, _owed) = (0, 0, false, _owed == MessageKind.VoteGranted ? _owed : default);
 
     public void OnNewTerm() => (_preVotes, _votes, _owed) = (0, 0, default);
 
@@ -67,10 +68,11 @@ internal sealed class Election(Replica replica, ElectionTimer timer)
             return;
         }
         Answer(request.From, MessageKind.PreVoteGranted, request.Term, request.Index);
-        if (replica.Role == Role.PreCandidate && (comparison > 0 || request.From.Value < replica.Id.Value))
+        if (replica.Role == Role.PreCandidate && !_hasGivenWay && (comparison > 0 || request.From.Value < replica.Id.Value))
         {
             // Followers notice a dead leader at the same moment. All but one give way, so that the vote is not split.
-            _preVotes = 0;
+            // They do so only once, because the rival may not reach a quorum.
+            (_preVotes, _hasGivenWay) = (0, true);
         }
     }
 

@@ -162,7 +162,7 @@ internal sealed class Leadership
     {
         foreach (Peer leaving in Peers.All.Where(p => !membership.Contains(p.Id) || !membership.IsVoter(_replica.Id)))
         {
-            Peers.SendCommit(leaving, MessageKind.Heartbeat);
+            Peers.SendFarewell(leaving);
         }
         _replica.Membership = membership;
         Peers.FollowMembership(Log.LastIndex);

@@ -87,6 +87,13 @@ internal sealed class Peers
         peer.SentCommit = Math.Max(peer.SentCommit, CommitFor(peer));
     }
 
+    /// <summary>Tells a member the commit index one last time. An empty append does that even before the member's acknowledgement is back.</summary>
+    public void SendFarewell(Peer peer)
+    {
+        long term = Log.Entries.TermAt(Log.Commit);
+        _replica.Send(peer.Id, new Message { Kind = MessageKind.Append, Index = Log.Commit, LogTerm = term, Commit = Log.Commit });
+    }
+
     private (ReadOnlyMemory<Entry> Entries, long Bytes) NextBatch(long previous)
     {
         ReadOnlyMemory<Entry> rest = Log.Entries.Slice(previous, Log.LastIndex);

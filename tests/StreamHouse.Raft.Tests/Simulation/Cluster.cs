@@ -105,6 +105,7 @@ internal sealed class Cluster
         {
             Now = key >> 24;
             _events.Dequeue();
+            Violation.Unless(_scheduled < 1_000_000, "liveness", "the replicas answer each other without end");
             action();
         }
         Now = end;

@@ -1,0 +1,120 @@
+namespace StreamHouse.Raft.Tests.Mutations;
+
+/// <summary>A rule of the core that is broken on purpose.</summary>
+/// <param name="Name">What the broken core does wrong.</param>
+/// <param name="SeedsMax">One of the seeds from 1 to this number must reveal it. 0 means that only its transcript does.</param>
+/// <param name="KnownSeed">The first seed that revealed it when the table was last updated.</param>
+/// <param name="Transcript">A transcript that must reveal it too.</param>
+/// <param name="File">The source file of the core.</param>
+/// <param name="Code">An expression or a statement that occurs once in the file. « and » mark it if the text includes its surroundings.</param>
+/// <param name="Replacement">What runs instead.</param>
+internal sealed record Mutation(string Name, int SeedsMax, int KnownSeed, string? Transcript, string File, string Code, string Replacement)
+{
+    public static Mutation[] All { get; } =
+    [
+        // Elections
+        new("vote twice in a term", 300, 1, "paper/5.2-one-vote-per-term-even-after-a-restart",
+            "Election", "bool isFree = «replica.Vote == request.From || (replica.Vote.IsNone && replica.Leader.IsNone)»;", "true"),
+        new("forget the vote in a restart", 300, 1, "paper/5.2-one-vote-per-term-even-after-a-restart",
+            "Replica", "«stored.HardState.Vote»);", "ReplicaId.None"),
+        new("vote before the sync", 300, 1, "storage/votes-wait-for-the-disk",
+            "Election", "_owed == default || «!replica.VoteIsSynced»", "false"),
+        new("vote for an outdated log", 300, 1, null,
+            "Election", "!isFree || «CompareLog(request) < 0»", "false"),
+        new("compare logs by length only", 300, 1, "paper/5.4.1-only-a-candidate-with-a-current-log-wins",
+            "Election", "«request.LogTerm != Log.Entries.LastTerm» ?", "false"),
+        new("count a vote of an earlier term", 300, 1, null,
+            "Election", "_votes != 0 && «grant.Term == replica.Term» ?", "true"),
+        new("half of the voters are a majority", 300, 1, "paper/5.2-a-split-vote-is-tried-again",
+            "Membership", "2 * BitOperations.PopCount(members & voters) > BitOperations.PopCount(voters)",
+            "voters != 0 && 2 * BitOperations.PopCount(members & voters) >= BitOperations.PopCount(voters)"),
+        new("a learner campaigns", 300, 1, "elections/a-learner-never-campaigns",
+            "Election", "=> «replica.Membership.IsVoter(replica.Id)» &&", "replica.Membership.Contains(replica.Id)"),
+        new("follow a leader of an earlier term", 300, 1, "paper/5.1-a-newer-term-ends-an-older-leadership",
+            "Roles", "if («message.Term < _replica.Term»)", "false"),
+        new("lead without a quorum", 300, 1, "elections/check-quorum-a-leader-that-can-only-send-is-replaced",
+            "Leadership", "return «_replica.Membership.IsQuorum(heard)»;", "true"),
+        new("give way to a rival for ever", 300, 1, "elections/a-rival-that-cannot-win-blocks-nobody",
+            "Election", "&& «!_hasGivenWay» &&", "true"),
+
+        // Replication and storage
+        new("commit an entry of an earlier term by counting", 300, 1, "paper/5.4.2-figure-8-an-old-entry-is-not-committed-by-counting",
+            "Leadership", "if («index >= _firstIndex»)", "true"),
+        new("the leader counts itself before its sync", 300, 1, "storage/the-leader-counts-itself-only-after-its-own-sync",
+            "Leadership", "QuorumValue(«Log.Writes.SyncedIndex»,", "Log.LastIndex"),
+        new("acknowledge before the sync", 300, 1, "storage/an-acknowledgement-waits-for-the-disk",
+            "Follower", "Math.Min(_matched, Log.Writes.SyncedIndex)", "_matched"),
+        new("acknowledge before the term is synced", 300, 1, null,
+            "Follower", "isDue && «replica.VoteIsSynced»", "true"),
+        new("keep acknowledgements across terms", 300, 1, "storage/an-acknowledgement-of-an-ended-term-is-dropped",
+            "Roles", "_follower.OnNewTerm();", ""),
+        new("count a write for entries that replaced its own", 300, 1, null,
+            "WriteQueue", "write.LastIndex = Math.Min(write.LastIndex, index);", ""),
+        new("count the disk for entries that replaced its own", 300, 1, null,
+            "WriteQueue", "SyncedIndex = Math.Min(SyncedIndex, index);", ""),
+        new("append without checking the previous term", 300, 1, "paper/5.3-figure-7-the-leader-repairs-every-log",
+            "Follower", "if («!Log.Has(append.Index, append.LogTerm)»)", "append.Index > Log.LastIndex"),
+        new("commit beyond the checked entries", 300, 1, null,
+            "Follower", "Math.Min(append.Commit, «last»)", "Log.LastIndex"),
+        new("a heartbeat commits unchecked entries", 300, 1, null,
+            "Follower", "Log.CommitTo(«message.Commit»)", "message.Commit > 0 ? Math.Min(message.Commit + 1, Log.LastIndex) : 0"),
+        new("store a commit index ahead of the disk", 300, 1, "storage/a-torn-write-never-claims-a-commit-that-it-lacks",
+            "RaftLog", "vote, «Math.Min(Commit, Writes.SyncedIndex)»)", "Commit"),
+        new("apply before the sync", 300, 1, "storage/the-leader-counts-itself-only-after-its-own-sync",
+            "RaftLog", "long last = «Math.Min(Commit, Writes.SyncedIndex)»;", "Commit"),
+        new("never repeat a lost append", 300, 1, "replication/a-lost-last-append-is-noticed",
+            "Peer", "NeedsCheck |= «_isStalled» &&", "false"),
+        new("a snapshot discards acknowledged entries", 300, 1, null,
+            "Follower", "if («Log.Has(snapshot.Index, snapshot.Term)»)", "snapshot.Index <= Log.Commit && Log.Has(snapshot.Index, snapshot.Term)"),
+        new("the old log counts for a snapshot", 300, 1, null,
+            "RaftLog", "Writes.ForgetAfter(Commit);", "Writes.ForgetAfter(snapshot.Index);"),
+        new("a snapshot leaves the old membership", 300, 1, "snapshots/a-new-replica-starts-from-a-snapshot-that-predates-it",
+            "Follower", "replica.Membership = snapshot.Membership;", ""),
+
+        // Membership
+        new("change several voters without a joint membership", 300, 1, "membership/joint-replace-a-voter",
+            "Membership", "«differences <= 1» ?", "true"),
+        new("ignore the outgoing voters", 300, 1, "paper/6-a-joint-membership-needs-both-majorities",
+            "Membership", "&& («!IsJoint» ||", "true"),
+        new("two changes at once", 300, 1, "bad-input/two-membership-changes-at-once",
+            "Leadership", ": «Log.Applied < _changeIndex» ?", "false"),
+        new("campaign before a committed change is applied", 300, 1, "membership/no-campaign-before-a-committed-change-is-applied",
+            "Election", "&& «!Log.HasUnappliedChange»;", "true"),
+        new("restart two changes behind", 300, 1, "membership/a-restart-with-two-changes-in-the-log",
+            "RaftLog", "Commit = Math.Max(Commit, previousChange);", ""),
+        new("apply a change before its commit is stored", 300, 1, "membership/a-restart-never-undoes-an-applied-change",
+            "RaftLog", "Math.Max(_handedOut, «Writes.Synced.Commit»)", "last"),
+        new("elections do not spread the commit index", 300, 1, "membership/the-removed-leader-alone-knows-of-the-commit",
+            "Roles", "_replica.Log.CommitTo(message.Commit);", ""),
+        new("take a commit index from another log", 300, 1, null,
+            "Roles", "«!_replica.Log.Has(message.Commit, message.Hint)»", "message.Commit > _replica.Log.LastIndex"),
+
+        // Reads
+        new("a read shares a round that began before it", 300, 1, "reads/a-later-read-needs-a-later-round",
+            "ReadRounds", "ownReads.Release(«_ownSequence»,", "ownReads.Newest"),
+        new("a response from before a restart releases a read", 300, 1, "reads/an-answer-from-before-a-restart-is-ignored",
+            "OwnReads", "response.Hint == start", "true"),
+        new("a lease counts from the response", 300, 1, "reads/a-lease-counts-from-the-heartbeat-not-from-the-answer",
+            "Leadership", "ConfirmedTick, «message.Hint»)", "_tick"),
+        new("a lease ignores a pause", 300, 1, "reads/a-lease-ends-during-a-pause",
+            "Leadership", "_tick += «elapsedTicks»;", "1"),
+        new("a lease outlasts a transfer", 300, 1, "reads/a-lease-ends-with-a-transfer",
+            "Leadership", "&& «!_hasAskedToTakeOver» &&", "true"),
+        new("a lease outlasts quiescing", 300, 1, "reads/a-lease-ends-when-the-group-quiesces",
+            "Leadership", "_tick += Options.ElectionTicks;", ""),
+        new("forgetting the leader breaks its lease", 300, 1, "reads/a-lease-outlasts-forget-leader",
+            "ElectionTimer", "_loyalTicks = «HasLeases» ? _loyalTicks", "false"),
+        new("a restart breaks the leader's lease", 300, 1, "reads/a-lease-outlasts-the-restart-of-a-follower",
+            "ElectionTimer", "«isRestart» && HasLeases", "false"),
+
+        // What Jepsen found in other logs
+        new("trust an entry with a flipped bit", 300, 1, "jepsen/a-flipped-bit-loses-nothing",
+            "StoredStateCheck", "if («!IsSound(entry)»)", "false"),
+        new("read without asking a quorum", 300, 1, "jepsen/no-stale-read-from-a-deposed-leader",
+            "ReadRounds", "peers.QuorumValue(Round, static p => p.ConfirmedRound) < Round", "false"),
+        new("a new leader reads before its first commit", 300, 1, "jepsen/no-zero-offset-from-a-new-leader",
+            "Leadership", "HasCommittedOwnEntry => «Log.Commit >= _firstIndex»;", "true"),
+        new("a wiped disk keeps its replica id", 300, 1, "jepsen/a-wiped-disk-does-not-vote-again",
+            "RaftNode", "new Replica(«id»,", "id with { Disk = 1 }"),
+    ];
+}
