@@ -53,6 +53,9 @@ public enum MessageKind : byte
 
     /// <summary>Tells a leader that its term is over.</summary>
     NewerTerm = 17,
+
+    /// <summary>A learner has not heard from a leader. This wakes a quiesced one, as a voter's pre-vote request does.</summary>
+    LeaderWanted = 18,
 }
 
 /// <summary>A message between two replicas of a group. A host carries all fields unchanged, and needs to understand none but the addresses.</summary>

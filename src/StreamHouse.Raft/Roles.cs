@@ -100,6 +100,10 @@ internal sealed class Roles
             case MessageKind.Append or MessageKind.Snapshot or MessageKind.Heartbeat or MessageKind.Quiesce or MessageKind.TakeOver
                 or MessageKind.ReadResponse:
                 return OnLeaderMessage(message);
+            case MessageKind.LeaderWanted:
+                FollowIfNewer(message.Term);
+                Wake();
+                return StepResult.Accepted;
             default:
                 FollowIfNewer(message.Term);
                 return message.Term == _replica.Term && message.Kind != MessageKind.NewerTerm ? OnFollowerMessage(message) : StepResult.Accepted;
@@ -249,9 +253,9 @@ internal sealed class Roles
             _election.StartPreVote();
             CountVotes();
         }
-        else if (_timer.HasExpired && !_timer.IsLoyal)
+        else if (_timer.HasExpired && !_timer.IsLoyal && !_replica.Membership.IsVoter(_replica.Id))
         {
-            _replica.Leader = ReplicaId.None;
+            _election.AskForLeader();
         }
     }
 

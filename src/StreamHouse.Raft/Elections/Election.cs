@@ -38,6 +38,17 @@ internal sealed class Election(Replica replica, ElectionTimer timer)
         AskVoters(MessageKind.PreVoteRequest, replica.Term + 1);
     }
 
+    /// <summary>What a learner does instead of a campaign.</summary>
+    public void AskForLeader()
+    {
+        replica.Leader = ReplicaId.None;
+        timer.Restart();
+        if (replica.Membership.Contains(replica.Id))
+        {
+            AskVoters(MessageKind.LeaderWanted, replica.Term);
+        }
+    }
+
     /// <summary>Votes for this replica in a term that has just begun.</summary>
     public void StartVote(MessageKind request)
     {

@@ -81,9 +81,10 @@ internal sealed class Follower(Replica replica)
         Log.CommitTo(message.Commit);
         if (message.Kind == MessageKind.Heartbeat)
         {
+            // Returning the tick promises a lease. A replica that restarts without any stored term would not know that it may have promised one.
+            long tick = replica.VoteIsSynced ? message.Hint : 0;
             replica.Send(
-                message.From,
-                new Message { Kind = MessageKind.HeartbeatResponse, Commit = Log.Commit, Sequence = message.Sequence, Hint = message.Hint });
+                message.From, new Message { Kind = MessageKind.HeartbeatResponse, Commit = Log.Commit, Sequence = message.Sequence, Hint = tick });
         }
         return StepResult.Accepted;
     }

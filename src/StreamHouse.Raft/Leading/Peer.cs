@@ -106,7 +106,7 @@ internal sealed class Peer(ReplicaId id, long next)
         {
             Enter(ReplicationMode.Probe, Match + 1);
         }
-        IsPaused = true;
+        (IsPaused, _isStalled, _matchAtHeartbeat) = (true, true, Match);
     }
 
     /// <summary>Notes whether a whole heartbeat interval has passed without progress.</summary>

@@ -18,7 +18,7 @@ internal static class MessageCheck
         {
             return StepResult.WrongReceiver;
         }
-        if (message.From.IsNone || message.From == replica.Id || message.Kind is < MessageKind.PreVoteRequest or > MessageKind.NewerTerm
+        if (message.From.IsNone || message.From == replica.Id || message.Kind is < MessageKind.PreVoteRequest or > MessageKind.LeaderWanted
             || (ulong)(message.Term | message.Index | message.LogTerm | message.Commit | message.Hint | message.Sequence) > NumberMax
             || message.LogTerm > message.Term)
         {

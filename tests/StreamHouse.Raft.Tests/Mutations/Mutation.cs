@@ -36,6 +36,8 @@ internal sealed record Mutation(string Name, int SeedsMax, int KnownSeed, string
             "Leadership", "return «_replica.Membership.IsQuorum(heard)»;", "true"),
         new("give way to a rival for ever", 300, 1, "elections/a-rival-that-cannot-win-blocks-nobody",
             "Election", "&& «!_hasGivenWay» &&", "true"),
+        new("a learner does not wake its leader", 300, 1, "quiescing/a-restarted-learner-finds-its-leader",
+            "Roles", "_election.AskForLeader();", ""),
 
         // Replication and storage
         new("commit an entry of an earlier term by counting", 300, 1, "paper/5.4.2-figure-8-an-old-entry-is-not-committed-by-counting",
@@ -68,7 +70,7 @@ internal sealed record Mutation(string Name, int SeedsMax, int KnownSeed, string
             "Follower", "if («Log.Has(snapshot.Index, snapshot.Term)»)", "snapshot.Index <= Log.Commit && Log.Has(snapshot.Index, snapshot.Term)"),
         new("the old log counts for a snapshot", 300, 1, null,
             "RaftLog", "Writes.ForgetAfter(Commit);", "Writes.ForgetAfter(snapshot.Index);"),
-        new("a snapshot leaves the old membership", 300, 1, "snapshots/a-new-replica-starts-from-a-snapshot-that-predates-it",
+        new("a snapshot leaves the old membership", 300, 1, "snapshots/a-snapshot-overtakes-the-state-machine",
             "Follower", "replica.Membership = snapshot.Membership;", ""),
 
         // Membership
@@ -106,6 +108,8 @@ internal sealed record Mutation(string Name, int SeedsMax, int KnownSeed, string
             "ElectionTimer", "_loyalTicks = «HasLeases» ? _loyalTicks", "false"),
         new("a restart breaks the leader's lease", 300, 1, "reads/a-lease-outlasts-the-restart-of-a-follower",
             "ElectionTimer", "«isRestart» && HasLeases", "false"),
+        new("a follower without a stored term promises a lease", 300, 1, "reads/a-lease-needs-a-follower-that-has-stored-a-term",
+            "Follower", "long tick = «replica.VoteIsSynced» ?", "true"),
 
         // What Jepsen found in other logs
         new("trust an entry with a flipped bit", 300, 1, "jepsen/a-flipped-bit-loses-nothing",

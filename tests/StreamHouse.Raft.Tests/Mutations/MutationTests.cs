@@ -39,7 +39,9 @@ public sealed class MutationTests(MutatedCore core, ITestOutputHelper output) : 
     {
         foreach (Mutation m in Mutation.All)
         {
-            output.WriteLine($"@@{m.Name}@{string.Join(' ', Transcript.Names.Where(t => core.Play(m, t) is not null).Take(60))}");
+            string? only = Environment.GetEnvironmentVariable("ONLY");
+            if (only is not null && !only.Split('|').Contains(m.Name)) continue;
+            output.WriteLine($"@@{m.Name}@{Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("MAX")!)).Select(s => core.RunSeed(m, s)).FirstOrDefault(f => f is not null)?.Split('\n')[0]}@{(m.Transcript is null ? string.Join(' ', Transcript.Names.Where(t => core.Play(m, t) is not null).Take(3)) : "")}");
         }
     }
 }

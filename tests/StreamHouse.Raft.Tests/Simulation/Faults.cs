@@ -7,6 +7,7 @@ internal sealed class Faults(Cluster cluster)
 {
     // Replicas whose disk is wiped, or damaged so that it will be.
     private readonly HashSet<ReplicaId> _lost = [];
+    private readonly List<(long Index, Membership Target)> _changes = [];
 
     /// <summary>The clients send nothing until then, so that the group can quiesce.</summary>
     public long LullUntil { get; private set; }
@@ -132,7 +133,9 @@ internal sealed class Faults(Cluster cluster)
         switch (fault)
         {
             case Fault.ChangeMembership:
-                happened = NextMembership(replica.Membership) is { } target && replica.ProposeMembership(target).IsAccepted;
+                Membership? target = NextMembership(replica.Membership);
+                happened = target is not null && replica.ProposeMembership(target).IsAccepted;
+                _changes.AddRange(happened ? [(replica.LastIndex, target!)] : []);
                 if (happened && cluster.Chance(50))
                 {
                     cluster.After(Random.Next(5 * Weather.Tick), () => Strike(fault, cluster.Leader ?? node));
@@ -196,9 +199,7 @@ internal sealed class Faults(Cluster cluster)
     /// <summary>No protocol survives the loss of a majority's disks. So each membership that may still matter must keep a quorum.</summary>
     private bool MayLose(ReplicaId id)
     {
-        IEnumerable<Entry> inLogs = cluster.Nodes.Select(n => n.Host).SelectMany(h => h.Disk.Entries.Concat(h.IsUp ? h.Node.Entries.ToArray() : []));
-        IEnumerable<Membership> proposed = inLogs.Where(e => e.Kind == EntryKind.Membership && e.Index > cluster.Invariants.Committed.Count)
-            .Select(e => Membership.TryDecode(e.Data.Span, out Membership? membership) ? membership : null).OfType<Membership>();
+        IEnumerable<Membership> proposed = _changes.Where(c => c.Index > cluster.Invariants.Committed.Count).Select(c => c.Target);
         IEnumerable<Membership> lastTwo = cluster.Invariants.Committed.Select(c => c.Membership).Prepend(cluster.Invariants.MembershipAt(0))
             .Distinct<Membership>(ReferenceEqualityComparer.Instance).TakeLast(2);
         return proposed.Concat(lastTwo).All(m => Invariants.IsQuorum(m, member => member != id && !_lost.Contains(member)));

@@ -53,7 +53,7 @@ internal static class Actions
         new("SOME (?:is|are) cut off", CutOff),
         new("the network heals", Heal),
         new($"the held KIND{Route} (arrive|arrive in reverse order|arrive twice|are dropped)", DeliverHeld),
-        new($"the first held KIND{Route} arrives(?: (with a flipped bit|from another cluster|from a stranger))?", DeliverFirst),
+        new($"the first held KIND{Route} arrives(?: (with a flipped bit|from another cluster|from a stranger|and a copy stays held))?", DeliverFirst),
         new("WHO gets a snapshot at entry NUMBER of term NUMBER from WHO", Forge),
 
         // Disks and processes
@@ -158,7 +158,7 @@ internal static class Actions
         int position = line.Stage.Held.FindIndex(line.Messages(1, 2, 3));
         position.ShouldNotBe(-1, "No such message is held.");
         Message message = line.Stage.Held[position];
-        line.Stage.Held.RemoveAt(position);
+        line.Stage.Held.RemoveRange(position, line[4] == "and a copy stays held" ? 0 : 1);
         line.Stage.Deliver(line[4] switch
         {
             "from another cluster" => message with { ClusterId = message.ClusterId + 1 },

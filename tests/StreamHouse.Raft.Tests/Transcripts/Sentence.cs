@@ -30,6 +30,7 @@ internal sealed class Sentence(string form, Action<Line> play)
         ["take-over request"] = [MessageKind.TakeOver],
         ["read request"] = [MessageKind.ReadRequest],
         ["read response"] = [MessageKind.ReadResponse],
+        ["call for a leader"] = [MessageKind.LeaderWanted],
         ["quiesce request"] = [MessageKind.Quiesce],
     };
 

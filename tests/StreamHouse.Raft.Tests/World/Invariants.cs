@@ -75,6 +75,7 @@ internal sealed class Invariants(Membership founding, RaftOptions options)
                 Violation.Unless((synced.Term, synced.Vote) == (message.Term, vote), "acknowledged is synced", "a vote leaves before its sync");
                 break;
             case MessageKind.AppendAccepted:
+                Violation.Unless(_leaders.ContainsKey(message.Term), "one leader per term", "a replica follows a leader that its term lacks");
                 long[] terms = _leaders[message.Term].Terms;
                 long term = message.Index < terms.Length ? terms[message.Index] : message.Term;
                 Violation.Unless(
