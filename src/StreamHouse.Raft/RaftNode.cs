@@ -21,7 +21,7 @@ public sealed class RaftNode
     /// <param name="id">The id that is stored on the replica's disk.</param>
     /// <param name="options">The settings of the group.</param>
     /// <param name="stored">What the disk holds.</param>
-    /// <param name="seed">A new random number at every start. It spreads the election time-outs, and tells this start's reads from earlier ones.</param>
+    /// <param name="seed">A new random number at every start. It spreads the time-outs, and tells this start's reads from earlier ones.</param>
     /// <exception cref="DamagedStateException">The stored state is damaged.</exception>
     public RaftNode(ReplicaId id, RaftOptions options, StoredState stored, ulong seed)
     {
@@ -47,7 +47,7 @@ public sealed class RaftNode
     /// <summary>The leader of that term as far as it knows, or <see cref="ReplicaId.None"/>.</summary>
     public ReplicaId Leader => _replica.Leader;
 
-    /// <summary>Whether it leads and has applied an entry of its own term. Only then does its state machine hold all that earlier leaders did.</summary>
+    /// <summary>Whether it leads and has applied an entry of its own term. Only then is its state machine up to date.</summary>
     public bool IsEstablishedLeader => _roles.Leadership is { HasAppliedOwnEntry: true };
 
     /// <summary>The membership in effect: that of the last applied change, or of a later snapshot.</summary>
@@ -68,7 +68,7 @@ public sealed class RaftNode
     /// <summary>The size of the entries in memory. The host bounds it with <see cref="Compact"/>.</summary>
     public long LogBytes => _replica.Log.Entries.SizeBytes;
 
-    /// <summary>Whether it needs no ticks. Any call but <see cref="Tick"/> can change this, so the host reads it after <see cref="TakeReady"/>.</summary>
+    /// <summary>Whether it needs no ticks. Any input can change this, so the host reads it after <see cref="TakeReady"/>.</summary>
     public bool IsQuiesced => _replica.IsQuiesced;
 
     /// <summary>Whether it leads, nothing is pending, and every reachable member has the whole log and knows that it is committed.</summary>
@@ -95,7 +95,7 @@ public sealed class RaftNode
     public StepResult Step(in Message message)
     {
         StepResult result = _hasLostLog ? StepResult.LogLost : MessageCheck.Check(message, _replica);
-        result = result == StepResult.Accepted ? _roles.Step(message) : result;
+        result = result == StepResult.Accepted ? new Inbox(_replica, _roles).Step(message) : result;
         _hasLostLog = result == StepResult.LogLost;
         return result;
     }
@@ -133,8 +133,8 @@ public sealed class RaftNode
     /// <remarks>The leader refuses proposals meanwhile. It gives up after twice <see cref="RaftOptions.ElectionTicks"/>.</remarks>
     public ProposalStatus TransferLeadership(ReplicaId target) => WakeLeader()?.Transfer(target) ?? ProposalStatus.NotLeader;
 
-    /// <summary>Tells a follower that its leader is dead. It starts a pre-vote, and answers those of others, without waiting for a time-out.</summary>
-    /// <remarks>A wrong call is safe. It deposes the leader only if a quorum gets it. With leases, the follower first waits out its promise.</remarks>
+    /// <summary>Tells a follower that its leader is dead. It starts a pre-vote at once, and answers those of others.</summary>
+    /// <remarks>A wrong call is safe, and deposes the leader only if a quorum gets it. With leases, the follower first keeps its promise.</remarks>
     public void ForgetLeader()
     {
         if (!_hasLostLog)

@@ -5,13 +5,10 @@ using StreamHouse.Raft.Replicas;
 
 namespace StreamHouse.Raft;
 
-/// <summary>Moves a replica between terms and roles, and passes each message to the part that handles it.</summary>
+/// <summary>Moves a replica between terms and roles.</summary>
 internal sealed class Roles
 {
     private readonly Replica _replica;
-    private readonly ElectionTimer _timer;
-    private readonly Election _election;
-    private readonly Follower _follower;
 
     // The leader has asked this replica to take over. The request lasts so long, in case a membership change must be applied first.
     private int _takeOverTicks;
@@ -19,25 +16,29 @@ internal sealed class Roles
     public Roles(Replica replica, ulong seed)
     {
         _replica = replica;
-        _timer = new ElectionTimer(replica.Options, seed ^ (replica.Id.Value * 0xD1342543DE82EF95), isRestart: replica.Term > 0);
-        _election = new Election(replica, _timer);
-        _follower = new Follower(replica);
-        Reads = new OwnReads(replica, start: (long)(_timer.NextRandom() >> 2));
+        Timer = new ElectionTimer(replica.Options, seed ^ (replica.Id.Value * 0xD1342543DE82EF95), isRestart: replica.Term > 0);
+        Election = new Election(replica, Timer);
+        Follower = new Follower(replica);
+        Reads = new OwnReads(replica, start: (long)(Timer.NextRandom() >> 2));
     }
+
+    public ElectionTimer Timer { get; }
+
+    public Election Election { get; }
+
+    public Follower Follower { get; }
 
     public OwnReads Reads { get; }
 
     /// <summary>Null unless the replica leads.</summary>
     public Leadership? Leadership { get; private set; }
 
-    private bool IsLoyal => Leadership is not null || _timer.IsLoyal;
-
     public void Tick(int elapsedTicks)
     {
         if (Leadership is null)
         {
             _takeOverTicks = Math.Max(0, _takeOverTicks - 1);
-            _timer.Tick(waitsForDisk: !_replica.VoteIsSynced);
+            Timer.Tick(waitsForDisk: !_replica.VoteIsSynced);
             Reads.Tick();
             CampaignIfDue();
         }
@@ -61,10 +62,12 @@ internal sealed class Roles
         if (Leadership is null)
         {
             Wake();
-            _timer.Expire();
+            Timer.Expire();
             CampaignIfDue();
         }
     }
+
+    public void OnAskedToTakeOver() => _takeOverTicks = _replica.Options.ElectionTicks;
 
     public void ForgetLeader()
     {
@@ -88,39 +91,17 @@ internal sealed class Roles
         Leadership?.LeaveJointMembership();
     }
 
-    public StepResult Step(in Message message)
-    {
-        switch (message.Kind)
-        {
-            case MessageKind.PreVoteRequest or MessageKind.VoteRequest or MessageKind.TransferVoteRequest:
-                return OnVoteRequest(message);
-            case MessageKind.PreVoteGranted or MessageKind.VoteGranted or MessageKind.VoteRefused:
-                OnVoteResponse(message);
-                return StepResult.Accepted;
-            case MessageKind.Append or MessageKind.Snapshot or MessageKind.Heartbeat or MessageKind.Quiesce or MessageKind.TakeOver
-                or MessageKind.ReadResponse:
-                return OnLeaderMessage(message);
-            case MessageKind.LeaderWanted:
-                FollowIfNewer(message.Term);
-                Wake();
-                return StepResult.Accepted;
-            default:
-                FollowIfNewer(message.Term);
-                return message.Term == _replica.Term && message.Kind != MessageKind.NewerTerm ? OnFollowerMessage(message) : StepResult.Accepted;
-        }
-    }
-
     public void Flush()
     {
-        if (_takeOverTicks > 0 && _election.MayCampaign)
+        if (_takeOverTicks > 0 && Election.MayCampaign)
         {
             StartVote(MessageKind.TransferVoteRequest);
         }
-        _election.Flush();
+        Election.Flush();
         CountVotes();
         if (Leadership is null)
         {
-            _follower.Flush();
+            Follower.Flush();
             Reads.AskLeader();
         }
         else if (!_replica.IsQuiesced)
@@ -129,179 +110,56 @@ internal sealed class Roles
         }
     }
 
-    private StepResult OnFollowerMessage(in Message message)
+    public void CountVotes()
     {
-        if (Leadership is null)
+        if (Election.IsWon)
         {
-            return StepResult.Accepted;
+            Election.EndCampaign();
+            (_replica.Role, _replica.Leader) = (Role.Leader, _replica.Id);
+            Leadership = new Leadership(_replica, Reads);
         }
-        StepResult result = Leadership.OnResponse(message);
-        if (_replica.IsQuiesced && !Leadership.IsIdle)
+        else if (Election.IsPreVoteWon)
         {
-            Wake();
-        }
-        return result;
-    }
-
-    private StepResult OnLeaderMessage(in Message message)
-    {
-        if (message.Term < _replica.Term)
-        {
-            _replica.Send(message.From, new Message { Kind = MessageKind.NewerTerm });
-            return StepResult.Accepted;
-        }
-        if (message.Term == _replica.Term && !_replica.Leader.IsNone && _replica.Leader != message.From)
-        {
-            return StepResult.Conflict;
-        }
-        if (message.Term > _replica.Term || _replica.Leader.IsNone)
-        {
-            Follow(message.Term, message.From);
-        }
-        _timer.OnLeaderHeard();
-        _replica.IsQuiesced = message.Kind == MessageKind.Quiesce && message.Index == _replica.Log.LastIndex && !Reads.ArePending;
-        switch (message.Kind)
-        {
-            case MessageKind.Append:
-                return _follower.OnAppend(message);
-            case MessageKind.Snapshot:
-                return _follower.OnSnapshot(message.Snapshot!);
-            case MessageKind.ReadResponse:
-                Reads.OnResponse(message);
-                return StepResult.Accepted;
-            default:
-                _takeOverTicks = message.Kind == MessageKind.TakeOver ? _replica.Options.ElectionTicks : _takeOverTicks;
-                return _follower.OnCommit(message);
+            StartVote(MessageKind.VoteRequest);
         }
     }
 
-    private StepResult OnVoteRequest(in Message request)
+    public void Follow(long term, ReplicaId leader)
     {
-        bool isPreVote = request.Kind == MessageKind.PreVoteRequest;
-        if (request.From == _replica.Leader && request.Term > _replica.Term)
+        if (term > _replica.Term)
         {
-            // The leader itself campaigns, so it has restarted or stepped down.
-            Follow(_replica.Term, ReplicaId.None);
+            (_replica.Term, _replica.Vote, _takeOverTicks) = (term, ReplicaId.None, 0);
+            Election.OnNewTerm();
+            Follower.OnNewTerm();
         }
-        if (!IsLoyal)
+        if (_replica.Role != Role.Follower)
         {
-            LearnCommit(request, senderTerm: isPreVote ? request.Term - 1 : request.Term);
+            Timer.Restart();
         }
-        if (!_replica.Membership.Contains(request.From) && _election.CompareLog(request) <= 0)
-        {
-            _election.Refuse(request);
-            return StepResult.UnknownSender;
-        }
-        Wake();
-        if (IsLoyal && request.Kind != MessageKind.TransferVoteRequest)
-        {
-            return StepResult.Accepted;
-        }
-        if (isPreVote)
-        {
-            _election.OnPreVoteRequest(request);
-        }
-        else if (request.Term < _replica.Term)
-        {
-            _election.Refuse(request);
-        }
-        else
-        {
-            FollowIfNewer(request.Term);
-            _election.OnVoteRequest(request);
-        }
-        return StepResult.Accepted;
-    }
-
-    private void OnVoteResponse(in Message response)
-    {
-        // A granted pre-vote names a term that has not begun. Its sender is in an earlier one.
-        long senderTerm = response.Kind == MessageKind.PreVoteGranted ? response.Term - 1 : response.Term;
-        FollowIfNewer(senderTerm);
-        LearnCommit(response, senderTerm);
-        if (response.Kind != MessageKind.VoteRefused)
-        {
-            _election.OnGranted(response);
-            CountVotes();
-        }
-    }
-
-    /// <summary>
-    /// Takes the commit index from a message of an election. A leader may die when only some replicas know that a membership change is
-    /// committed. The others would then wait for votes of replicas that are gone, or never learn that they are voters.
-    /// </summary>
-    private void LearnCommit(in Message message, long senderTerm)
-    {
-        if (Leadership is not null || message.Commit <= _replica.Log.Commit || !_replica.Log.Has(message.Commit, message.Hint))
-        {
-            return;
-        }
-        FollowIfNewer(senderTerm);
-        _replica.Log.CommitTo(message.Commit);
-        if (_replica.Role != Role.Follower && !_election.MayCampaign)
-        {
-            Follow(_replica.Term, ReplicaId.None);
-        }
+        (_replica.Role, _replica.Leader, _replica.IsQuiesced, Leadership) = (Role.Follower, leader, false, null);
+        Election.EndCampaign();
+        Timer.OnLeaderLost();
+        Reads.AskAgain();
     }
 
     private void CampaignIfDue()
     {
         bool isAlone = _replica.Role == Role.Follower && _replica.Membership.IsQuorum(_replica.Membership.BitOf(_replica.Id));
-        if ((_timer.HasExpired || isAlone) && !_timer.IsBound && _election.MayCampaign)
+        if ((Timer.HasExpired || isAlone) && !Timer.IsBound && Election.MayCampaign)
         {
-            _timer.OnLeaderLost();
-            _election.StartPreVote();
+            Timer.OnLeaderLost();
+            Election.StartPreVote();
             CountVotes();
         }
-        else if (_timer.HasExpired && !_timer.IsLoyal && !_replica.Membership.IsVoter(_replica.Id))
+        else if (Timer.HasExpired && !Timer.IsLoyal && !_replica.Membership.IsVoter(_replica.Id))
         {
-            _election.AskForLeader();
-        }
-    }
-
-    private void CountVotes()
-    {
-        if (_election.IsWon)
-        {
-            _election.EndCampaign();
-            (_replica.Role, _replica.Leader) = (Role.Leader, _replica.Id);
-            Leadership = new Leadership(_replica, Reads);
-        }
-        else if (_election.IsPreVoteWon)
-        {
-            StartVote(MessageKind.VoteRequest);
+            Election.AskForLeader();
         }
     }
 
     private void StartVote(MessageKind request)
     {
         Follow(_replica.Term + 1, ReplicaId.None);
-        _election.StartVote(request);
-    }
-
-    private void FollowIfNewer(long term)
-    {
-        if (term > _replica.Term)
-        {
-            Follow(term, ReplicaId.None);
-        }
-    }
-
-    private void Follow(long term, ReplicaId leader)
-    {
-        if (term > _replica.Term)
-        {
-            (_replica.Term, _replica.Vote, _takeOverTicks) = (term, ReplicaId.None, 0);
-            _election.OnNewTerm();
-            _follower.OnNewTerm();
-        }
-        if (_replica.Role != Role.Follower)
-        {
-            _timer.Restart();
-        }
-        (_replica.Role, _replica.Leader, _replica.IsQuiesced, Leadership) = (Role.Follower, leader, false, null);
-        _election.EndCampaign();
-        _timer.OnLeaderLost();
-        Reads.AskAgain();
+        Election.StartVote(request);
     }
 }

@@ -20,7 +20,7 @@ internal sealed class Election(Replica replica, ElectionTimer timer)
 
     public bool IsPreVoteWon => replica.Role == Role.PreCandidate && replica.Membership.IsQuorum(_preVotes);
 
-    /// <summary>A replica that knows of a committed change must apply it first. Otherwise it could count votes of a membership that is long gone.</summary>
+    /// <summary>A committed change must be applied first. Otherwise the replica could count votes of a membership that is long gone.</summary>
     public bool MayCampaign => replica.Membership.IsVoter(replica.Id) && !Log.HasUnappliedChange;
 
     private RaftLog Log => replica.Log;

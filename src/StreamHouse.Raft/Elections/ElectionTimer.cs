@@ -36,7 +36,7 @@ internal sealed class ElectionTimer
         return value ^ (value >> 31);
     }
 
-    /// <summary>Counts a tick. The time-out stands still while the replica waits for its own disk, or slow disks would never finish an election.</summary>
+    /// <summary>The time-out stands still while the replica waits for its own disk. Otherwise slow disks would never finish an election.</summary>
     public void Tick(bool waitsForDisk)
     {
         _loyalTicks = Math.Max(0, _loyalTicks - 1);

@@ -147,7 +147,7 @@ internal sealed class Leadership
         return StepResult.Accepted;
     }
 
-    /// <summary>Commits what a quorum has synced. An entry of an earlier term is only committed by a later one (section 5.4.2 of the paper).</summary>
+    /// <summary>Commits what a quorum has synced. Entries of earlier terms wait for one of this term (section 5.4.2 of the paper).</summary>
     public void AdvanceCommit()
     {
         long index = Peers.QuorumValue(Log.Writes.SyncedIndex, static p => p.Match);

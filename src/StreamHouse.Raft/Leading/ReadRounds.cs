@@ -14,7 +14,8 @@ internal sealed class ReadRounds(Replica replica, Peers peers, OwnReads ownReads
 
     public bool IsInFlight { get; private set; }
 
-    public bool AreWaiting => (ownReads.ArePending && ownReads.Newest > _ownSequence) || Array.Exists(peers.All, static p => p.WaitingRead.Sequence != 0);
+    public bool AreWaiting =>
+        (ownReads.ArePending && ownReads.Newest > _ownSequence) || Array.Exists(peers.All, static p => p.WaitingRead.Sequence != 0);
 
     /// <summary>Starts a round if reads wait for one. The caller then sends heartbeats.</summary>
     public bool TryStart()

@@ -1,7 +1,7 @@
 namespace StreamHouse.Raft.Replicas;
 
 /// <summary>The reads that this replica's host has asked for.</summary>
-/// <remarks>A read index that is good for one read is good for all earlier ones. So two counters replace a queue, and any leader can answer.</remarks>
+/// <remarks>A read index that is good for one read is good for all earlier ones. So counters replace a queue.</remarks>
 /// <param name="replica">The replica.</param>
 /// <param name="start">Names this start of the replica. Sequence numbers begin anew at each start, and an old response must not match them.</param>
 internal sealed class OwnReads(Replica replica, long start)

@@ -15,7 +15,8 @@ public sealed class BadInputTests
         ["Entry 2 of term 1 does not fit after entry 1 of term 2"] = Stored(Log(2, 1), 2),
         ["Entry 3 of term 2 does not fit after entry 1 of term 1"] = Stored(Sound[2..], 2) with { Snapshot = Snapshot.Create(1, 1, Three, default) },
         ["The snapshot at entry 2 of term 1 does not fit"] = Stored(Sound, 2) with { Snapshot = Snapshot.Create(2, 1, Three, default) },
-        ["The snapshot has a wrong checksum"] = Stored([], 2) with { Snapshot = Snapshot.Create(2, 2, Three, new byte[1]) with { Data = new byte[] { 1 } } },
+        ["The snapshot has a wrong checksum"] =
+            Stored([], 2) with { Snapshot = Snapshot.Create(2, 2, Three, new byte[1]) with { Data = new byte[] { 1 } } },
         ["a vote may be lost"] = Stored(Sound, 1),
         ["entry 4 was synced and committed"] = Stored(Sound, 2) with { AppliedIndex = 4 },
     };

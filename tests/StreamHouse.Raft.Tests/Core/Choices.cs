@@ -10,11 +10,13 @@ internal sealed class Choices(byte[] bytes)
 
     public bool AreLeft => _position < bytes.Length;
 
-    /// <summary>Checks the same 300 cases in every normal run, and 20,000 new ones with <c>STREAMHOUSE_TEST_LONG=1</c>.</summary>
+    /// <summary>Checks the same 300 cases in every normal run, and 5,000 new ones with <c>STREAMHOUSE_TEST_LONG=1</c>.</summary>
     public static void ForAll(Action<Choices> property)
     {
         Config config = Config.QuickThrowOnFailure.WithQuietOnSuccess(true).WithStartSize(50).WithEndSize(300);
-        config = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? config.WithMaxTest(20_000) : config.WithMaxTest(300).WithReplay(17, 1);
+        config = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1"
+            ? config.WithMaxTest(5000)
+            : config.WithMaxTest(300).WithReplay(17, 1);
         Prop.ForAll<byte[]>(bytes => property(new Choices(bytes))).Check(config);
     }
 

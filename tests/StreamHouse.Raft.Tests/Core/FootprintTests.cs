@@ -79,8 +79,10 @@ public sealed class FootprintTests(ITestOutputHelper output)
         Assembly core = typeof(RaftNode).Assembly;
 
         core.GetTypes().Where(t => !t.FullName!.Contains('<', StringComparison.Ordinal))
-            .SelectMany(t => t.GetFields(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static)).Where(f => !f.IsLiteral).ShouldBeEmpty();
-        core.GetReferencedAssemblies().Select(a => a.Name).ShouldBeSubsetOf(["System.Runtime", "System.Collections", "System.Linq", "System.Memory", "System.Runtime.InteropServices"]);
+            .SelectMany(t => t.GetFields(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static))
+            .Where(f => !f.IsLiteral).ShouldBeEmpty();
+        core.GetReferencedAssemblies().Select(a => a.Name)
+            .ShouldBeSubsetOf(["System.Runtime", "System.Collections", "System.Linq", "System.Memory", "System.Runtime.InteropServices"]);
     }
 
     private static RaftNode[] Group()
@@ -91,7 +93,7 @@ public sealed class FootprintTests(ITestOutputHelper output)
         return nodes;
     }
 
-    /// <summary>Adds up the objects that a value reaches. The size of each is what a copy of it allocates, so other tests do not disturb the sum.</summary>
+    /// <summary>Adds up the objects that a value reaches. It measures a copy of each, so other tests do not disturb the sum.</summary>
     private static long SizeOf(object? value, HashSet<object> seen)
     {
         if (value is null || value.GetType().IsPrimitive || value is Enum || !seen.Add(value))
@@ -103,7 +105,8 @@ public sealed class FootprintTests(ITestOutputHelper output)
         long before = GC.GetAllocatedBytesForCurrentThread();
         copy(value);
         long own = value is ValueType ? 0 : GC.GetAllocatedBytesForCurrentThread() - before;
-        IEnumerable<object?> parts = value is Array ? ((IEnumerable)value).Cast<object?>() : value.GetType().GetFields(AnyField).Select(f => f.GetValue(value));
+        IEnumerable<object?> parts =
+            value is Array ? ((IEnumerable)value).Cast<object?>() : value.GetType().GetFields(AnyField).Select(f => f.GetValue(value));
         return own + parts.Sum(part => SizeOf(part, seen));
     }
 }

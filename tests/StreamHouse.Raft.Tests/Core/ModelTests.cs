@@ -23,9 +23,9 @@ public sealed class ModelTests
             int previous = Math.Max((int)node.Snapshot.Index, leader.Count - choices.Next(Math.Min(8, leader.Count) + 1));
             Entry[] entries = Log(leader)[previous..(previous + choices.Next(leader.Count - previous + 1))];
             long previousTerm = previous == 0 ? 0 : leader[previous - 1];
+            Message append = node.To(MessageKind.Append, 1, term) with { Index = previous, LogTerm = previousTerm, Entries = entries };
 
-            node.Step(node.To(MessageKind.Append, 1, term) with { Index = previous, LogTerm = previousTerm, Entries = entries, Commit = leaderCommit })
-                .ShouldBe(StepResult.Accepted);
+            node.Step(append with { Commit = leaderCommit }).ShouldBe(StepResult.Accepted);
 
             bool matches = previous == 0 || (previous <= model.Count && model[previous - 1] == previousTerm);
             foreach (Entry entry in matches ? entries : [])
@@ -56,10 +56,12 @@ public sealed class ModelTests
         (long term, int vote) = (3, 0);
         while (choices.AreLeft)
         {
-            (int from, long asked, long lastIndex, long lastTerm) = (1 + choices.Next(2), Math.Max(3, term - 1 + choices.Next(3)), choices.Next(5), choices.Next(4));
+            (int from, long asked, long lastIndex, long lastTerm) =
+                (1 + choices.Next(2), Math.Max(3, term - 1 + choices.Next(3)), choices.Next(5), choices.Next(4));
             bool isPreVote = choices.Next(4) == 0;
+            MessageKind kind = isPreVote ? MessageKind.PreVoteRequest : MessageKind.VoteRequest;
 
-            node.Step(node.To(isPreVote ? MessageKind.PreVoteRequest : MessageKind.VoteRequest, from, asked) with { Index = lastIndex, LogTerm = lastTerm });
+            node.Step(node.To(kind, from, asked) with { Index = lastIndex, LogTerm = lastTerm });
 
             bool isCurrent = (lastTerm, lastIndex).CompareTo((log.LastOrDefault().Term, log.Length)) >= 0;
             (term, vote) = !isPreVote && asked > term ? (asked, 0) : (term, vote);
@@ -97,7 +99,8 @@ public sealed class ModelTests
     {
         // After a common start, the leader has only odd terms and the follower only even ones.
         long[] common = [.. Enumerable.Repeat(1L, choices.Next(5))];
-        Entry[] Diverging(int first) => Log([.. common, .. Enumerable.Range(0, choices.Next(30)).Select(_ => first + (2L * choices.Next(5))).Order()]);
+        Entry[] Diverging(int first) =>
+            Log([.. common, .. Enumerable.Range(0, choices.Next(30)).Select(_ => first + (2L * choices.Next(5))).Order()]);
         (Entry[] leaderLog, Entry[] followerLog) = (Diverging(3), Diverging(2));
         RaftNode[] nodes = [Start(Stored(leaderLog, 20)), Start(Stored(followerLog, 20), position: 1)];
         nodes[0].Elect();

@@ -10,7 +10,8 @@ internal static class Replicas
     public static Membership Three { get; } = new(Ids[..3]);
 
     /// <summary>A log whose entries have these terms.</summary>
-    public static Entry[] Log(params IEnumerable<long> terms) => [.. terms.Select((term, i) => Entry.Create(i + 1, term, EntryKind.Command, new[] { (byte)i }))];
+    public static Entry[] Log(params IEnumerable<long> terms) =>
+        [.. terms.Select((term, i) => Entry.Create(i + 1, term, EntryKind.Command, new[] { (byte)i }))];
 
     public static StoredState Stored(Entry[] log, long term, Membership? membership = null) =>
         new() { Snapshot = Snapshot.Founding(membership ?? Three), Entries = log, HardState = new HardState(term, ReplicaId.None, 0) };

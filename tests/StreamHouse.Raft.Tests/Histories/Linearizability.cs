@@ -50,7 +50,8 @@ internal static class Linearizability
     private static string? Check(List<Operation> calls)
     {
         Operation[] writes = [.. calls.Where(o => o.Kind != OperationKind.Read)];
-        bool areDistinct = writes.All(o => o is { Kind: OperationKind.Write, Value: not null }) && writes.DistinctBy(o => o.Value).Count() == writes.Length;
+        bool areDistinct = writes.All(o => o is { Kind: OperationKind.Write, Value: not null })
+            && writes.DistinctBy(o => o.Value).Count() == writes.Length;
         return areDistinct ? CheckDistinctValues(calls) : CheckRegister(calls);
     }
 
@@ -171,7 +172,9 @@ internal static class Linearizability
         for (int i = 0; i < open.Count; i++)
         {
             if (open[i] is { } call
-                && (call.Kind == OperationKind.Read ? call.Value == state.Value : call.Kind == OperationKind.FailedSwap && call.Expected != state.Value))
+                && (call.Kind == OperationKind.Read
+                    ? call.Value == state.Value
+                    : call.Kind == OperationKind.FailedSwap && call.Expected != state.Value))
             {
                 state = state with { Done = state.Done | (BigInteger.One << i) };
             }

@@ -31,7 +31,8 @@ public sealed class LinearizabilityTests
             List<Operation> history = [];
             for (int i = 1, count = 2 + choices.Next(5); i <= count; i++)
             {
-                OperationKind kind = !hasDistinctValues ? (OperationKind)choices.Next(4) : i <= 1 + (count / 3) ? OperationKind.Write : OperationKind.Read;
+                OperationKind kind = !hasDistinctValues ? (OperationKind)choices.Next(4)
+                    : i <= 1 + (count / 3) ? OperationKind.Write : OperationKind.Read;
                 bool writes = kind is OperationKind.Write or OperationKind.Swap;
                 int start = choices.Next(10);
                 long end = writes && choices.Next(4) == 0 ? Operation.Unknown : start + choices.Next(6);

@@ -33,7 +33,8 @@ public sealed class MutatedCore
         Assembly tests = context.LoadFromAssemblyPath(typeof(MutatedCore).Assembly.Location);
         MethodInfo run = tests.GetType(typeof(Cluster).FullName!)!.GetMethod(nameof(Cluster.FindFailure))!;
         _runSeed = seed => (string?)run.Invoke(null, [seed, null]);
-        _playTranscript = tests.GetType(typeof(Transcript).FullName!)!.GetMethod(nameof(Transcript.FindFailure))!.CreateDelegate<Func<string, string?>>();
+        _playTranscript = tests.GetType(typeof(Transcript).FullName!)!.GetMethod(nameof(Transcript.FindFailure))!
+            .CreateDelegate<Func<string, string?>>();
     }
 
     internal string? RunSeed(Mutation? mutation, int seed)
@@ -61,7 +62,8 @@ public sealed class MutatedCore
             sources[mutation.File] = Mutate(sources[mutation.File], mutation);
         }
         AssemblyName name = typeof(RaftNode).Assembly.GetName();
-        sources["Preamble"] = Preamble.Replace("public static class", $"[assembly: System.Reflection.AssemblyVersion(\"{name.Version}\")] public static class");
+        sources["Version"] = $"[assembly: System.Reflection.AssemblyVersion(\"{name.Version}\")]";
+        sources["Preamble"] = Preamble;
         string runtime = Path.GetDirectoryName(typeof(object).Assembly.Location)!;
         string[] libraries = ["Private.CoreLib", "Runtime", "Collections", "Linq", "Memory"];
         var compilation = CSharpCompilation.Create(

@@ -1,5 +1,3 @@
-using StreamHouse.Raft.Tests.Transcripts;
-
 namespace StreamHouse.Raft.Tests.Mutations;
 
 /// <summary>Shows that the simulation and the transcripts notice a broken rule.</summary>
@@ -32,16 +30,5 @@ public sealed class MutationTests(MutatedCore core, ITestOutputHelper output) : 
 
         core.Play(null, mutation.Transcript!).ShouldBeNull();
         core.Play(mutation, mutation.Transcript!).ShouldNotBeNull();
-    }
-
-    [Fact]
-    public void Survey()
-    {
-        foreach (Mutation m in Mutation.All)
-        {
-            string? only = Environment.GetEnvironmentVariable("ONLY");
-            if (only is not null && !only.Split('|').Contains(m.Name)) continue;
-            output.WriteLine($"@@{m.Name}@{Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("MAX")!)).Select(s => core.RunSeed(m, s)).FirstOrDefault(f => f is not null)?.Split('\n')[0]}@{(m.Transcript is null ? string.Join(' ', Transcript.Names.Where(t => core.Play(m, t) is not null).Take(3)) : "")}");
-        }
     }
 }

@@ -71,9 +71,19 @@ internal sealed class Clients(Cluster cluster)
             _calls[call] = committed ? write with { End = ++_clock } : null;
             _hasWrittenInCalm |= committed && isCalm;
             cluster.Count(committed ? "write" : "lost write");
+            cluster.After(0, () => ReadAfterWrite(node));
         });
         _calls.Add(proposal.IsAccepted ? write : null);
         node.Work();
+    }
+
+    /// <summary>The worst moment for a stale answer: just after a write, from another replica that believes it leads.</summary>
+    private void ReadAfterWrite(Node writer)
+    {
+        foreach (Node node in cluster.Nodes.Where(n => n != writer && n.IsRunning && n.Leads))
+        {
+            Read(node);
+        }
     }
 
     private void Read(Node node, Action? served = null)

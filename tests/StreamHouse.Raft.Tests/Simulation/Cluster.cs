@@ -6,7 +6,7 @@ namespace StreamHouse.Raft.Tests.Simulation;
 /// <summary>One run of the simulation: a storm of faults, then calm, in which the group must recover. The seed decides everything.</summary>
 internal sealed class Cluster
 {
-    private const int StormTicks = 400;
+    private const int StormTicks = 600;
     private const int CalmTicksMax = 2000;
 
     private readonly PriorityQueue<Action, long> _events = new();

@@ -8,6 +8,7 @@ internal sealed class Faults(Cluster cluster)
     // Replicas whose disk is wiped, or damaged so that it will be.
     private readonly HashSet<ReplicaId> _lost = [];
     private readonly List<(long Index, Membership Target)> _changes = [];
+    private int _cuts;
 
     /// <summary>The clients send nothing until then, so that the group can quiesce.</summary>
     public long LullUntil { get; private set; }
@@ -23,7 +24,8 @@ internal sealed class Faults(Cluster cluster)
         if (!cluster.IsCalm)
         {
             Fault fault = cluster.Weather.Faults[Random.Next(cluster.Weather.Faults.Length)];
-            bool hitsLeader = fault is Fault.CrashLeader or Fault.IsolateLeader or Fault.ChangeMembership or Fault.Transfer || cluster.Chance(20);
+            bool hitsLeader = fault is Fault.CrashLeader or Fault.IsolateLeader or Fault.ChangeMembership or Fault.Transfer or Fault.Coup
+                || cluster.Chance(20);
             Strike(fault, (hitsLeader ? cluster.Leader : null) ?? AnyNode);
             Begin();
         }
@@ -118,6 +120,12 @@ internal sealed class Faults(Cluster cluster)
             case Fault.IsolateLeader:
                 Cut((from, to) => from == position || to == position, keepsOthers: false);
                 return true;
+            case Fault.Coup:
+                Coup(node);
+                return true;
+            case Fault.Reshuffle:
+                Reshuffle();
+                return true;
             case Fault.Heal:
                 Array.Clear(cluster.Cuts);
                 return true;
@@ -165,6 +173,43 @@ internal sealed class Faults(Cluster cluster)
         return happened;
     }
 
+    private void Coup(Node leader)
+    {
+        Strike(Fault.Heal, leader);
+        int way = Random.Next(3);
+        if (way == 0)
+        {
+            Strike(Fault.Transfer, leader);
+        }
+        cluster.After(Random.Next(2 * cluster.Weather.NetworkDelay), () =>
+        {
+            Strike(Fault.IsolateLeader, leader);
+            foreach (Node other in cluster.Nodes.Where(n => n != leader && n.IsRunning && way > 0 && !cluster.IsCalm))
+            {
+                if (way == 1)
+                {
+                    other.Host.Crash();
+                    Restart(other);
+                }
+                other.Host.Node.ForgetLeader();
+                Strike(Fault.Campaign, other);
+            }
+        });
+    }
+
+    private void Reshuffle()
+    {
+        Node[] behind = [.. cluster.Nodes.Where(n => !n.Leads && cluster.Chance(50))];
+        Array.Clear(cluster.Cuts);
+        Array.ForEach(behind, n => n.ApplyStalledUntil = cluster.Now + (80 * Weather.Tick));
+        for (int i = 0; i < 5; i++)
+        {
+            cluster.After(i * 4 * Weather.Tick, () => Strike(Fault.ChangeMembership, cluster.Leader ?? AnyNode));
+        }
+        cluster.After(20 * Weather.Tick, () =>
+            Cut((from, to) => !cluster.IsCalm && behind.Contains(cluster.Nodes[from]) != behind.Contains(cluster.Nodes[to]), keepsOthers: false));
+    }
+
     private void Crash(Node node)
     {
         node.Host.Crash(survivingSteps: cluster.Chance(50) ? 0 : Random.Next(1 + node.Host.Disk.Pending.Sum(w => w.Steps)));
@@ -182,6 +227,14 @@ internal sealed class Faults(Cluster cluster)
                 cluster.Cuts[from, to] = from != to && (isCut(from, to) || (keepsOthers && cluster.Cuts[from, to]));
             }
         }
+
+        // Most cuts end by themselves. A group that is stuck for the whole storm would show little.
+        int cut = ++_cuts;
+        if (cluster.Chance(80))
+        {
+            int duration = AWhile + (cluster.Chance(50) ? 20 * Weather.Tick : 0);
+            cluster.After(duration, () => Array.Clear(cluster.Cuts, 0, cut == _cuts ? cluster.Cuts.Length : 0));
+        }
     }
 
     /// <summary>Changes the parts of one or several replicas, and usually removes those that are lost.</summary>
@@ -191,7 +244,8 @@ internal sealed class Faults(Cluster cluster)
         for (int changes = cluster.Chance(50) ? 1 : Random.Next(2, 6); changes > 0; changes--)
         {
             ReplicaId id = AnyNode.Host.Id;
-            target = !target.IsVoter(id) && cluster.Chance(80) ? target.WithVoter(id) : cluster.Chance(50) ? target.WithLearner(id) : target.Without(id);
+            target = !target.IsVoter(id) && cluster.Chance(80) ? target.WithVoter(id)
+                : cluster.Chance(50) ? target.WithLearner(id) : target.Without(id);
         }
         return !target.IsJoint && Invariants.IsQuorum(target, id => !_lost.Contains(id)) ? target : null;
     }

@@ -21,6 +21,12 @@ internal enum Fault
     Compact,
     FalseAlarm,
     Lull,
+
+    /// <summary>The leader is cut off, and the others hurry to replace it while its lease may still last.</summary>
+    Coup,
+
+    /// <summary>Some replicas stop applying, the membership changes several times, and then those replicas are left to themselves.</summary>
+    Reshuffle,
 }
 
 /// <summary>How rough one seed is. Each seed turns some faults off and others far up, which finds more than one average mix.</summary>
@@ -45,9 +51,9 @@ internal sealed class Weather
             UnappliedBytesMax = Any(500, 1 << 20),
         };
         (LossPercent, RepeatPercent, LatePercent) = (Any(0, 0, 2, 10, 25), Any(0, 2, 10), Any(0, 2, 10));
-        (NetworkDelay, DiskDelay, ApplyDelay) = (Any(10, 40, 150), Any(10, 100, 400), Any(5, 50, 400));
-        (RequestGap, FaultGap) = (Any(100, 300, 1000), Any(200, 500, 1500));
-        (AmbushPercent, Quiesces) = (Any(0, 20, 60), Any(0, 1) == 1);
+        (NetworkDelay, DiskDelay, ApplyDelay) = (Any(10, 10, 40, 150), Any(10, 10, 100, 400), Any(5, 5, 50, 400));
+        (RequestGap, FaultGap) = (Any(100, 300, 1000), Any(300, 1000, 3000));
+        (AmbushPercent, Quiesces) = (Any(0, 30, 80), Any(0, 1) == 1);
         Faults = [Fault.Heal, .. Enum.GetValues<Fault>().SelectMany(fault => Enumerable.Repeat(fault, Any(0, 0, 1, 1, 4)))];
     }
 

@@ -27,7 +27,9 @@ internal static class Actions
         new("SOME campaigns?", l => l.Each(h => h.Node.Campaign())),
         new("WHO is elected", Elect),
         new("SOME forgets? the leader", l => l.Each(h => h.Node.ForgetLeader())),
-        new("WHO proposes WORDS" + Refused, l => Array.ForEach(l[2].Split(' '), w => l.Outcome(3, l.Host().Propose(Encoding.UTF8.GetBytes(w)).Status))),
+        new(
+            "WHO proposes WORDS" + Refused,
+            l => Array.ForEach(l[2].Split(' '), w => l.Outcome(3, l.Host().Propose(Encoding.UTF8.GetBytes(w)).Status))),
         new(
             "WHO changes the group to (?:voters SOME|no voters)(?: and learners SOME)?" + Refused,
             l => l.Outcome(4, l.Node().ProposeMembership(new Membership(Stage.IdsOf(l[2]), Stage.IdsOf(l[3]))).Status)),
@@ -65,9 +67,13 @@ internal static class Actions
         new("SOME crash(?:es)?", l => l.Each(h => h.Crash())),
         new("WHO crashes after storing only the term and the vote", l => l.Host().Crash(survivingSteps: 1)),
         new("SOME restarts?( with the state that it had applied)?", l => l.Each(h => Restart(l.Stage, h, l[2].Length > 0))),
-        new("WHO refuses to restart: (.+)", l => Should.Throw<DamagedStateException>(() => Restart(l.Stage, l.Host(), false)).Message.ShouldContain(l[2])),
+        new(
+            "WHO refuses to restart: (.+)",
+            l => Should.Throw<DamagedStateException>(() => Restart(l.Stage, l.Host(), false)).Message.ShouldContain(l[2])),
         new("a bit flips in entry NUMBER on the disk of WHO", l => Flip(l.Host(2).Disk, l.Number(1))),
-        new("the disk of WHO loses its last NUMBER entries", l => l.Host().Disk.Entries.RemoveRange(l.Host().Disk.Entries.Count - l.Number(2), l.Number(2))),
+        new(
+            "the disk of WHO loses its last NUMBER entries",
+            l => l.Host().Disk.Entries.RemoveRange(l.Host().Disk.Entries.Count - l.Number(2), l.Number(2))),
     ];
 
     private static void Preload(Line line, Host host)

@@ -12,7 +12,9 @@ internal static class Expectations
         new("expect one of SOME leads", l => Line.Same(1, l.Hosts().Count(h => h.Node.Role == Role.Leader))),
         new("expect SOME (?:does|do) not lead", l => l.Each(h => Line.Same(false, h.Node.Role == Role.Leader))),
         new("expect WHO is (not yet )?established", l => Line.Same(l[2].Length == 0, l.Node().IsEstablishedLeader)),
-        new("expect SOME follows? ([A-Z]\\d?|nobody)", l => l.Each(h => Line.Same($"Follower {l[2]}", $"{h.Node.Role} {Stage.NameOf(h.Node.Leader)}"))),
+        new(
+            "expect SOME follows? ([A-Z]\\d?|nobody)",
+            l => l.Each(h => Line.Same($"Follower {l[2]}", $"{h.Node.Role} {Stage.NameOf(h.Node.Leader)}"))),
         new("expect SOME (?:is a|are) (candidate|pre-candidate)s?", l => l.Each(h => Line.Same(l[2].Replace('-', ' '), Line.Words(h.Node.Role)))),
         new("expect SOME (?:is|are) in term NUMBER", l => l.Each(h => Line.Same(l[2], h.Node.Term))),
         new("expect SOME (?:is|are) (quiesced|awake)", l => l.Each(h => Line.Same(l[2] == "quiesced", h.Node.IsQuiesced))),
@@ -30,12 +32,16 @@ internal static class Expectations
         new(
             @"expect WHO sent (no|\d+) KIND(?: to SOME)?",
             l => Line.Same(l[2] == "no" ? 0 : l.Number(2), l.Stage.Sent.FindAll(l.Messages(3, 1, 4)).Count)),
-        new("expect WHO refused a message: (.+)", l => l.Stage.Refusals.Where(r => r.Host == l.Host()).Select(r => Line.Words(r.Result)).ShouldContain(l[2])),
+        new(
+            "expect WHO refused a message: (.+)",
+            l => l.Stage.Refusals.Where(r => r.Host == l.Host()).Select(r => Line.Words(r.Result)).ShouldContain(l[2])),
         new("expect the read of WHO waits", l => Line.Same("no answer", l.Stage.Reads[l.Host()][^1] ?? "no answer")),
-        new("expect the reads? of WHO returns? WORDS", l => Line.Same(l[2], string.Join(' ', l.Stage.Reads[l.Host()].TakeLast(l[2].Split(' ').Length)))),
+        new(
+            "expect the reads? of WHO returns? WORDS",
+            l => Line.Same(l[2], string.Join(' ', l.Stage.Reads[l.Host()].TakeLast(l[2].Split(' ').Length)))),
     ];
 
-    /// <summary>The word "nothing", and then the commands in a host's state machine. The invariants have compared it with the committed log.</summary>
+    /// <summary>The word "nothing", and then the commands in a host's state machine. The invariants have checked it against the log.</summary>
     public static string[] Commands(Stage stage, Host host) =>
     [
         "nothing",

@@ -71,7 +71,8 @@ internal sealed class Line(Stage stage, Match match)
     /// <summary>Compares a value such as <c>NotLeader</c> with words such as "not leader". Absent words mean "accepted".</summary>
     public void Outcome(int group, Enum actual) => Same(this[group].Length == 0 ? "accepted" : this[group], Words(actual));
 
-    public static string Words(Enum value) => string.Concat(value.ToString().Select(c => char.IsUpper(c) ? $" {char.ToLowerInvariant(c)}" : $"{c}")).Trim();
+    public static string Words(Enum value) =>
+        string.Concat(value.ToString().Select(c => char.IsUpper(c) ? $" {char.ToLowerInvariant(c)}" : $"{c}")).Trim();
 
     public static void Same(object expected, object? actual)
     {

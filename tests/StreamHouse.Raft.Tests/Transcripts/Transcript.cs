@@ -27,7 +27,8 @@ internal static class Transcript
         {
             try
             {
-                Sentence sentence = Language.FirstOrDefault(s => s.Matches(text)) ?? throw new InvalidOperationException("The language lacks this sentence.");
+                Sentence sentence = Language.FirstOrDefault(s => s.Matches(text))
+                    ?? throw new InvalidOperationException("The language lacks this sentence.");
                 if (!text.StartsWith("expect ", StringComparison.Ordinal))
                 {
                     stage.Sent.Clear();
