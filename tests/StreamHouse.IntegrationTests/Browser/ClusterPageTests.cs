@@ -101,7 +101,7 @@ public sealed class ClusterPageTests(ConsoleFixture fixture, S3Server s3) : Brow
         await tab.ConfirmAsync("Move");
         await Expect(tab.Snackbar($"{target} leads orders/0.")).ToBeVisibleAsync();
         await Expect(Leases(tab).First).ToContainTextAsync(new Regex($@"orders/0\s*{target}\s*pinned"));
-        await Expect(Event(tab, "orders/0").First).ToContainTextAsync($"to {target}");
+        await Expect(Event(tab, $"to {target}").First).ToContainTextAsync("Hand-over");
 
         await tab.Button("Move orders/0").ClickAsync();
         await tab.Dialog.GetByLabel("No pin").CheckAsync();
