@@ -14,15 +14,16 @@ internal sealed class Measurements(Figures figures)
     private const int IdleGroups = 10_000;
     private static readonly TimeSpan IdleWindow = TimeSpan.FromSeconds(3);
 
-    /// <summary>The runtime compiles a method again after 30 calls. That takes an idle node a while.</summary>
-    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(15);
+    /// <summary>Lets the work of the start end.</summary>
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(5);
 
     public static string[] Systems => [Ours, Etcd, Dotnext];
 
     /// <summary>The clusters take turns. They live through all rounds, so that no round measures the compiler.</summary>
     public async Task ProposalsAsync(int rounds)
     {
-        using Cluster one = Create(Ours), many = Create(Ours, groups: 1000), etcd = Create(Etcd), dotNext = Create(Dotnext);
+        using Cluster one = Create(Ours, isLoaded: true), many = Create(Ours, groups: 1000, isLoaded: true);
+        using Cluster etcd = Create(Etcd), dotNext = Create(Dotnext, isLoaded: true);
         (Cluster Cluster, string System, string Name)[] turns =
             [(one, Ours, "one group"), (many, Ours, "1,000 groups"), (etcd, Etcd, "one group"), (dotNext, Dotnext, "one group")];
         foreach ((Cluster cluster, string system, _) in turns)
@@ -102,7 +103,7 @@ internal sealed class Measurements(Figures figures)
     private async Task MeasureIdleAsync(string remark, StreamHouseNode[] nodes)
     {
         await UntilAsync(() => nodes.All(n => n.KnowsLeaders && n.Host.AwakeGroups == 0));
-        await Task.Delay(WarmUp / 3);
+        await Task.Delay(WarmUp);
         for (int window = 0; window < 3; window++)
         {
             double percent = await PercentOfCoreAsync(() => Environment.CpuUsage.TotalTime.TotalSeconds);
@@ -110,11 +111,11 @@ internal sealed class Measurements(Figures figures)
         }
     }
 
-    private static Cluster Create(string system, bool electsFast = false, int groups = 1) => system switch
+    private static Cluster Create(string system, bool electsFast = false, int groups = 1, bool isLoaded = false) => system switch
     {
-        Ours => new LibraryCluster("streamhouse", $"{groups}"),
+        Ours => new LibraryCluster("streamhouse", $"{groups}") { Recompiles = isLoaded },
         Etcd => new EtcdCluster(electsFast),
-        _ => new LibraryCluster("dotnext", electsFast ? "fast" : "slow"),
+        _ => new LibraryCluster("dotnext", electsFast ? "fast" : "slow") { Recompiles = isLoaded },
     };
 
     private static async Task<double> PercentOfCoreAsync(Func<double> processorSeconds)

@@ -10,7 +10,7 @@ if (args is ["node", string library, string setting, string index, string portLi
     INode node = library == "dotnext"
         ? await DotNextNode.StartAsync(setting == "fast", Number(index), ports, folder)
         : await StreamHouseNode.StartAsync(Number(setting), Number(index), ports, folder);
-    await node.ServeAsync();
+    new Thread(node.Serve).Start();
     return 0;
 }
 if (args is not ([_] or [_, "proposals" or "elections" or "idle"]) || !int.TryParse(args[0], out int rounds) || rounds < 1)

@@ -7,6 +7,9 @@ namespace StreamHouse.Raft.Benchmarks.Clusters;
 /// <param name="library">The arguments that choose and set up the library.</param>
 internal sealed class LibraryCluster(params string[] library) : Cluster
 {
+    /// <summary>Whether the runtime may compile hot methods again. In a young process without load, that work would outweigh all other.</summary>
+    public bool Recompiles { get; init; }
+
     /// <summary>Every node runs the writers of the groups that it leads.</summary>
     public override async Task<long> LoadAsync(int leader, int milliseconds) =>
         (await Task.WhenAll(Enumerable.Range(0, 3).Select(node => AskAsync(node, $"load {milliseconds}")))).Sum();
@@ -18,6 +21,7 @@ internal sealed class LibraryCluster(params string[] library) : Cluster
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
+            Environment = { ["DOTNET_TC_CallCounting"] = Recompiles ? "1" : "0" },
         })!;
 
     protected override Task WaitForStartAsync(int node) => AskAsync(node, "wait");

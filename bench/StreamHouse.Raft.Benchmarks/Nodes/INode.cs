@@ -14,22 +14,27 @@ internal interface INode
     /// <summary>Commits one proposal. Returns false if this node does not lead the writer's group.</summary>
     ValueTask<bool> WriteAsync(int writer);
 
-    /// <summary>Answers each line of the standard input with a number.</summary>
-    async Task ServeAsync()
+    /// <summary>Answers each line of the standard input with a number. It blocks, so it must not run on the thread pool.</summary>
+    void Serve()
     {
         while (Console.ReadLine()?.Split(' ') is { } command)
         {
-            while (command is ["wait"] && !KnowsLeaders)
-            {
-                await Task.Delay(10);
-            }
-            Console.WriteLine(command switch
-            {
-                ["load", string milliseconds] => await Load.RunAsync(WriteAsync, int.Parse(milliseconds, CultureInfo.InvariantCulture)),
-                ["write"] => await WriteAsync(0) ? 1 : 0,
-                ["term"] => await TermAsync(),
-                _ => 0,
-            });
+            Console.WriteLine(AnswerAsync(command).GetAwaiter().GetResult());
         }
+    }
+
+    private async Task<long> AnswerAsync(string[] command)
+    {
+        while (command is ["wait"] && !KnowsLeaders)
+        {
+            await Task.Delay(10);
+        }
+        return command switch
+        {
+            ["load", string milliseconds] => await Load.RunAsync(WriteAsync, int.Parse(milliseconds, CultureInfo.InvariantCulture)),
+            ["write"] => await WriteAsync(0) ? 1 : 0,
+            ["term"] => await TermAsync(),
+            _ => 0,
+        };
     }
 }
