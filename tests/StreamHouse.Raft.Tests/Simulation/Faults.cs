@@ -159,7 +159,11 @@ internal sealed class Faults(Cluster cluster)
                 replica.Campaign();
                 break;
             case Fault.Compact:
-                happened = cluster.Nodes.Count(n => n.IsRunning && cluster.Chance(60) && n.Host.Compact(Random.Next(3))) > 0;
+                happened = false;
+                foreach (Node each in cluster.Nodes)
+                {
+                    happened |= each.IsRunning && cluster.Chance(60) && each.Host.Compact(Random.Next(3));
+                }
                 break;
             case Fault.FalseAlarm:
                 ReplicaId suspect = AnyNode.Host.Id;
