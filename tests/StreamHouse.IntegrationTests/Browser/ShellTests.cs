@@ -33,6 +33,25 @@ public sealed class ShellTests(ConsoleFixture fixture) : BrowserTest(fixture)
     }
 
     [Fact]
+    public async Task Chart_shows_the_values_under_the_pointer()
+    {
+        ConsoleTab tab = await OpenAsync("/");
+        ILocator chart = tab.Page.Locator(".chart > svg[data-from]", new() { Has = tab.Page.Locator("g[data-values*='B/s']") }).First;
+        float width = (await chart.BoundingBoxAsync())!.Width;
+
+        // The line may not reach the right edge yet, and a scroll hides the values.
+        await Deploying.Site.UntilAsync(
+            async () =>
+            {
+                await chart.HoverAsync(new() { Position = new() { X = width - 2, Y = 50 } });
+                return (await tab.Page.Locator(".chart-readout").AllTextContentsAsync()).Any(text => Regex.IsMatch(text, @"Produced[\d.]+ k?B/s"));
+            },
+            "The values are shown");
+        await tab.Heading.HoverAsync();
+        await Expect(tab.Page.Locator(".chart-readout")).ToHaveCountAsync(0);
+    }
+
+    [Fact]
     public async Task Navigation_offers_only_what_the_user_may_see_and_the_chosen_theme_stays()
     {
         await Fixture.AddUserAsync("visitor", (AccessOperation.Describe, AccessResource.Topic, "shop.*"));

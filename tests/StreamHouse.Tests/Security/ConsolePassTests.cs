@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http;
 using StreamHouse.Client;
 using StreamHouse.Server.ConsoleHosting;
 using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Security;
 using StreamHouse.Server.Security.Logins;
 using StreamHouse.Server.Security.Rights;
 using StreamHouse.WebConsole.Sessions;
@@ -106,6 +107,25 @@ public sealed class ConsolePassTests
 
         refusals.ShouldContain(e => e.Message.StartsWith("Too many logins have failed", StringComparison.Ordinal));
         (await host.LogInAsync(RequestFrom(Browser), "alice", "alice-secret")).ShouldNotBeEmpty();
+    }
+
+    [Fact]
+    public async Task Token_logs_in_but_its_name_does_not_make_it_the_super_user()
+    {
+        using TestIssuer issuer = new();
+        string keys = Path.GetTempFileName();
+        await File.WriteAllTextAsync(keys, issuer.Keys);
+        await using SecuredRig rig = await SecuredRig.StartAsync(
+            new SecurityOptions { TokenKeys = keys, TokenIssuer = TestIssuer.Name, TokenAudience = TestIssuer.Audience });
+        await rig.Access.Authenticator.Keys!.RefreshAsync();
+        ConsoleHost host = HostOf(rig, new ConsoleOptions());
+
+        IConsoleUser user = (await host.AdmitAsync(RequestFrom(Browser), await host.LogInAsync(RequestFrom(Browser), null, issuer.Issue("admin"))))!;
+
+        await using StreamHouseClient client = user.CreateClient();
+        (await client.Security.WhoAmIAsync()).ShouldBe(new ClientIdentity("admin", "token", IsSuperUser: false, ServerHasLogins: true));
+        await Should.ThrowAsync<UnauthorizedAccessException>(host.LogInAsync(RequestFrom(Browser), null, "not a token"));
+        File.Delete(keys);
     }
 
     private static DefaultHttpContext RequestFrom(IPAddress browser) => new() { Connection = { RemoteIpAddress = browser } };
