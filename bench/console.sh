@@ -14,7 +14,7 @@ round_console() {
   start_server "$work/console-$1"
   for name in topic-{1..10}; do "$programs/streamctl" topic create "$name" --partitions 3 >/dev/null; done
   seq 1000 | "$programs/streamctl" produce topic-1 >/dev/null
-  node bench/console/measure.cjs "$playwright" "$(endpoint http "$work/console-$1")" "$server_pid" "${CONSOLE_SECONDS:-15}" >"$work/console.txt"
+  node bench/console/measure.cjs "$playwright" "$(endpoint http "$work/console-$1")" "$server_pid" "${CONSOLE_SECONDS:-20}" >"$work/console.txt"
   while read -r name value; do note "console_$name" "$value"; done <"$work/console.txt"
   stop_server
 }
@@ -23,8 +23,10 @@ table_console() {
   echo "| the overview in a browser with an empty cache | |"
   echo "| --- | --- |"
   echo "| until it shows its figures, first visit since the server's start, ms | $(summary console_first) |"
-  echo "| the same at later visits, ms | $(summary console_later) |"
+  echo "| the server's processor time for that visit, ms | $(summary console_firstWork) |"
+  echo "| until it shows its figures, later visits, ms | $(summary console_later) |"
   echo "| over the wire, kB | $(summary console_kilobytes) |"
   echo "| the server without a tab, % of a core | $(summary console_closed %.2f) |"
   echo "| an open tab adds, % of a core | $(summary console_added %.2f) |"
+  echo "| left out above: .NET's compiler in the first minute, % of a core | $(summary console_compiler %.2f) |"
 }

@@ -23,28 +23,53 @@ async function visit(browser) {
   return { page, ms: await page.evaluate('usableAt'), bytes };
 }
 
-// Linux counts the time of a process in hundredths of a second, so ticks a second are per cent of a core.
+// Linux counts time in hundredths of a second, so ticks a second are per cent of a core.
+function ticksOf(task) {
+  const [name, rest] = fs.readFileSync(`/proc/${task}/stat`, 'utf8').split(') ');
+  return { name, ticks: rest.split(' ').slice(11, 13).reduce((sum, t) => sum + Number(t), 0) };
+}
+
+// In a server's first minutes, .NET compiles the busy methods again. That happens once, on threads that come and go.
+const compilers = new Map();
+function compilerTicks() {
+  for (const thread of fs.readdirSync(`/proc/${pid}/task`)) {
+    try {
+      const { name, ticks } = ticksOf(`${pid}/task/${thread}`);
+      if (name.includes('.NET Tiered')) compilers.set(thread, ticks);
+    } catch {
+      // The thread has ended.
+    }
+  }
+  return [...compilers.values()].reduce((sum, ticks) => sum + ticks, 0);
+}
+
 async function percentOfCore() {
-  const ticks = () => fs.readFileSync(`/proc/${pid}/stat`, 'utf8').split(' ').slice(13, 15).reduce((sum, t) => sum + Number(t), 0);
-  const before = ticks();
+  const before = { all: ticksOf(pid).ticks, compiler: compilerTicks(), time: performance.now() };
+  const watch = setInterval(compilerTicks, 500);
   await wait(seconds * 1000);
-  return (ticks() - before) / seconds;
+  clearInterval(watch);
+  const perSecond = ticks => 1000 * ticks / (performance.now() - before.time);
+  const compiler = perSecond(compilerTicks() - before.compiler);
+  return { work: perSecond(ticksOf(pid).ticks - before.all) - compiler, compiler };
 }
 
 (async () => {
   const browser = await require(folder).chromium.launch({ executablePath: '/usr/bin/chromium' });
   await wait(3000);
+  const idle = ticksOf(pid).ticks - compilerTicks();
   const first = await visit(browser);
+  const firstWork = 10 * (ticksOf(pid).ticks - compilerTicks() - idle);
   await first.page.context().close();
   await wait(1000);
   const later = await visit(browser);
-
-  // The runtime compiles the console's code again during the first seconds.
-  await wait(seconds * 1000);
+  await wait(5000);
   const open = await percentOfCore();
   await browser.close();
   await wait(1000);
   const closed = await percentOfCore();
-  const figures = { first: first.ms, later: later.ms, kilobytes: later.bytes / 1000, closed, added: open - closed };
+  const figures = {
+    first: first.ms, firstWork, later: later.ms, kilobytes: later.bytes / 1000, closed: closed.work, added: open.work - closed.work,
+    compiler: open.compiler,
+  };
   for (const [name, value] of Object.entries(figures)) console.log(name, value);
 })();

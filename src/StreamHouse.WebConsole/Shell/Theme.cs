@@ -61,7 +61,7 @@ internal static class Theme
         return palette;
     }
 
-    /// <summary>Lets MudBlazor write its variables. As a component it would put them into the page, which the security policy forbids.</summary>
+    /// <summary>Lets MudBlazor write its variables. As a component it would send them only after the page has connected.</summary>
     private sealed class Variables : MudThemeProvider
     {
         public string Of(MudTheme theme)
