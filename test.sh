@@ -76,8 +76,10 @@ set -m
 simulation=$!
 set +m
 
-run StreamHouse.Tests "$seconds" tests/StreamHouse.Tests/bin/Debug/net10.0/StreamHouse.Tests || broken=1
-count StreamHouse.Tests
+for suite in StreamHouse.Tests StreamHouse.Raft.Tests; do
+  run $suite "$seconds" tests/$suite/bin/Debug/net10.0/$suite || broken=1
+  count $suite
+done
 
 # The integration tests run those programs. Hundreds of servers start, so only methods with 10,000 calls (0x2710) are compiled a second time.
 build_programs
