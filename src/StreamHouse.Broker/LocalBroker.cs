@@ -207,10 +207,11 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         CostAccounts cost = new(ports.Metadata, ports.Metrics.Usage, _catalog, options.Cost, start.Incarnation, shared?.AgentGroup, ports.Clock);
         TopicGauges gauges = Observe(options.Metrics, shared ?? sole, cluster);
         ActivityHistory activity = new(ports.Metrics.Activity, _catalog, () => gauges.Groups, shared?.AgentId ?? LoneServer.AgentId, ports.Clock);
-        Monitor = new EngineMonitor(gauges, cost, activity, _memory, Uploads);
+        LagSampler lag = new(shared is null ? ports.Metadata : groups, _catalog, _led, marks, options.Metrics, ports.Clock);
+        Monitor = new EngineMonitor(gauges, lag, cost, activity, _memory, Uploads);
         Server = new LocalServer(
             options, _leadership, ports.Metadata, shared is null ? ports.Metadata : groups, health, _catalog, _led, marks, _zones, cost, activity,
-            Describe, ports.Clock, forwardsAll: _forwarder is not null);
+            lag.History, Describe, ports.Clock, forwardsAll: _forwarder is not null);
         _nodeLog.SpaceChanged += _memory.WakeWaiters;
     }
 

@@ -302,7 +302,7 @@ public sealed class Admin : IAdmin
     }
 
     /// <summary>Names the topic in the errors of a call.</summary>
-    private static async Task<T> AboutAsync<T>(string topic, Task<T> call)
+    internal static async Task<T> AboutAsync<T>(string topic, Task<T> call)
     {
         try
         {

@@ -53,6 +53,8 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
         Admin = new Admin(caller);
         Insight = new ClusterInsight(caller);
         Records = new RecordBrowser(caller);
+        Topics = new TopicBrowser(caller);
+        Groups = new GroupBrowser(caller);
         Security = new SecurityAdmin(caller);
     }
 
@@ -64,6 +66,12 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
 
     /// <summary>Browses, searches and replays records, and manages schemas and masks.</summary>
     public RecordBrowser Records { get; }
+
+    /// <summary>Shows topics, their partitions and their objects, a page at a time.</summary>
+    public TopicBrowser Topics { get; }
+
+    /// <summary>Shows consumer groups and their lag a page at a time, and resets their offsets.</summary>
+    public GroupBrowser Groups { get; }
 
     /// <summary>Manages users, ACLs and quotas.</summary>
     public SecurityAdmin Security { get; }

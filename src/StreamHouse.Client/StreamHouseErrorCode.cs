@@ -167,6 +167,9 @@ public enum StreamHouseErrorCode
     /// <summary>The transaction has too many partitions or offsets, or there are too many transactional ids.</summary>
     TransactionLimitReached = 53,
 
+    /// <summary>The group has committed other offsets than a reset or its undo expects. Nothing was changed.</summary>
+    OffsetsChanged = 54,
+
     /// <summary>The server is unreachable, or the connection broke. The outcome of a request in flight is unknown.</summary>
     Unavailable = 100,
 

@@ -166,6 +166,9 @@ public enum BrokerErrorCode
 
     /// <summary>The transaction has too many partitions or offsets, or there are too many transactional ids. Kafka's 44.</summary>
     TransactionLimitReached,
+
+    /// <summary>The group has committed other offsets than a reset or its undo expects. Nothing was changed.</summary>
+    OffsetsChanged,
 }
 
 /// <summary>Properties of error codes that are the same for every front end.</summary>
@@ -189,7 +192,7 @@ public static class BrokerErrorCodes
             or BrokerErrorCode.GroupSubscribedToTopic or BrokerErrorCode.InvalidTimestamp or BrokerErrorCode.Unauthenticated
             or BrokerErrorCode.TopicNotAuthorized or BrokerErrorCode.GroupNotAuthorized or BrokerErrorCode.ClusterNotAuthorized
             or BrokerErrorCode.ProducerFenced or BrokerErrorCode.UnknownProducer or BrokerErrorCode.InvalidTransactionTimeout
-            or BrokerErrorCode.TransactionalIdNotAuthorized or BrokerErrorCode.TransactionLimitReached
+            or BrokerErrorCode.TransactionalIdNotAuthorized or BrokerErrorCode.TransactionLimitReached or BrokerErrorCode.OffsetsChanged
             or BrokerErrorCode.UnknownUser or BrokerErrorCode.UserAlreadyExists or BrokerErrorCode.InvalidTransactionState => false,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),
     };

@@ -2,6 +2,7 @@ using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Insight;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Contracts;
 
@@ -36,6 +37,12 @@ public interface IServerInfo
     /// <summary>Returns the traffic, latency and lag of this server's last minutes. Reads memory only.</summary>
     /// <param name="afterStep">Leaves out the samples up to this step.</param>
     ServerActivity ReadActivity(long afterStep);
+
+    /// <summary>Returns the lag of a group as this server has sampled it. Reads memory only.</summary>
+    /// <param name="group">The group id.</param>
+    /// <param name="partitions">The partitions that get a series of their own.</param>
+    /// <param name="counts">Selects the topics that count in the total.</param>
+    LagSamples ReadLagHistory(string group, IReadOnlyList<TopicPartition> partitions, Predicate<TopicId> counts);
 
     /// <summary>Reports what each topic of this server's agent group costs.</summary>
     /// <param name="hours">Full hours to count besides the current one: 1 to <see cref="CostReport.HoursMax"/>.</param>

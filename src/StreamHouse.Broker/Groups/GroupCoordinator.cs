@@ -211,6 +211,26 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
     }
 
     /// <inheritdoc/>
+    public async Task<BrokerErrorCode> SwapOffsetsAsync(string group, IReadOnlyList<OffsetSwap> swaps, CancellationToken ct)
+    {
+        if (!GroupName.IsValidForOffsets(group))
+        {
+            return BrokerErrorCode.InvalidGroupId;
+        }
+        ConsumerGroup found = Table.AcquireToDelete(group);
+        try
+        {
+            Task<BrokerErrorCode>? swap = null;
+            BrokerErrorCode error = found.TryCommit(identity: null, isTransactional: false, () => swap = _offsets.SwapAsync(group, swaps));
+            return swap is not null ? await swap : error == BrokerErrorCode.UnknownMember ? BrokerErrorCode.GroupNotEmpty : error;
+        }
+        finally
+        {
+            Table.Release(found);
+        }
+    }
+
+    /// <inheritdoc/>
     public Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, IReadOnlyCollection<TopicPartition>? partitions, CancellationToken ct) =>
         _offsets.FetchAsync(group, partitions, IsOfThisLog, ct);
 

@@ -55,6 +55,29 @@ internal sealed class GroupOffsets(
         return StoreAsync(group, outcomes, valid, transaction);
     }
 
+    /// <summary>
+    /// See <see cref="IGroupCoordinator.SwapOffsetsAsync"/>. Like a deletion, it waits for earlier writes of the group, and later ones wait for it.
+    /// </summary>
+    public async Task<BrokerErrorCode> SwapAsync(string group, IReadOnlyList<OffsetSwap> swaps)
+    {
+        if (!space.TryAcceptOffsets(swaps.Count))
+        {
+            return BrokerErrorCode.Overloaded;
+        }
+        try
+        {
+            return await writes.DeleteAsync(group, () => StorageFaults.TranslateAsync(() => CompareAndStoreAsync(group, swaps)));
+        }
+        catch (BrokerException e)
+        {
+            return e.Code;
+        }
+        finally
+        {
+            space.ReleaseOffsets(swaps.Count);
+        }
+    }
+
     /// <summary>See <see cref="IGroupCoordinator.FetchOffsetsAsync"/>.</summary>
     public async Task<IReadOnlyList<GroupOffset>> FetchAsync(
         string group, IReadOnlyCollection<TopicPartition>? partitions, Func<GroupOffset, CancellationToken, Task<bool>>? isOfThisLog,
@@ -141,6 +164,24 @@ internal sealed class GroupOffsets(
         {
             space.ReleaseOffsets(valid.Count);
         }
+    }
+
+    private async Task<BrokerErrorCode> CompareAndStoreAsync(string group, IReadOnlyList<OffsetSwap> swaps)
+    {
+        Dictionary<TopicPartition, long> present = (await store.FetchOffsetsAsync(group, CancellationToken.None))
+            .Where(o => o.Offset >= 0).ToDictionary(o => o.Partition, o => o.Offset);
+        if (swaps.All(s => present.GetValueOrDefault(s.Partition, OffsetSwap.None) == s.To))
+        {
+            return BrokerErrorCode.None;
+        }
+        if (swaps.Any(s => present.GetValueOrDefault(s.Partition, OffsetSwap.None) != s.From))
+        {
+            return BrokerErrorCode.OffsetsChanged;
+        }
+        DateTimeOffset now = clock.GetUtcNow();
+        IReadOnlyList<bool> stored = await store.CommitOffsetsAsync(
+            group, [.. swaps.Select(s => new GroupOffset(s.Partition, s.To, UnknownEpoch, null, now))], transaction: null, CancellationToken.None);
+        return stored.Contains(false) ? BrokerErrorCode.UnknownTopic : BrokerErrorCode.None;
     }
 
     private BrokerErrorCode Check(OffsetCommit commit)

@@ -181,6 +181,10 @@ internal sealed class GroupShards : IGroupCoordinator, IAsyncDisposable
         error => GroupOffsets.All(offsets.Count, error));
 
     /// <inheritdoc/>
+    public Task<BrokerErrorCode> SwapOffsetsAsync(string group, IReadOnlyList<OffsetSwap> swaps, CancellationToken ct) =>
+        RunAsync(group, coordinator => coordinator.SwapOffsetsAsync(group, swaps, ct), error => error);
+
+    /// <inheritdoc/>
     public Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, IReadOnlyCollection<TopicPartition>? partitions, CancellationToken ct) =>
         RunAsync(group, coordinator => coordinator.FetchOffsetsAsync(group, partitions, ct));
 

@@ -41,6 +41,12 @@ internal sealed class OffsetFinder(TieredReader tiered, EpochHistory epochs, Tim
         }
     }
 
+    /// <summary>Searches by time in a partition that another process leads. Returns -1 if all records in its objects are older.</summary>
+    public async Task<long> FindInObjectsAsync(PartitionStatus partition, long timestampMs, CancellationToken ct) =>
+        partition.TieredEndOffset > partition.LogStartOffset
+        && await tiered.FindAsync(partition.Partition, partition.LogStartOffset, partition.TieredEndOffset, OffsetQuery.ByTimestamp, timestampMs, ct)
+            is { } found ? found.Offset : -1;
+
     // A program that produces with acks=1 and then asks for the end expects its records below that.
     private async ValueTask SeeAnsweredAsync(IReadablePartition partition, OffsetPatience patience, CancellationToken ct)
     {

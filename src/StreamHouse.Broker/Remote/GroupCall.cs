@@ -72,6 +72,13 @@ public sealed record StageCall(string Group, MemberIdentity? Member, IReadOnlyLi
         groups.StageOffsetsAsync(Group, Member, Offsets, Transaction, ct);
 }
 
+/// <summary>See <see cref="IGroupCoordinator.SwapOffsetsAsync"/>.</summary>
+public sealed record SwapCall(string Group, IReadOnlyList<OffsetSwap> Swaps) : GroupCall<BrokerErrorCode>
+{
+    /// <inheritdoc/>
+    public override Task<BrokerErrorCode> RunAsync(IGroupCoordinator groups, CancellationToken ct) => groups.SwapOffsetsAsync(Group, Swaps, ct);
+}
+
 /// <summary>See <see cref="IGroupCoordinator.FetchOffsetsAsync"/>.</summary>
 public sealed record FetchOffsetsCall(string Group, IReadOnlyCollection<TopicPartition>? Partitions) : GroupCall<IReadOnlyList<GroupOffset>>
 {

@@ -44,6 +44,9 @@ internal sealed class RemoteGroups(GroupShards shards, Forwarder forwarder) : IG
         string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, StagingTransaction transaction, CancellationToken ct) =>
         AskInOrderAsync(group, new StageCall(group, member, [.. offsets], transaction), e => GroupOffsets.All(offsets.Count, e.Code), ct);
 
+    public Task<BrokerErrorCode> SwapOffsetsAsync(string group, IReadOnlyList<OffsetSwap> swaps, CancellationToken ct) =>
+        AskInOrderAsync(group, new SwapCall(group, swaps), static e => e.Code, ct);
+
     public Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, IReadOnlyCollection<TopicPartition>? partitions, CancellationToken ct) =>
         AskInOrderAsync(group, new FetchOffsetsCall(group, partitions), static e => throw e, ct);
 

@@ -94,6 +94,14 @@ internal sealed class LocalPartitions(
     public Task<IReadOnlyList<PartitionStatus>> ReadAsync(TopicId topic, CancellationToken ct, bool needsOffsets = true) =>
         StorageFaults.TranslateAsync(() => needsOffsets ? marks.ReadAsync(Describe(topic), ct) : marks.TryReadAsync(Describe(topic), ct));
 
+    public Task<IReadOnlyList<PartitionStatus>> ReadAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken ct) =>
+        StorageFaults.TranslateAsync(() => marks.ReadAsync([.. partitions.Select(led.Describe)], ct));
+
+    public Task<long> FindTimeAsync(PartitionStatus partition, long timestampMs, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
+        led.Find(partition.Partition) is { IsOpen: true } writer
+            ? (await offsets.FindAsync(writer, OffsetQuery.ByTimestamp, timestampMs, new OffsetPatience(), ct)).Offset
+            : await offsets.FindInObjectsAsync(partition, timestampMs, ct));
+
     public Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(TopicPartition partition, CancellationToken ct) =>
         StorageFaults.TranslateAsync(() => RequireLed(partition).ListProducersAsync(ct));
 

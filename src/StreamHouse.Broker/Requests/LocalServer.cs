@@ -18,8 +18,8 @@ namespace StreamHouse.Broker.Requests;
 /// <summary>Reports the state of this process.</summary>
 internal sealed class LocalServer(
     BrokerOptions options, Leadership leadership, IMetadataStore metadata, IGroupStore groups, HealthMonitor health, TopicCatalog catalog,
-    LedPartitions led, PartitionMarks marks, IZoneTraffic zones, CostAccounts cost, ActivityHistory activity, Func<BrokerStatus> status,
-    TimeProvider clock, bool forwardsAll) : IServerInfo
+    LedPartitions led, PartitionMarks marks, IZoneTraffic zones, CostAccounts cost, ActivityHistory activity, LagHistory history,
+    Func<BrokerStatus> status, TimeProvider clock, bool forwardsAll) : IServerInfo
 {
     private readonly SharedScan<ObjectTotals> _objects = new(metadata.MeasureObjectsAsync, clock);
 
@@ -36,6 +36,9 @@ internal sealed class LocalServer(
     public Task<HealthReport> CheckHealthAsync(CancellationToken ct) => health.CheckAsync(ct);
 
     public ServerActivity ReadActivity(long afterStep) => activity.Read(afterStep);
+
+    public LagSamples ReadLagHistory(string group, IReadOnlyList<TopicPartition> partitions, Predicate<TopicId> counts) =>
+        history.Read(group, partitions, counts);
 
     public Task<CostReport> MeasureCostAsync(int hours, CancellationToken ct) => StorageFaults.TranslateAsync(() => cost.MeasureAsync(hours, ct));
 

@@ -13,7 +13,7 @@ namespace StreamHouse.Broker.Requests;
 internal sealed class LoneServer(Leadership leadership, TopicCatalog topics, LedPartitions led, StorageHealth health, TimeProvider clock)
     : IClusterAdmin
 {
-    public const string AgentId = "unified";
+    public const string AgentId = ClusterNode.UnifiedId;
 
     private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(1);
 

@@ -65,6 +65,12 @@ internal sealed class RemotePartitions(
         return needsOffsets ? marks.ReadAsync(unknown, ct) : marks.TryReadAsync(unknown, ct);
     });
 
+    public Task<IReadOnlyList<PartitionStatus>> ReadAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken ct) =>
+        StorageFaults.TranslateAsync(() => marks.ReadAsync([.. partitions.Select(PartitionStatus.Offline)], ct));
+
+    public Task<long> FindTimeAsync(PartitionStatus partition, long timestampMs, CancellationToken ct) =>
+        StorageFaults.TranslateAsync(() => offsets.FindInObjectsAsync(partition, timestampMs, ct));
+
     public Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(TopicPartition partition, CancellationToken ct) =>
         StorageFaults.TranslateAsync(
             () => forwarder.AskLeaderAsync(Require(partition), (peers, leader) => peers.ListProducersAsync(leader, partition, ct)));

@@ -59,20 +59,47 @@ internal static class GroupCommands
     {
         Argument<string> name = Name();
         Option<string?> topic = new("--topic", "-t") { Description = "Show only this topic", HelpName = "TOPIC" };
+        Option<bool> watch = new("--watch", "-w") { Description = "Show the lag again and again, with its trend, until Ctrl+C" };
+        Option<TimeSpan?> interval = new("--interval")
+        {
+            Description = "With --watch: the time between two measurements. Default: 2s",
+            HelpName = "DURATION",
+            CustomParser = result => TimeText.ParseDuration(result),
+        };
+        Option<long?> count = new("--count")
+        {
+            Description = "With --watch: stop after this many measurements",
+            HelpName = "N",
+            CustomParser = NumberText.ParseOptional<long>,
+        };
         Option<OutputFormat> output = Output.Option();
         HelpfulCommand command = new(
             "lag",
             "Shows how many records a group has not read yet, for each partition of its topics",
             "streamctl group lag billing",
+            "streamctl group lag billing --watch",
             "streamctl group lag billing --topic orders --output json")
         {
-            name, topic, output,
+            name, topic, watch, interval, count, output,
         };
+        command.Check(
+            parse => !parse.GetValue(watch) && (parse.GetValue(interval) is not null || parse.GetValue(count) is not null),
+            "--interval and --count need --watch.");
+        command.Check(parse => parse.GetValue(count) < 1, "--count must be 1 or more.");
+        command.Check(parse => parse.GetValue(interval) > TimeSpan.FromDays(1), "--interval must be at most 1d.");
         command.SetAction(async (parse, ct) =>
         {
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
-            GroupOutput.WriteLag(
-                terminal, parse.GetValue(output), await PartitionLag.FindAsync(client.Admin, parse.GetValue(name)!, parse.GetValue(topic), ct));
+            Task<List<PartitionLag>> MeasureAsync() => PartitionLag.FindAsync(client.Admin, parse.GetValue(name)!, parse.GetValue(topic), ct);
+            if (parse.GetValue(watch))
+            {
+                await new LagWatch(terminal, parse.GetValue(output)).RunAsync(
+                    MeasureAsync, parse.GetValue(interval) ?? LagWatch.IntervalDefault, parse.GetValue(count) ?? long.MaxValue, ct);
+            }
+            else
+            {
+                GroupOutput.WriteLag(terminal, parse.GetValue(output), await MeasureAsync());
+            }
             return ExitCode.Success;
         });
         return command;

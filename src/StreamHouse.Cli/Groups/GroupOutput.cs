@@ -8,6 +8,9 @@ namespace StreamHouse.Cli.Groups;
 /// <summary>Writes groups as text or JSON.</summary>
 internal static class GroupOutput
 {
+    /// <summary>Why a reset leaves a selected partition as it is.</summary>
+    public const string UnchangedReason = "because they have no committed offset to shift";
+
     public static void WriteList(Terminal terminal, OutputFormat format, IReadOnlyList<ConsumerGroupInfo> groups)
     {
         if (format == OutputFormat.Json)
@@ -55,16 +58,7 @@ internal static class GroupOutput
     {
         if (format == OutputFormat.Json)
         {
-            WriteArray(terminal, rows, static (json, row) =>
-            {
-                json.WriteString("topic", row.Partition.Topic);
-                json.WriteNumber("partition", row.Partition.Partition);
-                WriteOffset(json, "committed", row.Committed);
-                json.WriteNumber("earliest", row.Earliest);
-                json.WriteNumber("latest", row.Latest);
-                json.WriteNumber("lag", row.Lag);
-                json.WriteString("member", row.Owner?.MemberId);
-            });
+            WriteArray(terminal, rows, WriteFields);
             return;
         }
         Output.Table(
@@ -78,35 +72,46 @@ internal static class GroupOutput
             .Append(["total", "", "", "", Text(rows.Sum(row => row.Lag)), ""]));
     }
 
-    public static void WriteReset(Terminal terminal, OutputFormat format, string group, OffsetResetPlan plan, bool isDone)
+    public static void WriteFields(Utf8JsonWriter json, PartitionLag row)
+    {
+        json.WriteString("topic", row.Partition.Topic);
+        json.WriteNumber("partition", row.Partition.Partition);
+        WriteOffset(json, "committed", row.Committed);
+        json.WriteNumber("earliest", row.Earliest);
+        json.WriteNumber("latest", row.Latest);
+        json.WriteNumber("lag", row.Lag);
+        json.WriteString("member", row.Owner?.MemberId);
+    }
+
+    public static void WriteReset(Terminal terminal, OutputFormat format, GroupReset plan, bool isDone)
     {
         if (format == OutputFormat.Json)
         {
             Output.Json(terminal, json =>
             {
                 json.WriteStartObject();
-                json.WriteString("group", group);
+                json.WriteString("group", plan.Group);
                 json.WriteBoolean("executed", isDone);
                 json.WriteStartArray("partitions");
-                foreach (OffsetMove move in plan.Moves)
+                foreach (OffsetChange move in plan.Moves)
                 {
                     json.WriteStartObject();
                     json.WriteString("topic", move.Partition.Topic);
                     json.WriteNumber("partition", move.Partition.Partition);
-                    WriteOffset(json, "committed", move.Committed);
-                    json.WriteNumber("newOffset", move.NewOffset);
-                    json.WriteNumber("lag", move.Latest - move.NewOffset);
+                    WriteOffset(json, "committed", move.From);
+                    json.WriteNumber("newOffset", move.To);
+                    json.WriteNumber("lag", move.Lag);
                     json.WriteString("note", move.Note);
                     json.WriteEndObject();
                 }
                 json.WriteEndArray();
                 json.WriteStartArray("left");
-                foreach (PartitionLeft left in plan.Left)
+                foreach (TopicPartition left in plan.Unchanged)
                 {
                     json.WriteStartObject();
-                    json.WriteString("topic", left.Partition.Topic);
-                    json.WriteNumber("partition", left.Partition.Partition);
-                    json.WriteString("reason", left.Reason);
+                    json.WriteString("topic", left.Topic);
+                    json.WriteNumber("partition", left.Partition);
+                    json.WriteString("reason", UnchangedReason);
                     json.WriteEndObject();
                 }
                 json.WriteEndArray();
@@ -116,8 +121,8 @@ internal static class GroupOutput
         }
         Output.Table(terminal, ["TOPIC", ">PARTITION", ">COMMITTED", ">NEW", ">LAG THEN", "NOTE"], plan.Moves.Select(move => new[]
         {
-            move.Partition.Topic, Text(move.Partition.Partition), move.Committed is { } at ? Text(at) : "none", Text(move.NewOffset),
-            Text(move.Latest - move.NewOffset), move.Note ?? "",
+            move.Partition.Topic, Text(move.Partition.Partition), move.From is { } at ? Text(at) : "none", Text(move.To),
+            Text(move.Lag), move.Note ?? "",
         }));
     }
 

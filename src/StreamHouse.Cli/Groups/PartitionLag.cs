@@ -57,7 +57,7 @@ internal sealed record PartitionLag(TopicPartition Partition, long? Committed, l
     }
 
     /// <summary>Returns the first and the next offset of each partition of a topic.</summary>
-    public static async Task<(Dictionary<int, long> Earliest, Dictionary<int, long> Latest)> EndsAsync(
+    private static async Task<(Dictionary<int, long> Earliest, Dictionary<int, long> Latest)> EndsAsync(
         Admin admin, string topic, CancellationToken ct) => (
         (await admin.ListOffsetsAsync(topic, OffsetSpec.Earliest, ct: ct)).ToDictionary(offset => offset.Partition, offset => offset.Offset),
         (await admin.ListOffsetsAsync(topic, OffsetSpec.Latest, ct: ct)).ToDictionary(offset => offset.Partition, offset => offset.Offset));

@@ -56,12 +56,12 @@ internal static class ResetOffsetsCommand
         command.Check(parse => parse.GetValue(execute) && parse.GetValue(dryRun), "Pass --execute or --dry-run, not both.");
         command.SetAction(async (parse, ct) =>
         {
-            OffsetTarget target = parse.GetValue(earliest) ? new(OffsetTargetKind.Earliest)
-                : parse.GetValue(latest) ? new(OffsetTargetKind.Latest)
-                : parse.GetValue(offset) is { } at ? new(OffsetTargetKind.Offset, at)
-                : parse.GetValue(time) is { } moment ? new(OffsetTargetKind.Time, moment.ToUnixTimeMilliseconds())
-                : new(OffsetTargetKind.Shift, parse.GetValue(shift)!.Value);
-            List<TopicSelection> selected = TopicSelection.Parse(parse.GetValue(topics)!);
+            ResetPosition position = parse.GetValue(earliest) ? ResetPosition.Earliest
+                : parse.GetValue(latest) ? ResetPosition.Latest
+                : parse.GetValue(offset) is { } at ? ResetPosition.At(at)
+                : parse.GetValue(time) is { } moment ? ResetPosition.At(moment > DateTimeOffset.UnixEpoch ? moment : DateTimeOffset.UnixEpoch)
+                : ResetPosition.Shift(parse.GetValue(shift)!.Value);
+            List<ResetSelection> selected = TopicSelection.Parse(parse.GetValue(topics)!);
             string group = parse.GetValue(name)!;
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
             ConsumerGroupDetails? details = await FindAsync(client.Admin, group, ct);
@@ -70,16 +70,19 @@ internal static class ResetOffsetsCommand
             {
                 GroupActivity.ThrowIfActive(details, "its offsets cannot be reset");
             }
-            OffsetResetPlan plan = await new OffsetResetPlanner(client.Admin, group, target).MakeAsync(selected, ct);
+            GroupReset plan = await client.Groups.PreviewResetAsync(group, position, selected, ct);
+            if (plan.Moves.Count == 0)
+            {
+                throw NothingToMove(group, isShift: parse.GetValue(shift) is not null);
+            }
             if (isDone)
             {
-                await client.Admin.CommitGroupOffsetsAsync(
-                    group, plan.Moves.Select(move => new GroupOffset(move.Partition.Topic, move.Partition.Partition, move.NewOffset)), ct);
+                await client.Groups.ApplyResetAsync(plan, ct);
             }
-            GroupOutput.WriteReset(terminal, parse.GetValue(output), group, plan, isDone);
-            foreach (IGrouping<string, PartitionLeft> left in plan.Left.GroupBy(left => left.Reason))
+            GroupOutput.WriteReset(terminal, parse.GetValue(output), plan, isDone);
+            if (plan.Unchanged.Count > 0)
             {
-                terminal.Error.WriteLine($"Unchanged, {left.Key}: {GroupOutput.Summary([.. left.Select(l => l.Partition)])}");
+                terminal.Error.WriteLine($"Unchanged, {GroupOutput.UnchangedReason}: {GroupOutput.Summary(plan.Unchanged)}");
             }
             terminal.Error.WriteLine(isDone ? "Done." : "Nothing was changed. Pass --execute to apply these changes.");
             if (!isDone && details is not null && GroupActivity.IsActive(details))
@@ -90,6 +93,11 @@ internal static class ResetOffsetsCommand
         });
         return command;
     }
+
+    private static CommandException NothingToMove(string group, bool isShift) => new(
+        ExitCode.NotFound,
+        $"Group {group} has no committed offsets{(isShift ? " to shift" : "")}.",
+        isShift ? "Use one of the --to options instead." : "Pass --topic to set offsets for a topic.");
 
     // The group may not exist yet: a reset can set the offsets where it will start.
     private static async Task<ConsumerGroupDetails?> FindAsync(Admin admin, string group, CancellationToken ct)

@@ -31,14 +31,19 @@ internal static class Output
     /// <summary>The option <c>--output</c> with the given choices.</summary>
     public static Option<OutputFormat> Option(string[] choices, string description) => new("--output", "-o")
     {
-        Description = description,
+        Description = $"{description}; or {OutputTemplate.Prefix}TEXT, such as '{OutputTemplate.Prefix}{{{{ name }}}}', with the fields of json",
         HelpName = string.Join('|', choices),
         CustomParser = result =>
         {
             string text = result.Tokens[0].Value;
+            if (text.StartsWith(OutputTemplate.Prefix, StringComparison.Ordinal))
+            {
+                // The command writes JSON, and Streamctl puts the template before the output.
+                return OutputFormat.Json;
+            }
             if (!choices.Contains(text))
             {
-                result.AddError($"--output must be {string.Join(" or ", choices)}, not '{text}'.");
+                result.AddError($"--output must be {string.Join(" or ", choices)} or {OutputTemplate.Prefix}TEXT, not '{text}'.");
                 return default;
             }
             return text switch

@@ -56,6 +56,10 @@ internal static class Streamctl
                 await root.Parse([.. args, "--help"]).InvokeAsync(new InvocationConfiguration { Output = terminal.Error }, ct);
                 return ExitCode.Usage;
             }
+            if (parse.Action is not HelpWithExamples && OutputTemplate.Of(parse) is { } template)
+            {
+                terminal.Output = new TemplatedOutput(terminal.Output, template);
+            }
             using StreamWriter output = terminal.OpenText();
             return await parse.InvokeAsync(
                 new InvocationConfiguration

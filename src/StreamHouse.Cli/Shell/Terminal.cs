@@ -9,7 +9,7 @@ internal sealed class Terminal
     public required Stream Input { get; init; }
 
     /// <summary>Standard output, for results. A write throws <see cref="OutputClosedException"/> if the reader has closed it.</summary>
-    public required Stream Output { get; init; }
+    public required Stream Output { get; set; }
 
     /// <summary>Standard error, for messages and progress.</summary>
     public required TextWriter Error { get; init; }

@@ -30,7 +30,7 @@ internal static class GroupConversions
         ServerAssigns = group.ServerAssigns,
     };
 
-    private static ConsumerGroupState ToState(GroupState state) => state switch
+    public static ConsumerGroupState ToState(GroupState state) => state switch
     {
         GroupState.Empty => ConsumerGroupState.Empty,
         GroupState.PreparingRebalance => ConsumerGroupState.PreparingRebalance,

@@ -24,6 +24,10 @@ internal static class CoordinatorRequests
         DescribeGroupRequest describe => new(describe.Group),
         DeleteGroupRequest delete => new(delete.Group),
         DeleteOffsetsRequest delete => new(delete.Group),
+        ListMembersRequest members => new(members.Group),
+        GetGroupLagRequest lag => new(lag.Group),
+        PreviewResetRequest preview => new(preview.Group),
+        ApplyResetRequest reset => new(reset.Group),
         CommitGroupOffsetsRequest commit => new(commit.Group),
         FetchGroupOffsetsRequest fetch => new(fetch.Group),
         CommitTransactionOffsetsRequest commit => new(commit.Group),
@@ -42,6 +46,8 @@ internal static class CoordinatorRequests
         {
             ListConsumerGroupsResponse { IsComplete: false } list => CompleteAsync(
                 list.Groups, static g => g.Group_, describe, async server => ((ListConsumerGroupsResponse)await ask(server)).Groups),
+            SearchGroupsResponse { IsComplete: false } list => CompleteAsync(
+                list.Groups, static g => g.Group, describe, async server => ((SearchGroupsResponse)await ask(server)).Groups),
             ListTransactionsResponse { IsComplete: false } list => CompleteAsync(
                 list.Transactions, static t => t.TransactionalId, describe,
                 async server => ((ListTransactionsResponse)await ask(server)).Transactions),

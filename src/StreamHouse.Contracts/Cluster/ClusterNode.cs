@@ -62,6 +62,9 @@ public sealed record SessionReport(TimeSpan? ObjectWrittenAgo, IReadOnlyCollecti
 /// <param name="Report">Its last report. The times count until its last renewal.</param>
 public sealed record ClusterNode(Session Session, int NodeId, bool IsDraining, bool HasExpired, SessionReport Report)
 {
+    /// <summary>The agent id under which a server that runs alone shows itself.</summary>
+    public const string UnifiedId = "unified";
+
     /// <summary>The process's id.</summary>
     public Guid Incarnation => Session.Incarnation;
 

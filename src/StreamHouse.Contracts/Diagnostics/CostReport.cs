@@ -15,6 +15,9 @@ public sealed record CostReport(DateTimeOffset From, DateTimeOffset To, string C
 
     /// <summary>What all topics cost in 30 days.</summary>
     public double MonthlyTotal => Topics.Sum(t => t.Monthly.Total);
+
+    /// <summary>Returns the report of one topic. Null keeps all topics.</summary>
+    public CostReport Only(string? topic) => topic is null ? this : this with { Topics = [.. Topics.Where(t => t.Topic == topic)] };
 }
 
 /// <summary>What a topic has used in a period, and what that costs.</summary>

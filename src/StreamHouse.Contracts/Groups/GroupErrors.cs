@@ -17,6 +17,7 @@ public static class GroupErrors
         BrokerErrorCode.InconsistentGroupProtocol => "The group uses another assignment protocol.",
         BrokerErrorCode.InvalidGroupId => $"The group id is missing, has more than {GroupName.LengthMax} characters, or begins with the control character U+0001.",
         BrokerErrorCode.GroupNotEmpty => "The group has members. Stop them first.",
+        BrokerErrorCode.OffsetsChanged => "The group has committed other offsets in the meantime, so nothing was changed. Preview a new reset.",
         BrokerErrorCode.GroupNotFound => "The group does not exist.",
         BrokerErrorCode.GroupSubscribedToTopic => "A member of the group subscribes to the topic.",
         BrokerErrorCode.OffsetMetadataTooLarge => "The offset's metadata text is too long. Groups:OffsetMetadataLengthMax sets the limit.",

@@ -40,6 +40,5 @@ public readonly record struct GroupLag(long Records, string? SlowestGroup, long 
     }
 
     /// <summary>The lag in one partition. Deleted records do not count.</summary>
-    internal static long In(PartitionStatus partition, CommittedOffset committed) =>
-        Math.Max(0, partition.HighWatermark - Math.Max(committed.Offset, partition.LogStartOffset));
+    internal static long In(PartitionStatus partition, CommittedOffset committed) => partition.CountFrom(committed.Offset);
 }

@@ -72,6 +72,16 @@ public interface IGroupCoordinator
     Task<IReadOnlyList<BrokerErrorCode>> StageOffsetsAsync(
         string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, StagingTransaction transaction, CancellationToken ct);
 
+    /// <summary>
+    /// Changes offsets of a group without members, all of them or none. No other write comes between the comparison and the change. If all offsets
+    /// already have their new values, the call succeeds, so a caller may repeat it after a lost response.
+    /// </summary>
+    /// <param name="group">The group id.</param>
+    /// <param name="swaps">The changes, at most one for each partition.</param>
+    /// <param name="ct">Ends the wait. The change continues.</param>
+    /// <returns>None, <see cref="BrokerErrorCode.OffsetsChanged"/>, <see cref="BrokerErrorCode.GroupNotEmpty"/>, or an error of a commit.</returns>
+    Task<BrokerErrorCode> SwapOffsetsAsync(string group, IReadOnlyList<OffsetSwap> swaps, CancellationToken ct);
+
     /// <summary>Returns committed offsets of live topics, including every commit accepted before the call. An unknown group has none.</summary>
     /// <param name="group">The group id.</param>
     /// <param name="partitions">

@@ -67,6 +67,15 @@ public interface IPartitions
     /// <param name="needsOffsets">Whether to fail if the metadata does not respond. If false, the offsets of those partitions are then -1.</param>
     Task<IReadOnlyList<PartitionStatus>> ReadAsync(TopicId topic, CancellationToken ct, bool needsOffsets = true);
 
+    /// <summary>Returns the state of some partitions, wherever their leaders are, in the same order. The partitions must exist.</summary>
+    Task<IReadOnlyList<PartitionStatus>> ReadAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken ct);
+
+    /// <summary>Finds the first record at a time or later, wherever the partition's leader is. Returns -1 if all records are older.</summary>
+    /// <param name="partition">The partition's state, just read.</param>
+    /// <param name="timestampMs">The time, in ms since 1970.</param>
+    /// <param name="ct">Cancels the search.</param>
+    Task<long> FindTimeAsync(PartitionStatus partition, long timestampMs, CancellationToken ct);
+
     /// <summary>Lists the idempotent producers that a partition remembers, with their last batches.</summary>
     Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(TopicPartition partition, CancellationToken ct);
 
@@ -111,6 +120,9 @@ public sealed record PartitionStatus(
 
     /// <summary>Readers of committed records see the offsets below this one.</summary>
     public long LastStableOffset => Math.Max(LogStartOffset, Math.Min(HighWatermark, FirstOpenOffset ?? HighWatermark));
+
+    /// <summary>Counts the readable offsets from this one on: the lag of a reader there. Deleted records do not count.</summary>
+    public long CountFrom(long offset) => Math.Max(0, HighWatermark - Math.Max(offset, LogStartOffset));
 
     /// <summary>The state of a partition that this process does not lead: it knows no offsets.</summary>
     public static PartitionStatus Offline(TopicPartition partition) => new(partition, 0, 0, 0, 0, 0, 0, Online: false);

@@ -22,6 +22,19 @@ public static partial class AdminService
     internal static Method<GetCostRequest, GetCostResponse> GetCost => __Method_GetCost;
 }
 
+public static partial class BrowseService
+{
+    internal static Method<SearchTopicsRequest, SearchTopicsResponse> SearchTopics => __Method_SearchTopics;
+    internal static Method<ListPartitionsRequest, ListPartitionsResponse> ListPartitions => __Method_ListPartitions;
+    internal static Method<ListTopicSettingsRequest, ListTopicSettingsResponse> ListTopicSettings => __Method_ListTopicSettings;
+    internal static Method<MapObjectsRequest, MapObjectsResponse> MapObjects => __Method_MapObjects;
+    internal static Method<SearchGroupsRequest, SearchGroupsResponse> SearchGroups => __Method_SearchGroups;
+    internal static Method<ListMembersRequest, ListMembersResponse> ListMembers => __Method_ListMembers;
+    internal static Method<GetGroupLagRequest, GetGroupLagResponse> GetGroupLag => __Method_GetGroupLag;
+    internal static Method<PreviewResetRequest, PreviewResetResponse> PreviewReset => __Method_PreviewReset;
+    internal static Method<ApplyResetRequest, ApplyResetResponse> ApplyReset => __Method_ApplyReset;
+}
+
 public static partial class ClusterService
 {
     internal static Method<DescribeClusterRequest, DescribeClusterResponse> Describe => __Method_Describe;

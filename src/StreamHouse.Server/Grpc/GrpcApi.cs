@@ -14,6 +14,7 @@ using StreamHouse.Server.Grpc.Errors;
 using StreamHouse.Server.Grpc.Groups;
 using StreamHouse.Server.Grpc.Health;
 using StreamHouse.Server.Grpc.Insight;
+using StreamHouse.Server.Grpc.Inspection;
 using StreamHouse.Server.Grpc.Limits;
 using StreamHouse.Server.Grpc.Producing;
 using StreamHouse.Server.Grpc.Security;
@@ -58,6 +59,7 @@ internal static class GrpcApi
             grpc.Interceptors.Add<DecodedRequests>();
         })
             .AddServiceOptions<AdminService>(Guard)
+            .AddServiceOptions<BrowseService>(Guard)
             .AddServiceOptions<ClusterService>(Guard)
             .AddServiceOptions<ConsumerService>(Guard)
             .AddServiceOptions<GroupService>(Guard)
@@ -81,6 +83,7 @@ internal static class GrpcApi
         services.AddSingleton<ReadinessProbe>();
         services.AddSingleton<HealthService>();
         services.AddSingleton<AdminService>();
+        services.AddSingleton<BrowseService>();
         services.AddSingleton<ClusterService>();
         services.AddSingleton<GroupService>();
         services.AddSingleton<InsightService>().TryAddSingleton<FleetInsight>();
@@ -108,6 +111,7 @@ internal static class GrpcApi
         endpoints.UseGrpcGate();
         endpoints.MapGrpcService<HealthService>().WithMetadata(new WithoutLogin());
         endpoints.MapGrpcService<AdminService>();
+        endpoints.MapGrpcService<BrowseService>();
         endpoints.MapGrpcService<ClusterService>();
         endpoints.MapGrpcService<GroupService>();
         endpoints.MapGrpcService<InsightService>();

@@ -22,6 +22,7 @@ using StreamHouse.Server.Http.Segments;
 using StreamHouse.Server.Http.Status;
 using StreamHouse.Server.Http.Topics;
 using StreamHouse.Server.Insight;
+using StreamHouse.Server.Inspection;
 using StreamHouse.Server.Metrics;
 using StreamHouse.Server.Security;
 using StreamHouse.Server.Security.Web;
@@ -46,6 +47,7 @@ internal static class HttpApi
         services.AddSingleton<AuditReader>();
         services.AddSingleton<ResponseMemory>();
         services.AddSingleton<RecordPlacement>();
+        services.AddSingleton<TopicBrowser>();
         services.AddSingleton<ProduceEndpoint>();
         services.AddSingleton<ConsumeEndpoint>();
         services.AddBrowsing().AddSingleton<SearchEndpoints>();

@@ -11,6 +11,7 @@ using StreamHouse.Server.Http.Produce;
 using StreamHouse.Server.Http.Segments;
 using StreamHouse.Server.Http.Status;
 using StreamHouse.Server.Http.Topics;
+using StreamHouse.Server.Inspection;
 
 namespace StreamHouse.Server.Http;
 
@@ -25,6 +26,7 @@ namespace StreamHouse.Server.Http;
 [JsonSerializable(typeof(AgentEvent))]
 [JsonSerializable(typeof(AgentList))]
 [JsonSerializable(typeof(AlterTopic))]
+[JsonSerializable(typeof(ApplyReset))]
 [JsonSerializable(typeof(AssignmentList))]
 [JsonSerializable(typeof(Server.Auditing.AuditEntries))]
 [JsonSerializable(typeof(ClusterDetails))]
@@ -36,12 +38,17 @@ namespace StreamHouse.Server.Http;
 [JsonSerializable(typeof(EventGap))]
 [JsonSerializable(typeof(FetchAnswer))]
 [JsonSerializable(typeof(GroupDetails))]
-[JsonSerializable(typeof(GroupLag))]
 [JsonSerializable(typeof(GroupList))]
 [JsonSerializable(typeof(GroupOffsets))]
 [JsonSerializable(typeof(Health))]
 [JsonSerializable(typeof(HomePage))]
+[JsonSerializable(typeof(LaggingGroups))]
+[JsonSerializable(typeof(LagReport))]
+[JsonSerializable(typeof(MemberList))]
 [JsonSerializable(typeof(MovePartition))]
+[JsonSerializable(typeof(ObjectMap))]
+[JsonSerializable(typeof(PartitionList))]
+[JsonSerializable(typeof(PreviewReset))]
 [JsonSerializable(typeof(Problem))]
 [JsonSerializable(typeof(ProduceAccepted))]
 [JsonSerializable(typeof(ProduceAnswer))]
@@ -56,12 +63,14 @@ namespace StreamHouse.Server.Http;
 [JsonSerializable(typeof(RecordReplayAnswer))]
 [JsonSerializable(typeof(RecordRulesAnswer))]
 [JsonSerializable(typeof(RecordSchemaBody))]
+[JsonSerializable(typeof(ResetPlan))]
 [JsonSerializable(typeof(SegmentList))]
 [JsonSerializable(typeof(ServerStatus))]
 [JsonSerializable(typeof(SharedSettings))]
 [JsonSerializable(typeof(TopicDetails))]
 [JsonSerializable(typeof(TopicList))]
 [JsonSerializable(typeof(TopicOffsets))]
+[JsonSerializable(typeof(TopicSettingList))]
 [JsonSerializable(typeof(int))]
 [JsonSerializable(typeof(long))]
 [JsonSerializable(typeof(string))]

@@ -59,7 +59,7 @@ internal static class KafkaErrors
         BrokerErrorCode.UnknownProducer => KafkaErrorCode.InvalidProducerIdMapping,
         BrokerErrorCode.InvalidTransactionTimeout => KafkaErrorCode.InvalidTransactionTimeout,
         BrokerErrorCode.TransactionalIdNotAuthorized => KafkaErrorCode.TransactionalIdAuthorizationFailed,
-        BrokerErrorCode.TransactionLimitReached => KafkaErrorCode.PolicyViolation,
+        BrokerErrorCode.TransactionLimitReached or BrokerErrorCode.OffsetsChanged => KafkaErrorCode.PolicyViolation,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),
     };
 

@@ -134,6 +134,21 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
         return RecordCommitAsync(group, member, offsets, broker.Groups.CommitOffsetsAsync(group, member, offsets, ct));
     }
 
+    /// <summary>Resets offsets, or undoes a reset. The audit log has the old and the new offsets.</summary>
+    public Task SwapOffsetsAsync(string group, IReadOnlyList<OffsetSwap> swaps, CancellationToken ct)
+    {
+        caller.Demand(Right.UseGroup, group);
+        DemandOnTopics(Right.Consume, swaps.Select(s => s.Partition));
+        string details = List(swaps.Select(s => $"{NameOf(s.Partition)} from {s.From} to {s.To}"));
+        return caller.AuditAsync(caller.Describe(AuditAction.SetOffsets, group, details), async () =>
+        {
+            if (await broker.Groups.SwapOffsetsAsync(group, swaps, ct) is not BrokerErrorCode.None and var error)
+            {
+                throw broker.Groups.Refuse(group, error);
+            }
+        });
+    }
+
     public Task<ProducerIdentity> InitTransactionsAsync(string transactionalId, TimeSpan timeout, ProducerIdentity? present, CancellationToken ct)
     {
         caller.Demand(Right.UseTransaction, transactionalId);

@@ -12,6 +12,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using MudBlazor;
 using MudBlazor.Services;
+using StreamHouse.WebConsole.Groups;
 using StreamHouse.WebConsole.Sessions;
 using StreamHouse.WebConsole.Shell;
 
@@ -44,6 +45,7 @@ public sealed class ConsoleSite : IAsyncDisposable
         services.AddDataProtection().SetApplicationName("streamhouse").DisableAutomaticKeyGeneration();
         services.Configure<KeyManagementOptions>(keys => keys.XmlRepository = new SharedKeyRing(host.SharedKey));
         services.AddSingleton<Assets>().AddSingleton<LoginCookie>().AddSingleton<Gate>().AddScoped<ConsoleSession>();
+        services.AddScoped<LastReset>();
         AddComponents(services);
         services.AddScoped<AntiforgeryStateProvider, NoFormTokens>();
         _services = services.BuildServiceProvider();

@@ -30,9 +30,12 @@ internal static class Actions
     /// <param name="text">The consequences.</param>
     /// <param name="verb">The label of the button.</param>
     /// <param name="typed">What the person must type first. Use it for what cannot be undone.</param>
-    public static async Task<bool> ConfirmAsync(this IDialogService dialogs, string title, string text, string verb, string? typed = null)
+    /// <param name="action">What the dialog does before it closes. If that fails, the dialog stays open and shows the error.</param>
+    public static async Task<bool> ConfirmAsync(
+        this IDialogService dialogs, string title, string text, string verb, string? typed = null, Func<Task>? action = null)
     {
-        DialogParameters<ConfirmDialog> parameters = new() { { d => d.Text, text }, { d => d.Verb, verb }, { d => d.Typed, typed } };
+        DialogParameters<ConfirmDialog> parameters =
+            new() { { d => d.Text, text }, { d => d.Verb, verb }, { d => d.Typed, typed }, { d => d.Action, action } };
         IDialogReference dialog = await dialogs.ShowAsync<ConfirmDialog>(title, parameters);
         return await dialog.Result is { Canceled: false };
     }

@@ -242,6 +242,14 @@ internal sealed class MemoryBroker : IBroker, ITopicCatalog, ITopicAdmin, IParti
 
     public Task<IReadOnlyList<PartitionStatus>> ReadAsync(TopicId topic, CancellationToken ct, bool needsOffsets = true) => Task.FromResult(Describe(topic));
 
+    public Task<IReadOnlyList<PartitionStatus>> ReadAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken ct) =>
+        Task.FromResult<IReadOnlyList<PartitionStatus>>([.. partitions.Select(Describe)]);
+
+    public Task<long> FindTimeAsync(PartitionStatus partition, long timestampMs, CancellationToken ct) => throw new NotSupportedException();
+
+    public LagSamples ReadLagHistory(string group, IReadOnlyList<TopicPartition> partitions, Predicate<TopicId> counts) =>
+        new([], [], [.. partitions.Select(_ => Array.Empty<long>())]);
+
     public PartitionStatus Describe(TopicPartition partition) => Describe(partition.Topic)[partition.Partition];
 
     public Task<EpochEnd> FindEpochEndAsync(TopicPartition partition, long epoch, CancellationToken ct) =>

@@ -20,6 +20,7 @@ internal static class GroupCallCodec
         [nameof(LeaveCall)] = RunAsync<LeaveCall, LeaveResult>,
         [nameof(CommitCall)] = RunAsync<CommitCall, IReadOnlyList<Contracts.BrokerErrorCode>>,
         [nameof(StageCall)] = RunAsync<StageCall, IReadOnlyList<Contracts.BrokerErrorCode>>,
+        [nameof(SwapCall)] = RunAsync<SwapCall, Contracts.BrokerErrorCode>,
         [nameof(FetchOffsetsCall)] = RunAsync<FetchOffsetsCall, IReadOnlyList<GroupOffset>>,
         [nameof(DeleteOffsetsCall)] = RunAsync<DeleteOffsetsCall, IReadOnlyList<Contracts.BrokerErrorCode>>,
         [nameof(DescribeGroupCall)] = RunAsync<DescribeGroupCall, GroupDescription>,

@@ -15,7 +15,7 @@ internal sealed class CostService(IBroker broker)
             FromMs = report.From.ToUnixTimeMilliseconds(),
             ToMs = report.To.ToUnixTimeMilliseconds(),
             Currency = report.Currency,
-            Topics = { report.Topics.Select(Describe) },
+            Topics = { report.Only(request.HasTopic ? request.Topic : null).Topics.Select(Describe) },
         };
     }
 

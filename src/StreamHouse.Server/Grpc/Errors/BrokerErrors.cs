@@ -28,6 +28,7 @@ internal static class BrokerErrors
         BrokerErrorCode.ProducerFenced or BrokerErrorCode.UnknownProducer => StatusCode.FailedPrecondition,
         BrokerErrorCode.InvalidTransactionTimeout => StatusCode.InvalidArgument,
         BrokerErrorCode.TransactionLimitReached => StatusCode.ResourceExhausted,
+        BrokerErrorCode.OffsetsChanged => StatusCode.FailedPrecondition,
         BrokerErrorCode.ConcurrentTransactions => StatusCode.Unavailable,
         BrokerErrorCode.TopicAlreadyExists or BrokerErrorCode.UserAlreadyExists => StatusCode.AlreadyExists,
         BrokerErrorCode.Unauthenticated => StatusCode.Unauthenticated,

@@ -185,7 +185,7 @@ internal sealed class GroupOffsetService(IBroker broker)
     private static bool IsOfOnePartition(BrokerErrorCode error) => error is BrokerErrorCode.UnknownTopic or BrokerErrorCode.UnknownPartition
         or BrokerErrorCode.InvalidRequest or BrokerErrorCode.OffsetMetadataTooLarge;
 
-    private static Rpc.V1.GroupState StateOf(State state) => state switch
+    internal static Rpc.V1.GroupState StateOf(State state) => state switch
     {
         State.Empty => Rpc.V1.GroupState.Empty,
         State.PreparingRebalance => Rpc.V1.GroupState.PreparingRebalance,

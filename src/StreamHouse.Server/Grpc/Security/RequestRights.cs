@@ -63,6 +63,14 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         DescribeGroupRequest r => [new(Right.DescribeGroup, r.Group)],
         DeleteGroupRequest r => [new(Right.DeleteGroup, r.Group)],
 
+        ListPartitionsRequest r => [new(Right.DescribeTopic, r.Topic)],
+        MapObjectsRequest r => [new(Right.DescribeTopic, r.Topic)],
+        ListTopicSettingsRequest r => [new(Right.DescribeTopicSettings, r.Topic)],
+        ListMembersRequest r => [new(Right.DescribeGroup, r.Group)],
+        GetGroupLagRequest r => OfGroup(Right.DescribeGroup, r.Group, Right.DescribeTopic, r.HasTopic ? [r.Topic] : []),
+        PreviewResetRequest r => [new(Right.DescribeGroup, r.Group)],
+        ApplyResetRequest r => [new(Right.UseGroup, r.Group)],
+
         InitTransactionsRequest r => [new(Right.UseTransaction, r.TransactionalId)],
         CommitTransactionOffsetsRequest r => OfGroup(Right.UseGroup, r.Group, Right.Consume, r.Offsets.Select(o => o.Topic))
             .Prepend(new(Right.UseTransaction, r.TransactionalId)),
@@ -81,6 +89,7 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
 
         // Lists leave out what the caller may not see.
         ListTopicsRequest or ListGroupsRequest or ListConsumerGroupsRequest or ListTransactionsRequest or GetTopicRatesRequest => [],
+        SearchTopicsRequest or SearchGroupsRequest => [],
 
         // AuditReader knows the name of the topic.
         ListAuditEventsRequest => [],

@@ -34,21 +34,6 @@ internal sealed record MemberDetails(
 /// <summary>Partitions of a topic.</summary>
 internal sealed record AssignedPartitions(string Topic, IReadOnlyList<int> Partitions);
 
-/// <summary>How far a group is behind.</summary>
-/// <param name="Group">The group id.</param>
-/// <param name="Total">Sum over the partitions whose lag is known.</param>
-/// <param name="Partitions">Partitions with a committed offset or an owner.</param>
-internal sealed record GroupLag(string Group, long Total, IReadOnlyList<PartitionLag> Partitions);
-
-/// <summary>How far a group is behind in one partition.</summary>
-/// <param name="Topic">The topic.</param>
-/// <param name="Partition">The partition.</param>
-/// <param name="CommittedOffset">The next offset to read, or null if none is committed. A negative offset counts as none.</param>
-/// <param name="EndOffset">The end offset that consumers see.</param>
-/// <param name="Lag">Number of records between the two; null if no offset is committed.</param>
-/// <param name="MemberId">The member that owns the partition, or null.</param>
-internal sealed record PartitionLag(string Topic, int Partition, long? CommittedOffset, long EndOffset, long? Lag, string? MemberId);
-
 /// <summary>A group's committed offsets.</summary>
 internal sealed record GroupOffsets(string Group, IReadOnlyList<CommittedOffset> Offsets);
 

@@ -20,7 +20,7 @@ internal static class HttpStatus
             or BrokerErrorCode.IllegalGeneration or BrokerErrorCode.InconsistentGroupProtocol or BrokerErrorCode.RebalanceInProgress
             or BrokerErrorCode.GroupNotEmpty or BrokerErrorCode.MemberIdRequired or BrokerErrorCode.FencedInstance or BrokerErrorCode.GroupFull
             or BrokerErrorCode.GroupSubscribedToTopic or BrokerErrorCode.UserAlreadyExists
-            or BrokerErrorCode.InvalidTransactionState => StatusCodes.Status409Conflict,
+            or BrokerErrorCode.InvalidTransactionState or BrokerErrorCode.OffsetsChanged => StatusCodes.Status409Conflict,
         BrokerErrorCode.ProducerFenced or BrokerErrorCode.UnknownProducer or BrokerErrorCode.TransactionLimitReached => StatusCodes.Status409Conflict,
         BrokerErrorCode.InvalidTransactionTimeout => StatusCodes.Status400BadRequest,
         BrokerErrorCode.ConcurrentTransactions => StatusCodes.Status503ServiceUnavailable,

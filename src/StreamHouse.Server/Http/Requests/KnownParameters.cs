@@ -14,6 +14,10 @@ internal static class KnownParameters
             HttpRequest request = invocation.HttpContext.Request;
             foreach (string given in request.Query.Keys)
             {
+                if (given == GroupPaths.IdParameter && GroupPaths.NamesGroup(request))
+                {
+                    continue;
+                }
                 if (!known.Contains(given, StringComparer.OrdinalIgnoreCase) || request.RouteValues.ContainsKey(given))
                 {
                     string[] others = [.. known.Where(k => !request.RouteValues.ContainsKey(k))];

@@ -28,6 +28,7 @@ internal static class RouteRights
         {
             if (context.GetEndpoint() is RouteEndpoint route && route.Metadata.GetMetadata<WithoutLogin>() is null)
             {
+                GroupPaths.Resolve(context);
                 Demand(context, route);
             }
             return next(context);

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using StreamHouse.Server.Inspection;
 
 namespace StreamHouse.Server.Http.Topics;
 
@@ -28,11 +29,17 @@ internal sealed record AlterTopic
     public IReadOnlyDictionary<string, JsonElement>? Config { get; init; }
 }
 
-/// <summary>A topic in a list.</summary>
-internal sealed record TopicSummary(string Name, Guid Id, int Partitions, string Durability, DateTimeOffset CreatedAt);
+/// <summary>A topic in a list. Its bytes are missing if the metadata store does not respond.</summary>
+internal sealed record TopicSummary(string Name, Guid Id, int Partitions, string Durability, DateTimeOffset CreatedAt, long? Bytes);
 
-/// <summary>All topics.</summary>
-internal sealed record TopicList(IReadOnlyList<TopicSummary> Topics);
+/// <summary>A page of topics, and the number of all that match.</summary>
+internal sealed record TopicList(IReadOnlyList<TopicSummary> Topics, int Total);
+
+/// <summary>A topic and a page of its partitions.</summary>
+internal sealed record PartitionList(TopicSummary Topic, IReadOnlyList<PartitionRow> Partitions);
+
+/// <summary>All settings of a topic, by name.</summary>
+internal sealed record TopicSettingList(IReadOnlyList<SettingRow> Settings);
 
 /// <summary>A topic with its settings and the state of its partitions.</summary>
 /// <param name="Name">Name of the topic.</param>

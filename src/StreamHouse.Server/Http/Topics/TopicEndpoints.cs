@@ -6,6 +6,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Server.Fleet;
 using StreamHouse.Server.Hosting;
 using StreamHouse.Server.Http.Requests;
+using StreamHouse.Server.Inspection;
 using StreamHouse.Server.Security.Rights;
 using StreamHouse.Server.Security.Web;
 
@@ -16,13 +17,19 @@ internal static class TopicEndpoints
 {
     public static void MapTopics(this RouteGroupBuilder api)
     {
-        api.MapGet("/topics", List).NeedsLogin()
-            .WithSummary("Lists the topics, ordered by name.").Produces<TopicList>();
+        api.MapGet("/topics", ListAsync).NeedsLogin()
+            .WithSummary("Lists a page of the topics whose names contain 'search', ordered by name, size or partitions.").Produces<TopicList>();
         api.MapPost("/topics", CreateAsync).NeedsLogin()
             .WithSummary("Creates a topic. It is ready for use when the response arrives.")
             .Accepts<CreateTopic>("application/json").Produces<TopicDetails>(StatusCodes.Status201Created);
         api.MapGet("/topics/{topic}", GetAsync).Needs(Right.DescribeTopic)
             .WithSummary("Describes a topic, its settings and its partitions.").Produces<TopicDetails>();
+        api.MapGet("/topics/{topic}/partitions", ListPartitionsAsync).Needs(Right.DescribeTopic)
+            .WithSummary("Lists a page of a topic's partitions, with their leaders and offsets.").Produces<PartitionList>();
+        api.MapGet("/topics/{topic}/settings", ListSettings).Needs(Right.DescribeTopicSettings)
+            .WithSummary("Lists a topic's settings, with their defaults and what they do.").Produces<TopicSettingList>();
+        api.MapGet("/topics/{topic}/objects", MapObjectsAsync).Needs(Right.DescribeTopic)
+            .WithSummary("Shows which objects hold which offsets, for a page of a topic's partitions.").Produces<ObjectMap>();
         api.MapPatch("/topics/{topic}", AlterAsync).NeedsLogin()
             .WithSummary("Changes a topic's settings, or adds partitions.")
             .Accepts<AlterTopic>("application/json").Produces<TopicDetails>();
@@ -30,9 +37,34 @@ internal static class TopicEndpoints
             .WithSummary("Deletes a topic and its data.").Produces(StatusCodes.Status204NoContent);
     }
 
-    private static IResult List(HttpContext context, IBroker broker) => Results.Json(
-        new TopicList([.. broker.Topics.List().Where(t => context.Caller().May(Right.DescribeTopic, t.Name)).Select(Summarize)]),
-        ApiJson.Context.TopicList);
+    private static async Task<IResult> ListAsync(string? search, string? order, int? skip, int? limit, HttpContext context, TopicBrowser browser)
+    {
+        TopicOrder chosen = order switch
+        {
+            null or "name" => TopicOrder.Name,
+            "size" => TopicOrder.Size,
+            "partitions" => TopicOrder.Partitions,
+            _ => throw Arguments.Invalid($"'order' is '{order}'. It must be name, size or partitions."),
+        };
+        FoundTopics found = await browser.SearchAsync(context.Caller(), search ?? "", chosen, Page.Of(skip, limit), context.RequestAborted);
+        return Results.Json(new TopicList([.. found.Topics.Select(Summarize)], found.Total), ApiJson.Context.TopicList);
+    }
+
+    private static async Task<IResult> ListPartitionsAsync(
+        string topic, int? skip, int? limit, IBroker broker, TopicBrowser browser, CancellationToken ct)
+    {
+        TopicDescription found = broker.RequireTopic(topic);
+        IReadOnlyList<PartitionRow> rows = await browser.ListPartitionsAsync(found, Page.Of(skip, limit), ct);
+        return Results.Json(new PartitionList(Summarize(new(found, await browser.MeasureAsync(found, ct))), rows), ApiJson.Context.PartitionList);
+    }
+
+    private static IResult ListSettings(string topic, IBroker broker) =>
+        Results.Json(new TopicSettingList(TopicBrowser.ListSettings(broker.RequireTopic(topic))), ApiJson.Context.TopicSettingList);
+
+    private static async Task<IResult> MapObjectsAsync(
+        string topic, int? skip, int? limit, long? from, int? slices, IBroker broker, TopicBrowser browser, CancellationToken ct) => Results.Json(
+        await browser.MapObjectsAsync(broker.RequireTopic(topic), Page.Of(skip, limit, TopicBrowser.MappedPartitionsMax), from ?? 0, slices, ct),
+        ApiJson.Context.ObjectMap);
 
     private static async Task<IResult> CreateAsync(HttpContext context, IBroker broker)
     {
@@ -70,8 +102,8 @@ internal static class TopicEndpoints
         return Results.NoContent();
     }
 
-    private static TopicSummary Summarize(TopicDescription topic) =>
-        new(topic.Name, topic.Id.Value, topic.Partitions, DurabilityText(topic.Durability), topic.CreatedAt);
+    private static TopicSummary Summarize(SizedTopic sized) => new(
+        sized.Topic.Name, sized.Topic.Id.Value, sized.Topic.Partitions, DurabilityText(sized.Topic.Durability), sized.Topic.CreatedAt, sized.Bytes);
 
     private static async Task<TopicDetails> DescribeAsync(IBroker broker, TopicDescription topic, HttpContext context)
     {

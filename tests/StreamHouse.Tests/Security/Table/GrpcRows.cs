@@ -47,6 +47,21 @@ internal static class GrpcRows
         Row("Insight/GetTopicRates", new GetTopicRatesRequest()),
         Row("Insight/GetLatency", new GetLatencyRequest(), OnCluster(Describe)),
         Row("Insight/GetTimeline", new GetTimelineRequest(), OnCluster(Describe)),
+        Row("Browse/SearchTopics", _ => new SearchTopicsRequest(), Topic, OnTopic(Describe)),
+        Row("Browse/ListPartitions", new ListPartitionsRequest { Topic = Topic }, OnTopic(Describe)),
+        Row("Browse/ListTopicSettings", new ListTopicSettingsRequest { Topic = Topic }, OnTopic(DescribeConfigs)),
+        Row("Browse/MapObjects", new MapObjectsRequest { Topic = Topic }, OnTopic(Describe)),
+        Row("Browse/SearchGroups", _ => new SearchGroupsRequest(), Group, OnGroup(Describe)),
+        Row("Browse/ListMembers", new ListMembersRequest { Group = Group }, OnGroup(Describe)),
+        Row("Browse/GetGroupLag", _ => new GetGroupLagRequest { Group = Group }, Topic, OnGroup(Describe), OnTopic(Describe)),
+        Row("Browse/GetGroupLag", new GetGroupLagRequest { Group = Group, Topic = Topic }, OnGroup(Describe), OnTopic(Describe)),
+        Row("Browse/PreviewReset",
+            new PreviewResetRequest
+            {
+                Group = Group, Target = PreviewResetRequest.Types.Target.Latest, Topics = { new TopicPartitions { Topic = Topic } },
+            },
+            OnGroup(Describe), OnTopic(Describe)),
+        Row("Browse/ApplyReset", new ApplyResetRequest { Group = Group, Moves = { new ResetMove { Topic = Topic } } }, OnGroup(Read), OnTopic(Read)),
 
         Row("Cluster/Describe", new DescribeClusterRequest(), OnCluster(Describe)),
         Row("Cluster/Describe", new DescribeClusterRequest { AddressesOnly = true }),

@@ -12,6 +12,8 @@ internal static class HttpRows
 {
     private const string Group = RightsRow.Group;
     private const string OneOffset = $$"""{"offsets":[{"topic":"{{Topic}}","partition":0,"offset":0}]}""";
+    private const string OneMove = $$"""{"moves":[{"topic":"{{Topic}}","partition":0,"from":0,"to":0}]}""";
+    private const string OneTopic = $$"""{"topics":[{"topic":"{{Topic}}"}],"to":"latest"}""";
 
     public static RightsRow[] All { get; } =
     [
@@ -38,6 +40,9 @@ internal static class HttpRows
         Row("DELETE /v1/topics/{topic}/partitions/{partition}/records?before=0", OnTopic(Delete)),
         Row("GET /v1/topics/{topic}/partitions/{partition}/segments", OnTopic(Describe)),
         Row("GET /v1/topics/{topic}/offsets", OnTopic(Describe)),
+        Row("GET /v1/topics/{topic}/partitions", OnTopic(Describe)),
+        Row("GET /v1/topics/{topic}/settings", OnTopic(DescribeConfigs)),
+        Row("GET /v1/topics/{topic}/objects", OnTopic(Describe)),
         Row("GET /v1/topics/{topic}/events", OnTopic(Read)),
 
         Shows("GET /v1/groups", Group, OnGroup(Describe) | OnCluster(Describe)),
@@ -48,6 +53,12 @@ internal static class HttpRows
         Shows("GET /v1/groups/{group}/offsets", Topic, OnGroup(Describe), OnTopic(Describe)),
         Row($"PUT /v1/groups/{{group}}/offsets {OneOffset}", OnGroup(Read), OnTopic(Read)),
         Row("DELETE /v1/groups/{group}/offsets", OnGroup(Delete), OnTopic(Read)),
+        Shows("GET /v1/lag", Group, OnGroup(Describe)),
+        Row("GET /v1/groups/{group}/members", OnGroup(Describe)),
+        Row($"POST /v1/groups/{{group}}/reset/preview {OneTopic}", OnGroup(Describe), OnTopic(Describe)),
+        Shows("""POST /v1/groups/{group}/reset/preview {"to":"latest"}""", Topic, OnGroup(Describe), OnTopic(Describe)),
+        Row($"POST /v1/groups/{{group}}/reset {OneMove}", OnGroup(Read), OnTopic(Read)),
+        Row($"POST /v1/groups/{{group}}/reset/undo {OneMove}", OnGroup(Read), OnTopic(Read)),
 
         Row("GET /v1/cluster", OnCluster(Describe)),
         Row("GET /v1/cluster/agents", OnCluster(Describe)),

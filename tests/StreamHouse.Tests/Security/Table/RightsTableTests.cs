@@ -76,7 +76,7 @@ public sealed class RightsTableTests
     public void Front_end_makes_changes_only_for_a_caller(string folder)
     {
         Regex direct = new(
-            @"TopicAdmin\.\w+Async|Partitions\.DeleteRecordsAsync|Groups\.(Commit|Delete)\w+Async|Cluster\.ChangeSettingsAsync"
+            @"TopicAdmin\.\w+Async|Partitions\.DeleteRecordsAsync|Groups\.(Commit|Delete|Swap)\w+Async|Cluster\.ChangeSettingsAsync"
             + @"|Cluster\.Admin\.(Move|SetDraining|Rebalance)Async|Rules\.ChangeAsync|\.Acls\.Of\("
             + @"|Groups\.StageOffsetsAsync|\.Transactions\.(Init|AddPartitions|CommitOffsets|End)Async");
 

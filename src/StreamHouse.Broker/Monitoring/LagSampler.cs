@@ -1,0 +1,39 @@
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Reading;
+using StreamHouse.Broker.Topics;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Monitoring;
+
+/// <summary>Fills the <see cref="LagHistory"/>. Each process samples all groups, so that it can show any of them. See ADR 0027.</summary>
+internal sealed class LagSampler(
+    IGroupStore groups, TopicCatalog catalog, LedPartitions led, PartitionMarks marks, MetricsOptions options, TimeProvider clock)
+{
+    /// <summary>The most offsets that the sampler reads in an interval, on average. With more, it skips intervals.</summary>
+    private const int OffsetsPerInterval = 5000;
+
+    private int _skips;
+
+    public LagHistory History { get; } = new(options.SeriesMax);
+
+    /// <summary>Takes a sample, or skips it. Call it every <see cref="MetricsOptions.LagInterval"/>.</summary>
+    public async Task SampleAsync(CancellationToken ct)
+    {
+        if (_skips > 0)
+        {
+            _skips--;
+            return;
+        }
+        IReadOnlyList<CommittedOffset> all = await groups.ListOffsetsAsync(ct);
+        _skips = all.Count / OffsetsPerInterval;
+
+        // A unified server also finds the groups of other agent groups. They have a prefix, and no client of it can name them.
+        List<CommittedOffset> offsets = [.. all.Where(o => o.Offset >= 0 && !GroupName.HasPrefix(o.Group) && catalog.Contains(o.Partition))];
+        Dictionary<TopicPartition, PartitionStatus> logs =
+            (await marks.ReadAsync([.. offsets.Select(o => o.Partition).Distinct().Select(led.Describe)], ct)).ToDictionary(p => p.Partition);
+        History.Add(clock.GetUtcNow(), offsets.ConvertAll(o => new MeasuredLag(o.Group, o.Partition, logs[o.Partition].CountFrom(o.Offset))));
+    }
+}
