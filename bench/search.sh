@@ -12,7 +12,7 @@ prepare_search() {
   "$programs/streamctl" topic create tail --partitions 4 >/dev/null
   awk -v n="$search_records" 'BEGIN { for (i = 0; i < n; i++) printf "customer-%d|{\"id\":%d,\"cents\":%d,\"paid\":true,\"customer\":{\"email\":" \
     "\"anna%06d@example.org\",\"city\":\"Lisbon\"},\"items\":[{\"sku\":\"A-17\",\"count\":2}," \
-    "{\"sku\":\"B-4\",\"count\":1}],\"note\":\"leave at the door\"}\n", \
+    "{\"sku\":\"B-4\",\"count\":1}],\"note\":\"leave at the door of the house\"}\n", \
     i % 5000, 1000000 + i, 1000 + i % 9000, i }' | kcat -P -b "$kafka_address" -t payments -K '|' -H source=web -H trace=4bf92f3577b34da6
   for kind in "${search_kinds[@]}"; do search_once "$kind" newest; done
 }

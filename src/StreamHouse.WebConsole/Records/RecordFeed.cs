@@ -6,11 +6,12 @@ namespace StreamHouse.WebConsole.Records;
 /// <summary>The rows of the page, and the search that fills them. It holds a bounded number of rows, and only their beginnings.</summary>
 /// <param name="session">The tab.</param>
 /// <param name="query">The search.</param>
+/// <param name="hasConditions">Whether the search may pass many records without a match.</param>
 /// <param name="clock">The clock.</param>
 /// <param name="changed">Renders the page.</param>
-internal sealed class RecordFeed(ConsoleSession session, RecordQuery query, TimeProvider clock, Action changed)
+internal sealed class RecordFeed(ConsoleSession session, RecordQuery query, bool hasConditions, TimeProvider clock, Action changed)
 {
-    private const int PageRows = 50, RowsMax = 500, LiveRows = 100, PreviewBytes = 512;
+    private const int PageRows = 50, RowsMax = 500, LiveRows = 100, FillPagesMax = 10, PreviewBytes = 512;
 
     // The pauses bound what a busy topic costs the server and the browser.
     private static readonly TimeSpan LivePause = TimeSpan.FromMilliseconds(30), FloodPause = TimeSpan.FromMilliseconds(250);
@@ -120,13 +121,14 @@ internal sealed class RecordFeed(ConsoleSession session, RecordQuery query, Time
             {
                 // The tail begins first. In the other order, records between the two requests would be missing.
                 RecordPage start = await ReadAsync(live, ct);
-                Rows = [.. (await ReadAsync(live with { Order = RecordOrder.Newest }, ct)).Records];
+                Rows = await session.Client.Records.SearchAsync(live with { Order = RecordOrder.Newest }, ct)
+                    .Take(hasConditions ? 1 : FillPagesMax).SelectMany(newest => newest.Records).Take(LiveRows).ToListAsync(ct);
                 Note(start);
                 changed();
             }
             RecordPage page = await ReadAsync(live with { Cursor = _cursor }, ct);
             Note(page);
-            if (page.Records.Count == LiveRows && page.Remaining > LiveRows)
+            if (page.Remaining > LiveRows && (!hasConditions || page.Records.Count == LiveRows))
             {
                 (_cursor, HasSkipped) = (null, true);
                 await Task.Delay(FloodPause, clock, ct);

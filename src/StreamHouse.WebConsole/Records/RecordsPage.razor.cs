@@ -75,6 +75,7 @@ public sealed partial class RecordsPage
         SelectedCount > 0 ? $"{SelectedCount} selected" : null,
         _feed.IsLive ? null : $"{Formats.Number(_feed.Scanned)} of {Formats.Number(_feed.Scanned + _feed.Remaining)} offsets read",
         _feed.IsLive && _form.HasConditions ? $"{Formats.Number(_feed.Scanned)} new offsets searched" : null,
+        _feed.IsLive && _feed.Remaining > 0 ? $"{Formats.Number(_feed.Remaining)} behind" : null,
         _feed.PartitionsLeft > 0 ? $"{Formats.Number(_feed.PartitionsLeft)} more partitions to read" : null,
         _feed.HasSkipped ? "some were skipped to keep up" : null,
     }.OfType<string>());
@@ -108,7 +109,7 @@ public sealed partial class RecordsPage
             ct.ThrowIfCancellationRequested();
             _mayReplay = Session.MayAny(AccessOperation.Write, AccessResource.Topic);
             _selected.Clear();
-            (_searched, _feed) = (wanted, new RecordFeed(Session, query, Clock, StateHasChanged));
+            (_searched, _feed) = (wanted, new RecordFeed(Session, query, _form.HasConditions, Clock, StateHasChanged));
             Run();
         }
         RecordPosition? position = OpenPosition;
