@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
+using Google.Protobuf.Collections;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Rpc.V1;
@@ -74,7 +75,8 @@ internal sealed class RecordSearch(IBroker broker, BrowsingTurns turns, Response
     }
 
     // Shows the first positions, as many as fit into a page. Their size is only known after decoding, and they are read partition by partition.
-    private static async Task<LookupRecordsResponse> ShowAsync(ChunkReader reader, RecordLens lens, IReadOnlyList<RecordAddress> wanted, int bytesMax)
+    private static async Task<LookupRecordsResponse> ShowAsync(
+        ChunkReader reader, RecordLens lens, RepeatedField<RecordAddress> wanted, int bytesMax)
     {
         for (int count = wanted.Count; ;)
         {
