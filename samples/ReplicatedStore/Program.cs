@@ -1,5 +1,6 @@
 // A key-value store in three processes. It keeps every acknowledged write, and serves requests while any two of them run. See README.md.
 using System.Net;
+using Microsoft.AspNetCore.Http.Features;
 using ReplicatedStore;
 using StreamHouse.Raft.Hosting;
 using StreamHouse.Raft.Hosting.Groups;
@@ -46,7 +47,7 @@ try
     await await Task.WhenAny(app.RunAsync(), host.Completion);
     return 0;
 }
-catch (Exception e) when (e is IOException or InvalidDataException or ReplicaException)
+catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or InvalidDataException or ReplicaException)
 {
     Console.Error.WriteLine(e.Message);
     return 1;
@@ -77,16 +78,25 @@ async Task<(int Status, string Text)> AnswerAsync(HttpContext context, RaftGroup
                 return store.Get(key) is { } value ? (200, value) : (404, "The key does not exist.");
             case "PUT" or "DELETE" when key is not null:
                 string? body = request.Method == "PUT" ? await new StreamReader(request.Body).ReadToEndAsync(patience.Token) : null;
-                object? isChanged = await group.ProposeAsync(new Change(key, body, request.Query["if"]).Encode(), patience.Token);
-                return isChanged is true ? (200, "ok") : (412, "The key has another value.");
+                return await group.ProposeAsync(new Change(key, body, request.Query["if"]).Encode(), patience.Token) switch
+                {
+                    Outcome.Changed => (200, "ok"),
+                    Outcome.OtherValue => (412, "The key has another value."),
+                    _ => (507, "The store is full. Delete some keys."),
+                };
             default:
                 return (404, "Use GET, PUT or DELETE with /keys/NAME, or GET /leader.");
         }
     }
     catch (ReplicaException e) when (e is { Error: ReplicaError.NotLeader, Leader: { } leader })
     {
-        context.Response.Headers.Location = $"http://{http[leader.Value - 1]}{request.Path}{request.QueryString}";
+        // The path is already decoded. The leader must get the original, or it would decode the key twice.
+        context.Response.Headers.Location = $"http://{http[leader.Value - 1]}{context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget}";
         return (307, e.Message);
+    }
+    catch (BadHttpRequestException e)
+    {
+        return (e.StatusCode, e.Message);
     }
     catch (ReplicaException e) when (e.Error != ReplicaError.OutcomeUnknown)
     {

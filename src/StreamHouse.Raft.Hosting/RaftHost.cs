@@ -41,8 +41,8 @@ public sealed class RaftHost : IAsyncDisposable
         Completion = RunAsync(log);
     }
 
-    /// <summary>Completes when the host has stopped. It fails with a <see cref="ReplicaException"/> if the host has stopped by itself.</summary>
-    /// <remarks>A host stops when its log or a state machine throws, or when a peer knows it with another log. End the process then.</remarks>
+    /// <summary>Completes when the host has stopped. If it fails with a <see cref="ReplicaException"/>, end the process.</summary>
+    /// <remarks>A host stops when its log or a state machine throws, or when it finds that its log was wiped or is an old copy.</remarks>
     public Task Completion { get; }
 
     /// <summary>Whether the node takes part in its groups. A node with a new log does so once a majority of its peers know that log.</summary>
@@ -87,8 +87,8 @@ public sealed class RaftHost : IAsyncDisposable
     /// <summary>Runs a group on this node. Call it for each group at every start.</summary>
     /// <param name="id">The id of the group in the cluster, from 1.</param>
     /// <param name="founders">
-    /// The first voters, which must be the same on all of them. A node that joins an existing group passes none. They only count while the log
-    /// lacks the group.
+    /// The first voters. Every founder must pass the same list, and a node that joins an existing group passes an empty one. The host ignores
+    /// the list once its log contains the group.
     /// </param>
     /// <param name="machine">An empty state machine.</param>
     /// <exception cref="DamagedStateException">The log's records of the group are damaged.</exception>
@@ -99,7 +99,7 @@ public sealed class RaftHost : IAsyncDisposable
         return _groups.Add(id, new(founders.Select(f => f.Replica)), machine);
     }
 
-    /// <summary>Lets another node connect, and connects to it. The next start needs it in <see cref="RaftHostOptions.Peers"/>.</summary>
+    /// <summary>Lets another node connect, and connects to it. Add it to <see cref="RaftHostOptions.Peers"/> for the next start.</summary>
     public void AddPeer(NodeId node, EndPoint address) => _network.Add([new(node, address)]);
 
     /// <summary>Disconnects a node. Remove it from all groups first.</summary>

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace StreamHouse.Raft.Hosting;
 
-/// <summary>The settings of a node. All nodes of a cluster need the same id, tick and size limits.</summary>
+/// <summary>The settings of a node. All nodes of a cluster need the same cluster id, tick and size limits.</summary>
 public sealed record RaftHostOptions
 {
     /// <summary>Names the cluster: up to 100 ASCII letters, digits, dots, dashes and underscores.</summary>
@@ -36,9 +36,10 @@ public sealed record RaftHostOptions
     public int SnapshotAfterBytes { get; init; } = 4 << 20;
 
     /// <summary>The node refuses requests while this much waits for an outcome. Each request counts 256 bytes more than its command.</summary>
+    /// <remarks>The node also drops entries and snapshots from its leaders while twice this much waits for its disk.</remarks>
     public long PendingBytesMax { get; init; } = 64 << 20;
 
-    /// <summary>A node whose log makes no progress for this long leaves its groups to its peers, until the write ends.</summary>
+    /// <summary>If a write to the log takes longer than this, the node stops leading and voting until the write ends.</summary>
     public TimeSpan DiskStallTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Where the node reports peers that come and go, and refusals.</summary>

@@ -6,7 +6,7 @@ using StreamHouse.Raft.Hosting.Peers;
 namespace StreamHouse.Raft.Hosting.Groups;
 
 /// <summary>The groups of a node, and the workers that share them.</summary>
-/// <param name="stored">What the log holds of the groups that are not added yet.</param>
+/// <param name="stored">The recovered groups that the application has not added yet.</param>
 internal sealed class GroupTable(Dictionary<long, StoredGroup> stored) : IGroupInbox
 {
     private readonly Lock _lock = new();

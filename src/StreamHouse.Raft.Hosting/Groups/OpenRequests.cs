@@ -3,7 +3,7 @@ namespace StreamHouse.Raft.Hosting.Groups;
 /// <summary>Passes the requests of one group to the core, and completes them when their outcome is known. An idle group has no instance.</summary>
 internal sealed class OpenRequests(RaftNode node, GroupContext context)
 {
-    /// <summary>Reads wait for a leader, and a transfer for its target, for so many of the group's ticks.</summary>
+    /// <summary>How many of the group's ticks a read waits for a leader, and a transfer waits for its target.</summary>
     private const int PatienceTicks = 40;
 
     private readonly Queue<Request> _proposals = [];
@@ -12,6 +12,7 @@ internal sealed class OpenRequests(RaftNode node, GroupContext context)
     private Request? _change;
     private Request? _transfer;
     private int _unconfirmedTicks;
+    private int _leaderlessTicks;
     private int _transferTicks;
 
     public bool IsEmpty => _proposals.Count + _unconfirmedReads.Count + _confirmedReads.Count == 0 && _change is null && _transfer is null;
@@ -68,13 +69,21 @@ internal sealed class OpenRequests(RaftNode node, GroupContext context)
             _unconfirmedTicks = 0;
             FailAll(_unconfirmedReads, ReplicaError.NotLeader, "No leader has confirmed the read. Retry, or ask another node.");
         }
+
+        // A confirmed read waits for entries. Without a leader they may never arrive, for example after the removal of this node.
+        _leaderlessTicks = _confirmedReads.Count > 0 && Leader is null ? _leaderlessTicks + 1 : 0;
+        if (_leaderlessTicks >= PatienceTicks)
+        {
+            _leaderlessTicks = 0;
+            FailAll(_confirmedReads, ReplicaError.NotLeader, "This node lost its leader before it caught up. Retry, or ask another node.");
+        }
         if (_transfer is not null && --_transferTicks <= 0)
         {
             Fail(ref _transfer, ReplicaError.OutcomeUnknown, "The target has not taken over in time. Check that it has caught up, and retry.");
         }
     }
 
-    /// <summary>Completes the requests that the replica's present state decides.</summary>
+    /// <summary>Completes or fails each request whose outcome is now known.</summary>
     public void Settle()
     {
         while (_confirmedReads.TryPeek(out Request? read) && read.Index <= node.AppliedIndex)

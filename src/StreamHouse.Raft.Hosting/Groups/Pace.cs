@@ -3,29 +3,33 @@ using StreamHouse.Raft.Hosting.Transport;
 
 namespace StreamHouse.Raft.Hosting.Groups;
 
-/// <summary>Decides how often a replica ticks, and tells it what the node knows of its members.</summary>
+/// <summary>Decides how often a replica ticks, and tells it which members are reachable.</summary>
 /// <remarks>
 /// The heartbeats of the nodes find dead leaders. So a group with a leader ticks slowly, only to repeat lost messages, and sleeps when it is idle.
 /// A group without a leader ticks fast at first, and sleeps if it cannot win an election. Safety never depends on any of this.
 /// </remarks>
 internal sealed class Pace(long group, RaftNode node, GroupContext context)
 {
-    /// <summary>A group with a leader takes one of so many ticks.</summary>
+    /// <summary>A group with a leader ticks once in this many ticks of the node.</summary>
     private const int SlowPeriod = 10;
 
-    /// <summary>A leader lets its group sleep after so many of its own ticks without a request.</summary>
+    /// <summary>A leader lets its group sleep after this many of its own ticks without a request.</summary>
     private const int IdleTicks = 4;
 
-    /// <summary>The period of a group without a leader grows by one after so many of its ticks, so that slow elections can finish.</summary>
+    /// <summary>A leaderless group lengthens its tick period by one after this many ticks, so that slow elections can finish.</summary>
     private const int BackoffTicks = 16;
 
+    /// <summary>A leader answers at most this many nudges between two of its ticks.</summary>
+    private const int NudgesPerTickMax = 3;
+
+    private int _nudges;
     private int _period;
     private int _countdown;
     private int _quietTicks;
 
     private PeerNetwork Network => context.Network;
 
-    /// <summary>Whether the replica needs ticks. Requests that wait need them too.</summary>
+    /// <summary>Whether the core needs ticks. Pending requests can keep the replica awake even if it does not.</summary>
     public bool NeedsTicks { get; private set; }
 
     /// <summary>Counts a tick of the node, and returns whether the replica takes it.</summary>
@@ -33,6 +37,7 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context)
 
     public void Tick()
     {
+        _nudges = 0;
         _quietTicks = Math.Min(_quietTicks + 1, SlowPeriod * BackoffTicks);
         if (Network.IsAdmitted)
         {
@@ -96,13 +101,19 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context)
         Choose();
     }
 
-    /// <summary>A member knows no leader.</summary>
+    /// <summary>Handles a nudge: the sender knows no leader of this group.</summary>
     public void OnNudge(NodeId from)
     {
         if (node.Role == Role.Leader)
         {
             node.Wake();
-            node.Tick(context.Core.HeartbeatTicks);
+
+            // The extra tick sends a heartbeat, but also counts as silence of the followers. Without a limit, a burst would depose the leader.
+            if (_nudges < NudgesPerTickMax)
+            {
+                _nudges++;
+                node.Tick(context.Core.HeartbeatTicks);
+            }
         }
         else if (node.Leader == from.Replica)
         {
@@ -198,7 +209,7 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context)
             }
         }
 
-        // Two majorities can be fewer than half of all voters. A joint membership is brief, so it simply stays awake.
+        // A joint quorum can be smaller than half of all voters. A joint membership is brief, so the group stays awake during it.
         return Network.IsAdmitted && (membership.IsJoint || 2 * reached > voters);
     }
 }

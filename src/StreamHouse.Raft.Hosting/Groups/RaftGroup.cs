@@ -14,7 +14,7 @@ public sealed class RaftGroup
     /// <summary>The leader that this node knows. It can be out of date.</summary>
     public NodeId? Leader => _replica.Leader;
 
-    /// <summary>Whether this node believes that it leads. That is no licence to read without <see cref="ReadBarrierAsync"/>.</summary>
+    /// <summary>Whether this node believes that it leads. A leader must also call <see cref="ReadBarrierAsync"/> before it reads.</summary>
     public bool IsLeader => Leader == _replica.Worker.Context.Options.Node;
 
     /// <summary>Commits a command, and returns the result of <see cref="IStateMachine.Apply"/>. Only the leader takes commands.</summary>
@@ -30,12 +30,13 @@ public sealed class RaftGroup
     /// <summary>Waits until this node's state machine contains everything that was committed before the call. It works on any member.</summary>
     public Task ReadBarrierAsync(CancellationToken ct) => SubmitAsync(new(RequestKind.Read), ct);
 
-    /// <summary>Changes the members, on the leader. Any number can change at once. Let a new node catch up as a learner first.</summary>
+    /// <summary>Changes the members. Call it on the leader.</summary>
+    /// <remarks>Any number of members can change at once. Let a new node catch up as a learner first.</remarks>
     /// <exception cref="ArgumentException">A node is both voter and learner, or there are over 64.</exception>
     public Task ChangeMembershipAsync(IEnumerable<NodeId> voters, IEnumerable<NodeId> learners, CancellationToken ct) =>
         SubmitAsync(new(RequestKind.ChangeMembership, target: new Membership(voters.Select(v => v.Replica), learners.Select(l => l.Replica))), ct);
 
-    /// <summary>Hands the leadership to a voter, on the leader. It completes when this node has heard from the new leader.</summary>
+    /// <summary>Hands the leadership to a voter. Call it on the leader. It completes when this node has heard from the new leader.</summary>
     public Task TransferLeadershipAsync(NodeId target, CancellationToken ct) => SubmitAsync(new(RequestKind.Transfer, target: target), ct);
 
     /// <summary>Returns this node's view of the group. It does not wake the group.</summary>

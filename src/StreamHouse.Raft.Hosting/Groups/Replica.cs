@@ -15,7 +15,7 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
     private (long Bytes, int Count) _sinceSnapshot;
     private StepResult _lastRefusal;
 
-    // Appends must not overtake each other. So after one has taken the bulk lane, all do, until the group sleeps.
+    // Appends must not overtake each other. Once one has used the bulk lane, all later ones use it until the group sleeps.
     private bool _usesBulk;
 
     public long Group => group;
@@ -34,7 +34,7 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
 
     private GroupContext Context => worker.Context;
 
-    /// <param name="isNew">Whether the log lacks the group.</param>
+    /// <param name="isNew">True if the log has no records of the group yet.</param>
     public void Start(bool isNew)
     {
         if (isNew)
@@ -46,6 +46,11 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
 
     public void Step(in Message message)
     {
+        // The leaders limit their appends only for each group, and resend snapshots. A slow disk would let the writer's queue grow without bound.
+        if ((!message.Entries.IsEmpty || message.Snapshot is not null) && Context.Log.QueuedBytes / 2 >= Context.Options.PendingBytesMax)
+        {
+            return;
+        }
         StepResult result = node.Step(message);
         if (result == StepResult.LogLost)
         {
@@ -85,7 +90,7 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
 
     public void OnStored(long write) => node.ReportStored(write);
 
-    /// <summary>Returns whether the group has taken this tick of the node.</summary>
+    /// <summary>Returns false if the group skips this tick of the node.</summary>
     public bool Tick()
     {
         if (!_pace.IsDue())

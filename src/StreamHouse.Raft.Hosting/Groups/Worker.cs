@@ -9,16 +9,16 @@ namespace StreamHouse.Raft.Hosting.Groups;
 /// </remarks>
 internal sealed class Worker
 {
-    public const string StoppedMessage = "The host has stopped. Its Completion tells why.";
+    public const string StoppedMessage = "The host has stopped. See RaftHost.Completion for the reason.";
 
     /// <summary>The worker drops messages while this much waits. Raft sends them again.</summary>
     private const long InboxBytesMax = 64 << 20;
     private const int WorkOverheadBytes = 160;
 
-    /// <summary>All groups of a node keep about this much in entries before they take snapshots.</summary>
+    /// <summary>The memory for the entries of all groups of a node. A group takes a snapshot when it has used its share.</summary>
     private const int EntryBytesPerNode = 256 << 20;
 
-    /// <summary>Lists that a burst has grown beyond this are not kept while the worker is idle.</summary>
+    /// <summary>An idle worker frees the lists that a burst has grown beyond this capacity.</summary>
     private const int KeptCapacityMax = 256;
 
     private readonly object _lock = new();
@@ -61,7 +61,7 @@ internal sealed class Worker
 
     public int SnapshotAfterBytes => Math.Min(Context.Options.SnapshotAfterBytes, EntryBytesPerNode / Context.Options.Workers / _replicas.Count);
 
-    /// <param name="publish">Lets messages reach the replica. None comes before its start, and no response to its start is missed.</param>
+    /// <param name="publish">Lets messages reach the replica. It runs under the lock, so that all messages queue behind the start.</param>
     public void Add(Replica replica, bool isNew, Action publish)
     {
         lock (_lock)
@@ -95,7 +95,7 @@ internal sealed class Worker
         }
     }
 
-    /// <summary>Ticks never add up. A worker that was late reads its messages before its groups can time out.</summary>
+    /// <summary>Missed ticks do not accumulate, so a late worker reads its messages before its groups can time out.</summary>
     public void Tick()
     {
         lock (_lock)

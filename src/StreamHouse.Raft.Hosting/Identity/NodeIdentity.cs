@@ -87,7 +87,7 @@ internal sealed class NodeIdentity
         return null;
     }
 
-    /// <summary>Counts the peer, if any, as one that has stored this node's disk id. Returns true if this call admits the node.</summary>
+    /// <summary>Records that a peer, if given, has stored this node's disk id. Returns true if this call admits the node.</summary>
     public bool TryAdmit(NodeId? acceptedBy, int peers)
     {
         lock (_lock)

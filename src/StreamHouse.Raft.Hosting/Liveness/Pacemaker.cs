@@ -12,12 +12,12 @@ internal sealed class Pacemaker(TimeSpan tick)
     /// <summary>The time until the next call of <see cref="Advance"/>.</summary>
     public TimeSpan Delay { get; private set; }
 
-    /// <summary>Returns the time that counts, and the interval to announce if a heartbeat is due.</summary>
+    /// <summary>Returns the elapsed time without stalls, and the interval to announce if a heartbeat is due.</summary>
     /// <param name="elapsed">The time since the last call.</param>
     /// <param name="isIdle">Whether all groups sleep.</param>
     public (TimeSpan Counted, TimeSpan? Heartbeat) Advance(TimeSpan elapsed, bool isIdle)
     {
-        // After a stall of this process, the peers' frames still wait in the sockets. Its length must not count as their silence.
+        // After a stall of this process, the peers' frames still wait in the sockets. The stall must not count as their silence.
         TimeSpan counted = elapsed < Delay + tick ? elapsed : Delay + tick;
         _untilHeartbeat -= elapsed;
         TimeSpan? heartbeat = null;

@@ -1,6 +1,6 @@
 namespace StreamHouse.Raft.Hosting.Liveness;
 
-/// <summary>Decides whether one peer is alive. The result only changes when groups act. It never grants a vote or a read.</summary>
+/// <summary>Decides whether one peer is alive. The result affects only timing. It never grants a vote or a read.</summary>
 /// <remarks>A peer whose heartbeats were late recently gets more time. So a busy machine causes one needless election, and not a series.</remarks>
 /// <param name="changed">Called after <see cref="IsAlive"/> has changed.</param>
 internal sealed class PeerLiveness(TimeSpan tick, Action changed)

@@ -20,7 +20,19 @@ internal static partial class Disk
         }
     }
 
-    /// <summary>Makes the names in a folder durable. It does nothing on other systems than Linux.</summary>
+    /// <summary>Creates a folder and its missing parents, and makes their names durable.</summary>
+    public static void CreateFolder(string path)
+    {
+        string parent = Path.GetDirectoryName(path) ?? path;
+        if (parent != path && !Directory.Exists(parent))
+        {
+            CreateFolder(parent);
+        }
+        Directory.CreateDirectory(path);
+        SyncFolder(parent);
+    }
+
+    /// <summary>Makes the names in a folder durable. This works only on Linux, and does nothing elsewhere.</summary>
     public static void SyncFolder(string path)
     {
         if (!OperatingSystem.IsLinux())

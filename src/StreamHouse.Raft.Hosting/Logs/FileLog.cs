@@ -6,7 +6,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace StreamHouse.Raft.Hosting.Logs;
 
-/// <summary>A log in the files of one folder. Each write is one frame and one sync, however many groups it concerns.</summary>
+/// <summary>A log in the files of one folder. Each write is one frame and one sync, for any number of groups.</summary>
 /// <remarks>
 /// Each snapshot is stored as an image: the snapshot, the state and all later entries. A group needs no record from before its newest image. The
 /// oldest file is deleted when it holds no newest image. The images of slow groups are copied forward, so that they pin no file.
@@ -98,7 +98,7 @@ public sealed class FileLog : IRaftLog
 
     private void LockFolder()
     {
-        Directory.CreateDirectory(_folder);
+        Disk.CreateFolder(_folder);
         try
         {
             _lock = File.OpenHandle(Path.Combine(_folder, "lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
@@ -107,7 +107,6 @@ public sealed class FileLog : IRaftLog
         {
             throw new IOException($"{_folder} cannot be locked. If another node uses it, stop that node or choose another folder. {e.Message}", e);
         }
-        Disk.SyncFolder(Path.GetDirectoryName(_folder) ?? _folder);
         Disk.SyncFolder(_folder);
     }
 
@@ -126,7 +125,7 @@ public sealed class FileLog : IRaftLog
             }
             if (last is { IsContinued: false })
             {
-                // A crash came between the creation of this file and the last frame of the one before. Then this file is the last, and empty.
+                // The previous file lacks its continued mark. A crash explains that only if this file is the last one, and empty.
                 if (number != numbers[^1] || !ScannedFile.Read(path, number, _ => { }).IsEmpty)
                 {
                     throw ScannedFile.Damage(LogFile.PathOf(_folder, number - 1), $"has a damaged frame at byte {last.End}, which was synced");
@@ -136,7 +135,14 @@ public sealed class FileLog : IRaftLog
                 break;
             }
             _files.Add(new(number));
+            ScannedFile? previous = last;
             last = ScannedFile.Read(path, number, Replay);
+            if (previous is not null && last.IsEmpty)
+            {
+                // The crash may have come before the sync of the mark, so the mark may exist only in the page cache.
+                using var file = LogFile.Open(LogFile.PathOf(_folder, number - 1), previous.Salt, previous.End);
+                file.MarkContinued();
+            }
             oldestNeeded = last.OldestNeeded ?? oldestNeeded;
             _files[^1].Bytes = last.End;
         }
@@ -221,7 +227,7 @@ public sealed class FileLog : IRaftLog
         _files[^1].Images.Add(group);
     }
 
-    /// <summary>Copies only when over half of the log is garbage, and little in each write, so that the write stays short.</summary>
+    /// <summary>Copies images only when over half of the log is garbage. Each write copies a limited amount, so that it stays short.</summary>
     private void CopySlowGroupsForward()
     {
         if (_files.Count < 3 || _files.Sum(f => f.Bytes) <= 2 * (_liveBytes + _fileBytes))

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace StreamHouse.Raft.Hosting.Logs;
 
-/// <summary>Is called when records are durable.</summary>
+/// <summary>A callback for the moment when queued records are durable.</summary>
 internal interface IWriteWaiter
 {
     /// <summary>Runs on the writer's thread, in the order of the writes.</summary>
@@ -19,11 +19,12 @@ internal sealed class LogWriter
     private readonly IRaftLog _log;
     private readonly Action<Exception> _fail;
     private readonly Thread _thread;
-    private readonly Queue<(List<LogRecord> Records, IWriteWaiter Waiter)> _queue = [];
+    private readonly Queue<(List<LogRecord> Records, long Bytes, IWriteWaiter Waiter)> _queue = [];
+    private long _queuedBytes;
     private long _writeBegan;
     private bool _isStopping;
 
-    /// <param name="fail">Called for the first failed write. Nothing is written or reported as durable after it.</param>
+    /// <param name="fail">Called for the first failed write. The writer stops then, and calls no further waiter.</param>
     public LogWriter(IRaftLog log, Action<Exception> fail)
     {
         (_log, _fail) = (log, fail);
@@ -33,14 +34,23 @@ internal sealed class LogWriter
     /// <summary>How long the present write has taken so far. Zero between writes.</summary>
     public TimeSpan WriteDuration => Volatile.Read(ref _writeBegan) is var began and not 0 ? Stopwatch.GetElapsedTime(began) : TimeSpan.Zero;
 
+    /// <summary>The size of the records that wait behind the present write.</summary>
+    public long QueuedBytes => Volatile.Read(ref _queuedBytes);
+
     public void Start() => _thread.Start();
 
     /// <summary>Queues records. The caller must not change the list until the waiter is called.</summary>
     public void Write(List<LogRecord> records, IWriteWaiter waiter)
     {
+        long bytes = 0;
+        foreach (ref LogRecord record in CollectionsMarshal.AsSpan(records))
+        {
+            bytes += RecordFormat.SizeOf(record);
+        }
         lock (_queue)
         {
-            _queue.Enqueue((records, waiter));
+            _queue.Enqueue((records, bytes, waiter));
+            _queuedBytes += bytes;
             Monitor.Pulse(_queue);
         }
     }
@@ -97,12 +107,10 @@ internal sealed class LogWriter
             {
                 Monitor.Wait(_queue);
             }
-            for (long bytes = 0; bytes < WriteBytesMax && _queue.TryDequeue(out (List<LogRecord> Records, IWriteWaiter Waiter) next);)
+            for (long bytes = 0; bytes < WriteBytesMax && _queue.TryDequeue(out (List<LogRecord> Records, long Bytes, IWriteWaiter Waiter) next);)
             {
-                foreach (ref LogRecord record in CollectionsMarshal.AsSpan(next.Records))
-                {
-                    bytes += RecordFormat.SizeOf(record);
-                }
+                bytes += next.Bytes;
+                _queuedBytes -= next.Bytes;
                 records.AddRange(next.Records);
                 waiters.Add(next.Waiter);
             }

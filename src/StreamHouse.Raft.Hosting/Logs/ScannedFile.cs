@@ -47,7 +47,7 @@ internal sealed record ScannedFile(long Salt, int End, bool IsContinued, long? O
     }
 
     public static InvalidDataException Damage(string path, string problem) => new(
-        $"{path} {problem}. This node may have lost what it has acknowledged, so it must not vote. " +
+        $"{path} {problem}. This node may have lost acknowledged entries, so it must not vote. " +
         "Start a node with a new id and an empty folder, and let it replace this one in its groups.");
 
     private static long ReadStart(byte[] file, string path, long number)

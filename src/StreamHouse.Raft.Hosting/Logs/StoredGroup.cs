@@ -1,6 +1,6 @@
 namespace StreamHouse.Raft.Hosting.Logs;
 
-/// <summary>The records of one group that still count: a snapshot, a state, and the entries after the snapshot.</summary>
+/// <summary>The live records of one group: a snapshot, a state, and the entries after the snapshot.</summary>
 /// <param name="id">The id of the group.</param>
 public sealed class StoredGroup(long id)
 {

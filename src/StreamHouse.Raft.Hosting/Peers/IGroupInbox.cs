@@ -1,6 +1,6 @@
 namespace StreamHouse.Raft.Hosting.Peers;
 
-/// <summary>The way from the network to the groups. No call blocks. What is meant for an unknown group is dropped.</summary>
+/// <summary>Passes network events to the groups. No call blocks. Messages and nudges for unknown groups are dropped.</summary>
 internal interface IGroupInbox
 {
     /// <param name="bytes">The size of the message in its frame.</param>

@@ -13,9 +13,9 @@ internal static partial class Log
     [LoggerMessage(LogLevel.Warning, "Node {Peer} refuses this node: {Reason}")]
     public static partial void Refused(this ILogger logger, int peer, string reason);
 
-    [LoggerMessage(LogLevel.Information, "The log is new. This node takes part once {Count} of its peers have been reached.")]
+    [LoggerMessage(LogLevel.Information, "The log is new. This node takes part once {Count} of its peers have accepted it.")]
     public static partial void AwaitingAdmission(this ILogger logger, int count);
 
-    [LoggerMessage(LogLevel.Warning, "The log makes no progress. This node leaves its groups to its peers until the write ends. Check the disk.")]
+    [LoggerMessage(LogLevel.Warning, "A write to the log hangs. This node stops leading and voting until the write ends. Check the disk.")]
     public static partial void DiskStalled(this ILogger logger);
 }

@@ -7,15 +7,16 @@ using StreamHouse.Raft.Hosting.Transport;
 
 namespace StreamHouse.Raft.Hosting.Peers;
 
-/// <summary>All peers of a node. It passes their frames to the groups, and tells the groups who is alive.</summary>
+/// <summary>All peers of a node. It passes their frames to the groups, and tells the groups which peers are alive.</summary>
 /// <param name="fail">Stops the host.</param>
 internal sealed class PeerNetwork(RaftHostOptions options, NodeIdentity identity, IGroupInbox groups, ILogger logger, Action<Exception> fail)
     : ITransportEvents, IAsyncDisposable
 {
-    /// <summary>The core's cluster id. The greeting has compared the real ones.</summary>
+    /// <summary>A constant for the core, because the greeting has already checked the real cluster id.</summary>
     public const ulong CoreClusterId = 1;
 
     private readonly Lock _lock = new();
+    private readonly Lock _heartbeatLock = new();
     private readonly List<Task> _closing = [];
     private ImmutableArray<Peer> _peers = [];
     private volatile int _heartbeatMilliseconds = (int)(options.Tick * Pacemaker.IdleHeartbeatTicks).TotalMilliseconds;
@@ -26,7 +27,7 @@ internal sealed class PeerNetwork(RaftHostOptions options, NodeIdentity identity
 
     public IReadOnlyList<PeerStatus> Status => [.. _peers.Select(p => new PeerStatus(p.Id, p.Control.IsOpen, p.Liveness.IsAlive, p.Refusal))];
 
-    /// <summary>A node that is not able sends only heartbeats. Otherwise its groups would keep their followers while they commit nothing.</summary>
+    /// <summary>False before admission and while the disk hangs. The node then sends only heartbeats, so that other nodes take over.</summary>
     private bool IsAble => identity.IsAdmitted && !_isStalled;
 
     public void Start()
@@ -48,7 +49,7 @@ internal sealed class PeerNetwork(RaftHostOptions options, NodeIdentity identity
                 [.. addresses.Select(a => new Peer(a.Value, identity.GreetingFor(a.Key), this, new(options.Tick, () => OnLivenessChanged(a.Key))))];
             if (added.Any(p => p.Id.Value <= 0 || p.Id == options.Node || Find(p.Id) is not null))
             {
-                throw new ArgumentException("A new peer needs an id from 1 that neither this node nor another peer has.");
+                throw new ArgumentException("The id of a new peer must be at least 1, and differ from the ids of this node and its other peers.");
             }
             _peers = _peers.AddRange(added);
             foreach (Peer peer in added)
@@ -214,7 +215,11 @@ internal sealed class PeerNetwork(RaftHostOptions options, NodeIdentity identity
 
     private void SendHeartbeat(Peer peer)
     {
-        peer.Control.TrySend(new OutgoingHeartbeat(new(IsAble, _heartbeatMilliseconds)));
+        // Several threads send heartbeats. Without the lock, an outdated one could follow a newer one, and make the peer suspect this node.
+        lock (_heartbeatLock)
+        {
+            peer.Control.TrySend(new OutgoingHeartbeat(new(IsAble, _heartbeatMilliseconds)));
+        }
         peer.Control.Flush();
     }
 

@@ -17,7 +17,7 @@ internal sealed class PeerConnection : NetworkStream
         : base(socket, ownsSocket: true) => (_address, _onPortClosed) = (address, onPortClosed);
 
     /// <summary>Returns null if the attempt fails.</summary>
-    /// <param name="onPortClosed">Called if the port refuses this connection, or the one that follows its end.</param>
+    /// <param name="onPortClosed">Called if the port refuses this connection, or a probe after this connection has ended.</param>
     public static async Task<PeerConnection?> OpenAsync(EndPoint address, Action onPortClosed, CancellationToken ct)
     {
         Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -54,7 +54,7 @@ internal sealed class PeerConnection : NetworkStream
         }
         catch (IOException e) when (e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionReset })
         {
-            // A reset is an end like any other.
+            // Treat a reset as the end of the stream.
         }
         using CancellationTokenSource patience = new(TimeSpan.FromSeconds(1));
         for (int probe = 0; probe < Probes && await OpenAsync(_address, _onPortClosed, patience.Token) is { } open; probe++)

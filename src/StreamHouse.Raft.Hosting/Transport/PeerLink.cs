@@ -90,7 +90,7 @@ internal sealed class PeerLink : IAsyncDisposable
             }
             catch (Exception e) when (e is RpcException or SocketException or IOException or OperationCanceledException or InvalidOperationException)
             {
-                // The stream has broken. The peer's silence shows whether that matters.
+                // The stream has broken. Reconnect; the heartbeats decide whether the peer is down.
             }
 
             TimeSpan delay = TimeSpan.FromMilliseconds(Math.Min(RetryDelayMax.TotalMilliseconds, 25.0 * ++_failures));
@@ -118,7 +118,7 @@ internal sealed class PeerLink : IAsyncDisposable
         _failures = 0;
         if (_lane == Lane.Bulk && !_hasRehearsed)
         {
-            // The first broken stream costs a process about 100 ms of compilation. That must not fall into the first election, so one breaks now.
+            // The first broken stream costs about 100 ms of JIT compilation. Break one now, so that the first election does not pay for it.
             _hasRehearsed = true;
             connection.Socket.Shutdown(SocketShutdown.Both);
         }

@@ -158,6 +158,25 @@ public sealed class FileLogTests : IDisposable
         Files.Length.ShouldBe(1);
     }
 
+    /// <summary>If the mark were only in the page cache, a later power failure would make the new file look like damage.</summary>
+    [Fact]
+    public void Continued_mark_is_written_again_if_the_crash_may_have_come_before_its_sync()
+    {
+        WriteEntries(2, payloadBytes: 3);
+        var first = ScannedFile.Read(Files[0], 1, _ => { });
+        LogFile.Create(_folder, 2, FileBytes).Dispose();
+        using (var file = LogFile.Open(Files[0], first.Salt, first.End))
+        {
+            file.MarkContinued();
+        }
+        File.SetLastWriteTimeUtc(Files[0], DateTime.UnixEpoch);
+
+        Recover().Entries.Count.ShouldBe(2);
+
+        File.GetLastWriteTimeUtc(Files[0]).ShouldNotBe(DateTime.UnixEpoch);
+        Recover().Entries.Count.ShouldBe(2);
+    }
+
     [Fact]
     public void Slow_group_is_copied_forward_and_pins_no_file()
     {

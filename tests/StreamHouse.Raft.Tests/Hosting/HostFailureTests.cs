@@ -87,7 +87,6 @@ public sealed class HostFailureTests
         await using TestCluster cluster = new();
         await cluster.StartAllAsync();
         await cluster.WriteAsync("first");
-        await Patience.UntilAsync(() => cluster.Nodes.All(n => n.Host.IsAdmitted), "all nodes are admitted");
         for (int node = 1; node <= 3; node++)
         {
             await cluster.StopAsync(node);

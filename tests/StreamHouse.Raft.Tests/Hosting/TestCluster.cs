@@ -32,12 +32,14 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public IPEndPoint AddressOf(int node) => _addresses.TryGetValue(node, out IPEndPoint? known) ? known : _addresses[node] = FreePorts.Take();
 
+    /// <summary>Also waits for admission. A node that is not admitted yet needs both its peers, so an earlier fault would block it.</summary>
     public async Task StartAllAsync()
     {
         for (int node = 1; node <= Size; node++)
         {
             await StartAsync(node);
         }
+        await Patience.UntilAsync(() => Nodes.All(n => n.Host.IsAdmitted), "all nodes are admitted");
     }
 
     /// <summary>Starts a node. A node above <see cref="Size"/> is no first voter, and waits to be added.</summary>

@@ -3,6 +3,7 @@ using System.Net;
 using Grpc.Core;
 using Grpc.Net.Client;
 using StreamHouse.Raft.Hosting;
+using StreamHouse.Raft.Hosting.Groups;
 using StreamHouse.Raft.Hosting.Identity;
 using StreamHouse.Raft.Hosting.Transport;
 
@@ -97,7 +98,8 @@ public sealed class TransportTests
     public async Task Node_of_another_cluster_learns_why_it_is_refused()
     {
         await using TestCluster cluster = new() { Size = 2, Configure = o => o with { ClusterId = $"cluster-{o.Node}" } };
-        await cluster.StartAllAsync();
+        await cluster.StartAsync(1);
+        await cluster.StartAsync(2);
 
         await Patience.UntilAsync(() => cluster[1].Host.Peers.Single().Refusal is not null, "node 2 refuses node 1");
 
@@ -117,6 +119,56 @@ public sealed class TransportTests
         await Patience.UntilAsync(() => link.IsOpen, "the stream is accepted");
 
         Enumerable.Range(0, 20).Count(_ => link.TrySend(large)).ShouldBe(PeerProtocol.QueueBytesMax >> 20);
+    }
+
+    [Fact]
+    public async Task Follower_with_a_slow_disk_drops_entries_until_its_log_has_caught_up()
+    {
+        await using TestCluster cluster = new() { Size = 1, Configure = o => o with { EntryBytesMax = 2000, PendingBytesMax = 2500 } };
+        TestNode node = await cluster.StartAsync(1);
+        node.Host.AddPeer(new(2), cluster.AddressOf(2));
+        RaftGroup follower = node.Host.AddGroup(2, [], new Journal());
+        Greeting leader = new("test", new(2), new(1), Guid.NewGuid());
+        await AppendAsync(1);
+        await cluster.WriteAsync("a write after the first entry");
+
+        node.Log.Hang();
+        await AppendAsync(2);
+        await Patience.UntilAsync(() => node.Log.IsHanging, "the log hangs");
+        for (int index = 3; index <= 9; index++)
+        {
+            await AppendAsync(index);
+        }
+
+        // The hanging write has entry 2. Entries 3 to 5 fill the queue of 5000 bytes.
+        node.Log.Resume();
+        (await AppliedAsync()).ShouldBe(5);
+        await AppendAsync(6);
+        (await AppliedAsync()).ShouldBe(6);
+
+        async Task AppendAsync(int index)
+        {
+            Message append = new()
+            {
+                Kind = MessageKind.Append, Term = 1, Index = index - 1, LogTerm = Math.Min(index - 1, 1), Commit = index,
+                Entries = new[] { Entry.Create(index, 1, EntryKind.Command, new byte[2000]) },
+            };
+            await SendAsync(cluster.AddressOf(1), leader, [.. Encode(append, group: 2), 9]);
+            await FinishRoundAsync();
+        }
+
+        async Task<long> AppliedAsync()
+        {
+            await cluster.WriteAsync("a write after the entries");
+            return (await FinishRoundAsync()).AppliedIndex;
+        }
+
+        // The second status comes from a later round of the worker than all earlier work.
+        async Task<GroupStatus> FinishRoundAsync()
+        {
+            await follower.GetStatusAsync(CancellationToken.None);
+            return await follower.GetStatusAsync(CancellationToken.None);
+        }
     }
 
     private static byte[] Encode(Message message, long group = 1)

@@ -31,7 +31,7 @@ public sealed partial class StoreProgramTests : IDisposable
         using StoreProcess shell = new(start);
 
         (await shell.ExitCodeAsync()).ShouldBe(0, shell.Output);
-        shell.Output.Split('\n').Where(line => line is "ok" or "hello" or "world").ShouldBe(["ok", "hello", "hello", "ok", "world"]);
+        shell.Output.Split('\n').Where(line => line is "ok" or "hello" or "world").ShouldBe(["ok", "hello", "hello", "hello", "ok", "world"]);
     }
 
     [Fact]
