@@ -130,7 +130,7 @@ internal readonly struct Inbox(Replica replica, Roles roles)
 
     /// <summary>
     /// Takes the commit index from a message of an election. A leader may die when only some replicas know that a membership change is
-    /// committed. The others would then wait for votes of replicas that are gone, or never learn that they are voters.
+    /// committed. Without this, the others could wait for votes of removed replicas, or never learn that they are voters.
     /// </summary>
     private void LearnCommit(in Message message, long senderTerm)
     {

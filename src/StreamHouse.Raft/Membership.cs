@@ -4,7 +4,7 @@ using System.Numerics;
 
 namespace StreamHouse.Raft;
 
-/// <summary>The replicas of a group and their parts. Immutable, so groups with the same replicas can share one instance.</summary>
+/// <summary>The voters and learners of a group. Immutable, so groups with the same replicas can share one instance.</summary>
 /// <remarks>While a membership is joint, every decision needs a majority of <see cref="Voters"/> and one of <see cref="OutgoingVoters"/>.</remarks>
 public sealed class Membership : IEquatable<Membership>
 {
@@ -49,7 +49,7 @@ public sealed class Membership : IEquatable<Membership>
     /// <summary>The voters before a joint change. Empty if the membership is not joint.</summary>
     public IReadOnlyList<ReplicaId> OutgoingVoters => Select(_outgoing);
 
-    /// <summary>The replicas that receive the log and count in no majority. An outgoing voter listed here becomes one after the change.</summary>
+    /// <summary>The replicas that receive the log and count in no majority. An outgoing voter listed here votes until the change ends.</summary>
     public IReadOnlyList<ReplicaId> Learners => Select(_learners);
 
     /// <summary>Whether a change of several voters is under way.</summary>

@@ -6,7 +6,7 @@ public enum MessageKind : byte
     /// <summary>Would the receiver vote for the sender in <see cref="Message.Term"/>? The other fields are those of a vote request.</summary>
     PreVoteRequest = 1,
 
-    /// <summary>It would. The term is that of the request.</summary>
+    /// <summary>Grants a pre-vote. The term is that of the request.</summary>
     PreVoteGranted = 2,
 
     /// <summary>Asks for a vote. Index and LogTerm name the sender's last entry. Commit and Hint are index and term of a committed entry.</summary>
@@ -42,7 +42,7 @@ public enum MessageKind : byte
     /// <summary>The leader asks the receiver to start an election at once. Index is what the receiver has acknowledged.</summary>
     TakeOver = 13,
 
-    /// <summary>A follower asks for a read index. Sequence is its newest read, and Hint names this start of the follower.</summary>
+    /// <summary>A follower asks for a read index. Sequence is its newest read, and Hint a random id of its present run.</summary>
     ReadRequest = 14,
 
     /// <summary>Returns Sequence and Hint of a read request, with the read index in Index.</summary>
@@ -86,13 +86,13 @@ public readonly record struct Message
     /// <summary>An index that is committed.</summary>
     public long Commit { get; init; }
 
-    /// <summary>A further number, never negative.</summary>
+    /// <summary>A number whose meaning depends on the kind. It is never negative.</summary>
     public long Hint { get; init; }
 
     /// <summary>The number of a read, or of a round of reads.</summary>
     public long Sequence { get; init; }
 
-    /// <summary>The entries of an append. Those of a sent message never change, so any thread may read them at any time.</summary>
+    /// <summary>The entries of an append. They never change after sending, so any thread may read them at any time.</summary>
     public ReadOnlyMemory<Entry> Entries { get; init; }
 
     /// <summary>The snapshot of <see cref="MessageKind.Snapshot"/>.</summary>

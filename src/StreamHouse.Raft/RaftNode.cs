@@ -21,7 +21,7 @@ public sealed class RaftNode
     /// <param name="id">The id that is stored on the replica's disk.</param>
     /// <param name="options">The settings of the group.</param>
     /// <param name="stored">What the disk holds.</param>
-    /// <param name="seed">A new random number at every start. It spreads the time-outs, and tells this start's reads from earlier ones.</param>
+    /// <param name="seed">A new random number at every start. It spreads the time-outs, and keeps old responses from matching new reads.</param>
     /// <exception cref="DamagedStateException">The stored state is damaged.</exception>
     public RaftNode(ReplicaId id, RaftOptions options, StoredState stored, ulong seed)
     {
@@ -38,7 +38,7 @@ public sealed class RaftNode
     /// <summary>This replica.</summary>
     public ReplicaId Id => _replica.Id;
 
-    /// <summary>Its part in the present term.</summary>
+    /// <summary>Its role in the present term.</summary>
     public Role Role => _replica.Role;
 
     /// <summary>The newest term that it has seen.</summary>
@@ -68,7 +68,7 @@ public sealed class RaftNode
     /// <summary>The size of the entries in memory. The host bounds it with <see cref="Compact"/>.</summary>
     public long LogBytes => _replica.Log.Entries.SizeBytes;
 
-    /// <summary>Whether it needs no ticks. Any input can change this, so the host reads it after <see cref="TakeReady"/>.</summary>
+    /// <summary>Whether it is idle and needs no ticks. Any input can change this, so the host reads it after <see cref="TakeReady"/>.</summary>
     public bool IsQuiesced => _replica.IsQuiesced;
 
     /// <summary>Whether it leads, nothing is pending, and every reachable member has the whole log and knows that it is committed.</summary>
@@ -106,7 +106,10 @@ public sealed class RaftNode
         : WakeLeader()?.Propose(data) ?? new Proposal(ProposalStatus.NotLeader);
 
     /// <summary>Starts a change to the given membership. It is complete when <see cref="Membership"/> equals the target.</summary>
-    /// <remarks>If more than one voter differs, the group passes through a joint membership, and leaves it by itself.</remarks>
+    /// <remarks>
+    /// If more than one voter differs, the group passes through a joint membership, and leaves it by itself. Keep removed voters running until
+    /// the remaining voters have applied the change, because those need the old quorum until then.
+    /// </remarks>
     public Proposal ProposeMembership(Membership target)
     {
         ArgumentNullException.ThrowIfNull(target);
@@ -129,12 +132,15 @@ public sealed class RaftNode
         return sequence;
     }
 
-    /// <summary>Hands the leadership to a voter, or with <see cref="ReplicaId.None"/> to the one that is furthest.</summary>
-    /// <remarks>The leader refuses proposals meanwhile. It gives up after twice <see cref="RaftOptions.ElectionTicks"/>.</remarks>
+    /// <summary>Hands the leadership to a voter, or with <see cref="ReplicaId.None"/> to the most up-to-date one.</summary>
+    /// <remarks>The leader refuses proposals meanwhile. It cancels the transfer after twice <see cref="RaftOptions.ElectionTicks"/>.</remarks>
     public ProposalStatus TransferLeadership(ReplicaId target) => WakeLeader()?.Transfer(target) ?? ProposalStatus.NotLeader;
 
     /// <summary>Tells a follower that its leader is dead. It starts a pre-vote at once, and answers those of others.</summary>
-    /// <remarks>A wrong call is safe, and deposes the leader only if a quorum gets it. With leases, the follower first keeps its promise.</remarks>
+    /// <remarks>
+    /// A mistaken call is safe: the leader is replaced only if a quorum forgets it. With leases, the follower first waits until its promise not to
+    /// vote has expired.
+    /// </remarks>
     public void ForgetLeader()
     {
         if (!_hasLostLog)
@@ -177,10 +183,11 @@ public sealed class RaftNode
     /// <summary>Reports that the state machine has applied everything up to this index. Membership changes take effect here.</summary>
     public void ReportApplied(long index) => _roles.OnApplied(_replica.Log.ApplyTo(index));
 
-    /// <summary>Reports that a member's node seems down, or that a message to it was dropped. A new leader needs a new report.</summary>
+    /// <summary>Reports that a member's node seems down, or that a message to it was dropped.</summary>
     /// <remarks>
     /// A leader stops sending entries to the member until it responds, and can quiesce without it. A quiesced leader wakes only if it has lost its
-    /// quorum. A quiesced follower wakes if the member is its leader.
+    /// quorum. A quiesced follower wakes if the member is its leader. An election or a late message cancels the report, so repeat it while the node
+    /// is down. Call <see cref="ReportReachable"/> afterwards, even after one dropped message. Otherwise a quiesced leader leaves the member behind.
     /// </remarks>
     public void ReportUnreachable(ReplicaId member)
     {
@@ -201,14 +208,14 @@ public sealed class RaftNode
         }
     }
 
-    /// <summary>Reports whether a snapshot message has reached the member. Until then, or until the member responds, it gets no entries.</summary>
+    /// <summary>Reports whether a snapshot has reached the member. The leader sends it no entries until this report or its acknowledgement.</summary>
     public void ReportSnapshot(ReplicaId member, bool delivered) => _roles.Leadership?.Peers.Find(member)?.OnSnapshotReported(delivered);
 
     /// <summary>Replaces applied entries with a snapshot. The next <see cref="Ready"/> asks the host to store it.</summary>
     /// <param name="index">The last entry that the state contains; at most <see cref="AppliedIndex"/>.</param>
     /// <param name="data">The state, or a pointer to it.</param>
     /// <param name="keepCount">How many of the covered entries stay in memory, so that a follower that is a little behind needs no snapshot.</param>
-    /// <returns>False if the replica has a snapshot that is as new, or has joined and does not know the membership at that index.</returns>
+    /// <returns>False if the present snapshot already covers the index, or if a joining replica does not know the membership there.</returns>
     public bool Compact(long index, ReadOnlyMemory<byte> data, int keepCount = 0)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(index, AppliedIndex);

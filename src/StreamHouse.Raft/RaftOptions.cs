@@ -37,6 +37,7 @@ public sealed record RaftOptions
     public long InFlightBytesMax { get; init; } = 16 << 20;
 
     /// <summary>The leader refuses proposals while this many bytes of its log are not applied.</summary>
+    /// <remarks>A follower with as many unapplied bytes withholds acknowledgements while committed entries wait for its state machine.</remarks>
     public long UnappliedBytesMax { get; init; } = 64 << 20;
 
     /// <summary>Checks the settings.</summary>

@@ -34,7 +34,10 @@ public sealed class Ready
     public ReadOnlySpan<Message> Messages => CollectionsMarshal.AsSpan(Outbox);
 
     /// <summary>Replace the state machine's state with this, after all earlier entries and before <see cref="CommittedEntries"/>.</summary>
-    /// <remarks>It is synced already. Pass its index to <see cref="RaftNode.ReportApplied"/> afterwards.</remarks>
+    /// <remarks>
+    /// It is synced already, and appears only after all earlier work is reported as applied. Pass its index to
+    /// <see cref="RaftNode.ReportApplied"/> afterwards.
+    /// </remarks>
     public Snapshot? SnapshotToApply { get; internal set; }
 
     /// <summary>Apply in order. They are committed, and synced on this replica.</summary>

@@ -16,7 +16,8 @@ public enum Role
     Leader,
 }
 
-/// <summary>What became of a message. A refused message has changed neither the log nor the vote.</summary>
+/// <summary>The outcome of a message.</summary>
+/// <remarks>A refused message changes no entry and gets no vote. It can still raise the term, and a vote request also the commit index.</remarks>
 public enum StepResult
 {
     /// <summary>The message was handled, or was out of date.</summary>
@@ -28,7 +29,7 @@ public enum StepResult
     /// <summary>The message is for another replica, such as the one that this node had before its disk was wiped.</summary>
     WrongReceiver,
 
-    /// <summary>The sender is not a member, and shows no newer log that could have made it one. It may have been removed.</summary>
+    /// <summary>The sender is not a member, and may have been removed. Leaders, and candidates with a newer log, are exempt.</summary>
     UnknownSender,
 
     /// <summary>The fields contradict each other, or a checksum is wrong.</summary>
@@ -41,7 +42,8 @@ public enum StepResult
     Conflict,
 
     /// <summary>
-    /// This replica has lost entries that it had acknowledged. It refuses all further messages, and must be replaced by one with a new id.
+    /// This replica has lost entries that it had acknowledged. It refuses all further messages. Do not restart it, because it would then
+    /// vote again. Replace it by a replica with a new id.
     /// </summary>
     LogLost,
 }
@@ -61,13 +63,13 @@ public enum ProposalStatus
     /// <summary>The data exceeds <see cref="RaftOptions.EntryBytesMax"/>.</summary>
     TooLarge,
 
-    /// <summary>Too much is not applied yet, or a new leader has not applied its first entry before a membership change. Retry shortly.</summary>
+    /// <summary>Too many bytes are unapplied, or a membership change came before the new leader applied its first entry. Retry shortly.</summary>
     Busy,
 
     /// <summary>Another membership change is not complete. Retry after it.</summary>
     ChangePending,
 
-    /// <summary>The membership has no voter, is joint, or needs more than <see cref="Membership.MembersMax"/> replicas on the way.</summary>
+    /// <summary>The membership has no voter, is joint, or needs more than <see cref="Membership.MembersMax"/> replicas while joint.</summary>
     InvalidMembership,
 
     /// <summary>The target of a transfer is not another voter.</summary>

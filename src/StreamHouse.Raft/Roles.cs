@@ -10,7 +10,7 @@ internal sealed class Roles
 {
     private readonly Replica _replica;
 
-    // The leader has asked this replica to take over. The request lasts so long, in case a membership change must be applied first.
+    // Ticks until the leader's request to take over expires. The replica may have to apply a membership change before it can campaign.
     private int _takeOverTicks;
 
     public Roles(Replica replica, ulong seed)

@@ -1,6 +1,7 @@
 namespace StreamHouse.Raft;
 
 /// <summary>What a replica must remember besides its log. The host stores it as one record, so that a crash never splits term and vote.</summary>
+/// <remarks>The core cannot detect damage in it, so the host must protect the record with a checksum.</remarks>
 /// <param name="Term">The newest term that the replica has seen.</param>
 /// <param name="Vote">The replica that it voted for in this term.</param>
 /// <param name="Commit">An index that is committed. It only covers entries of earlier writes, so it holds even if its own write is torn.</param>

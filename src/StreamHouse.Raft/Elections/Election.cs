@@ -6,11 +6,11 @@ namespace StreamHouse.Raft.Elections;
 /// <summary>Asks for pre-votes and votes, counts them, and answers the requests of others.</summary>
 internal sealed class Election(Replica replica, ElectionTimer timer)
 {
-    // Bits in the order of the membership. A campaign ends before the membership changes.
+    // One bit for each member, by its position in the membership. A membership change ends the campaign, so positions stay valid.
     private ulong _preVotes;
     private ulong _votes;
 
-    // The request for votes, or the vote, that waits for the disk.
+    // The message to send once the vote is synced: a request for votes, or a granted vote.
     private MessageKind _owed;
     private long _candidateLastIndex;
     private bool _hasGivenWay;
@@ -38,7 +38,7 @@ internal sealed class Election(Replica replica, ElectionTimer timer)
         AskVoters(MessageKind.PreVoteRequest, replica.Term + 1);
     }
 
-    /// <summary>What a learner does instead of a campaign.</summary>
+    /// <summary>Asks the voters for a leader. A learner does this after its time-out, because it cannot campaign.</summary>
     public void AskForLeader()
     {
         replica.Leader = ReplicaId.None;
@@ -56,7 +56,7 @@ internal sealed class Election(Replica replica, ElectionTimer timer)
         timer.Restart();
     }
 
-    /// <summary>Positive if the candidate's log is newer than this replica's, 0 if they end alike (section 5.4.1 of the paper).</summary>
+    /// <summary>Positive if the candidate's log is newer than this replica's, 0 if their last entries match (paper, section 5.4.1).</summary>
     public int CompareLog(in Message request) =>
         request.LogTerm != Log.Entries.LastTerm ? request.LogTerm.CompareTo(Log.Entries.LastTerm) : request.Index.CompareTo(Log.LastIndex);
 
@@ -75,7 +75,7 @@ internal sealed class Election(Replica replica, ElectionTimer timer)
         }
         if (!replica.VoteIsSynced)
         {
-            // The election of the present term is still waiting for this disk.
+            // This replica's vote in the present term is not synced yet. Let that election finish before supporting another.
             return;
         }
         Answer(request.From, MessageKind.PreVoteGranted, request.Term, request.Index);
@@ -115,7 +115,7 @@ internal sealed class Election(Replica replica, ElectionTimer timer)
 
     public void Refuse(in Message request) => Answer(request.From, MessageKind.VoteRefused, replica.Term, request.Index);
 
-    /// <summary>Sends what has waited for the vote to be synced. A candidate's own vote counts from then on.</summary>
+    /// <summary>Sends the pending vote or vote requests once the vote is synced. A candidate's own vote counts from then on.</summary>
     public void Flush()
     {
         if (_owed == default || !replica.VoteIsSynced)

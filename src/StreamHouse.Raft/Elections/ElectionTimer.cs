@@ -20,7 +20,7 @@ internal sealed class ElectionTimer
     /// <summary>Whether the replica ignores requests for its vote.</summary>
     public bool IsLoyal => _loyalTicks > 0;
 
-    /// <summary>Whether a leader may count on this replica's loyalty. The replica must not even vote for itself then.</summary>
+    /// <summary>Whether a leader's lease may depend on this replica's loyalty. The replica must not even vote for itself then.</summary>
     public bool IsBound => IsLoyal && HasLeases;
 
     public bool HasExpired => _timeoutTicks <= 0;

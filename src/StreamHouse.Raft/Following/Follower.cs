@@ -13,6 +13,9 @@ internal sealed class Follower(Replica replica)
 
     private RaftLog Log => replica.Log;
 
+    // The state machine is far behind. Withholding acknowledgements fills the leader's window, so the log stops growing.
+    private bool IsBacklogged => Log.Applied < Log.Commit && Log.UnappliedBytes >= replica.Options.UnappliedBytesMax;
+
     /// <summary>Drops the acknowledgements that still wait for the disk: they were meant for the leader of another term.</summary>
     public void OnNewTerm() => (_matched, _acknowledged, _owesResponse) = (0, 0, false);
 
@@ -71,7 +74,7 @@ internal sealed class Follower(Replica replica)
         return StepResult.Accepted;
     }
 
-    /// <summary>Takes the commit index of a message whose Index is what this replica has acknowledged.</summary>
+    /// <summary>Takes the commit index from a heartbeat, quiesce or take-over message. Its Index is the last acknowledged entry.</summary>
     public StepResult OnCommit(in Message message)
     {
         if (message.Index > Log.LastIndex)
@@ -81,7 +84,7 @@ internal sealed class Follower(Replica replica)
         Log.CommitTo(message.Commit);
         if (message.Kind == MessageKind.Heartbeat)
         {
-            // Returning the tick promises a lease. A replica that restarts without any stored term would not know that it may have promised one.
+            // Echoing the tick grants a lease, so it needs a synced term. After a restart, only a stored term makes the replica honor the lease.
             long tick = replica.VoteIsSynced ? message.Hint : 0;
             replica.Send(
                 message.From, new Message { Kind = MessageKind.HeartbeatResponse, Commit = Log.Commit, Sequence = message.Sequence, Hint = tick });
@@ -89,12 +92,12 @@ internal sealed class Follower(Replica replica)
         return StepResult.Accepted;
     }
 
-    /// <summary>Sends one acknowledgement for all that the disk has synced since the last.</summary>
+    /// <summary>Sends one acknowledgement for all entries that were synced since the previous one.</summary>
     public void Flush()
     {
         long synced = Math.Min(_matched, Log.Writes.SyncedIndex);
         bool isDue = synced > _acknowledged || (_owesResponse && synced == _matched);
-        if (isDue && replica.VoteIsSynced && !replica.Leader.IsNone)
+        if (isDue && replica.VoteIsSynced && !replica.Leader.IsNone && !IsBacklogged)
         {
             replica.Send(replica.Leader, new Message { Kind = MessageKind.AppendAccepted, Index = synced, Commit = Log.Commit });
             (_acknowledged, _owesResponse) = (synced, false);

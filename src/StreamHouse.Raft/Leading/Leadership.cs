@@ -13,7 +13,7 @@ internal sealed class Leadership
     // No membership change starts before this index is applied. The log of a new leader may hold a change of its predecessor.
     private long _changeIndex;
 
-    // Counts all time that has passed. It starts so high that the tick 0 of a silent member gives no lease.
+    // All elapsed ticks. It starts above LeaseTicks, so that a member that has never responded (tick 0) grants no lease.
     private long _tick;
     private long _heartbeatTick;
     private bool _heartbeatIsDue;
@@ -55,7 +55,7 @@ internal sealed class Leadership
 
     private bool IsCurrent(Peer peer) => peer.Match == Log.LastIndex && peer.KnownCommit >= Log.Commit;
 
-    /// <summary>Returns false if the leader has not heard from a quorum for too long.</summary>
+    /// <summary>Advances the timers. Returns false if the leader has not heard from a quorum for too long.</summary>
     public bool Tick(int elapsedTicks)
     {
         _tick += elapsedTicks;
@@ -197,7 +197,7 @@ internal sealed class Leadership
         _heartbeatIsDue = false;
     }
 
-    /// <summary>An unknown time has passed without ticks. The lease is over, and the members get a full time-out to answer.</summary>
+    /// <summary>Resumes after quiescing for an unknown time. Ends the lease, and gives the members a full time-out to respond.</summary>
     public void Wake()
     {
         _tick += Options.ElectionTicks;

@@ -16,7 +16,7 @@ internal sealed class Peer(ReplicaId id, long next)
 
     public ReplicationMode Mode { get; private set; }
 
-    /// <summary>A probe is unanswered, or the next one must wait for a sign of life.</summary>
+    /// <summary>Whether probing waits for a response from the member.</summary>
     public bool IsPaused { get; private set; }
 
     /// <summary>An append without entries is due. Its response shows whether appends or acknowledgements were lost.</summary>
@@ -85,7 +85,7 @@ internal sealed class Peer(ReplicaId id, long next)
         }
         else if (Match >= Next - 1 || (Mode == ReplicationMode.Snapshot && Match >= baseIndex))
         {
-            // Any acknowledgement from which the log can go on ends the wait for a snapshot, whatever the host reports later.
+            // The log in memory continues from the acknowledged entry, so replication resumes. A later report about a snapshot is ignored.
             Enter(ReplicationMode.Replicate, Match + 1);
         }
     }

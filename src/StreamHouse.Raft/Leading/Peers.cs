@@ -80,14 +80,14 @@ internal sealed class Peers
     /// <summary>The commit index that a member can take without a check of its log.</summary>
     public long CommitFor(Peer peer) => Math.Min(peer.Match, Log.Commit);
 
-    /// <summary>Sends a message that tells the member what it has acknowledged, and how much of that is committed.</summary>
+    /// <summary>Sends the member its last acknowledged index, and the commit index up to there.</summary>
     public void SendCommit(Peer peer, MessageKind kind, long round = 0, long tick = 0)
     {
         _replica.Send(peer.Id, new Message { Kind = kind, Index = peer.Match, Commit = CommitFor(peer), Sequence = round, Hint = tick });
         peer.SentCommit = Math.Max(peer.SentCommit, CommitFor(peer));
     }
 
-    /// <summary>Tells a member the commit index one last time. An empty append does that even before the member's acknowledgement is back.</summary>
+    /// <summary>Sends a member the commit index one last time. Unlike a heartbeat, an empty append also commits unacknowledged entries.</summary>
     public void SendFarewell(Peer peer)
     {
         long term = Log.Entries.TermAt(Log.Commit);

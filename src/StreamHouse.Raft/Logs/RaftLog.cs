@@ -110,7 +110,7 @@ internal sealed class RaftLog
     /// <summary>Hands out what the state machine can apply and what the disk must store.</summary>
     public void Fill(Ready ready, long term, ReplicaId vote)
     {
-        // The term comes first. A replica that restarts in an older term could confirm a stale leader's entries by its commit index.
+        // Apply nothing until the term is synced. Otherwise a restart in an older term could acknowledge applied entries to a stale leader.
         bool needsCommit = Writes.Synced.Term == term && HandOutCommitted(ready);
         bool voteIsNew = (Writes.Issued.Term, Writes.Issued.Vote) != (term, vote);
         if (!voteIsNew && !needsCommit && !_snapshotIsNew && Writes.IssuedIndex == LastIndex)
@@ -125,7 +125,7 @@ internal sealed class RaftLog
         _snapshotIsNew = _snapshotReplacesLog = false;
     }
 
-    /// <summary>Returns true if a membership change waits for a write of the commit index.</summary>
+    /// <summary>Hands out committed entries. Returns true if a membership change needs a write of the commit index first.</summary>
     private bool HandOutCommitted(Ready ready)
     {
         long last = Math.Min(Commit, Writes.SyncedIndex);
@@ -135,6 +135,11 @@ internal sealed class RaftLog
         }
         if (_handedOut < Snapshot.Index)
         {
+            // Wait until the state machine is idle. Otherwise a stalled one would queue every snapshot, and the entries after each.
+            if (Applied < _handedOut)
+            {
+                return false;
+            }
             ready.SnapshotToApply = Snapshot;
             _handedOut = Snapshot.Index;
         }

@@ -3,7 +3,7 @@ namespace StreamHouse.Raft.Logs;
 /// <summary>Refuses a stored state that no sequence of writes and crashes can have left.</summary>
 internal static class StoredStateCheck
 {
-    /// <summary>Whether an entry is undamaged and means something to this version.</summary>
+    /// <summary>Whether an entry has a correct checksum and contents that this version understands.</summary>
     public static bool IsSound(in Entry entry) => entry.IsIntact && entry.Kind switch
     {
         EntryKind.Command or EntryKind.Empty => true,

@@ -45,7 +45,7 @@ internal sealed class WriteQueue(HardState stored, long lastIndex)
         }
     }
 
-    /// <summary>The entries above the index have left the log, so no earlier write counts for their successors.</summary>
+    /// <summary>Notes that the entries above the index were removed. Earlier writes must not count for the entries that replace them.</summary>
     public void ForgetAfter(long index)
     {
         IssuedIndex = Math.Min(IssuedIndex, index);

@@ -5,7 +5,7 @@ namespace StreamHouse.Raft.Replicas;
 /// <summary>Refuses messages that are not for this replica, or that no correct replica sends.</summary>
 internal static class MessageCheck
 {
-    // Leaves room to count on without an overflow.
+    // Leaves room for additions without an overflow.
     private const long NumberMax = long.MaxValue / 2;
 
     public static StepResult Check(in Message message, Replica replica)

@@ -3,7 +3,7 @@ namespace StreamHouse.Raft.Replicas;
 /// <summary>The reads that this replica's host has asked for.</summary>
 /// <remarks>A read index that is good for one read is good for all earlier ones. So counters replace a queue.</remarks>
 /// <param name="replica">The replica.</param>
-/// <param name="start">Names this start of the replica. Sequence numbers begin anew at each start, and an old response must not match them.</param>
+/// <param name="start">A random id of this run. Sequence numbers restart from 1, so the id keeps old responses from matching new reads.</param>
 internal sealed class OwnReads(Replica replica, long start)
 {
     private long _released;

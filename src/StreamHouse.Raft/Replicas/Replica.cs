@@ -3,7 +3,7 @@ using StreamHouse.Raft.Logs;
 
 namespace StreamHouse.Raft.Replicas;
 
-/// <summary>The state that all roles share, and the way out for their messages.</summary>
+/// <summary>The state that all roles share, and the outbox for their messages.</summary>
 internal sealed class Replica
 {
     private List<Message>? _outbox;

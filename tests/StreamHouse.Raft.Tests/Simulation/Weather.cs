@@ -29,7 +29,7 @@ internal enum Fault
     Reshuffle,
 }
 
-/// <summary>How rough one seed is. Each seed turns some faults off and others far up, which finds more than one average mix.</summary>
+/// <summary>How rough one seed is. Each seed disables some faults and makes others frequent. That finds more bugs than one average mix.</summary>
 /// <remarks>Times are in hundredths of a tick.</remarks>
 internal sealed class Weather
 {

@@ -5,7 +5,7 @@ internal sealed class Host(ReplicaId id, Snapshot? founding, RaftOptions options
 {
     private readonly Ready _ready = new();
     private readonly Queue<(Snapshot? Snapshot, Entry Entry)> _unapplied = [];
-    private readonly Queue<(long Sequence, long CommittedBefore, Action Serve)> _unconfirmedReads = [];
+    private readonly Queue<(long Sequence, long CommittedBefore, long TermBefore, Action Serve)> _unconfirmedReads = [];
     private readonly List<(long Index, Action Serve)> _confirmedReads = [];
     private readonly List<(Proposal Proposal, Action<bool> Decided)> _proposals = [];
     private RaftNode? _node;
@@ -63,7 +63,8 @@ internal sealed class Host(ReplicaId id, Snapshot? founding, RaftOptions options
         return proposal;
     }
 
-    public void Read(ReadMode mode, Action serve) => _unconfirmedReads.Enqueue((Node.ReadIndex(mode), invariants.Committed.Count, serve));
+    public void Read(ReadMode mode, Action serve) =>
+        _unconfirmedReads.Enqueue((Node.ReadIndex(mode), invariants.Committed.Count, invariants.NewestLedTerm, serve));
 
     public bool Compact(int keepCount) => Node.Compact(Machine.Index, Machine.Save(), keepCount);
 
@@ -99,6 +100,7 @@ internal sealed class Host(ReplicaId id, Snapshot? founding, RaftOptions options
         while (_ready.Read is { } read && _unconfirmedReads.TryPeek(out var waiting) && waiting.Sequence <= read.Sequence)
         {
             Violation.Unless(read.Index >= waiting.CommittedBefore, "fresh reads", "a read misses an entry that was committed before it began");
+            Violation.Unless(Node.Term >= waiting.TermBefore, "fresh reads", "a leader confirms a read that began after it was replaced");
             _confirmedReads.Add((read.Index, _unconfirmedReads.Dequeue().Serve));
         }
         ServeReads();

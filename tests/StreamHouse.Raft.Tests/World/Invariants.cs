@@ -7,11 +7,15 @@ internal sealed class Invariants(Membership founding, RaftOptions options)
     private readonly Dictionary<(long Index, long Term), (uint Checksum, long PreviousTerm)> _entries = [];
     private readonly Dictionary<long, (ReplicaId Id, long[] Terms)> _leaders = [];
     private readonly Dictionary<ReplicaId, Disk> _disks = [];
+    private readonly Dictionary<(long Term, ReplicaId Id), (long LastTerm, long LastIndex)> _candidates = [];
 
     /// <summary>The one true log: each entry, the term in which it was committed, and the hash and membership after it.</summary>
     public List<(Entry Entry, long InTerm, uint Hash, Membership Membership)> Committed { get; } = [];
 
     public int Elections => _leaders.Count;
+
+    /// <summary>The newest term that has had a leader.</summary>
+    public long NewestLedTerm { get; private set; }
 
     public long Steps { get; private set; }
 
@@ -73,6 +77,7 @@ internal sealed class Invariants(Membership founding, RaftOptions options)
             case MessageKind.VoteGranted or MessageKind.VoteRequest or MessageKind.TransferVoteRequest:
                 ReplicaId vote = message.Kind == MessageKind.VoteGranted ? message.To : message.From;
                 Violation.Unless((synced.Term, synced.Vote) == (message.Term, vote), "acknowledged is synced", "a vote leaves before its sync");
+                CheckCandidateLog(host.Node, message);
                 break;
             case MessageKind.AppendAccepted:
                 Violation.Unless(_leaders.ContainsKey(message.Term), "one leader per term", "a replica follows a leader that its term lacks");
@@ -104,12 +109,27 @@ internal sealed class Invariants(Membership founding, RaftOptions options)
     private long TermAt(RaftNode node, long index) =>
         index == 0 ? 0 : index <= node.Snapshot.Index ? Committed[(int)index - 1].Entry.Term : EntryAt(node, index).Term;
 
+    private void CheckCandidateLog(RaftNode node, in Message message)
+    {
+        if (message.Kind != MessageKind.VoteGranted)
+        {
+            _candidates[(message.Term, message.From)] = (message.LogTerm, message.Index);
+        }
+        else if (!_leaders.ContainsKey(message.Term))
+        {
+            // The term has no leader yet, so the voter's log has not changed since it voted.
+            int comparison = _candidates[(message.Term, message.To)].CompareTo((TermAt(node, node.LastIndex), node.LastIndex));
+            Violation.Unless(comparison >= 0, "election restriction", "a replica votes for a log that is older than its own");
+        }
+    }
+
     private long CheckLeader(Host host, long complete)
     {
         RaftNode node = host.Node;
         if (!_leaders.TryGetValue(node.Term, out (ReplicaId Id, long[] Terms) leader))
         {
             Violation.Unless(node.Membership.IsVoter(node.Id), "only voters lead", "a learner or a stranger is elected");
+            NewestLedTerm = Math.Max(NewestLedTerm, node.Term);
             leader = _leaders[node.Term] = (host.Id, [.. Enumerable.Range(0, (int)node.LastIndex + 1).Select(i => TermAt(node, i))]);
         }
         Violation.Unless(leader.Id == host.Id, "one leader per term", "a term has two leaders");
@@ -139,6 +159,10 @@ internal sealed class Invariants(Membership founding, RaftOptions options)
             IsQuorum(node.Membership, id => _disks.TryGetValue(id, out Disk? disk) && disk.Keeps(entry.Index, entry.Term)),
             "commit is on a majority of disks",
             "an entry is committed too early");
+        Violation.Unless(
+            node.Role != Role.Leader || EntryAt(node, node.CommitIndex).Term == node.Term,
+            "commit in the leader's term",
+            "a leader commits an entry of an earlier term by counting");
         Membership membership = MembershipAt(Committed.Count);
         if (entry.Kind == EntryKind.Membership)
         {
