@@ -74,7 +74,7 @@ public sealed record RecordQuery(string Topic)
 }
 
 /// <summary>A page of a search.</summary>
-/// <param name="Records">The matches. May be empty although the search goes on.</param>
+/// <param name="Records">The matches. May be empty although the search continues.</param>
 /// <param name="Cursor">Continues the search. Null when it is complete.</param>
 /// <param name="Scanned">The offsets that this page has passed.</param>
 /// <param name="Remaining">The offsets that are left in the partitions that the search has begun.</param>

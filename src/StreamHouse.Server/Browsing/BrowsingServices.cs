@@ -8,7 +8,7 @@ using StreamHouse.Server.Security.Audit;
 
 namespace StreamHouse.Server.Browsing;
 
-/// <summary>What the front ends need to browse records, and the checks that their requests share.</summary>
+/// <summary>Registers the services that browse records, and has the checks that their requests share.</summary>
 internal static class BrowsingServices
 {
     private const int PositionsMax = 1000;

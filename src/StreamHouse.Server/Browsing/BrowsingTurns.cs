@@ -40,11 +40,11 @@ internal sealed class BrowsingTurns(SearchOptions options, TimeProvider clock)
         {
             throw new BrokerException(
                 BrokerErrorCode.Overloaded,
-                isSearch ? "Too many searches are running (Search:ConcurrencyMax). Try again later." : "Too many people browse. Try again later.");
+                isSearch ? "Too many searches are running (Search:ConcurrencyMax). Try again later." : "Too many reads are running. Try again.");
         }
     }
 
-    /// <summary>Ends when it is disposed.</summary>
+    /// <summary>Dispose it to end the turn.</summary>
     internal readonly struct Turn(ChannelReader<bool> places) : IDisposable
     {
         public void Dispose() => places.TryRead(out _);

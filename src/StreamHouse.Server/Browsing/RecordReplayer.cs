@@ -51,7 +51,7 @@ internal sealed class RecordReplayer(IBroker broker, BrowsingTurns turns, Respon
         return outcome;
     }
 
-    // Otherwise a replay into another topic would reveal what is masked.
+    // Otherwise a replay into another topic would reveal the masked parts.
     private static void CheckMasks(AccessRules rules, string source, string target)
     {
         RecordRules? from = rules.Records.GetValueOrDefault(source), to = rules.Records.GetValueOrDefault(target);

@@ -9,7 +9,7 @@ using StreamHouse.Server.Security.Rules;
 
 namespace StreamHouse.Server.Browsing;
 
-/// <summary>Reads and changes the schema and the masks of a topic. Both need the same right, because a schema decides what a path names.</summary>
+/// <summary>Reads and changes the schema and the masks of a topic. Both need the same right, because another schema can bypass a mask.</summary>
 internal sealed class RecordRuleAdmin(IBroker broker, BrowsingTurns turns)
 {
     public static RecordRulesResponse Get(Caller caller, string topic) =>

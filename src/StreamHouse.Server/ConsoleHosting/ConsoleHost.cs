@@ -32,8 +32,7 @@ internal sealed class ConsoleHost(AccessControl access, ConsoleOptions options, 
             Login login = user is null
                 ? await access.Authenticator.LogInWithTokenAsync(origin, secret, context.RequestAborted)
                 : await access.Authenticator.LogInWithPasswordAsync(origin, user, secret, context.RequestAborted);
-            DateTimeOffset end = access.Clock.GetUtcNow() + options.LoginLifetime;
-            return access.Passes.Issue(login with { Expiry = login.Expiry < end ? login.Expiry : end }, origin.Address);
+            return access.Passes.Issue(WithLifetime(login), origin.Address);
         }
         catch (BrokerException e)
         {
@@ -53,11 +52,16 @@ internal sealed class ConsoleHost(AccessControl access, ConsoleOptions options, 
         {
             return null;
         }
-
-        // A pass crosses the network, so it expires even if the login does not. The tab then loads itself again.
-        login = login with { IsReadOnly = options.ReadOnly, Expiry = login.Expiry ?? access.Clock.GetUtcNow() + options.LoginLifetime };
+        login = WithLifetime(login) with { IsReadOnly = options.ReadOnly };
         return new ConsoleUser(new Caller(access, login, OriginOf(context)), connections);
     }
 
     private static Origin OriginOf(HttpContext context) => new(FrontEnd.Http, context.Connection.RemoteIpAddress!.Unmapped(), ClientId);
+
+    // A pass crosses the network, so it must not last as long as a certificate. The tab reloads when its pass expires.
+    private Login WithLifetime(Login login)
+    {
+        DateTimeOffset end = access.Clock.GetUtcNow() + options.LoginLifetime;
+        return login with { Expiry = login.Expiry < end ? login.Expiry : end };
+    }
 }

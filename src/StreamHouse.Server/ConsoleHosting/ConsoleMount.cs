@@ -7,8 +7,8 @@ using StreamHouse.WebConsole.Sessions;
 namespace StreamHouse.Server.ConsoleHosting;
 
 /// <summary>
-/// Hands the requests of browsers to the web console, before the API's login. The console has its own. It is built for the first such request, so
-/// a server that nobody looks at does not pay for it.
+/// Routes the requests of browsers to the web console. They skip the API's login, because the console has its own. The first request builds the
+/// console, so an unused console costs nothing.
 /// </summary>
 internal sealed class ConsoleMount(IConsoleHost host, ConsoleOptions options, IServiceProvider listener) : IAsyncDisposable
 {

@@ -4,7 +4,7 @@ using StreamHouse.Contracts.Insight;
 
 namespace StreamHouse.Server.Insight;
 
-/// <summary>Asks all servers for what is new since the last round. Rounds must not overlap.</summary>
+/// <summary>Collects the new samples of all servers, in rounds. Rounds must not overlap.</summary>
 /// <param name="broker">This server.</param>
 /// <param name="ask">Asks a server, which may be this one.</param>
 /// <param name="clock">The clock.</param>
@@ -25,7 +25,7 @@ internal sealed class FleetCollector(IBroker broker, Func<ClusterNode, ReportQue
         bool isResumed = clock.GetElapsedTime(_endedAt) > FailureAgeMax;
         Source[] sources = [.. cluster.Agents.Select(a => Ask(a.Node, own.Since, isResumed))];
 
-        // A server that hangs delays one round. The next rounds take its response when it is there.
+        // A server that hangs delays one round. Later rounds do not wait for it, and use its response once it has arrived.
         await Task.WhenAll(sources.Where(s => s.Error is null).Select(s => s.Call!));
         List<ServerState> servers = [];
         for (int i = 0; i < sources.Length; i++)

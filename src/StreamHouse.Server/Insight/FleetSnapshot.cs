@@ -13,7 +13,7 @@ internal sealed record ServerState(AgentSummary Agent, ServerReport? Report, str
     public string Name => Agent.Node.AgentId;
 }
 
-/// <summary>What one round has collected. It computes each report once, for all who ask. Thread-safe.</summary>
+/// <summary>The data of one round. It computes each report once, and all callers share it. Thread-safe.</summary>
 /// <param name="cluster">The cluster in numbers.</param>
 /// <param name="servers">The servers.</param>
 /// <param name="samples">The samples of all servers together, the oldest first.</param>

@@ -9,7 +9,7 @@ using StreamHouse.WebConsole.Shell;
 
 namespace StreamHouse.WebConsole.Hosting;
 
-/// <summary>Stands before all routes of the console. It keeps other sites out, asks for a login, and limits the open tabs.</summary>
+/// <summary>Guards all routes of the console. It keeps other sites out, asks for a login, and limits the open tabs.</summary>
 internal sealed class Gate(IConsoleHost host, ConsoleOptions options, LoginCookie cookie)
 {
     /// <summary>The path of the WebSockets.</summary>

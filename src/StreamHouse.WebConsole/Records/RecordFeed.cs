@@ -71,7 +71,7 @@ internal sealed class RecordFeed(ConsoleSession session, RecordQuery query, bool
         }
     }
 
-    // Returns false if the failure may pass.
+    // Returns false if the caller should retry.
     private async Task<bool> TryAsync(CancellationToken ct)
     {
         try

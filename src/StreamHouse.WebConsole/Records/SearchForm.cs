@@ -6,6 +6,9 @@ namespace StreamHouse.WebConsole.Records;
 /// <summary>The fields of a search, as a person types them and as the address holds them.</summary>
 public sealed record SearchForm
 {
+    // The server refuses more with a clear message, so one more is enough to get that message.
+    private const int PartitionsMax = 256;
+
     internal string? Text { get; set; }
 
     internal string? Key { get; set; }
@@ -38,17 +41,17 @@ public sealed record SearchForm
     internal RecordQuery ToQuery(string topic, DateTimeOffset now) => new(topic)
     {
         Text = Text, Key = Key, Header = Header, JsonPath = Path, Regex = Regex,
-        Partitions = [.. (Partitions ?? "").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries).SelectMany(ParsePartitions)],
+        Partitions =
+            [.. (Partitions ?? "").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries).SelectMany(ParsePartitions).Take(PartitionsMax + 1)],
         Offset = string.IsNullOrWhiteSpace(Offset) ? null
             : long.TryParse(Offset, NumberStyles.Integer | NumberStyles.AllowThousands, CultureInfo.InvariantCulture, out long offset) ? offset
             : throw new ArgumentException($"'{Offset}' is not an offset."),
         Since = ParseTime(Since, now), Until = ParseTime(Until, now),
     };
 
-    // The server refuses more than 256, and says so.
     private static IEnumerable<int> ParsePartitions(string text) =>
         text.Split('-', 2) is var ends && int.TryParse(ends[0], out int first) && int.TryParse(ends[^1], out int last) && first <= last
-            ? Enumerable.Range(first, Math.Min(last - first, 256) + 1)
+            ? Enumerable.Range(first, Math.Min(last - first, PartitionsMax) + 1)
             : throw new ArgumentException($"'{text}' is not a partition. Write numbers or ranges, such as 0, 4-7.");
 
     private static DateTimeOffset? ParseTime(string? text, DateTimeOffset now) => text?.Trim() switch
@@ -57,6 +60,6 @@ public sealed record SearchForm
         [.. string count, ('s' or 'm' or 'h' or 'd') and var unit] when ushort.TryParse(count, out ushort units) =>
             now.AddSeconds(-(double)units * unit switch { 's' => 1, 'm' => 60, 'h' => 3600, _ => 86_400 }),
         _ => DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time)
-            ? time : throw new ArgumentException($"'{text}' is not a time. Write 2026-03-01 14:05 in UTC, or 15m, 2h or 7d for so long ago."),
+            ? time : throw new ArgumentException($"'{text}' is not a time. Write 2026-03-01 14:05 in UTC, or an age such as 15m, 2h or 7d."),
     };
 }

@@ -9,7 +9,7 @@ namespace StreamHouse.WebConsole.Shell;
 
 /// <summary>
 /// Serves the embedded scripts and style sheets. The files of all folders are joined, so a feature only has to put its own beside its pages. An
-/// address contains a hash of the content, so browsers keep it for good.
+/// address contains a hash of the content, so browsers can cache it forever.
 /// </summary>
 internal sealed class Assets
 {

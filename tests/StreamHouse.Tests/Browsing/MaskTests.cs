@@ -70,6 +70,16 @@ public sealed class MaskTests(BrowsingRig rig)
     }
 
     [Fact]
+    public async Task One_pattern_does_not_uncover_the_match_of_another()
+    {
+        string topic = await rig.TopicWithAsync(Utf8("card 4242424242429876, id 12 secret"), Utf8("""{"card":4242424242429876}"""));
+
+        await rig.Records.SetMasksAsync(topic, new RecordMasks { Patterns = [@"\d{10}", @"\d{16}", @"id \d+", @"\d+ secret"] });
+
+        (await rig.AllAsync(topic)).Select(r => Text(r.Value)).ShouldBe(["card ***, ***", """{"card":"***"}"""]);
+    }
+
+    [Fact]
     public async Task Rules_are_checked_stored_for_all_servers_and_audited()
     {
         string topic = await rig.NewTopicAsync();

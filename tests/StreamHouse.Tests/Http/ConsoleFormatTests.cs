@@ -1,4 +1,5 @@
 using StreamHouse.WebConsole.Parts;
+using StreamHouse.WebConsole.Records;
 
 namespace StreamHouse.Tests.Http;
 
@@ -19,6 +20,11 @@ public sealed class ConsoleFormatTests
     [InlineData(90, "90 s")]
     [InlineData(604_800, "7 d")]
     public void Duration_has_a_fitting_unit(double seconds, string text) => Formats.Duration(TimeSpan.FromSeconds(seconds)).ShouldBe(text);
+
+    /// <summary>An address can have megabytes, and the server refuses more than 256 partitions anyway.</summary>
+    [Fact]
+    public void Ranges_of_partitions_in_an_address_take_bounded_memory() =>
+        new SearchForm { Partitions = string.Concat(Enumerable.Repeat("0-255,", 1000)) }.ToQuery("t", default).Partitions.Count.ShouldBe(257);
 
     [Fact]
     public void Missing_value_leaves_a_gap_in_the_line_and_in_its_area() =>

@@ -64,6 +64,19 @@ public sealed class ConsolePassTests
             (await Should.ThrowAsync<StreamHouseException>(() => client.Security.WhoAmIAsync())).Code.ShouldBe(StreamHouseErrorCode.Unauthenticated);
     }
 
+    /// <summary>A pass needs no private key, so it must not last as long as the certificate.</summary>
+    [Fact]
+    public async Task Pass_of_a_certificate_ends_with_the_login_lifetime()
+    {
+        await using SecuredRig rig = await SecuredRig.StartAsync();
+        Login certified = new("alice", LoginMethod.Certificate, DateTimeOffset.UtcNow.AddYears(1));
+        ConsoleHost host = HostOf(rig, new ConsoleOptions { LoginLifetime = TimeSpan.Zero });
+
+        IConsoleUser? alice = await host.AdmitAsync(RequestFrom(Browser), rig.Access.Passes.Issue(certified, Browser));
+
+        alice.ShouldNotBeNull().HasEnded.ShouldBeTrue();
+    }
+
     [Fact]
     public async Task Read_only_pass_of_the_super_user_changes_nothing()
     {

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Text;
 using System.Text.Json;
 using Avro;
 using Avro.IO;
@@ -8,13 +9,14 @@ namespace StreamHouse.Server.Browsing.Decoding;
 /// <summary>Turns Avro's binary encoding into plain JSON. A union is shown as its value, without the name of its branch.</summary>
 internal sealed class AvroDecoder(Schema root) : IValueDecoder
 {
+    private const int NameCharsMax = 250;
+
     /// <exception cref="InvalidDataException">The schema is invalid.</exception>
     public static AvroDecoder Parse(string text)
     {
         try
         {
-            // Avro's parser recurses without a limit. This one refuses deep documents.
-            JsonDocument.Parse(text, new JsonDocumentOptions { MaxDepth = JsonValues.DepthMax }).Dispose();
+            CheckShape(text);
             return new AvroDecoder(Schema.Parse(text.Trim()) ?? throw new InvalidDataException("Its type is unknown."));
         }
         catch (Exception e) when (e is not OutOfMemoryException)
@@ -30,6 +32,20 @@ internal sealed class AvroDecoder(Schema root) : IValueDecoder
         if (stream.Position < stream.Length)
         {
             throw new InvalidDataException("Bytes follow its end.");
+        }
+    }
+
+    // Avro's parser recurses without a limit, and copies the namespace into the full name of each type and alias.
+    private static void CheckShape(string text)
+    {
+        Utf8JsonReader reader = new(Encoding.UTF8.GetBytes(text), new JsonReaderOptions { MaxDepth = JsonValues.DepthMax });
+        while (reader.Read())
+        {
+            if (reader.TokenType == JsonTokenType.PropertyName && (reader.ValueTextEquals("name"u8) || reader.ValueTextEquals("namespace"u8))
+                && reader.Read() && reader.ValueSpan.Length > NameCharsMax)
+            {
+                throw new InvalidDataException($"A name or a namespace may have {NameCharsMax} characters.");
+            }
         }
     }
 

@@ -5,7 +5,7 @@ using System.Text.Unicode;
 
 namespace StreamHouse.Server.Browsing.Decoding;
 
-/// <summary>Recognizes JSON, and writes the values for which it has no form.</summary>
+/// <summary>Recognizes JSON, and converts numbers and strings for it.</summary>
 internal static class JsonValues
 {
     public const int DepthMax = 64;

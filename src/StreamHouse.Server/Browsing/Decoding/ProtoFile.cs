@@ -2,6 +2,7 @@ extern alias ProtoParser;
 
 using System.Text.RegularExpressions;
 using ProtoParser::Google.Protobuf.Reflection;
+using FieldType = ProtoParser::Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
 namespace StreamHouse.Server.Browsing.Decoding;
 
@@ -9,7 +10,6 @@ namespace StreamHouse.Server.Browsing.Decoding;
 internal sealed partial class ProtoFile
 {
     private const string Name = "schema.proto";
-    private const int BracesMax = 2000, DepthMax = 32, WordCharsMax = 250;
     private const int ParserStackBytes = 64 << 20;
 
     private readonly Dictionary<string, ProtoMessage> _messages = [];
@@ -22,6 +22,13 @@ internal sealed partial class ProtoFile
             List<ProtoMessage> messages = Add(string.IsNullOrEmpty(file.Package) ? "" : $".{file.Package}", file.MessageTypes, file.EnumTypes);
             Messages = file.Name == Name ? messages : Messages;
         }
+        foreach ((string scope, ProtoMessage message) in _messages)
+        {
+            foreach (FieldDescriptorProto field in message.Fields.Values.Where(f => !string.IsNullOrEmpty(f.TypeName)))
+            {
+                Resolve(field, scope);
+            }
+        }
     }
 
     /// <summary>The messages at the top of the file, in their order.</summary>
@@ -30,10 +37,10 @@ internal sealed partial class ProtoFile
     /// <exception cref="InvalidDataException">The file is invalid.</exception>
     public static ProtoFile Parse(string text)
     {
-        CheckShape(text);
+        string clean = ProtoText.Clean(text);
         (ProtoFile? file, string? problem) = (null, null);
 
-        // The parser recurses at each brace. This stack holds all of them, even if a file deceives the count of its depth.
+        // The parser recurses at each brace. After a syntax error it can miss closing ones, so this stack has room for all braces.
         Thread parser = new(Run, ParserStackBytes) { IsBackground = true };
         parser.Start();
         parser.Join();
@@ -43,9 +50,10 @@ internal sealed partial class ProtoFile
         {
             try
             {
-                FileDescriptorSet files = new() { ImportValidator = static path => WellKnownImport().IsMatch(path) || path == Name };
-                files.Add(Name, true, new StringReader(text));
-                files.Process();
+                // The library only parses the upload. Its resolver recurses forever in a file that imports itself, and takes exponential time
+                // for an ambiguous name.
+                FileDescriptorSet files = LoadImports(clean);
+                files.Add(Name, true, new StringReader(clean));
                 problem = files.GetErrors().Where(e => e.IsError).Select(e => $"Line {e.LineNumber}: {e.Message}").FirstOrDefault();
                 file = problem is null ? new ProtoFile(files) : null;
             }
@@ -62,39 +70,51 @@ internal sealed partial class ProtoFile
     /// <summary>Finds the names of an enum's numbers.</summary>
     public Dictionary<int, string>? FindEnum(string? name) => _enums.GetValueOrDefault(name ?? "");
 
-    // Full names repeat the names around them, so deep files with long names would take much memory.
-    private static void CheckShape(string text)
+    private static FileDescriptorSet LoadImports(string clean)
     {
-        int depth = 0, deepest = 0;
-        foreach (char c in CommentsAndStrings().Replace(text, ""))
+        FileDescriptorSet files = new();
+        foreach (string path in ProtoText.FindImports(clean))
         {
-            depth = Math.Max(0, depth + (c == '{' ? 1 : c == '}' ? -1 : 0));
-            deepest = Math.Max(deepest, depth);
+            if (!WellKnownImport().IsMatch(path) || !files.Add(path, includeInOutput: false))
+            {
+                throw new InvalidDataException($"The import of '{path}' is disallowed. Only Google's well-known types can be imported.");
+            }
         }
-        if (deepest > DepthMax || text.AsSpan().Count('{') > BracesMax || Words().Matches(text).Any(word => word.Length > WordCharsMax))
-        {
-            throw new InvalidDataException($"It may have {BracesMax} blocks, {DepthMax} levels, and names of {WordCharsMax} characters.");
-        }
+        files.Process();
+        return files;
     }
 
-    [GeneratedRegex("""//.*|/\*[\s\S]*?(?:\*/|\z)|"(?:[^"\\\n]|\\.)*"?|'(?:[^'\\\n]|\\.)*'?""")]
-    private static partial Regex CommentsAndStrings();
-
-    [GeneratedRegex(@"[\w.]+")]
-    private static partial Regex Words();
+    // Full names repeat the names around them, so long ones would take much memory.
+    private static string FullName(string scope, string name) => scope.Length + name.Length <= ProtoText.NameCharsMax
+        ? $"{scope}.{name}"
+        : throw new InvalidDataException($"The full name of '{name}' is too long. It may have {ProtoText.NameCharsMax} characters.");
 
     [GeneratedRegex(@"^google/(protobuf|type|api)/\w+\.proto\z")]
     private static partial Regex WellKnownImport();
+
+    // The innermost scope that has the name wins. A name that begins with a dot is already complete.
+    private void Resolve(FieldDescriptorProto field, string scope)
+    {
+        string name = field.TypeName[0] == '.' ? field.TypeName : $"{scope}.{field.TypeName}";
+        while (!_messages.ContainsKey(name) && !_enums.ContainsKey(name))
+        {
+            scope = scope.Length > 0 && field.TypeName[0] != '.' ? scope[..scope.LastIndexOf('.')]
+                : throw new InvalidDataException($"The type '{field.TypeName}' of the field '{field.Name}' is unknown.");
+            name = $"{scope}.{field.TypeName}";
+        }
+        field.TypeName = name;
+        field.type = field.type == FieldType.TypeGroup ? field.type : _messages.ContainsKey(name) ? FieldType.TypeMessage : FieldType.TypeEnum;
+    }
 
     private List<ProtoMessage> Add(string scope, List<DescriptorProto> messages, List<EnumDescriptorProto> enums)
     {
         foreach (EnumDescriptorProto type in enums)
         {
-            _enums[$"{scope}.{type.Name}"] = type.Values.DistinctBy(v => v.Number).ToDictionary(v => v.Number, v => v.Name);
+            _enums[FullName(scope, type.Name)] = type.Values.DistinctBy(v => v.Number).ToDictionary(v => v.Number, v => v.Name);
         }
         return
         [
-            .. messages.Select(type => _messages[$"{scope}.{type.Name}"] = new ProtoMessage(
+            .. messages.Select(type => _messages[FullName(scope, type.Name)] = new ProtoMessage(
                 type.Fields.DistinctBy(f => f.Number).ToDictionary(f => f.Number), Add($"{scope}.{type.Name}", type.NestedTypes, type.EnumTypes),
                 type.Options?.MapEntry == true)),
         ];

@@ -8,7 +8,7 @@ namespace StreamHouse.Server.Browsing.Scanning;
 /// <summary>Receives a record, which is valid only during the call. Returns false to stop after it.</summary>
 internal delegate bool RecordVisitor(in Record record);
 
-/// <summary>What one read has covered.</summary>
+/// <summary>The result of one read.</summary>
 /// <param name="First">The first offset.</param>
 /// <param name="Next">The offset after the last one.</param>
 /// <param name="Bytes">The size of the batches without compression.</param>
@@ -20,7 +20,7 @@ internal sealed class ChunkReader(IBroker broker, TopicDescription topic, IFetch
 {
     public const int BytesMax = 1 << 20;
 
-    /// <summary>A read ends with the batch at which its visitor has taken this long.</summary>
+    /// <summary>A read stops after the current batch once its visitor has taken this long.</summary>
     public static readonly TimeSpan Time = TimeSpan.FromMilliseconds(100);
 
     // A batch of hostile values can take any time to decode or to match, and other requests wait for their turn meanwhile.
@@ -34,7 +34,7 @@ internal sealed class ChunkReader(IBroker broker, TopicDescription topic, IFetch
     /// <param name="range">The offsets to visit. It may begin below <paramref name="offset"/>, to include the whole first batch.</param>
     /// <param name="bytesMax">The size of the fetch.</param>
     /// <param name="visit">Receives the records.</param>
-    /// <returns>The covered offsets. They are none if the partition ends at <paramref name="offset"/>.</returns>
+    /// <returns>The covered offsets. The range is empty if the partition ends at <paramref name="offset"/>.</returns>
     public async ValueTask<Chunk> ReadAsync(int partition, long offset, OffsetRange range, int bytesMax, RecordVisitor visit)
     {
         // A server that follows the partition reads its end from the metadata only if the fetch is not polled.

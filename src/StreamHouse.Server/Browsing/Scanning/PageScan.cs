@@ -6,10 +6,10 @@ internal static class PageScan
     /// <summary>After this time, a page reports its progress, and other searches get their turn.</summary>
     private static readonly TimeSpan Time = TimeSpan.FromMilliseconds(200);
 
-    // The order needs a chunk of every partition. If a slow store makes that take too long, the page goes on with the partitions that it has.
+    // The order needs a chunk of every partition. If a slow store makes that take too long, the page uses only the partitions read so far.
     private static readonly TimeSpan BeginningMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>Returns the matches in their order. The scans then know what is left. Unless all are done, at least one has advanced.</summary>
+    /// <summary>Returns the matches in their order. At least one scan advances, unless all are done.</summary>
     public static async Task<List<(PartitionScan Scan, long Offset)>> FindAsync(
         IReadOnlyList<PartitionScan> scans, ChunkReader reader, int limit, TimeProvider clock)
     {

@@ -24,10 +24,10 @@ internal sealed class PartitionScan(int partition, OffsetRange range, bool isBac
     /// <summary>The scan with the lowest rank has the record that comes next, or must read on to find out.</summary>
     public long Rank => (HasMatch ? _matches.Peek().Timestamp : _reachedMs) is { } ms ? (isBackward ? ~ms : ms) : long.MinValue;
 
-    /// <summary>The offsets that are not read, or whose matches are not taken.</summary>
+    /// <summary>The remaining offsets, including those of queued matches.</summary>
     public OffsetRange Left => HasMatch ? LeftFrom(_matches.Peek().Offset) : _unread;
 
-    /// <summary>Returns what is left if the match at an offset is the next one.</summary>
+    /// <summary>Returns the remaining offsets, beginning with the match at an offset.</summary>
     public OffsetRange LeftFrom(long offset) => isBackward ? _unread with { To = offset + 1 } : _unread with { From = offset };
 
     public long Take() => _matches.Dequeue().Offset;

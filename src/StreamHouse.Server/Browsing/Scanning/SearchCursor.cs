@@ -9,7 +9,7 @@ internal readonly record struct OffsetRange(long From, long To)
     public long Count => To - From;
 }
 
-/// <summary>What a search has not read yet. The client keeps it, so that any server can continue.</summary>
+/// <summary>The remaining offsets of a search. The client keeps it, so that any server can continue.</summary>
 /// <param name="Skipped">The number of partitions that are complete.</param>
 /// <param name="Ranges">The ranges of the next partitions. Empty if the search has not begun them.</param>
 internal sealed record SearchCursor(int Skipped, IReadOnlyList<OffsetRange> Ranges)

@@ -10,14 +10,14 @@ using StreamHouse.Server.Security.Rules;
 
 namespace StreamHouse.Server.Browsing.Showing;
 
-/// <summary>The compiled masks of a topic. What they cannot be applied to is hidden as a whole. Thread-safe.</summary>
+/// <summary>The compiled masks of a topic. They hide a whole field if they cannot be applied to it. Thread-safe.</summary>
 internal sealed class Masks
 {
     private const int RulesMax = 32, RuleCharsMax = 500;
 
     private readonly JsonPath[] _paths;
     private readonly byte[][] _headers;
-    private readonly Regex? _patterns;
+    private readonly Regex[] _patterns;
     private readonly bool _masksKey;
 
     /// <exception cref="FormatException">A rule is invalid.</exception>
@@ -31,16 +31,16 @@ internal sealed class Masks
         _paths = [.. stored.Paths.Select(ParsePath)];
         _headers = [.. stored.Headers.Select(Encoding.UTF8.GetBytes)];
         _masksKey = stored.Key;
-        if (stored.Patterns.FirstOrDefault(pattern => LinearRegex.Create(pattern).IsMatch("")) is { } empty)
+        _patterns = [.. stored.Patterns.Select(LinearRegex.Create)];
+        if (Array.Find(_patterns, pattern => pattern.IsMatch("")) is { } empty)
         {
             throw new FormatException($"The pattern '{empty}' matches the empty text.");
         }
-        _patterns = stored.Patterns.Count == 0 ? null : LinearRegex.Create(string.Join('|', stored.Patterns.Select(pattern => $"(?:{pattern})")));
     }
 
     public bool HasPaths => _paths.Length > 0;
 
-    public bool AppliesToValues => HasPaths || _patterns is not null;
+    public bool AppliesToValues => HasPaths || _patterns.Length > 0;
 
     private static ReadOnlySpan<byte> Mask => "***"u8;
 
@@ -59,7 +59,7 @@ internal sealed class Masks
     }
 
     /// <summary>Masks the matches of the patterns.</summary>
-    public ReadOnlySpan<byte> MaskText(ReadOnlySpan<byte> text) => _patterns is null ? text
+    public ReadOnlySpan<byte> MaskText(ReadOnlySpan<byte> text) => _patterns.Length == 0 ? text
         : text.Length > BoundedBuffer.ValueBytesMax || !Utf8.IsValid(text) ? Mask
         : Replace(Encoding.UTF8.GetString(text)) is { } masked ? Encoding.UTF8.GetBytes(masked) : text;
 
@@ -85,6 +85,13 @@ internal sealed class Masks
 
     private static JsonPath ParsePath(string text) => JsonPath.Parse(text, out string rest) is var path && rest.Length == 0
         ? path : throw new FormatException($"The path '{text}' is invalid at '{rest}'.");
+
+    // Replace has one timeout for all matches. An enumeration would have a new one for each match.
+    private static void MarkMatches(Regex pattern, string text, bool[] isMasked) => _ = pattern.Replace(text, match =>
+    {
+        isMasked.AsSpan(match.Index, match.Length).Fill(true);
+        return "";
+    });
 
     private void MaskValue(ref Copy copy, scoped ReadOnlySpan<uint> states)
     {
@@ -124,7 +131,7 @@ internal sealed class Masks
     private void MaskToken(ref Copy copy)
     {
         bool isQuoted = copy.Reader.TokenType is JsonTokenType.String or JsonTokenType.PropertyName;
-        if (_patterns is not null && Replace(isQuoted ? copy.Reader.GetString()! : Encoding.UTF8.GetString(copy.Reader.ValueSpan)) is { } masked)
+        if (_patterns.Length > 0 && Replace(isQuoted ? copy.Reader.GetString()! : Encoding.UTF8.GetString(copy.Reader.ValueSpan)) is { } masked)
         {
             int start = (int)copy.Reader.TokenStartIndex;
             copy.Replace(
@@ -133,7 +140,35 @@ internal sealed class Masks
         }
     }
 
-    private string? Replace(string text) => _patterns!.IsMatch(text) ? _patterns.Replace(text, "***") : null;
+    // Each pattern sees the original text. In one joined expression, a short match would leave the rest of a longer one visible.
+    private string? Replace(string text)
+    {
+        bool[]? isMasked = null;
+        foreach (Regex pattern in _patterns)
+        {
+            if (pattern.IsMatch(text))
+            {
+                MarkMatches(pattern, text, isMasked ??= new bool[text.Length]);
+            }
+        }
+        if (isMasked is null)
+        {
+            return null;
+        }
+        StringBuilder masked = new();
+        for (int i = 0; i < text.Length; i++)
+        {
+            if (!isMasked[i])
+            {
+                masked.Append(text[i]);
+            }
+            else if (i == 0 || !isMasked[i - 1])
+            {
+                masked.Append("***");
+            }
+        }
+        return masked.ToString();
+    }
 
     private ref struct Copy(ReadOnlySpan<byte> json, BoundedBuffer output)
     {

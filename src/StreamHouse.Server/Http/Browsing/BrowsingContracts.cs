@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace StreamHouse.Server.Http.Browsing;
 
 /// <summary>A page of a search. This type and the next two describe it for OpenAPI; <see cref="PageJson"/> writes it.</summary>
-/// <param name="Records">The matches. May be empty although the search goes on.</param>
+/// <param name="Records">The matches. May be empty although the search continues.</param>
 /// <param name="Scanned">The offsets that this page has passed.</param>
 /// <param name="Remaining">The offsets that are left in the partitions that the search has begun.</param>
 /// <param name="PartitionsLeft">The partitions that the search has not begun.</param>

@@ -3,7 +3,7 @@ namespace StreamHouse.Server.Security.Rules;
 /// <summary>How the records of a topic are shown to people. The rules belong to the name, so they outlive the topic, as ACLs do.</summary>
 /// <param name="Topic">The topic's name.</param>
 /// <param name="Schema">The schema of its values, or null.</param>
-/// <param name="Masks">What is masked, or null.</param>
+/// <param name="Masks">Its masks, or null.</param>
 internal sealed record RecordRules(string Topic, StoredSchema? Schema = null, StoredMasks? Masks = null)
 {
     /// <summary>Roughly the size of the document.</summary>
