@@ -30,7 +30,7 @@ public sealed class GroupBrowser
         // In a fleet, each coordinator adds a page.
         return
         [
-            .. (await _caller.CallAsync(BrowseService.SearchGroups, request, isRepeatable: true, ct)).Groups.Take(limit)
+            .. (await _caller.CallAsync(InspectionService.SearchGroups, request, isRepeatable: true, ct)).Groups.Take(limit)
                 .Select(g => new GroupWithLag(g.Group, GroupConversions.ToState(g.State), g.Members, g.Lag, ToSamples(g.History, g.History.Lags))),
         ];
     }
@@ -39,7 +39,7 @@ public sealed class GroupBrowser
     public async Task<MemberPage> ListMembersAsync(string group, int skip = 0, int limit = 100, CancellationToken ct = default)
     {
         ListMembersRequest request = new() { Group = group, Page = new() { Skip = skip, Limit = limit } };
-        ListMembersResponse page = await _caller.CallAsync(BrowseService.ListMembers, request, isRepeatable: true, ct);
+        ListMembersResponse page = await _caller.CallAsync(InspectionService.ListMembers, request, isRepeatable: true, ct);
         return new MemberPage(
             GroupConversions.ToState(page.State), page.Protocol, page.Generation, page.Total,
             [
@@ -63,7 +63,7 @@ public sealed class GroupBrowser
         {
             request.Topic = topic;
         }
-        GetGroupLagResponse page = await _caller.CallAsync(BrowseService.GetGroupLag, request, isRepeatable: true, ct);
+        GetGroupLagResponse page = await _caller.CallAsync(InspectionService.GetGroupLag, request, isRepeatable: true, ct);
         return new LagPage(
             page.Total, page.PartitionCount,
             [
@@ -88,7 +88,7 @@ public sealed class GroupBrowser
             Group = group, Target = position.Kind, Value = position.Value,
             Topics = { (topics ?? []).Select(t => new TopicPartitions { Topic = t.Topic, Partitions = { t.Partitions ?? [] } }) },
         };
-        PreviewResetResponse plan = await _caller.CallAsync(BrowseService.PreviewReset, request, isRepeatable: true, ct);
+        PreviewResetResponse plan = await _caller.CallAsync(InspectionService.PreviewReset, request, isRepeatable: true, ct);
         return new GroupReset(
             group,
             [
@@ -127,6 +127,6 @@ public sealed class GroupBrowser
         {
             Topic = m.Partition.Topic, Partition = m.Partition.Partition, FromOffset = m.From ?? NoOffset, ToOffset = m.To,
         }));
-        return _caller.CallAsync(BrowseService.ApplyReset, request, isRepeatable: true, ct);
+        return _caller.CallAsync(InspectionService.ApplyReset, request, isRepeatable: true, ct);
     }
 }

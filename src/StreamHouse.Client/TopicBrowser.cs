@@ -24,7 +24,7 @@ public sealed class TopicBrowser
         {
             Search = search, Order = (SearchTopicsRequest.Types.Order)order, Page = new() { Skip = skip, Limit = limit },
         };
-        SearchTopicsResponse found = await _caller.CallAsync(BrowseService.SearchTopics, request, isRepeatable: true, ct);
+        SearchTopicsResponse found = await _caller.CallAsync(InspectionService.SearchTopics, request, isRepeatable: true, ct);
         return new TopicMatches(
             found.Total, [.. found.Topics.Select(t => new TopicWithSize(Conversions.ToTopic(t.Topic), t.HasBytes ? t.Bytes : null))]);
     }
@@ -33,7 +33,8 @@ public sealed class TopicBrowser
     public async Task<PartitionPage> ListPartitionsAsync(string topic, int skip = 0, int limit = 100, CancellationToken ct = default)
     {
         ListPartitionsRequest request = new() { Topic = topic, Page = new() { Skip = skip, Limit = limit } };
-        ListPartitionsResponse page = await Admin.AboutAsync(topic, _caller.CallAsync(BrowseService.ListPartitions, request, isRepeatable: true, ct));
+        ListPartitionsResponse page =
+            await Admin.AboutAsync(topic, _caller.CallAsync(InspectionService.ListPartitions, request, isRepeatable: true, ct));
         return new PartitionPage(
             Conversions.ToTopic(page.Topic.Topic), page.Topic.HasBytes ? page.Topic.Bytes : null,
             [
@@ -47,7 +48,7 @@ public sealed class TopicBrowser
     {
         ListTopicSettingsRequest request = new() { Topic = topic };
         ListTopicSettingsResponse all =
-            await Admin.AboutAsync(topic, _caller.CallAsync(BrowseService.ListTopicSettings, request, isRepeatable: true, ct));
+            await Admin.AboutAsync(topic, _caller.CallAsync(InspectionService.ListTopicSettings, request, isRepeatable: true, ct));
         return [.. all.Settings.Select(s => new TopicSettingInfo(s.Name, s.Value, s.DefaultValue, s.IsSet, s.HasEffect, s.Help, s.Accepted))];
     }
 
@@ -62,7 +63,7 @@ public sealed class TopicBrowser
         string topic, int skip = 0, int limit = 32, long fromOffset = 0, int slices = 200, CancellationToken ct = default)
     {
         MapObjectsRequest request = new() { Topic = topic, Page = new() { Skip = skip, Limit = limit }, FromOffset = fromOffset, Slices = slices };
-        MapObjectsResponse map = await Admin.AboutAsync(topic, _caller.CallAsync(BrowseService.MapObjects, request, isRepeatable: true, ct));
+        MapObjectsResponse map = await Admin.AboutAsync(topic, _caller.CallAsync(InspectionService.MapObjects, request, isRepeatable: true, ct));
         return new ObjectMapInfo(
             map.Total,
             [

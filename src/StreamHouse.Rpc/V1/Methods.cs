@@ -22,7 +22,7 @@ public static partial class AdminService
     internal static Method<GetCostRequest, GetCostResponse> GetCost => __Method_GetCost;
 }
 
-public static partial class BrowseService
+public static partial class InspectionService
 {
     internal static Method<SearchTopicsRequest, SearchTopicsResponse> SearchTopics => __Method_SearchTopics;
     internal static Method<ListPartitionsRequest, ListPartitionsResponse> ListPartitions => __Method_ListPartitions;

@@ -59,7 +59,7 @@ internal static class GrpcApi
             grpc.Interceptors.Add<DecodedRequests>();
         })
             .AddServiceOptions<AdminService>(Guard)
-            .AddServiceOptions<BrowseService>(Guard)
+            .AddServiceOptions<InspectionService>(Guard)
             .AddServiceOptions<ClusterService>(Guard)
             .AddServiceOptions<ConsumerService>(Guard)
             .AddServiceOptions<GroupService>(Guard)
@@ -83,7 +83,7 @@ internal static class GrpcApi
         services.AddSingleton<ReadinessProbe>();
         services.AddSingleton<HealthService>();
         services.AddSingleton<AdminService>();
-        services.AddSingleton<BrowseService>();
+        services.AddSingleton<InspectionService>();
         services.AddSingleton<ClusterService>();
         services.AddSingleton<GroupService>();
         services.AddSingleton<InsightService>().TryAddSingleton<FleetInsight>();
@@ -111,7 +111,7 @@ internal static class GrpcApi
         endpoints.UseGrpcGate();
         endpoints.MapGrpcService<HealthService>().WithMetadata(new WithoutLogin());
         endpoints.MapGrpcService<AdminService>();
-        endpoints.MapGrpcService<BrowseService>();
+        endpoints.MapGrpcService<InspectionService>();
         endpoints.MapGrpcService<ClusterService>();
         endpoints.MapGrpcService<GroupService>();
         endpoints.MapGrpcService<InsightService>();

@@ -9,8 +9,8 @@ using StreamHouse.Server.Inspection;
 
 namespace StreamHouse.Server.Grpc.Inspection;
 
-/// <summary>Serves <c>streamhouse.v1.BrowseService</c>.</summary>
-internal sealed class BrowseService(IBroker broker, TimeProvider clock) : Rpc.V1.BrowseService.BrowseServiceBase
+/// <summary>Serves <c>streamhouse.v1.InspectionService</c>.</summary>
+internal sealed class InspectionService(IBroker broker, TimeProvider clock) : Rpc.V1.InspectionService.InspectionServiceBase
 {
     private readonly TopicBrowser _topics = new(broker, clock);
 
@@ -18,7 +18,7 @@ internal sealed class BrowseService(IBroker broker, TimeProvider clock) : Rpc.V1
     {
         FoundTopics found = await _topics.SearchAsync(
             context.Caller(), request.Search, (TopicOrder)request.Order, PageOf(request.Page), context.CancellationToken);
-        return new SearchTopicsResponse { Total = found.Total, Topics = { found.Topics.Select(t => BrowseMessages.Of(t.Topic, t.Bytes)) } };
+        return new SearchTopicsResponse { Total = found.Total, Topics = { found.Topics.Select(t => InspectionMessages.Of(t.Topic, t.Bytes)) } };
     }
 
     public override async Task<ListPartitionsResponse> ListPartitions(ListPartitionsRequest request, ServerCallContext context)
@@ -27,16 +27,16 @@ internal sealed class BrowseService(IBroker broker, TimeProvider clock) : Rpc.V1
         IReadOnlyList<PartitionRow> rows = await _topics.ListPartitionsAsync(topic, PageOf(request.Page), context.CancellationToken);
         return new ListPartitionsResponse
         {
-            Topic = BrowseMessages.Of(topic, await _topics.MeasureAsync(topic, context.CancellationToken)),
-            Partitions = { rows.Select(BrowseMessages.Of) },
+            Topic = InspectionMessages.Of(topic, await _topics.MeasureAsync(topic, context.CancellationToken)),
+            Partitions = { rows.Select(InspectionMessages.Of) },
         };
     }
 
     public override async Task<ListTopicSettingsResponse> ListTopicSettings(ListTopicSettingsRequest request, ServerCallContext context) =>
-        new() { Settings = { TopicBrowser.ListSettings(await broker.RequireAsync(request.Topic)).Select(BrowseMessages.Of) } };
+        new() { Settings = { TopicBrowser.ListSettings(await broker.RequireAsync(request.Topic)).Select(InspectionMessages.Of) } };
 
     public override async Task<MapObjectsResponse> MapObjects(MapObjectsRequest request, ServerCallContext context) =>
-        BrowseMessages.Of(await _topics.MapObjectsAsync(
+        InspectionMessages.Of(await _topics.MapObjectsAsync(
             await broker.RequireAsync(request.Topic), PageOf(request.Page, TopicBrowser.MappedPartitionsMax), request.FromOffset,
             request.HasSlices ? request.Slices : null, context.CancellationToken));
 
@@ -47,7 +47,7 @@ internal sealed class BrowseService(IBroker broker, TimeProvider clock) : Rpc.V1
         return new SearchGroupsResponse
         {
             IsComplete = broker.Server.ForwardsAll || broker.Cluster.View is null,
-            Groups = { found.Select(BrowseMessages.Of) },
+            Groups = { found.Select(InspectionMessages.Of) },
         };
     }
 
@@ -61,7 +61,7 @@ internal sealed class BrowseService(IBroker broker, TimeProvider clock) : Rpc.V1
             Protocol = group.Protocol,
             Generation = group.Generation,
             Total = group.Members.Count,
-            Members = { browser.ListMembers(group, PageOf(request.Page, GroupBrowser.RowsMax)).Select(BrowseMessages.Of) },
+            Members = { browser.ListMembers(group, PageOf(request.Page, GroupBrowser.RowsMax)).Select(InspectionMessages.Of) },
         };
     }
 
@@ -70,7 +70,8 @@ internal sealed class BrowseService(IBroker broker, TimeProvider clock) : Rpc.V1
         LagQuery query = new(
             request.HasTopic ? (await broker.RequireAsync(request.Topic)).Name : null, request.ByLag, HasHistory: true,
             PageOf(request.Page, GroupBrowser.RowsMax));
-        return BrowseMessages.Of(await new GroupBrowser(broker, context.Caller()).MeasureLagAsync(request.Group, query, context.CancellationToken));
+        return InspectionMessages.Of(
+            await new GroupBrowser(broker, context.Caller()).MeasureLagAsync(request.Group, query, context.CancellationToken));
     }
 
     public override async Task<PreviewResetResponse> PreviewReset(PreviewResetRequest request, ServerCallContext context)
@@ -78,7 +79,7 @@ internal sealed class BrowseService(IBroker broker, TimeProvider clock) : Rpc.V1
         ResetPlan plan = await new OffsetResets(broker, context.Caller()).PreviewAsync(
             request.Group, [.. request.Topics.Select(t => new ResetScope { Topic = t.Topic, Partitions = t.Partitions })],
             (ResetTarget)request.Target, request.Value, context.CancellationToken);
-        return new() { Moves = { plan.Moves.Select(BrowseMessages.Of) }, Unchanged = { plan.Unchanged.Select(BrowseMessages.Of) } };
+        return new() { Moves = { plan.Moves.Select(InspectionMessages.Of) }, Unchanged = { plan.Unchanged.Select(InspectionMessages.Of) } };
     }
 
     public override async Task<ApplyResetResponse> ApplyReset(ApplyResetRequest request, ServerCallContext context)

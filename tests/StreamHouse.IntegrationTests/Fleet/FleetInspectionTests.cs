@@ -7,7 +7,7 @@ namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>Pages of topics and groups, and resets, where leaders and coordinators are other servers than the one that is asked.</summary>
 [Collection(AuditSuite.Name)]
-public sealed class BrowsingFleetTests(S3Server s3) : IClassFixture<S3Server>
+public sealed class FleetInspectionTests(S3Server s3) : IClassFixture<S3Server>
 {
     private const int Partitions = 6;
 

@@ -8,7 +8,7 @@ using StreamHouse.Server.Inspection;
 namespace StreamHouse.Server.Grpc.Inspection;
 
 /// <summary>Converts pages of topics and groups to gRPC messages.</summary>
-internal static class BrowseMessages
+internal static class InspectionMessages
 {
     public static Rpc.V1.SizedTopic Of(TopicDescription topic, long? bytes)
     {
