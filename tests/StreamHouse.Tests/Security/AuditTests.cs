@@ -36,6 +36,7 @@ public sealed class AuditTests
         lines.ShouldContain("kafka alice access t denied Write on Topic");
         lines.ShouldContain("http admin create_topic t succeeded partitions=2, retention.ms=-1");
         lines.ShouldContain("http admin set_offsets g succeeded t:1=0");
+        lines.ShouldContain("http admin replay_records u succeeded 1 of 1 records from t");
         lines.ShouldContain("grpc admin add_acl t succeeded Allow User:carol from * to Read on Topic 't'");
         lines.ShouldContain("grpc admin change_quotas user 'carol' succeeded producer_byte_rate=5");
         rig.Audit.ShouldAllBe(
@@ -160,6 +161,9 @@ public sealed class AuditTests
             """POST /v1/topics {"name":"t","partitions":2,"config":{"retention.ms":-1}}""",
             """PATCH /v1/topics/t {"partitions":3,"config":{"retention.ms":null}}""",
             """PUT /v1/groups/g/offsets {"offsets":[{"topic":"t","partition":1,"offset":0}]}""",
+            """POST /v1/topics {"name":"u"}""", """POST /v1/topics/t/records {"records":[{"value":"x","partition":1}]}""",
+            """POST /v1/topics/t/records/replay {"target":"u","positions":[{"partition":1,"offset":0}]}""",
+            """PUT /v1/topics/t/records/masks {"paths":["$.a"]}""", """PUT /v1/topics/t/records/schema {"type":"avro","text":"\"int\""}""",
             "DELETE /v1/groups/g/offsets", "DELETE /v1/groups/g", "DELETE /v1/topics/t/partitions/0/records?before=-1",
             "DELETE /v1/cluster/assignments/t/0/pin", "PUT /v1/cluster/agents/a/drain", """POST /v1/cluster/rebalance {"dryRun":false}""",
             """PATCH /v1/cluster/settings {"settings":{"num.partitions":"2"}}""", "DELETE /v1/topics/t",
