@@ -175,6 +175,7 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
         if (ready.Snapshot is { } snapshot)
         {
             batch.Records.Add(GroupRecords.Of(group, snapshot, ready.SnapshotReplacesLog));
+            batch.SnapshotBytes += snapshot.Data.Length;
         }
         foreach (ref readonly Entry entry in ready.Entries.Span)
         {

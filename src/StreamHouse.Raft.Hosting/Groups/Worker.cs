@@ -18,6 +18,9 @@ internal sealed class Worker
     /// <summary>The memory for the entries of all groups of a node. A group takes a snapshot when it has used its share.</summary>
     private const int EntryBytesPerNode = 256 << 20;
 
+    /// <summary>Many groups can take a snapshot in the same round. A batch ends at this size, so that one write of the log can hold it.</summary>
+    private const int BatchSnapshotBytesMax = 16 << 20;
+
     /// <summary>An idle worker frees the lists that a burst has grown beyond this capacity.</summary>
     private const int KeptCapacityMax = 256;
 
@@ -223,6 +226,7 @@ internal sealed class Worker
                 }
                 batch.Records.Clear();
                 batch.Writes.Clear();
+                batch.SnapshotBytes = 0;
                 _spareBatches.Push(batch);
                 break;
         }
@@ -273,12 +277,15 @@ internal sealed class Worker
                 replica.IsAwake = true;
                 _awake.Add(replica);
             }
+            if (Batch.SnapshotBytes >= BatchSnapshotBytesMax)
+            {
+                HandOverBatch();
+            }
         }
         _dirty.Clear();
         if (Batch.Records.Count > 0)
         {
-            Context.Log.Write(Batch.Records, Batch);
-            Batch = _spareBatches.TryPop(out WriteBatch? spare) ? spare : new(this);
+            HandOverBatch();
         }
         Context.Network.Flush();
         bool wakes = _awakeCount == 0 && _awake.Count > 0;
@@ -287,6 +294,12 @@ internal sealed class Worker
         {
             Context.OnWake();
         }
+    }
+
+    private void HandOverBatch()
+    {
+        Context.Log.Write(Batch.Records, Batch);
+        Batch = _spareBatches.TryPop(out WriteBatch? spare) ? spare : new(this);
     }
 
     private readonly record struct Work(WorkKind Kind, Replica? Replica, object? Item, Message Message = default);

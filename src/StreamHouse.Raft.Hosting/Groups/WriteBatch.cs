@@ -9,5 +9,8 @@ internal sealed class WriteBatch(Worker worker) : IWriteWaiter
 
     public List<(Replica Replica, long Write)> Writes { get; } = [];
 
+    /// <summary>The size of the snapshots among the records.</summary>
+    public long SnapshotBytes { get; set; }
+
     public void OnDurable() => worker.OnDurable(this);
 }

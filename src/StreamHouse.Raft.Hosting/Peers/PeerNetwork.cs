@@ -202,6 +202,8 @@ internal sealed class PeerNetwork(RaftHostOptions options, NodeIdentity identity
 
     public void OnPortClosed(NodeId peer) => Find(peer)?.Liveness.OnPortClosed();
 
+    public void OnFailed(Exception failure) => fail(failure);
+
     public async ValueTask DisposeAsync()
     {
         lock (_lock)

@@ -20,4 +20,7 @@ internal interface ITransportEvents
 
     /// <summary>The peer's port refuses connections, so its process has ended.</summary>
     void OnPortClosed(NodeId peer);
+
+    /// <summary>A link has ended with an unexpected exception. It does not connect again.</summary>
+    void OnFailed(Exception failure);
 }

@@ -78,6 +78,18 @@ internal sealed class PeerLink : IAsyncDisposable
 
     private async Task RunAsync()
     {
+        try
+        {
+            await KeepConnectedAsync();
+        }
+        catch (Exception e)
+        {
+            _events.OnFailed(e);
+        }
+    }
+
+    private async Task KeepConnectedAsync()
+    {
         while (!_stop.IsCancellationRequested)
         {
             try

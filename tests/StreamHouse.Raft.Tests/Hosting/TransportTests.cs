@@ -171,6 +171,17 @@ public sealed class TransportTests
         }
     }
 
+    [Fact]
+    public async Task Link_reports_an_unexpected_exception_instead_of_ending_silently()
+    {
+        NoEvents events = new();
+        await using PeerLink link = new(FreePorts.Take(), Lane.Control, new Greeting("test", new(2), new(1), Guid.NewGuid()), events);
+
+        link.Start();
+
+        (await events.Failure.Task.WaitAsync(Patience.Limit)).Message.ShouldContain("The port is closed.");
+    }
+
     private static byte[] Encode(Message message, long group = 1)
     {
         ArrayBufferWriter<byte> frame = new();
@@ -202,6 +213,8 @@ public sealed class TransportTests
 
     private sealed class NoEvents : ITransportEvents
     {
+        public TaskCompletionSource<Exception> Failure { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
         public Task<Refusal?> OnGreetingAsync(Greeting greeting) => throw new NotSupportedException();
 
         public bool OnFrame(NodeId from, ReadOnlySpan<byte> frame) => throw new NotSupportedException();
@@ -211,5 +224,7 @@ public sealed class TransportTests
         public void OnRefused(NodeId peer, Refusal refusal) => Assert.Fail(refusal.Reason);
 
         public void OnPortClosed(NodeId peer) => Assert.Fail("The port is closed.");
+
+        public void OnFailed(Exception failure) => Failure.SetResult(failure);
     }
 }
