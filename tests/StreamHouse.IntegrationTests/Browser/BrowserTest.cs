@@ -42,7 +42,7 @@ public abstract class BrowserTest : IAsyncLifetime
 
     protected static IPageAssertions Expect(IPage page) => Assertions.Expect(page);
 
-    /// <summary>Opens a page in a new tab, and waits for its heading.</summary>
+    /// <summary>Opens a page in a new tab, and waits for its data.</summary>
     /// <param name="path">Such as <c>/topics?search=a</c>.</param>
     /// <param name="user">Who is logged in. Null for nobody.</param>
     /// <param name="server">The HTTP port of another server than the shared one.</param>

@@ -34,6 +34,8 @@ public sealed class ClusterPageTests(ConsoleFixture fixture, S3Server s3) : Brow
         await MoveAsync(tab, client);
         await DrainAsync(tab);
 
+        // The timeline compares views of the cluster. It misses a take-over unless it has seen the partitions return to node-2.
+        await Expect(Event(tab, "Hand-over").First).ToContainTextAsync("from node-1 to node-2");
         await fleet.UntilSettledAsync();
         await fleet.Nodes[1].KillAsync();
         await Expect(Event(tab, "Take-over").First).ToContainTextAsync("from node-2 to node-1");

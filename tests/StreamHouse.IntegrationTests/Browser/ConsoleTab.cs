@@ -65,10 +65,12 @@ public sealed class ConsoleTab
     /// <summary>The outcome of an action.</summary>
     public ILocator Snackbar(string text) => Page.Locator(".mud-snackbar", new() { HasText = text });
 
+    /// <summary>Opens a page and waits for its data. On a busy machine, an event during the first load can get lost.</summary>
     public async Task GoToAsync(string path)
     {
         await Page.GotoAsync(path);
         await Heading.WaitForAsync();
+        await Assertions.Expect(Page.Locator(".loading")).ToHaveCountAsync(0);
     }
 
     /// <summary>Types what a confirmation dialog demands, and presses its button.</summary>
