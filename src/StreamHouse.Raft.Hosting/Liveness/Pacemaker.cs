@@ -12,7 +12,7 @@ internal sealed class Pacemaker(TimeSpan tick)
     /// <summary>The time until the next call of <see cref="Advance"/>.</summary>
     public TimeSpan Delay { get; private set; }
 
-    /// <summary>Returns the elapsed time without stalls, and the interval to announce if a heartbeat is due.</summary>
+    /// <summary>Returns the elapsed time, minus stalls of this process. If a heartbeat is due, also returns the time until the next one.</summary>
     /// <param name="elapsed">The time since the last call.</param>
     /// <param name="isIdle">Whether all groups sleep.</param>
     public (TimeSpan Counted, TimeSpan? Heartbeat) Advance(TimeSpan elapsed, bool isIdle)
