@@ -4,5 +4,5 @@ kind: Kustomization
 namespace: streamhouse
 resources: [shared.yaml, agent.yaml, api.yaml]
 images:
-  - { name: streamhouse, newName: registry.example.org/streamhouse, newTag: 0.4.0 }
-  - { name: streamhouse-agent, newName: registry.example.org/streamhouse-agent, newTag: 0.4.0 }
+  - { name: streamhouse, newName: registry.example.org/streamhouse, newTag: 0.5.0 }
+  - { name: streamhouse-agent, newName: registry.example.org/streamhouse-agent, newTag: 0.5.0 }
