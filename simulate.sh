@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs simulations; see docs/simulation.md. The exit status is 0 only if all of them passed.
+# Runs simulations; see docs/internals/simulation.md. The exit status is 0 only if all of them passed.
 set -euo pipefail
 cd "$(dirname "$0")"
 project=tests/StreamHouse.Simulation

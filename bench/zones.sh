@@ -1,4 +1,5 @@
-# Compares appends by reference with forwarding (docs/adr/0013-appends-by-reference.md), on a store as slow as a distant one. Sourced by bench.sh.
+# Compares appends by reference with forwarding (docs/internals/decisions/0013-appends-by-reference.md), on a store as slow as a distant one.
+# Sourced by bench.sh.
 # Each of three zones has an agent, an API server and a producer. Each producer writes to all partitions in turn.
 # BENCH_SECONDS is the time of each measurement, BENCH_RATE the records a second of each producer, BENCH_SIZE their bytes, BENCH_PARTITIONS the
 # partitions of the topic.

@@ -1,4 +1,4 @@
-# Two images with the same programs. Build them in the root of the repository (docs/deployment.md):
+# Two images with the same programs. Build them in the root of the repository (docs/operate/deployment.md):
 #   docker build -f deploy/Dockerfile --target streamhouse -t streamhouse:0.5.0 .
 #   docker build -f deploy/Dockerfile --target streamhouse-agent -t streamhouse-agent:0.5.0 .
 

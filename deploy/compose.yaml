@@ -1,5 +1,5 @@
 # A fleet on one machine, to try it and to develop against it: docker compose -f deploy/compose.yaml up --build
-# Clients need no login and the passwords are public, so all ports are published on loopback only. See docs/deployment.md.
+# Clients need no login and the passwords are public, so all ports are published on loopback only. See docs/operate/deployment.md.
 
 x-fleet: &fleet
   DATABASE_URL: postgres://streamhouse:example@postgres:5432/streamhouse

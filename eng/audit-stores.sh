@@ -90,7 +90,7 @@ for store in "$@"; do
   # A skipped test counts as failed here, and this one runs only in long rounds.
   [ "${STREAMHOUSE_TEST_LONG:-}" = 1 ] || except+=(-method- '*.Agents_and_API_servers_lose_each_store_in_every_way_and_no_client_notices')
   if [ "$store" = seaweedfs ]; then
-    # SeaweedFS lists "a/b" before "a-b", and an administrator's PUT creates a missing bucket. Neither concerns a server: see docs/stores.md.
+    # SeaweedFS lists "a/b" before "a-b", and an administrator's PUT creates a missing bucket. Neither concerns a server: see docs/operate/stores.md.
     except+=(-method- '*.Listing_pages_through_keys_in_order_within_the_prefix' -method- '*.A_wrong_bucket_key_secret_or_address_says_what_to_correct')
   fi
   for name in "${names[@]}"; do

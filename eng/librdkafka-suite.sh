@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs librdkafka's test suite (2.0.2, from Debian's source package) against this server, each test alone, and compares the results with the table in
-# docs/conformance.md. Fails if a test fails that passes according to the table, or if a test has no row.
+# docs/reference/compatibility.md. Fails if a test fails that passes according to the table, or if a test has no row.
 #   eng/librdkafka-suite.sh [--quick] [--write] [TEST...]
 #     TEST      numbers such as 0012. By default, all tests that pass according to the table
 #     --quick   the suite's quick mode: fewer rounds, less data, some tests skipped
@@ -10,7 +10,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-page=docs/conformance.md
+page=docs/reference/compatibility.md
 seconds_max=900 mode='' write='' tests=()
 while [ $# -gt 0 ]; do
   case $1 in

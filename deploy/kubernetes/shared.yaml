@@ -1,4 +1,4 @@
-# Settings of all servers (docs/configuration.md). The database and the bucket are in the Secret "streamhouse", which you create.
+# Settings of all servers (docs/reference/configuration.md). The database and the bucket are in the Secret "streamhouse", which you create.
 apiVersion: v1
 kind: ConfigMap
 metadata:

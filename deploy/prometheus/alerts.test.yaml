@@ -15,7 +15,7 @@ tests:
           - exp_labels: { severity: warning, instance: bad, job: streamhouse }
             exp_annotations:
               summary: Prometheus cannot scrape bad.
-              runbook: docs/runbook.md#streamhouseserverdown
+              runbook: docs/operate/monitoring.md#streamhouseserverdown
 
   - interval: 1m
     input_series:
@@ -29,7 +29,7 @@ tests:
           - exp_labels: { severity: critical }
             exp_annotations:
               summary: Clients cannot write to some partitions.
-              runbook: docs/runbook.md#streamhousepartitionsoffline
+              runbook: docs/operate/monitoring.md#streamhousepartitionsoffline
 
   - interval: 1m
     input_series:
@@ -43,7 +43,7 @@ tests:
           - exp_labels: { severity: info }
             exp_annotations:
               summary: Agents have taken over from a server that handed nothing over.
-              runbook: docs/runbook.md#streamhousefailover
+              runbook: docs/operate/monitoring.md#streamhousefailover
 
   - interval: 1m
     input_series:
@@ -59,7 +59,7 @@ tests:
           - exp_labels: { severity: critical, instance: bad }
             exp_annotations:
               summary: bad cannot renew its session in PostgreSQL.
-              runbook: docs/runbook.md#streamhousemetadataunreachable
+              runbook: docs/operate/monitoring.md#streamhousemetadataunreachable
 
   - interval: 1m
     input_series:
@@ -75,7 +75,7 @@ tests:
           - exp_labels: { severity: critical, instance: bad, operation: put }
             exp_annotations:
               summary: Most put requests of bad to the object store fail.
-              runbook: docs/runbook.md#streamhouseobjectstorefailing
+              runbook: docs/operate/monitoring.md#streamhouseobjectstorefailing
 
   - interval: 1m
     input_series:
@@ -89,7 +89,7 @@ tests:
           - exp_labels: { severity: critical, instance: bad }
             exp_annotations:
               summary: bad has records that do not reach the object store.
-              runbook: docs/runbook.md#streamhouseuploadsstuck
+              runbook: docs/operate/monitoring.md#streamhouseuploadsstuck
 
   - interval: 1m
     input_series:
@@ -107,7 +107,7 @@ tests:
           - exp_labels: { severity: warning, instance: bad }
             exp_annotations:
               summary: More than 1 % of the appends at bad take over 2.5 seconds.
-              runbook: docs/runbook.md#streamhouseappendsslow
+              runbook: docs/operate/monitoring.md#streamhouseappendsslow
 
   - interval: 1m
     input_series:
@@ -121,7 +121,7 @@ tests:
           - exp_labels: { severity: critical, instance: bad, peer: a }
             exp_annotations:
               summary: bad cannot send appends to the agent a.
-              runbook: docs/runbook.md#streamhousebreakeropen
+              runbook: docs/operate/monitoring.md#streamhousebreakeropen
 
   - interval: 1m
     input_series:
@@ -135,7 +135,7 @@ tests:
           - exp_labels: { severity: warning, instance: bad }
             exp_annotations:
               summary: bad works at its limit.
-              runbook: docs/runbook.md#streamhouseoverloaded
+              runbook: docs/operate/monitoring.md#streamhouseoverloaded
 
   - interval: 1m
     input_series:
@@ -151,7 +151,7 @@ tests:
           - exp_labels: { severity: warning, instance: bad }
             exp_annotations:
               summary: The disk of bad is more than 90 % full.
-              runbook: docs/runbook.md#streamhousedisklow
+              runbook: docs/operate/monitoring.md#streamhousedisklow
 
   - interval: 1m
     input_series:
@@ -165,7 +165,7 @@ tests:
           - exp_labels: { severity: warning, instance: bad, listener: grpc }
             exp_annotations:
               summary: The grpc certificate of bad has less than 14 days left.
-              runbook: docs/runbook.md#streamhousecertificateexpires
+              runbook: docs/operate/monitoring.md#streamhousecertificateexpires
 
   - interval: 1m
     input_series:
@@ -179,7 +179,7 @@ tests:
           - exp_labels: { severity: critical, instance: bad }
             exp_annotations:
               summary: bad has found objects that are missing or damaged.
-              runbook: docs/runbook.md#streamhouseobjectsdamaged
+              runbook: docs/operate/monitoring.md#streamhouseobjectsdamaged
 
   - interval: 1m
     input_series:
@@ -193,7 +193,7 @@ tests:
           - exp_labels: { severity: warning, instance: bad }
             exp_annotations:
               summary: bad has stopped deleting objects.
-              runbook: docs/runbook.md#streamhousecollectorhalted
+              runbook: docs/operate/monitoring.md#streamhousecollectorhalted
 
   - interval: 1m
     input_series:
@@ -207,7 +207,7 @@ tests:
           - exp_labels: { severity: warning, instance: bad, loop: retention }
             exp_annotations:
               summary: The loop retention of bad keeps failing.
-              runbook: docs/runbook.md#streamhousebackgroundworkfailing
+              runbook: docs/operate/monitoring.md#streamhousebackgroundworkfailing
 
   - interval: 1m
     input_series:
@@ -229,7 +229,7 @@ tests:
           - exp_labels: { severity: warning, group: stops, topic: t }
             exp_annotations:
               summary: The group stops has unread records in t, and commits nothing.
-              runbook: docs/runbook.md#streamhousegroupstalled
+              runbook: docs/operate/monitoring.md#streamhousegroupstalled
 
   - interval: 1m
     input_series:
@@ -255,8 +255,8 @@ tests:
           - exp_labels: { severity: warning, group: grows, topic: t }
             exp_annotations:
               summary: The group grows is behind in t, and does not catch up.
-              runbook: docs/runbook.md#streamhouselagnotshrinking
+              runbook: docs/operate/monitoring.md#streamhouselagnotshrinking
           - exp_labels: { severity: warning, group: stays, topic: t }
             exp_annotations:
               summary: The group stays is behind in t, and does not catch up.
-              runbook: docs/runbook.md#streamhouselagnotshrinking
+              runbook: docs/operate/monitoring.md#streamhouselagnotshrinking

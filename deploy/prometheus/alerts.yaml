@@ -1,4 +1,4 @@
-# Alerts for servers that Prometheus scrapes in the job "streamhouse". docs/runbook.md explains each.
+# Alerts for servers that Prometheus scrapes in the job "streamhouse". docs/operate/monitoring.md explains each.
 # After a change, run: promtool test rules alerts.test.yaml
 groups:
   - name: streamhouse
@@ -15,7 +15,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}."
-          runbook: docs/runbook.md#streamhouseserverdown
+          runbook: docs/operate/monitoring.md#streamhouseserverdown
 
       - alert: StreamHousePartitionsOffline
         expr: max by (job) (streamhouse_partitions_offline) > 0
@@ -23,14 +23,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Clients cannot write to some partitions."
-          runbook: docs/runbook.md#streamhousepartitionsoffline
+          runbook: docs/operate/monitoring.md#streamhousepartitionsoffline
 
       - alert: StreamHouseFailOver
         expr: sum by (job) (increase(streamhouse_failovers_total[5m])) > 0
         labels: { severity: info }
         annotations:
           summary: "Agents have taken over from a server that handed nothing over."
-          runbook: docs/runbook.md#streamhousefailover
+          runbook: docs/operate/monitoring.md#streamhousefailover
 
       - alert: StreamHouseMetadataUnreachable
         expr: streamhouse_heartbeat_age_seconds > streamhouse_session_ttl_seconds
@@ -38,7 +38,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} cannot renew its session in PostgreSQL."
-          runbook: docs/runbook.md#streamhousemetadataunreachable
+          runbook: docs/operate/monitoring.md#streamhousemetadataunreachable
 
       - alert: StreamHouseObjectStoreFailing
         expr: |
@@ -48,7 +48,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Most {{ $labels.operation }} requests of {{ $labels.instance }} to the object store fail."
-          runbook: docs/runbook.md#streamhouseobjectstorefailing
+          runbook: docs/operate/monitoring.md#streamhouseobjectstorefailing
 
       - alert: StreamHouseUploadsStuck
         expr: streamhouse_tail_age_seconds > 60
@@ -56,7 +56,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has records that do not reach the object store."
-          runbook: docs/runbook.md#streamhouseuploadsstuck
+          runbook: docs/operate/monitoring.md#streamhouseuploadsstuck
 
       - alert: StreamHouseAppendsSlow
         expr: histogram_quantile(0.99, sum without (durability) (rate(streamhouse_append_duration_seconds_bucket[5m]))) > 2.5
@@ -64,7 +64,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "More than 1 % of the appends at {{ $labels.instance }} take over 2.5 seconds."
-          runbook: docs/runbook.md#streamhouseappendsslow
+          runbook: docs/operate/monitoring.md#streamhouseappendsslow
 
       - alert: StreamHouseBreakerOpen
         expr: streamhouse_peer_breaker_open == 1
@@ -72,7 +72,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} cannot send appends to the agent {{ $labels.peer }}."
-          runbook: docs/runbook.md#streamhousebreakeropen
+          runbook: docs/operate/monitoring.md#streamhousebreakeropen
 
       - alert: StreamHouseOverloaded
         expr: avg_over_time(streamhouse_load_ratio[5m]) > 0.9
@@ -80,7 +80,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} works at its limit."
-          runbook: docs/runbook.md#streamhouseoverloaded
+          runbook: docs/operate/monitoring.md#streamhouseoverloaded
 
       - alert: StreamHouseDiskLow
         expr: streamhouse_disk_free_bytes / streamhouse_disk_size_bytes < 0.1
@@ -88,7 +88,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The disk of {{ $labels.instance }} is more than 90 % full."
-          runbook: docs/runbook.md#streamhousedisklow
+          runbook: docs/operate/monitoring.md#streamhousedisklow
 
       - alert: StreamHouseCertificateExpires
         expr: streamhouse_certificate_expiry_timestamp_seconds - time() < 14 * 86400
@@ -96,21 +96,21 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The {{ $labels.listener }} certificate of {{ $labels.instance }} has less than 14 days left."
-          runbook: docs/runbook.md#streamhousecertificateexpires
+          runbook: docs/operate/monitoring.md#streamhousecertificateexpires
 
       - alert: StreamHouseObjectsDamaged
         expr: streamhouse_damaged_objects > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has found objects that are missing or damaged."
-          runbook: docs/runbook.md#streamhouseobjectsdamaged
+          runbook: docs/operate/monitoring.md#streamhouseobjectsdamaged
 
       - alert: StreamHouseCollectorHalted
         expr: streamhouse_collector_halted == 1
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has stopped deleting objects."
-          runbook: docs/runbook.md#streamhousecollectorhalted
+          runbook: docs/operate/monitoring.md#streamhousecollectorhalted
 
       - alert: StreamHouseBackgroundWorkFailing
         expr: increase(streamhouse_background_failures_total[5m]) > 0
@@ -118,7 +118,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The loop {{ $labels.loop }} of {{ $labels.instance }} keeps failing."
-          runbook: docs/runbook.md#streamhousebackgroundworkfailing
+          runbook: docs/operate/monitoring.md#streamhousebackgroundworkfailing
 
       - alert: StreamHouseGroupStalled
         expr: |
@@ -129,7 +129,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The group {{ $labels.group }} has unread records in {{ $labels.topic }}, and commits nothing."
-          runbook: docs/runbook.md#streamhousegroupstalled
+          runbook: docs/operate/monitoring.md#streamhousegroupstalled
 
       - alert: StreamHouseLagNotShrinking
         expr: |
@@ -142,4 +142,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The group {{ $labels.group }} is behind in {{ $labels.topic }}, and does not catch up."
-          runbook: docs/runbook.md#streamhouselagnotshrinking
+          runbook: docs/operate/monitoring.md#streamhouselagnotshrinking

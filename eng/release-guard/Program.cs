@@ -45,7 +45,9 @@ if (baseline.Features.Fleets)
 }
 return 0;
 
-string Guide(string name) => File.ReadAllText(Path.Combine(source, "docs", name + ".md"));
+// The manual of a release before 0.5.0 has no folders.
+string Guide(string name) =>
+    File.ReadAllText(Directory.EnumerateFiles(Path.Combine(source, "docs"), name + ".md", SearchOption.AllDirectories).Single());
 
 static void Report(string heading, IEnumerable<string> lines)
 {

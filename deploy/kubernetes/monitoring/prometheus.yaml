@@ -2,7 +2,7 @@
 scrape_configs:
   - job_name: streamhouse
     scrape_interval: 15s
-    # A user who may describe the cluster (docs/security.md#prometheus).
+    # A user who may describe the cluster (docs/operate/security.md#prometheus).
     basic_auth: { username: prometheus, password_file: /etc/prometheus/streamhouse-password }
     kubernetes_sd_configs:
       - role: pod

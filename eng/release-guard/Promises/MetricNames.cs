@@ -18,7 +18,7 @@ public static partial class MetricNames
     public static IEnumerable<string> UnknownLabels(string page, IEnumerable<(string Name, string Type)> declared) =>
         declared.Except(Pairs(TypeLine(), page)).Select(metric => $"{metric.Name} has label *");
 
-    /// <summary>Returns the metrics in the table of docs/metrics.md, which a test of each release has compared with the server.</summary>
+    /// <summary>Returns the metrics in the table of docs/reference/metrics.md, which a test of each release has compared with the server.</summary>
     public static IEnumerable<(string Name, string Type)> DeclaredIn(string guide) => Pairs(Row(), guide);
 
     private static IEnumerable<(string Name, string Type)> Pairs(Regex pattern, string text) =>

@@ -13,7 +13,7 @@ public static partial class Settings
         return accepted.Select(value => $"{key} accepts {value}").Append(Variable(key, entry.Groups["variable"].Value));
     });
 
-    /// <summary>Lists the second variables, such as <c>DATABASE_URL</c>, from the table in docs/configuration.md.</summary>
+    /// <summary>Lists the second variables, such as <c>DATABASE_URL</c>, from the table in docs/reference/configuration.md.</summary>
     public static IEnumerable<string> ReadAliases(string guide) =>
         Alias().Matches(guide).Select(row => Variable(row.Groups[2].Value, row.Groups[1].Value));
 

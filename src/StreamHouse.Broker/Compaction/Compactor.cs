@@ -10,7 +10,7 @@ namespace StreamHouse.Broker.Compaction;
 
 /// <summary>
 /// Decides when to compact the partitions that this process leads, and runs one pass at a time. A partition without new records costs no query until
-/// its next deadline. See docs/adr/0021.
+/// its next deadline. See docs/internals/decisions/0021.
 /// </summary>
 internal sealed class Compactor(LedPartitions led, CompactionServices services) : IAsyncDisposable
 {

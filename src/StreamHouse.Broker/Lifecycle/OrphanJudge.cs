@@ -7,7 +7,7 @@ namespace StreamHouse.Broker.Lifecycle;
 
 /// <summary>
 /// Finds out from an object's own table why the metadata does not refer to it: another object replaced it, it was never committed, or the metadata
-/// is older than the object. Use one instance per search. See docs/adr/0003.
+/// is older than the object. Use one instance per search. See docs/internals/decisions/0003.
 /// </summary>
 internal sealed class OrphanJudge(IManifestStore manifest, IObjectStore objects)
 {

@@ -5,7 +5,8 @@ using StreamHouse.Broker.Segments;
 namespace StreamHouse.Broker.Ownership;
 
 /// <summary>
-/// Decides whether a database owns its bucket. It does if its identity is the stored one, and the bucket has no later milestone. See docs/adr/0003.
+/// Decides whether a database owns its bucket. It does if its identity is the stored one, and the bucket has no later milestone.
+/// See docs/internals/decisions/0003.
 /// </summary>
 public static class BucketOwnership
 {

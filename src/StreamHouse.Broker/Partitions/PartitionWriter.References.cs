@@ -5,7 +5,9 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Partitions;
 
-/// <content>Appends batches that an API server has stored. They get offsets and a commit, but never enter the tail. See docs/adr/0013.</content>
+/// <content>
+/// Appends batches that an API server has stored. They get offsets and a commit, but never enter the tail. See docs/internals/decisions/0013.
+/// </content>
 internal sealed partial class PartitionWriter
 {
     /// <summary>

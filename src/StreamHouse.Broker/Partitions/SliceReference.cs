@@ -1,6 +1,8 @@
 namespace StreamHouse.Broker.Partitions;
 
-/// <summary>Where an API server has stored consecutive batches of one partition. The leader gets this and their headers. See docs/adr/0013.</summary>
+/// <summary>
+/// Where an API server has stored consecutive batches of one partition. The leader gets this and their headers. See docs/internals/decisions/0013.
+/// </summary>
 /// <param name="ObjectId">The shared object. See <see cref="Segments.SegmentKeys.Shared"/>.</param>
 /// <param name="ObjectBytes">The size of the object.</param>
 /// <param name="Position">The position of the first batch in the object.</param>

@@ -14,7 +14,7 @@ namespace StreamHouse.Broker.Remote;
 
 /// <summary>
 /// Stores the batches of an API server's lanes in shared objects, one slice for each lane. It never retries: if a PUT fails, the lanes forward their
-/// batches, and the leaders store them. See docs/adr/0013. Thread-safe.
+/// batches, and the leaders store them. See docs/internals/decisions/0013. Thread-safe.
 /// </summary>
 internal sealed class SharedUploader
 {

@@ -7,7 +7,7 @@ namespace StreamHouse.Broker.Repair;
 
 /// <summary>
 /// Repairs metadata that was restored from an older copy. The replay adds the slices that the copy lacks. The cut then ends all open transactions.
-/// See docs/restore.md.
+/// See docs/operate/backup.md.
 /// </summary>
 internal sealed class MetadataRepair
 {

@@ -10,7 +10,7 @@ namespace StreamHouse.Cli.Cluster;
 /// <summary><c>streamctl cluster migrate</c>. It works on the stores themselves, while no server runs.</summary>
 internal sealed class MigrateCommand(Terminal terminal)
 {
-    private const string VariablesHint = "Set the variables that the fleet's servers will have (docs/migration.md).";
+    private const string VariablesHint = "Set the variables that the fleet's servers will have (docs/operate/migration.md).";
 
     private readonly Argument<string> _folder = new("DIR") { Description = "The data folder of the stopped unified server" };
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Run all checks, but change nothing" };

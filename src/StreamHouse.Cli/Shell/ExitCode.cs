@@ -1,6 +1,6 @@
 namespace StreamHouse.Cli.Shell;
 
-/// <summary>The exit codes of streamctl. They never change. docs/streamctl.md and <c>streamctl --help</c> list them.</summary>
+/// <summary>The exit codes of streamctl. They never change. docs/use/streamctl.md and <c>streamctl --help</c> list them.</summary>
 internal static class ExitCode
 {
     /// <summary>The command succeeded.</summary>

@@ -19,7 +19,7 @@ internal enum FrameKind : byte
     Continued = 4,
 }
 
-/// <summary>The header of a frame (docs/raft-hosting.md).</summary>
+/// <summary>The header of a frame (docs/internals/raft-hosting.md).</summary>
 /// <param name="Salt">The file's random number. It keeps a payload from posing as a frame.</param>
 internal readonly record struct FrameHeader(FrameKind Kind, long Salt, int Position, int BodyBytes, uint BodyChecksum)
 {

@@ -3,7 +3,7 @@ using static System.Buffers.Binary.BinaryPrimitives;
 
 namespace StreamHouse.Raft.Hosting.Logs;
 
-/// <summary>The bytes of a record in the body of a frame (docs/raft-hosting.md).</summary>
+/// <summary>The bytes of a record in the body of a frame (docs/internals/raft-hosting.md).</summary>
 internal static class RecordFormat
 {
     public const int HeaderBytes = 37;

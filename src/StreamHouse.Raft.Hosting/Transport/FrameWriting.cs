@@ -4,7 +4,7 @@ using static System.Buffers.Binary.BinaryPrimitives;
 
 namespace StreamHouse.Raft.Hosting.Transport;
 
-/// <summary>The first byte of each item of a frame. The numbers are part of the wire format (docs/raft-hosting.md).</summary>
+/// <summary>The first byte of each item of a frame. The numbers are part of the wire format (docs/internals/raft-hosting.md).</summary>
 internal enum ItemKind : byte
 {
     Heartbeat = 1,

@@ -7,7 +7,8 @@ namespace StreamHouse.Storage.Migrating;
 
 /// <summary>
 /// Copies a unified server into the database and the bucket of a new fleet. It claims the fleet's database, closes the server's, and copies the
-/// objects. One transaction then copies the rows and opens the fleet's database. A second run continues after any step. See docs/adr/0017.
+/// objects. One transaction then copies the rows and opens the fleet's database. A second run continues after any step.
+/// See docs/internals/decisions/0017.
 /// </summary>
 public static class FleetMigration
 {

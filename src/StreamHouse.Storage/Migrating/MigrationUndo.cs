@@ -57,7 +57,7 @@ public static class MigrationUndo
         {
             throw new MigrationRefusedException(
                 $"A client has written to the fleet: it changed {changed}. Going back would lose that.",
-                "Keep the fleet. To give up its changes instead, see --force in docs/migration.md.");
+                "Keep the fleet. To give up its changes instead, see --force in docs/operate/migration.md.");
         }
         UnifiedSource.ThrowIfServed(fleet);
         return true;

@@ -6,7 +6,7 @@ namespace StreamHouse.Storage.Objects;
 /// <summary>Follows one small object from its first write to its deletion, and notes what the store does. See <see cref="StoreCheck"/>.</summary>
 internal sealed class StoreProbe(IObjectStore store, string key)
 {
-    private const string OtherStore = "Use a store that supports this (docs/stores.md).";
+    private const string OtherStore = "Use a store that supports this (docs/operate/stores.md).";
     private const int RangeStart = 3;
     private const int RangeBytes = 5;
 
@@ -106,7 +106,7 @@ internal sealed class StoreProbe(IObjectStore store, string key)
         return new(
             ConditionalPut, StoreVerdict.Fails,
             $"The {store.Location} ignores conditional writes: a second PUT with If-None-Match replaced the object.",
-            "Use a store that refuses it. On S3, S3:CheckBeforeWrite=true accepts a weaker protection instead (docs/stores.md).");
+            "Use a store that refuses it. On S3, S3:CheckBeforeWrite=true accepts a weaker protection instead (docs/operate/stores.md).");
     }
 
     private async Task<StoreFinding> ReadRetentionAsync(CancellationToken ct)

@@ -8,7 +8,7 @@ using static StreamHouse.IntegrationTests.Deploying.DeployFiles;
 
 namespace StreamHouse.IntegrationTests.Deploying;
 
-/// <summary>docs/deployment.md and deploy/systemd.</summary>
+/// <summary>docs/operate/deployment.md and deploy/systemd.</summary>
 public sealed class DeploymentGuideTests(S3Gateway gateway)
 {
     [Fact]

@@ -15,7 +15,7 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Deploying;
 
-/// <summary><c>streamctl cluster migrate</c> and docs/migration.md, with a real PostgreSQL and a real S3 server.</summary>
+/// <summary><c>streamctl cluster migrate</c> and docs/operate/migration.md, with a real PostgreSQL and a real S3 server.</summary>
 public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFixture<OldServer>
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

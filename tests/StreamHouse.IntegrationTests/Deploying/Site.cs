@@ -14,8 +14,8 @@ namespace StreamHouse.IntegrationTests.Deploying;
 /// </summary>
 internal sealed partial class Site(S3Server bucket, string database) : IAsyncDisposable
 {
-    public const string Deployment = "docs/deployment.md";
-    public const string Migration = "docs/migration.md";
+    public const string Deployment = "docs/operate/deployment.md";
+    public const string Migration = "docs/operate/migration.md";
 
     private readonly string _network = $"127.{Random.Shared.Next(100, 250)}.{Random.Shared.Next(250)}";
     private readonly List<string> _hosts = [];

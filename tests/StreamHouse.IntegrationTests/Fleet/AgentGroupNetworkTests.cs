@@ -8,7 +8,7 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
-/// <summary>Runs the example of docs/zones.md: production and staging in two networks without a route between them.</summary>
+/// <summary>Runs the example of docs/operate/zones.md: production and staging in two networks without a route between them.</summary>
 public sealed class AgentGroupNetworkTests(S3Server s3) : IClassFixture<S3Server>, IAsyncDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-pools-").FullName;
@@ -19,7 +19,7 @@ public sealed class AgentGroupNetworkTests(S3Server s3) : IClassFixture<S3Server
     {
         RequiredTools.Require("socat", "kcat", "curl");
         string database = await PostgresServer.CreateDatabaseAsync();
-        JsonNode[] examples = [.. GuidePages.BlocksOf("docs/zones.md").Where(b => b.Language == "json").Select(b => JsonNode.Parse(b.Text)!)];
+        JsonNode[] examples = [.. GuidePages.BlocksOf("docs/operate/zones.md").Where(b => b.Language == "json").Select(b => JsonNode.Parse(b.Text)!)];
         Pool production = await LaunchAsync(examples[0], examples[1], database);
         Pool staging = await LaunchAsync(examples[1], examples[0], database);
         await Task.WhenAll(_started.OfType<ServerProcess>().Select(s => s.WaitUntilReadyAsync()));

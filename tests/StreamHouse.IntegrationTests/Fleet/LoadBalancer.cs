@@ -10,7 +10,7 @@ namespace StreamHouse.IntegrationTests.Fleet;
 /// <summary>A real load balancer in front of a fleet's API servers. Its configuration is that of the guide, with the addresses of the test.</summary>
 internal sealed partial class LoadBalancer : IAsyncDisposable
 {
-    public const string Page = "docs/load-balancing.md";
+    public const string Page = "docs/operate/load-balancing.md";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-balancer-").FullName;
     private readonly Process _process;

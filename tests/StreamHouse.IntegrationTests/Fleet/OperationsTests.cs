@@ -11,7 +11,9 @@ using StreamHouse.IntegrationTests.Support;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
-/// <summary>Makes each fault of the table in docs/operations.md, and runs the command of its row. Each test mends what it has broken.</summary>
+/// <summary>
+/// Makes each fault of the table in docs/operate/troubleshooting.md, and runs the command of its row. Each test mends what it has broken.
+/// </summary>
 public sealed class OperationsTests(OperatedFleet shared, S3Server emptyBucket)
     : IClassFixture<OperatedFleet>, IClassFixture<S3Server>, IAsyncLifetime
 {

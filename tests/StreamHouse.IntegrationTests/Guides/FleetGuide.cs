@@ -8,8 +8,8 @@ namespace StreamHouse.IntegrationTests.Guides;
 /// <summary>Runs the pages whose commands need a fleet. <see cref="OperationsTests"/> has the fleet.</summary>
 internal static class FleetGuide
 {
-    public const string ClusterApi = "docs/cluster-api.md";
-    public const string Operations = "docs/operations.md";
+    public const string ClusterApi = "docs/reference/cluster-api.md";
+    public const string Operations = "docs/operate/troubleshooting.md";
 
     private const string Separator = "--- next block ---";
 

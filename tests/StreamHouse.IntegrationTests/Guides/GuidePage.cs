@@ -10,15 +10,15 @@ internal static class GuidePage
     private static readonly Dictionary<string, string[]> Expected = new()
     {
         ["README.md"] = ["hello", "world", "\"name\":\"orders\""],
-        ["docs/cost.md"] = ["USD TOTAL", "\"puts\": 1"],
-        ["docs/dotnet-client.md"] = ["@0"],
-        ["docs/http-api.md"] = ["data: {\"partition\":2,\"offset\":0,\"timestamp\":1767225600000", "streamhouse_produce_requests_total"],
-        ["docs/kafka.md"] =
+        ["docs/operate/cost.md"] = ["USD TOTAL", "\"puts\": 1"],
+        ["docs/use/dotnet-client.md"] = ["@0"],
+        ["docs/use/http-api.md"] = ["data: {\"partition\":2,\"offset\":0,\"timestamp\":1767225600000", "streamhouse_produce_requests_total"],
+        ["docs/use/kafka.md"] =
             ["customer-7: first order", "customer-8: another", "b'customer-", "fourth order", "b'fifth order'", "topic \"orders\""],
-        ["docs/security.md"] = ["sent by alice", "\"name\":\"shop.orders\"", "add_acl"],
-        ["docs/streamctl.md"] = ["hello", "billing", "intact"],
-        ["docs/tls.md"] = ["sent with TLS", "streamhouse_certificate_expiry_timestamp_seconds{listener=\"grpc\"}"],
-        ["docs/tracing.md"] = ["by HTTP: traceparent=00-"],
+        ["docs/operate/security.md"] = ["sent by alice", "\"name\":\"shop.orders\"", "add_acl"],
+        ["docs/use/streamctl.md"] = ["hello", "billing", "intact"],
+        ["docs/operate/tls.md"] = ["sent with TLS", "streamhouse_certificate_expiry_timestamp_seconds{listener=\"grpc\"}"],
+        ["docs/operate/tracing.md"] = ["by HTTP: traceparent=00-"],
     };
 
     /// <summary>Runs the page. Every command must succeed, and each JSON block after commands must be their output.</summary>

@@ -14,9 +14,9 @@ public sealed partial class GuideTests
     /// <summary>Blocks that nothing checks, by page and language, with the reason.</summary>
     private static readonly Dictionary<(string Page, string Language), string> Unchecked = new()
     {
-        [("docs/kafka.md", "java")] = "Debian has no package of Kafka's Java client.",
-        [("docs/load-balancing.md", "haproxy")] = "ApiServerTests run it.",
-        [("docs/load-balancing.md", "nginx")] = "ApiServerTests run it.",
+        [("docs/use/kafka.md", "java")] = "Debian has no package of Kafka's Java client.",
+        [("docs/operate/load-balancing.md", "haproxy")] = "ApiServerTests run it.",
+        [("docs/operate/load-balancing.md", "nginx")] = "ApiServerTests run it.",
     };
 
     public static TheoryData<string> Pages =>

@@ -22,8 +22,8 @@ public sealed class AlertRuleTests
             Directory.GetFiles(Path.Combine(GuidePages.Root, "tests/StreamHouse.IntegrationTests/Monitoring")).Select(File.ReadAllText));
 
         alerts.ShouldNotBeEmpty();
-        After("## ", "docs/runbook.md").ShouldBe(alerts);
-        After("runbook: docs/runbook.md#", PrometheusServer.Rules).ShouldBe(alerts, Case.Insensitive);
+        After("## ", "docs/operate/monitoring.md").ShouldBe(alerts);
+        After("runbook: docs/operate/monitoring.md#", PrometheusServer.Rules).ShouldBe(alerts, Case.Insensitive);
         After("- alertname: ", "deploy/prometheus/alerts.test.yaml").ShouldBe(alerts);
         alerts.Where(a => !tests.Contains($"\"{a["StreamHouse".Length..]}\"", StringComparison.Ordinal)).ShouldBeEmpty();
     }

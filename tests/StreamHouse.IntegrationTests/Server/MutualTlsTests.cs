@@ -13,7 +13,7 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Server;
 
-/// <summary>A real server with mutual TLS on all listeners. The commands of docs/tls.md add kcat and curl as clients.</summary>
+/// <summary>A real server with mutual TLS on all listeners. The commands of docs/operate/tls.md add kcat and curl as clients.</summary>
 public sealed class MutualTlsTests : IAsyncLifetime
 {
     private const int HangUp = 1;

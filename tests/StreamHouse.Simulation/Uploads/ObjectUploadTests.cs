@@ -162,7 +162,9 @@ public sealed class ObjectUploadTests
             Lifecycle = new(),
         });
 
-    /// <summary>The targets of docs/scaling.md, in virtual time. <c>bench.sh --only puts</c> adds real processes and 1,000 partitions.</summary>
+    /// <summary>
+    /// The targets of docs/operate/scaling.md, in virtual time. <c>bench.sh --only puts</c> adds real processes and 1,000 partitions.
+    /// </summary>
     [Theory]
     [InlineData(0, 130, 380, 16)]
     [InlineData(4, 220, 450, 4)]

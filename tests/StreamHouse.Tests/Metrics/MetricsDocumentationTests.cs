@@ -7,7 +7,7 @@ using StreamHouse.Tests.Server;
 
 namespace StreamHouse.Tests.Metrics;
 
-/// <summary>Compares docs/metrics.md with the metrics that the server exposes.</summary>
+/// <summary>Compares docs/reference/metrics.md with the metrics that the server exposes.</summary>
 public sealed class MetricsDocumentationTests
 {
     [Fact]
@@ -34,7 +34,7 @@ public sealed class MetricsDocumentationTests
 
         string table = "| name | type | what |\n| --- | --- | --- |\n" + string.Concat(rows);
 
-        File.ReadAllText(Repository.PathOf("docs/metrics.md")).ShouldContain(table, Case.Sensitive);
+        File.ReadAllText(Repository.PathOf("docs/reference/metrics.md")).ShouldContain(table, Case.Sensitive);
     }
 
     private static string TypeOf(MetricKind kind) => kind switch

@@ -4,10 +4,12 @@ using StreamHouse.Server.Hosting;
 
 namespace StreamHouse.Tests.Server;
 
-/// <summary>Compares docs/configuration.md with the options records: it lists exactly their settings, with the true defaults and ranges.</summary>
+/// <summary>
+/// Compares docs/reference/configuration.md with the options records: it lists exactly their settings, with the true defaults and ranges.
+/// </summary>
 public sealed class ConfigurationDocumentationTests
 {
-    private static readonly string Document = File.ReadAllText(Repository.PathOf("docs/configuration.md"));
+    private static readonly string Document = File.ReadAllText(Repository.PathOf("docs/reference/configuration.md"));
 
     public static TheoryData<string> Keys => [.. SettingCatalog.All.Select(s => s.Key)];
 
@@ -17,7 +19,7 @@ public sealed class ConfigurationDocumentationTests
     {
         Setting setting = SettingCatalog.Find(key)!;
 
-        Rows().ShouldContainKey(key, "docs/configuration.md has no row for it.");
+        Rows().ShouldContainKey(key, "docs/reference/configuration.md has no row for it.");
         (string defaultText, string range, string meaning) = Rows()[key];
 
         defaultText.ShouldBe(setting.DefaultText.Length == 0 ? "" : $"`{setting.DefaultText}`");

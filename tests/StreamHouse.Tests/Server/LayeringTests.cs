@@ -3,7 +3,7 @@ using System.Xml.Linq;
 
 namespace StreamHouse.Tests.Server;
 
-/// <summary>Checks the project files against the dependencies that docs/ARCHITECTURE.md allows.</summary>
+/// <summary>Checks the project files against the dependencies that docs/internals/architecture.md allows.</summary>
 public sealed partial class LayeringTests
 {
     private static readonly Dictionary<string, string[]> Allowed = new()
@@ -51,7 +51,7 @@ public sealed partial class LayeringTests
         string[] references = [.. Names(project, "ProjectReference").Select(p => Path.GetFileNameWithoutExtension(p)["StreamHouse.".Length..])];
 
         references.Except(Allowed[name]).ShouldBeEmpty($"{folder} must not refer to these.");
-        File.ReadAllText(Repository.PathOf("docs/ARCHITECTURE.md")).ShouldContain($"| `{folder}` |");
+        File.ReadAllText(Repository.PathOf("docs/internals/architecture.md")).ShouldContain($"| `{folder}` |");
     }
 
     [Theory]
@@ -96,7 +96,7 @@ public sealed partial class LayeringTests
         }
 
         uses.Select(f => $"{f.Key} uses {string.Join(", ", f.Value.Where(uses.ContainsKey))}").ShouldBeEmpty("These folders depend on each other.");
-        string page = File.ReadAllText(Repository.PathOf("docs/ARCHITECTURE.md"));
+        string page = File.ReadAllText(Repository.PathOf("docs/internals/architecture.md"));
         Directory.GetDirectories(engine).Select(d => Path.GetFileName(d)!).Where(f => f is not ("bin" or "obj")).ShouldAllBe(f => page.Contains($"`{f}/`"));
     }
 

@@ -4,12 +4,12 @@ using StreamHouse.Tests.Server;
 
 namespace StreamHouse.Tests.Topics;
 
-/// <summary>The table of topic settings in docs/kafka.md must match the catalog.</summary>
+/// <summary>The table of topic settings in docs/use/kafka.md must match the catalog.</summary>
 public sealed class TopicSettingsDocumentationTests
 {
     [Fact]
     public void Guide_has_every_setting_with_its_default_and_effect() =>
-        File.ReadAllText(Repository.PathOf("docs/kafka.md")).ShouldContain(Table(), Case.Sensitive);
+        File.ReadAllText(Repository.PathOf("docs/use/kafka.md")).ShouldContain(Table(), Case.Sensitive);
 
     private static string Table()
     {

@@ -7,7 +7,7 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.IntegrationTests.Fleet.Chaos;
 
 /// <summary>
-/// The hour of faults; see docs/reliability.md. <c>STREAMHOUSE_CHAOS_MINUTES</c> sets the duration; with 0, each fault happens once. Without
+/// The hour of faults; see docs/internals/testing.md. <c>STREAMHOUSE_CHAOS_MINUTES</c> sets the duration; with 0, each fault happens once. Without
 /// <c>STREAMHOUSE_TEST_LONG=1</c>, the fleet begins with this version. <c>STREAMHOUSE_AUDIT_SEED</c> repeats a run's random choices.
 /// </summary>
 public sealed class ChaosTests(S3Server s3, ITestOutputHelper output) : IClassFixture<S3Server>
