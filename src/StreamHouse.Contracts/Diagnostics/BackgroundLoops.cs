@@ -17,7 +17,12 @@ public sealed class BackgroundLoops(Action<BackgroundLoop> count, TimeProvider c
 {
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>Runs a loop until it returns or is cancelled. After an exception it starts again, a second later.</summary>
+    /// <summary>Fails when an invariant breaks in a loop. An engine sets its own latch.</summary>
+    public FailureLatch Latch { get; init; } = new(logger);
+
+    /// <summary>
+    /// Runs a loop until it returns or is cancelled. After an exception it starts again, a second later. A broken invariant ends it.
+    /// </summary>
     /// <returns>A task that never fails.</returns>
     public async Task RunAsync(BackgroundLoop loop, Func<CancellationToken, Task> run, CancellationToken ct)
     {
@@ -36,6 +41,10 @@ public sealed class BackgroundLoops(Action<BackgroundLoop> count, TimeProvider c
             catch (Exception e)
             {
                 Report(loop, e);
+                if (e is BrokenInvariantException)
+                {
+                    return;
+                }
             }
             try
             {
@@ -88,12 +97,16 @@ public sealed class BackgroundLoops(Action<BackgroundLoop> count, TimeProvider c
         }
     }
 
-    /// <summary>Logs and counts an exception that does not end its loop.</summary>
+    /// <summary>Logs and counts an exception of a loop. A broken invariant also fails <see cref="Latch"/>.</summary>
     public void Report(BackgroundLoop loop, Exception exception)
     {
         ArgumentNullException.ThrowIfNull(exception);
         count(loop);
-        if (exception is IOException or BrokerException)
+        if (exception is BrokenInvariantException)
+        {
+            Latch.Fail(exception);
+        }
+        else if (exception is IOException or BrokerException)
         {
             Log.LoopRetries(logger, loop, exception.Message);
         }

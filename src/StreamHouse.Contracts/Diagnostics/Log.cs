@@ -15,4 +15,10 @@ internal static partial class Log
         Message = "Background work failed unexpectedly and cannot continue ({Loop}). Shutting down. The next start continues from what is stored. "
             + "Please report this")]
     public static partial void LoopEnded(ILogger logger, BackgroundLoop loop, Exception cause);
+
+    [LoggerMessage(
+        Level = LogLevel.Critical,
+        Message = "An invariant is broken. The server acknowledges nothing more and shuts down. The next start continues from what is stored. "
+            + "Please report this, with the place: {Place}")]
+    public static partial void InvariantBroken(ILogger logger, string place, Exception cause);
 }
