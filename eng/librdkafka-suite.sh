@@ -1,28 +1,26 @@
 #!/usr/bin/env bash
 # Runs librdkafka's test suite (2.0.2, from Debian's source package) against this server, each test alone, and compares the results with the table in
-# docs/reference/compatibility.md. Fails if a test fails that passes according to the table, or if a test has no row.
-#   eng/librdkafka-suite.sh [--quick] [--write] [TEST...]
+# librdkafka-suite.md. Fails if a test fails that passes according to the table, or if a test has no row.
+#   eng/librdkafka-suite.sh [--quick] [TEST...]
 #     TEST      numbers such as 0012. By default, all tests that pass according to the table
 #     --quick   the suite's quick mode: fewer rounds, less data, some tests skipped
-#     --write   writes the duration of each test to the table
 # eng/librdkafka.sh builds the suite outside the repository. The server is STREAMHOUSE_SERVER, by default artifacts/streamhouse, with a temporary data
 # folder. KEEP=1 keeps the logs of the server and the tests in TMPDIR.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-page=docs/reference/compatibility.md
-seconds_max=900 mode='' write='' tests=()
+page=eng/librdkafka-suite.md
+seconds_max=900 mode='' tests=()
 while [ $# -gt 0 ]; do
   case $1 in
     --quick) mode=-Q seconds_max=180 ;;
-    --write) write=1 ;;
-    -*) sed -n '2,9p' "$0" >&2; exit 2 ;;
+    -*) sed -n '2,8p' "$0" >&2; exit 2 ;;
     *) tests+=("$1") ;;
   esac
   shift
 done
 
-# A row of the table looks like this: | `0012_produce_consume` | passes | 2.0 |
+# A row of the table looks like this: | `0012_produce_consume` | passes |
 [ ${#tests[@]} -gt 0 ] || mapfile -t tests < <(sed -nE 's/^\| `([0-9]{4})_[^`]*` \| passes.*/\1/p' "$page" | sort -u)
 
 # Sets what a test needs besides a server.
@@ -182,8 +180,7 @@ for test in "${tests[@]}"; do
     [ -z "${reason[$name]}" ] || printf '    %s\n' "${reason[$name]}"
     case $(row "$name")/${state[$name]} in
       /*) fail "$name: no row in $page" ;;
-      *'| passes'*/PASSED)
-        [ -z "$write" ] || sed -i -E "s/^(\| \`$name\` \| passes[^|]*\|)[^|]*\|/\1 $(printf %.1f "${seconds[$name]}") |/" "$page" ;;
+      *'| passes'*/PASSED) ;;
       *'| passes'*/SKIPPED) [ -n "$mode" ] || fail "$name: $page says that it passes; the suite passed it over" ;;
       *'| passes'*) fail "$name: $page says that it passes" ;;
       */PASSED) fail "$name: passed, and $page says otherwise" ;;

@@ -8,8 +8,9 @@ using StreamHouse.Contracts.Transactions;
 namespace StreamHouse.Contracts;
 
 /// <summary>
-/// A server as its front ends see it. Front ends only translate; all rules are behind these interfaces. Methods that return a task may throw
-/// <see cref="BrokerException"/>, but appends and fetches return errors in their results.
+/// The engine as the rest of the server sees it. The rules of topics, logs, consumer groups and transactions are behind these interfaces. Logins,
+/// rights, quotas and the audit log are not: the caller checks them first. Methods that return a task may throw <see cref="BrokerException"/>, but
+/// appends and fetches return errors in their results.
 /// </summary>
 public interface IBroker
 {

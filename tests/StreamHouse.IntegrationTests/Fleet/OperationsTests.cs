@@ -157,7 +157,10 @@ public sealed class OperationsTests(OperatedFleet shared, S3Server emptyBucket)
     [Fact]
     public async Task The_commands_for_routine_work_make_a_backup_and_the_rule_of_the_bucket()
     {
-        await FleetGuide.RunAsync(FleetGuide.Operations, Api, new(shared.S3.Environment) { ["DATABASE_URL"] = Fleet.DatabaseUrl }, _folder);
+        foreach (string page in FleetGuide.Routines)
+        {
+            await FleetGuide.RunAsync(page, Api, new(shared.S3.Environment) { ["DATABASE_URL"] = Fleet.DatabaseUrl }, _folder);
+        }
 
         (await Tool.RunAsync("pg_restore", ["--file=-", "--table=topics", "streamhouse.dump"], "", _folder)).Output.ShouldContain("orders");
         using AmazonS3Client s3 = Connect();
@@ -168,7 +171,7 @@ public sealed class OperationsTests(OperatedFleet shared, S3Server emptyBucket)
     /// <summary>Repeats the command of a symptom until it shows the cause that the table names. Returns its output.</summary>
     private async Task<string> FindCauseAsync(string symptom, Uri? server = null, params string[] options)
     {
-        string[] row = (await File.ReadAllLinesAsync(Path.Combine(GuidePages.Root, FleetGuide.Operations), Ct))
+        string[] row = (await File.ReadAllLinesAsync(Path.Combine(GuidePages.Root, FleetGuide.Troubleshooting), Ct))
             .Single(line => line.StartsWith($"| [{symptom}]", StringComparison.Ordinal)).Split('`');
         (string command, string cause) = (row[1], row[3]);
         long began = Stopwatch.GetTimestamp();

@@ -7,7 +7,7 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
-/// <summary>Restores a fleet's database by the steps of docs/operate/troubleshooting.md.</summary>
+/// <summary>Restores a fleet's database by the steps of docs/operate/backup.md.</summary>
 public sealed class RestoreTests(S3Server s3) : IClassFixture<S3Server>, IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-restore-").FullName;

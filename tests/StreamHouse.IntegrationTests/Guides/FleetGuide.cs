@@ -9,7 +9,7 @@ namespace StreamHouse.IntegrationTests.Guides;
 internal static class FleetGuide
 {
     public const string ClusterApi = "docs/reference/cluster-api.md";
-    public const string Operations = "docs/operate/troubleshooting.md";
+    public const string Troubleshooting = "docs/operate/troubleshooting.md";
 
     private const string Separator = "--- next block ---";
 
@@ -21,7 +21,10 @@ internal static class FleetGuide
 
         """;
 
-    public static IReadOnlyList<string> Pages { get; } = [ClusterApi, Operations];
+    /// <summary>The pages with commands for routine work: restarts, backups and the rule of the bucket.</summary>
+    public static IReadOnlyList<string> Routines { get; } = ["docs/operate/fleet.md", "docs/operate/backup.md", "docs/operate/stores.md"];
+
+    public static IReadOnlyList<string> Pages { get; } = [ClusterApi, .. Routines];
 
     /// <summary>Runs a page in a folder. Every command must succeed, and each JSON block after commands must be in their output.</summary>
     /// <returns>The output.</returns>

@@ -22,7 +22,7 @@ public sealed class AlertRuleTests
             Directory.GetFiles(Path.Combine(GuidePages.Root, "tests/StreamHouse.IntegrationTests/Monitoring")).Select(File.ReadAllText));
 
         alerts.ShouldNotBeEmpty();
-        After("## ", "docs/operate/monitoring.md").ShouldBe(alerts);
+        After("### ", "docs/operate/monitoring.md").ShouldBe(alerts);
         After("runbook: docs/operate/monitoring.md#", PrometheusServer.Rules).ShouldBe(alerts, Case.Insensitive);
         After("- alertname: ", "deploy/prometheus/alerts.test.yaml").ShouldBe(alerts);
         alerts.Where(a => !tests.Contains($"\"{a["StreamHouse".Length..]}\"", StringComparison.Ordinal)).ShouldBeEmpty();

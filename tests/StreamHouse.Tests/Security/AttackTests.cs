@@ -14,7 +14,7 @@ using StreamHouse.Tests.KafkaListening;
 
 namespace StreamHouse.Tests.Security;
 
-/// <summary>What an outsider would try. docs/operate/security.md lists the results.</summary>
+/// <summary>What an outsider would try. docs/internals/testing.md lists the results.</summary>
 public sealed class AttackTests : IAsyncLifetime
 {
     private SecuredRig _rig = null!;
