@@ -8,12 +8,12 @@ COPY . .
 RUN ./build.sh
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS runtime
-# The health check needs curl. The programs use the system's SQLite and zstd.
+# The health check needs curl. The programs use the system's zstd.
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends curl libsqlite3-0 libzstd1 \
+    && apt-get install -y --no-install-recommends curl libzstd1 \
     && rm -rf /var/lib/apt/lists/* \
     && install -d -o 1654 -g 1654 /data
-COPY --from=build /source/artifacts/streamhouse /source/artifacts/streamctl /usr/local/bin/
+COPY --from=build /source/artifacts/streamhouse /source/artifacts/streamctl /source/artifacts/libe_sqlite3.so /usr/local/bin/
 # The base image's user "app". Kubernetes needs the number to see that it is not root.
 USER 1654
 ENV STREAMHOUSE_BIND=*

@@ -100,6 +100,7 @@ internal sealed partial class Site(S3Server bucket, string database) : IAsyncDis
             Directory.CreateDirectory(artifacts);
             await File.WriteAllTextAsync(Path.Combine(artifacts, "streamhouse"), $"#!/bin/sh\nexec '{ServerProcess.Executable}' \"$@\"\n");
             await File.WriteAllTextAsync(Path.Combine(artifacts, "streamctl"), $"#!/bin/sh\nexec '{CliRun.Executable}' \"$@\"\n");
+            await File.WriteAllTextAsync(Path.Combine(artifacts, "libe_sqlite3.so"), "");
             Directory.CreateSymbolicLink(Path.Combine(Folder, "deploy"), DeployFiles.PathOf(""));
         }
         string prelude = $$"""

@@ -29,6 +29,9 @@ internal static class SqliteConnections
             // With NORMAL, a power failure could lose committed manifest rows after the node log was trimmed.
             session.ExecuteOnce("PRAGMA synchronous = FULL");
             Require(session, "PRAGMA synchronous", SynchronousFull.ToString(CultureInfo.InvariantCulture));
+
+            // On macOS a plain fsync leaves the data in the drive's cache. Other systems ignore this setting.
+            session.ExecuteOnce("PRAGMA fullfsync = ON");
         });
     }
 

@@ -4,18 +4,16 @@ using SQLitePCL;
 
 namespace StreamHouse.Storage.Metadata.Sqlite;
 
-/// <summary>
-/// Chooses the SQLite library once per process. The system's library is preferred, because it gets the distribution's fixes. If it is too old, the
-/// bundled one is used.
-/// </summary>
+/// <summary>Prepares the bundled SQLite library. Call it before the first connection opens.</summary>
 /// <remarks>
-/// Call this before anything else in the process uses SQLite. Each native function is bound at its first call, so earlier calls would stay bound to
-/// the bundled library. A database handle that reaches the other library crashes the process.
+/// SQLite's settings apply to the whole process. So they change only in our own programs, whose runtime configuration sets <see cref="OwnerSwitch"/>.
+/// An embedded server uses SQLite as its host has set it up.
 /// </remarks>
 internal static class SqliteNative
 {
-    // The first version with RETURNING.
-    private const int VersionMin = 3_035_000;
+    private const string OwnerSwitch = "StreamHouse.OwnsSqlite";
+    private const string BundledLibrary = "e_sqlite3";
+    private const string SystemLibrary = "libsqlite3.so.0";
 
     // SQLITE_CONFIG_MEMSTATUS, https://www.sqlite.org/c3ref/c_config_covering_index_scan.html
     private const int MemoryStatistics = 9;
@@ -26,31 +24,22 @@ internal static class SqliteNative
 
     private static bool Initialize()
     {
-        if (LoadSystemLibrary() is { } system)
+        if (!AppContext.TryGetSwitch(OwnerSwitch, out bool isOwner) || !isOwner)
         {
-            NativeLibrary.SetDllImportResolver(
-                typeof(SQLite3Provider_e_sqlite3).Assembly,
-                (name, _, _) => name == "e_sqlite3" ? system : IntPtr.Zero);
+            return true;
+        }
+
+        // Some installations copy only the program, without the library beside it. They keep running on the system's SQLite.
+        Assembly provider = typeof(SQLite3Provider_e_sqlite3).Assembly;
+        if (!NativeLibrary.TryLoad(BundledLibrary, provider, null, out _)
+            && NativeLibrary.TryLoad(SystemLibrary, provider, DllImportSearchPath.SafeDirectories, out IntPtr system))
+        {
+            NativeLibrary.SetDllImportResolver(provider, (name, _, _) => name == BundledLibrary ? system : IntPtr.Zero);
         }
         Batteries_V2.Init();
 
         // Turn off memory statistics. They are not used, and they take a global lock at every allocation.
         raw.sqlite3_config(MemoryStatistics, 0);
         return true;
-    }
-
-    private static unsafe IntPtr? LoadSystemLibrary()
-    {
-        if (!NativeLibrary.TryLoad("libsqlite3.so.0", Assembly.GetExecutingAssembly(), DllImportSearchPath.SafeDirectories, out IntPtr library))
-        {
-            return null;
-        }
-        if (NativeLibrary.TryGetExport(library, "sqlite3_libversion_number", out IntPtr version)
-            && ((delegate* unmanaged<int>)version)() >= VersionMin)
-        {
-            return library;
-        }
-        NativeLibrary.Free(library);
-        return null;
     }
 }
