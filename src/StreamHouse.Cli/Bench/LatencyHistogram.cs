@@ -1,23 +1,19 @@
-using System.Numerics;
+using HdrHistogram;
 
 namespace StreamHouse.Cli.Bench;
 
-/// <summary>
-/// Counts durations in buckets whose width is at most 1/128 of their value, so percentiles are exact to 0.8 %. Takes 58 KiB.
-/// Recording allocates nothing. Not thread-safe.
-/// </summary>
+/// <summary>Counts durations. Percentiles are exact to 0.1 %; the sum and the maximum are exact. Recording allocates nothing. Not thread-safe.</summary>
 internal sealed class LatencyHistogram
 {
-    private const int SubBits = 7;
-    private const int SubBuckets = 1 << SubBits;
+    // More than three days in nanoseconds.
+    private const long ValueMax = 1L << 48;
 
-    // Each value below 2 * SubBuckets has its own bucket. Each larger power of two has SubBuckets buckets.
-    private readonly long[] _counts = new long[(64 - SubBits) * SubBuckets];
+    private readonly LongHistogram _counts = new(ValueMax, numberOfSignificantValueDigits: 3);
 
     /// <summary>Number of recorded values.</summary>
-    public long Count { get; private set; }
+    public long Count => _counts.TotalCount;
 
-    /// <summary>The exact largest value. 0 if there is none.</summary>
+    /// <summary>The largest value. 0 if there is none.</summary>
     public long Max { get; private set; }
 
     /// <summary>Sum of all values.</summary>
@@ -27,8 +23,7 @@ internal sealed class LatencyHistogram
     public void Record(long value)
     {
         value = Math.Max(value, 0);
-        _counts[IndexOf(value)]++;
-        Count++;
+        _counts.RecordValue(Math.Min(value, ValueMax));
         Sum += value;
         Max = Math.Max(Max, value);
     }
@@ -37,31 +32,8 @@ internal sealed class LatencyHistogram
     /// <param name="quantile">0 to 1.</param>
     public long ValueAt(double quantile)
     {
-        long rank = Math.Max(1, (long)Math.Ceiling(quantile * Count));
-        long seen = 0;
-        for (int i = 0; i < _counts.Length; i++)
-        {
-            seen += _counts[i];
-            if (seen >= rank)
-            {
-                return Math.Min(HighestOf(i), Max);
-            }
-        }
-        return Max;
-    }
-
-    /// <summary>Returns the index of a value's bucket.</summary>
-    internal static int IndexOf(long value)
-    {
-        int shift = Math.Max(0, BitOperations.Log2((ulong)value) - SubBits);
-        return (shift << SubBits) + (int)(value >> shift);
-    }
-
-    /// <summary>Returns the largest value that a bucket can hold.</summary>
-    internal static long HighestOf(int index)
-    {
-        int shift = Math.Max(0, (index >> SubBits) - 1);
-        long sub = index - ((long)shift << SubBits);
-        return ((sub + 1) << shift) - 1;
+        // The library rounds to the nearest rank. Rounding up keeps the slowest of a few records in the high percentiles.
+        double rank = Math.Max(1, Math.Ceiling(quantile * Count));
+        return Count == 0 ? 0 : Math.Min(_counts.GetValueAtPercentile(100 * (rank - 0.25) / Count), Max);
     }
 }

@@ -5,23 +5,18 @@ namespace StreamHouse.Tests.Cli;
 public sealed class LatencyHistogramTests
 {
     [Fact]
-    public void Every_value_lies_in_a_bucket_no_wider_than_a_128th_of_it()
+    public void Few_and_extreme_values_keep_their_ranks()
     {
-        Random random = new(1);
-        long[] edges = [0, 1, 127, 128, 255, 256, 257, 65_535, 65_536, long.MaxValue - 1, long.MaxValue];
-        foreach (long value in edges.Concat(Enumerable.Range(0, 100_000).Select(_ => random.NextInt64() >> random.Next(63))))
+        LatencyHistogram histogram = new();
+        histogram.ValueAt(0.5).ShouldBe(0);
+        foreach (long value in (long[])[-5, 1, 2, 3, 4, 5, 6, 7, 8, 9, 1000])
         {
-            int index = LatencyHistogram.IndexOf(value);
-            long highest = LatencyHistogram.HighestOf(index);
-
-            highest.ShouldBeGreaterThanOrEqualTo(value);
-            (highest - value).ShouldBeLessThanOrEqualTo(value / 128);
-            LatencyHistogram.IndexOf(highest).ShouldBe(index);
-            if (highest < long.MaxValue)
-            {
-                LatencyHistogram.IndexOf(highest + 1).ShouldBe(index + 1);
-            }
+            histogram.Record(value);
         }
+
+        (histogram.ValueAt(0), histogram.ValueAt(0.5), histogram.ValueAt(0.95)).ShouldBe((0, 5, 1000));
+        histogram.Record(long.MaxValue);
+        (histogram.Count, histogram.Max).ShouldBe((12, long.MaxValue));
     }
 
     [Fact]
@@ -39,7 +34,7 @@ public sealed class LatencyHistogramTests
         foreach (double quantile in (double[])[0.001, 0.5, 0.95, 0.99, 0.999])
         {
             long exact = values[(int)Math.Ceiling(quantile * values.Length) - 1];
-            histogram.ValueAt(quantile).ShouldBeInRange(exact, exact + (exact / 128));
+            histogram.ValueAt(quantile).ShouldBeInRange(exact, exact + (exact / 1000));
         }
         histogram.ValueAt(1).ShouldBe(values[^1]);
         histogram.Max.ShouldBe(values[^1]);
