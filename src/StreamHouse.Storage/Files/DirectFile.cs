@@ -1,4 +1,6 @@
+using Microsoft.Win32.SafeHandles;
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Storage.Files.Systems;
 
 namespace StreamHouse.Storage.Files;
 
@@ -6,52 +8,41 @@ namespace StreamHouse.Storage.Files;
 /// Reads and writes a file past the page cache while the file system supports it. Some file systems never do; those with blocks larger than
 /// <see cref="AlignedMemory.AlignmentBytes"/> reject smaller writes. For one caller at a time.
 /// </summary>
-internal sealed class DirectFile : IDisposable
+/// <param name="files">The system's files.</param>
+/// <param name="path">An existing file.</param>
+internal sealed class DirectFile(DurableFiles files, string path) : IDisposable
 {
-    private int _descriptor;
-
-    /// <param name="path">An existing file.</param>
-    public DirectFile(string path) =>
-        _descriptor = NativeFile.Direct == 0 ? -1 : NativeFile.TryOpen(path, NativeFile.ReadWrite | NativeFile.Direct, out _);
+    private SafeFileHandle? _file = files.TryOpenDirect(path, FileAccess.ReadWrite);
 
     /// <summary>Reads past the page cache. Never fails: the caller reads the rest in the usual way, which reports errors.</summary>
     /// <returns>The number of bytes read. 0 if memory or position are not aligned, or if the file system does not support direct reads.</returns>
-    public static unsafe int TryRead(string path, long position, Span<byte> destination)
+    public static unsafe int TryRead(DurableFiles files, string path, long position, Span<byte> destination)
     {
         int bytes = AlignedMemory.RoundDown(destination.Length);
         fixed (byte* start = destination)
         {
             bool isAligned = bytes > 0 && ((long)start | position) % AlignedMemory.AlignmentBytes == 0;
-            int descriptor = isAligned ? NativeFile.TryOpen(path, NativeFile.ReadOnly | NativeFile.Direct, out _) : -1;
-            if (descriptor < 0)
-            {
-                return 0;
-            }
-            int read = NativeFile.TryRead(descriptor, start, bytes, position);
-            NativeFile.Close(descriptor);
-            return read;
+            using SafeFileHandle? file = isAligned ? files.TryOpenDirect(path, FileAccess.Read) : null;
+            return file is null ? 0 : files.TryReadDirect(file, destination[..bytes], position);
         }
     }
 
-    /// <summary>Writes all bytes. Memory, position and length must be aligned.</summary>
-    /// <param name="data">The bytes.</param>
-    /// <param name="bytes">Their number.</param>
-    /// <param name="position">Position in the file.</param>
-    /// <param name="error">0, or the error number. After an error any part of the data may have been written.</param>
-    /// <returns>False if the file system does not support direct writes. This and all later writes must then use the page cache.</returns>
-    public unsafe bool TryWrite(byte* data, int bytes, long position, out int error)
+    /// <summary>Writes all bytes. Position and length must be aligned.</summary>
+    /// <returns>False if the caller must write through the page cache, because the memory is not aligned or the file system refuses.</returns>
+    /// <exception cref="IOException">The write failed. Any part of the data may have been written.</exception>
+    public unsafe bool TryWrite(ReadOnlySpan<byte> data, long position)
     {
-        error = 0;
-        if (_descriptor < 0)
+        fixed (byte* start = data)
         {
-            return false;
+            if (_file is null || (nuint)start % AlignedMemory.AlignmentBytes != 0)
+            {
+                return false;
+            }
+            if (files.TryWriteDirect(_file, data, position, path))
+            {
+                return true;
+            }
         }
-        error = NativeFile.Write(_descriptor, data, bytes, position);
-        if (error != NativeFile.InvalidArgument)
-        {
-            return true;
-        }
-        error = 0;
         Dispose();
         return false;
     }
@@ -59,10 +50,7 @@ internal sealed class DirectFile : IDisposable
     /// <summary>Closes the file.</summary>
     public void Dispose()
     {
-        if (_descriptor >= 0)
-        {
-            NativeFile.Close(_descriptor);
-            _descriptor = -1;
-        }
+        _file?.Dispose();
+        _file = null;
     }
 }

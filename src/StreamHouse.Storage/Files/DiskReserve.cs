@@ -1,9 +1,12 @@
+using Microsoft.Win32.SafeHandles;
+using StreamHouse.Storage.Files.Systems;
+
 namespace StreamHouse.Storage.Files;
 
 /// <summary>
 /// A file that only takes up space. On a full disk it shrinks step by step, so that changes that free space can still be written. Thread-safe.
 /// </summary>
-internal sealed class DiskReserve(string path)
+internal sealed class DiskReserve(DurableFiles files, string path)
 {
     /// <summary>Full size of the file.</summary>
     public const long BytesMax = 8 << 20;
@@ -54,26 +57,18 @@ internal sealed class DiskReserve(string path)
             {
                 return;
             }
-            int descriptor = -1;
             try
             {
-                descriptor = NativeFile.Open(path, NativeFile.ReadWrite | NativeFile.Create);
+                using SafeFileHandle file = files.Open(path, FileMode.OpenOrCreate, FileAccess.ReadWrite);
                 while (_bytes < BytesMax)
                 {
-                    NativeFile.Reserve(descriptor, _bytes + StepBytes, path);
+                    files.Extend(file, _bytes + StepBytes, path);
                     _bytes += StepBytes;
                 }
             }
             catch (IOException)
             {
                 // Keep what could be reserved. A disk that fails shows in the writes of the database itself.
-            }
-            finally
-            {
-                if (descriptor >= 0)
-                {
-                    NativeFile.Close(descriptor);
-                }
             }
         }
     }

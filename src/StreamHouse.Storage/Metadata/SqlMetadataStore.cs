@@ -31,11 +31,15 @@ public sealed class SqlMetadataStore : IMetadataStore, IOwnerStore, IAccessStore
     /// <see cref="BrokerErrorCode.DataDamaged"/> if the file is damaged or not a database, <see cref="BrokerErrorCode.StorageFailed"/>
     /// if it cannot be opened or has a newer version, <see cref="BrokerErrorCode.NoSpace"/> if the disk is full.
     /// </exception>
-    public static Task<SqlMetadataStore> OpenSqliteAsync(SqliteOptions options, TimeProvider clock, CancellationToken ct)
+    public static Task<SqlMetadataStore> OpenSqliteAsync(SqliteOptions options, TimeProvider clock, CancellationToken ct) =>
+        OpenSqliteAsync(options, clock, Platform.Native, ct);
+
+    /// <inheritdoc cref="OpenSqliteAsync(SqliteOptions, TimeProvider, CancellationToken)"/>
+    public static Task<SqlMetadataStore> OpenSqliteAsync(SqliteOptions options, TimeProvider clock, Platform platform, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(clock);
-        return OpenAsync(SqliteExecutor.Open(options, clock), ct);
+        return OpenAsync(SqliteExecutor.Open(options, clock, platform), ct);
     }
 
     /// <summary>Opens an empty in-memory SQLite database that runs on its callers' threads. For tests and simulation.</summary>

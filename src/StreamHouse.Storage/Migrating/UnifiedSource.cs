@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata;
 
@@ -9,9 +10,9 @@ namespace StreamHouse.Storage.Migrating;
 /// <summary>A stopped unified server. The lock on its data folder keeps the server and a second migration out.</summary>
 public sealed class UnifiedSource : IDisposable
 {
-    private readonly int _lock;
+    private readonly FolderLock _lock;
 
-    private UnifiedSource(string folder, int lockFile, MigrationDatabase metadata) => (Folder, _lock, Metadata) = (folder, lockFile, metadata);
+    private UnifiedSource(string folder, FolderLock held, MigrationDatabase metadata) => (Folder, _lock, Metadata) = (folder, held, metadata);
 
     internal string Folder { get; }
 
@@ -35,16 +36,15 @@ public sealed class UnifiedSource : IDisposable
         {
             throw new MigrationRefusedException($"{file} does not exist.", "If the server keeps its metadata in PostgreSQL, pass --from-database.");
         }
-        int lockFile = NativeFile.Open(Path.Combine(folder, ".lock"), NativeFile.ReadWrite | NativeFile.Create);
+        FolderLock held = FolderLock.TryTake(folder, Platform.Native)
+            ?? throw new MigrationRefusedException($"A server or another migration is running in {folder}.", "Stop it first.");
         try
         {
-            return NativeFile.TryLock(lockFile, folder)
-                ? new(folder, lockFile, database is null ? MigrationDatabase.OpenSqlite(file) : MigrationDatabase.OpenPostgres(database))
-                : throw new MigrationRefusedException($"A server or another migration is running in {folder}.", "Stop it first.");
+            return new(folder, held, database is null ? MigrationDatabase.OpenSqlite(file) : MigrationDatabase.OpenPostgres(database));
         }
         catch
         {
-            NativeFile.UnlockAndClose(lockFile);
+            held.Dispose();
             throw;
         }
     }
@@ -53,7 +53,7 @@ public sealed class UnifiedSource : IDisposable
     public void Dispose()
     {
         Metadata.Dispose();
-        NativeFile.UnlockAndClose(_lock);
+        _lock.Dispose();
     }
 
     /// <summary>Refuses a database with sessions that have not expired.</summary>

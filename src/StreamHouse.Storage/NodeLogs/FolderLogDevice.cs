@@ -1,15 +1,19 @@
 using System.Collections.Concurrent;
+using Microsoft.Win32.SafeHandles;
 using StreamHouse.Broker.NodeLogs;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Storage.Files;
+using StreamHouse.Storage.Files.Systems;
 
 namespace StreamHouse.Storage.NodeLogs;
 
 /// <summary>
-/// A folder of log files on a local Linux file system. A dedicated thread does all I/O and bypasses the page cache if the file system allows it.
+/// A folder of log files on a local file system. A dedicated thread does all I/O and bypasses the page cache if the file system allows it.
 /// </summary>
 public sealed class FolderLogDevice : ILogDevice, IDisposable
 {
+    private readonly DurableFiles _files;
     private readonly string _folder;
     private readonly bool _readOnly;
     private readonly DeviceThread _thread;
@@ -18,19 +22,16 @@ public sealed class FolderLogDevice : ILogDevice, IDisposable
 
     /// <param name="folder">The folder. Created if it does not exist, except with <paramref name="readOnly"/>.</param>
     /// <param name="readOnly">Opens files for reading only. Tools use this to inspect the log of a running server.</param>
-    /// <exception cref="PlatformNotSupportedException">The operating system is not Linux.</exception>
-    public FolderLogDevice(string folder, bool readOnly = false)
+    /// <param name="platform">Chooses the file operations.</param>
+    public FolderLogDevice(string folder, bool readOnly = false, Platform platform = Platform.Native)
     {
-        if (!OperatingSystem.IsLinux())
-        {
-            throw new PlatformNotSupportedException("The node log needs Linux. On other systems it cannot ensure that written data is on disk.");
-        }
+        _files = platform.Files();
         _folder = Path.GetFullPath(folder);
         _readOnly = readOnly;
         if (!readOnly && !Directory.Exists(_folder))
         {
             Directory.CreateDirectory(_folder);
-            NativeFile.SyncFolder(Path.GetDirectoryName(_folder) ?? _folder);
+            SyncFolder(Path.GetDirectoryName(_folder) ?? _folder);
         }
         _thread = new DeviceThread("node log");
     }
@@ -60,7 +61,8 @@ public sealed class FolderLogDevice : ILogDevice, IDisposable
         () =>
         {
             string path = PathOf(name);
-            return Track(new FolderLogFile(this, _thread, path, NativeFile.Open(path, _readOnly ? NativeFile.ReadOnly : NativeFile.ReadWrite)));
+            SafeFileHandle file = _files.Open(path, FileMode.Open, _readOnly ? FileAccess.Read : FileAccess.ReadWrite);
+            return Track(new FolderLogFile(this, _thread, _files, path, file));
         },
         ct);
 
@@ -76,7 +78,7 @@ public sealed class FolderLogDevice : ILogDevice, IDisposable
                     file.Renamed(PathOf(from), PathOf(to));
                 }
             }
-            NativeFile.SyncFolder(_folder);
+            SyncFolder(_folder);
             return true;
         },
         ct);
@@ -86,7 +88,7 @@ public sealed class FolderLogDevice : ILogDevice, IDisposable
         () =>
         {
             File.Delete(PathOf(name));
-            NativeFile.SyncFolder(_folder);
+            SyncFolder(_folder);
             return true;
         },
         ct);
@@ -117,19 +119,38 @@ public sealed class FolderLogDevice : ILogDevice, IDisposable
     private FolderLogFile Create(string name, long bytes)
     {
         string path = PathOf(name);
-        int descriptor = NativeFile.Open(path, NativeFile.ReadWrite | NativeFile.Create | NativeFile.Truncate);
+        SafeFileHandle? file = null;
         try
         {
-            NativeFile.Reserve(descriptor, bytes, path);
-            NativeFile.SyncAll(descriptor, path);
-            NativeFile.SyncFolder(_folder);
-            return Track(new FolderLogFile(this, _thread, path, descriptor));
+            file = _files.CreateReserved(path, bytes);
+            _files.Sync(file, path);
+            _files.SyncFolder(_folder);
+            return Track(new FolderLogFile(this, _thread, _files, path, file));
         }
-        catch
+        catch (IOException e)
         {
-            NativeFile.Close(descriptor);
-            File.Delete(path);
+            file?.Dispose();
+            if (File.Exists(path))
+            {
+                File.Delete(path);
+            }
+            if (_files.IsFull(e))
+            {
+                throw new LogDeviceFullException(e.Message, e);
+            }
             throw;
+        }
+    }
+
+    private void SyncFolder(string folder)
+    {
+        try
+        {
+            _files.SyncFolder(folder);
+        }
+        catch (IOException e) when (_files.IsFull(e))
+        {
+            throw new LogDeviceFullException(e.Message, e);
         }
     }
 

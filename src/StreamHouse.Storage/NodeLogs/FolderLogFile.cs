@@ -2,6 +2,7 @@ using Microsoft.Win32.SafeHandles;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Storage.Files;
+using StreamHouse.Storage.Files.Systems;
 
 namespace StreamHouse.Storage.NodeLogs;
 
@@ -11,21 +12,21 @@ internal sealed class FolderLogFile : AwaitedOperation, ILogFile
     private readonly FolderLogDevice _device;
     private readonly DeviceThread _thread;
     private readonly SafeFileHandle _handle;
-    private readonly int _descriptor;
+    private readonly DurableFiles _files;
     private string _path;
     private DirectFile? _direct;
     private bool _closed;
     private long _position;
     private ReadOnlyMemory<byte> _data;
 
-    public FolderLogFile(FolderLogDevice device, DeviceThread thread, string path, int descriptor)
+    public FolderLogFile(FolderLogDevice device, DeviceThread thread, DurableFiles files, string path, SafeFileHandle handle)
         : base(thread)
     {
         _device = device;
         _thread = thread;
         _path = path;
-        _descriptor = descriptor;
-        _handle = new SafeFileHandle(descriptor, ownsHandle: true);
+        _files = files;
+        _handle = handle;
         Length = RandomAccess.GetLength(_handle);
     }
 
@@ -65,16 +66,16 @@ internal sealed class FolderLogFile : AwaitedOperation, ILogFile
     }
 
     /// <inheritdoc/>
-    public unsafe void WriteUnsynced(long position, ReadOnlySpan<byte> data)
+    public void WriteUnsynced(long position, ReadOnlySpan<byte> data)
     {
         ObjectDisposedException.ThrowIf(_closed, this);
-        fixed (byte* bytes = data)
+        try
         {
-            int error = NativeFile.Write(_descriptor, bytes, data.Length, position);
-            if (error != 0)
-            {
-                throw NativeFile.Failure($"Cannot write {data.Length} bytes at {position} of {_path}", error);
-            }
+            _files.Write(_handle, data, position, _path);
+        }
+        catch (IOException e) when (_files.IsFull(e))
+        {
+            throw new LogDeviceFullException(e.Message, e);
         }
     }
 
@@ -131,20 +132,21 @@ internal sealed class FolderLogFile : AwaitedOperation, ILogFile
         return read;
     }
 
-    private unsafe void Write(long position, ReadOnlyMemory<byte> data)
+    private void Write(long position, ReadOnlyMemory<byte> data)
     {
         ObjectDisposedException.ThrowIf(_closed, this);
-        using System.Buffers.MemoryHandle pin = data.Pin();
-        byte* bytes = (byte*)pin.Pointer;
-        _direct ??= new DirectFile(_path);
-        if ((nuint)bytes % AlignedMemory.AlignmentBytes != 0 || !_direct.TryWrite(bytes, data.Length, position, out int error))
+        _direct ??= new DirectFile(_files, _path);
+        try
         {
-            error = NativeFile.Write(_descriptor, bytes, data.Length, position);
+            if (!_direct.TryWrite(data.Span, position))
+            {
+                _files.Write(_handle, data.Span, position, _path);
+            }
+            _files.SyncData(_handle, _path);
         }
-        if (error != 0)
+        catch (IOException e) when (_files.IsFull(e))
         {
-            throw NativeFile.Failure($"Cannot write {data.Length} bytes at {position} of {_path}", error);
+            throw new LogDeviceFullException(e.Message, e);
         }
-        NativeFile.SyncData(_descriptor, _path);
     }
 }

@@ -1,13 +1,11 @@
 using StreamHouse.Broker.Segments;
+using StreamHouse.Storage.Files.Systems;
 
 namespace StreamHouse.Storage.Objects;
 
 /// <summary>Translates file system exceptions into those of the object store.</summary>
 internal static class FolderErrors
 {
-    private const int NoSpace = 28;
-    private const int QuotaExceeded = 122;
-
     public static T Wrap<T>(string verb, string name, Func<T> work)
     {
         try
@@ -16,7 +14,7 @@ internal static class FolderErrors
         }
         catch (IOException e) when (e is not ObjectStoreException)
         {
-            throw e.HResult is NoSpace or QuotaExceeded
+            throw DurableFiles.ForThisSystem().IsFull(e)
                 ? new ObjectStoreFullException($"Cannot {verb} '{name}': no space left in the object folder. Free some space; the server retries.", e)
                 : new ObjectStoreException($"Cannot {verb} '{name}': {e.Message}", e);
         }

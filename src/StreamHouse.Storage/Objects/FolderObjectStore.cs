@@ -1,5 +1,7 @@
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Storage.Files;
 
 namespace StreamHouse.Storage.Objects;
 
@@ -18,12 +20,12 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
 
     /// <summary>Creates the folder if it does not exist, and removes temporary files of killed processes.</summary>
     /// <exception cref="ObjectStoreException">The folder cannot be created or used. The message says why.</exception>
-    public FolderObjectStore(FolderStoreOptions options)
-        : this(options, prepare: true)
+    public FolderObjectStore(FolderStoreOptions options, Platform platform = Platform.Native)
+        : this(options, platform, prepare: true)
     {
     }
 
-    private FolderObjectStore(FolderStoreOptions options, bool prepare)
+    private FolderObjectStore(FolderStoreOptions options, Platform platform, bool prepare)
     {
         ArgumentNullException.ThrowIfNull(options);
         if (options.Validate() is [string problem, ..])
@@ -31,8 +33,8 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
             throw new ArgumentException(problem, nameof(options));
         }
         _root = Path.GetFullPath(options.Path);
-        _writer = new FolderWriter(_root, AlignedMemory.RoundDown(options.WriteChunkBytes));
-        _reader = new FolderReader(_root, TimeProvider.System);
+        _writer = new FolderWriter(platform.Files(), _root, AlignedMemory.RoundDown(options.WriteChunkBytes));
+        _reader = new FolderReader(platform.Files(), _root, TimeProvider.System);
         if (prepare)
         {
             FolderErrors.Wrap("prepare", _root, _writer.Prepare);
@@ -49,7 +51,7 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
     public bool IsLocal => true;
 
     /// <summary>Opens a folder that a running server may own, or that does not exist. The caller must only read and list.</summary>
-    public static FolderObjectStore OpenForReading(FolderStoreOptions options) => new(options, prepare: false);
+    public static FolderObjectStore OpenForReading(FolderStoreOptions options) => new(options, Platform.Native, prepare: false);
 
     /// <inheritdoc/>
     public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct) =>

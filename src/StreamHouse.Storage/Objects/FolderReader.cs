@@ -1,6 +1,7 @@
 using Microsoft.Win32.SafeHandles;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Storage.Files;
+using StreamHouse.Storage.Files.Systems;
 
 namespace StreamHouse.Storage.Objects;
 
@@ -8,7 +9,7 @@ namespace StreamHouse.Storage.Objects;
 /// Reads for the folder store. It bypasses the page cache, because filling cache pages costs more than reading a fast disk again. While the disk is
 /// slow, it uses the page cache (ADR 11). Blocking; safe for concurrent use.
 /// </summary>
-internal sealed class FolderReader(string root, TimeProvider clock)
+internal sealed class FolderReader(DurableFiles files, string root, TimeProvider clock)
 {
     private readonly DiskSpeed _disk = new(clock);
 
@@ -17,7 +18,7 @@ internal sealed class FolderReader(string root, TimeProvider clock)
     {
         string path = Path.Join(root, key);
         long began = clock.GetTimestamp();
-        int done = _disk.IsSlow ? 0 : DirectFile.TryRead(path, position, destination);
+        int done = _disk.IsSlow ? 0 : DirectFile.TryRead(files, path, position, destination);
         if (done > 0)
         {
             _disk.Add(done, clock.GetElapsedTime(began));

@@ -2,11 +2,12 @@ using System.Collections.Concurrent;
 using Microsoft.Win32.SafeHandles;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Storage.Files.Systems;
 
 namespace StreamHouse.Storage.Objects;
 
 /// <summary>Writes and deletes for the folder store. Blocking.</summary>
-internal sealed class FolderWriter(string root, int stepBytes)
+internal sealed class FolderWriter(DurableFiles files, string root, int stepBytes)
 {
     /// <summary>In the object folder, so that a rename never crosses file systems. Keys cannot begin with a dot.</summary>
     private const string TemporaryFolder = ".tmp";
@@ -26,10 +27,10 @@ internal sealed class FolderWriter(string root, int stepBytes)
     public void Prepare()
     {
         Directory.CreateDirectory(_temporary);
-        FolderCalls.SyncFolder(root);
+        files.SyncFolder(root);
         if (Path.GetDirectoryName(root) is { } parent)
         {
-            FolderCalls.SyncFolder(parent);
+            files.SyncFolder(parent);
         }
         foreach (string path in Directory.EnumerateFiles(_temporary))
         {
@@ -55,7 +56,7 @@ internal sealed class FolderWriter(string root, int stepBytes)
             File.Delete(temporary);
             throw;
         }
-        FolderCalls.SyncFolder(Path.GetDirectoryName(target)!);
+        files.SyncFolder(Path.GetDirectoryName(target)!);
     }
 
     public void Delete(string key)
@@ -74,7 +75,7 @@ internal sealed class FolderWriter(string root, int stepBytes)
         for (string folder = Path.GetDirectoryName(path)!; folder.Length > root.Length; folder = Path.GetDirectoryName(folder)!)
         {
             _known.TryRemove(folder, out _);
-            if (!FolderCalls.TryRemoveFolder(folder))
+            if (!files.TryRemoveFolder(folder))
             {
                 break;
             }
@@ -85,16 +86,9 @@ internal sealed class FolderWriter(string root, int stepBytes)
     public void Check()
     {
         string path = Path.Join(_temporary, Guid.NewGuid().ToString("N"));
-        using SafeFileHandle file = File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write, FileShare.None);
-        try
-        {
-            RandomAccess.Write(file, new byte[CheckBytes], 0);
-            FolderCalls.Sync(file);
-        }
-        finally
-        {
-            File.Delete(path);
-        }
+        using SafeFileHandle file = File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write, FileShare.None, FileOptions.DeleteOnClose);
+        RandomAccess.Write(file, new byte[CheckBytes], 0);
+        files.SyncData(file, path);
     }
 
     private void Write(string path, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct)
@@ -107,7 +101,7 @@ internal sealed class FolderWriter(string root, int stepBytes)
         Memory<byte> step = _steps.TryTake(out Memory<byte> idle) ? idle : AlignedMemory.Allocate(stepBytes);
         try
         {
-            using ObjectFile file = new(path, total, step);
+            using ObjectFile file = new(files, path, total, step);
             foreach (ReadOnlyMemory<byte> piece in content)
             {
                 file.Append(piece.Span, ct);
@@ -126,19 +120,18 @@ internal sealed class FolderWriter(string root, int stepBytes)
         string folder = Path.GetDirectoryName(target)!;
         for (int attempt = 1; ; attempt++)
         {
-            int error = TryMakeFolder(folder) ? FolderCalls.RenameNew(temporary, target) : FolderCalls.NoEntry;
-            switch (error)
+            switch (TryMakeFolder(folder) ? files.MoveNew(temporary, target) : MoveResult.Missing)
             {
-                case 0:
+                case MoveResult.Moved:
                     return;
-                case FolderCalls.FileExists:
+                case MoveResult.Exists:
                     throw new ObjectExistsException(key);
-                case FolderCalls.NoEntry when attempt < FolderRacesMax:
+                case MoveResult.Missing when attempt < FolderRacesMax:
                     // A concurrent delete removed the empty folder, or one above it.
                     _known.Clear();
                     break;
                 default:
-                    throw FolderCalls.Failed("rename", error);
+                    throw new DirectoryNotFoundException($"Cannot rename {temporary} to {target}: no such file or folder.");
             }
         }
     }
@@ -150,7 +143,7 @@ internal sealed class FolderWriter(string root, int stepBytes)
             return true;
         }
         string parent = Path.GetDirectoryName(folder)!;
-        if (!TryMakeFolder(parent) || !FolderCalls.TryCreateFolder(folder) || !FolderCalls.TrySyncFolder(parent))
+        if (!TryMakeFolder(parent) || !files.TryCreateFolder(folder) || !files.TrySyncFolder(parent))
         {
             return false;
         }
@@ -166,8 +159,8 @@ internal sealed class FolderWriter(string root, int stepBytes)
     {
         try
         {
-            using SafeFileHandle file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.None);
-            File.Delete(path);
+            // Windows cannot delete a locked file by its name.
+            File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.None, FileOptions.DeleteOnClose).Dispose();
         }
         catch (IOException)
         {

@@ -1,6 +1,7 @@
 using Microsoft.Win32.SafeHandles;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Storage.Files;
+using StreamHouse.Storage.Files.Systems;
 
 namespace StreamHouse.Storage.Objects;
 
@@ -11,30 +12,24 @@ namespace StreamHouse.Storage.Objects;
 /// </summary>
 internal sealed class ObjectFile : IDisposable
 {
+    private readonly DurableFiles _files;
+    private readonly string _path;
     private readonly SafeFileHandle _file;
     private readonly Memory<byte> _step;
     private readonly DirectFile? _direct;
     private long _written;
     private int _used;
 
+    /// <param name="files">The system's files.</param>
     /// <param name="path">The file, which must not exist.</param>
     /// <param name="bytes">The total size. It is reserved first, so that a full disk is detected early.</param>
     /// <param name="step">The buffer, allocated by <see cref="AlignedMemory"/>. Its length must be a multiple of the alignment.</param>
-    public ObjectFile(string path, long bytes, Memory<byte> step)
+    public ObjectFile(DurableFiles files, string path, long bytes, Memory<byte> step)
     {
-        // FileShare.None locks the file, which tells other processes that it is in use.
-        _file = File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write, FileShare.None);
-        _step = step;
-        try
-        {
-            FolderCalls.Reserve(_file, bytes);
-        }
-        catch
-        {
-            _file.Dispose();
-            throw;
-        }
-        _direct = bytes >= AlignedMemory.AlignmentBytes ? new DirectFile(path) : null;
+        // The lock tells other processes that the file is in use.
+        _file = files.CreateLocked(path, bytes);
+        (_files, _path, _step) = (files, path, step);
+        _direct = bytes >= AlignedMemory.AlignmentBytes ? new DirectFile(files, path) : null;
     }
 
     /// <summary>Appends bytes. Cancellation takes effect between two writes to disk.</summary>
@@ -58,7 +53,7 @@ internal sealed class ObjectFile : IDisposable
     public void Finish()
     {
         WriteStep();
-        FolderCalls.Sync(_file);
+        _files.SyncData(_file, _path);
     }
 
     /// <summary>Closes the file.</summary>
@@ -71,27 +66,16 @@ internal sealed class ObjectFile : IDisposable
     private void WriteStep()
     {
         int direct = AlignedMemory.RoundDown(_used);
-        if (direct > 0 && !TryWriteDirect(direct))
+        if (direct > 0 && _direct?.TryWrite(_step.Span[..direct], _written) != true)
         {
             direct = 0;
         }
         if (direct < _used)
         {
-            RandomAccess.Write(_file, _step.Span[direct.._used], _written + direct);
-            FolderCalls.WriteBack(_file, _written + direct, _used - direct);
+            _files.Write(_file, _step.Span[direct.._used], _written + direct, _path);
+            _files.WriteBack(_file, _written + direct, _used - direct, _path);
         }
         _written += _used;
         _used = 0;
-    }
-
-    private unsafe bool TryWriteDirect(int bytes)
-    {
-        int error = 0;
-        bool written;
-        fixed (byte* data = _step.Span)
-        {
-            written = _direct is not null && _direct.TryWrite(data, bytes, _written, out error);
-        }
-        return error == 0 ? written : throw FolderCalls.Failed("pwrite", error);
     }
 }

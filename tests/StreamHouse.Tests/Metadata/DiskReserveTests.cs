@@ -1,4 +1,5 @@
 using StreamHouse.Storage.Files;
+using StreamHouse.Storage.Files.Systems;
 
 namespace StreamHouse.Tests.Metadata;
 
@@ -13,7 +14,7 @@ public sealed class DiskReserveTests : IDisposable
     [Fact]
     public void A_deleted_reserve_has_nothing_to_give_and_is_filled_again()
     {
-        DiskReserve reserve = new(Path);
+        DiskReserve reserve = new(DurableFiles.ForThisSystem(), Path);
         reserve.Refill();
         File.Delete(Path);
 
@@ -26,7 +27,7 @@ public sealed class DiskReserveTests : IDisposable
     [Fact]
     public void Frequent_changes_leave_half_to_the_others()
     {
-        DiskReserve reserve = new(Path);
+        DiskReserve reserve = new(DurableFiles.ForThisSystem(), Path);
         reserve.Refill();
         while (reserve.TryShrink(DiskReserve.BytesMax / 2))
         {

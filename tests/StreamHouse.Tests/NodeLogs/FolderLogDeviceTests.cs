@@ -3,12 +3,17 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.NodeLogs;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Storage.NodeLogs;
 
 namespace StreamHouse.Tests.NodeLogs;
 
-public sealed class FolderLogDeviceTests : IDisposable
+public sealed class FolderLogDeviceTests() : FolderLogDeviceContract(Platform.Native);
+
+public sealed class PortableLogDeviceTests() : FolderLogDeviceContract(Platform.Portable);
+
+public abstract class FolderLogDeviceContract(Platform platform) : IDisposable
 {
     private static readonly NodeLogOptions Small = new() { FileBytes = 1 << 20, SpaceRetryDelay = TimeSpan.FromMilliseconds(20) };
 
@@ -21,6 +26,7 @@ public sealed class FolderLogDeviceTests : IDisposable
         {
             Directory.Delete(_folder, recursive: true);
         }
+        GC.SuppressFinalize(this);
     }
 
     [Fact]
@@ -30,7 +36,7 @@ public sealed class FolderLogDeviceTests : IDisposable
         const int PerThread = 300;
         var groups = Enumerable.Range(0, Threads).ToDictionary(g => (long)g, _ => new KnownGroup(0, 1, Deleted: false));
         var sent = new byte[Threads][][];
-        using (var device = new FolderLogDevice(_folder))
+        using (var device = new FolderLogDevice(_folder, platform: platform))
         {
             NodeLog log = (await OpenAsync(device, groups)).Log;
             await Task.WhenAll(Enumerable.Range(0, Threads).Select(group => Task.Run(async () =>
@@ -48,7 +54,7 @@ public sealed class FolderLogDeviceTests : IDisposable
             log.Failed.IsCompleted.ShouldBeFalse();
             await log.DisposeAsync();
         }
-        using (var device = new FolderLogDevice(_folder))
+        using (var device = new FolderLogDevice(_folder, platform: platform))
         {
             NodeLogRecovery recovery = await OpenAsync(device, groups);
             for (int group = 0; group < Threads; group++)
@@ -62,7 +68,7 @@ public sealed class FolderLogDeviceTests : IDisposable
     [Fact]
     public async Task Files_are_reserved_renamed_and_deleted()
     {
-        using var device = new FolderLogDevice(_folder);
+        using var device = new FolderLogDevice(_folder, platform: platform);
         ILogFile file = await device.CreateAsync("a.spare", 1 << 16, CancellationToken.None);
         file.Length.ShouldBe(1 << 16);
         new FileInfo(Path.Combine(_folder, "a.spare")).Length.ShouldBe(1 << 16);
@@ -85,7 +91,7 @@ public sealed class FolderLogDeviceTests : IDisposable
     [Fact]
     public async Task Unaligned_memory_is_written_all_the_same_and_unaligned_places_are_refused()
     {
-        using var device = new FolderLogDevice(_folder);
+        using var device = new FolderLogDevice(_folder, platform: platform);
         ILogFile file = await device.CreateAsync("a.log", 1 << 16, CancellationToken.None);
         byte[] data = RandomNumberGenerator.GetBytes(4096);
         await file.WriteDurablyAsync(8192, data, CancellationToken.None);
@@ -99,7 +105,7 @@ public sealed class FolderLogDeviceTests : IDisposable
     [Fact]
     public async Task Write_after_the_device_was_closed_fails_for_whoever_awaits_it()
     {
-        var device = new FolderLogDevice(_folder);
+        var device = new FolderLogDevice(_folder, platform: platform);
         ILogFile file = await device.CreateAsync("a.log", 1 << 16, CancellationToken.None);
         ValueTask begun = file.WriteDurablyAsync(0, new byte[4096], CancellationToken.None);
         device.Dispose();
@@ -110,7 +116,7 @@ public sealed class FolderLogDeviceTests : IDisposable
     [Fact]
     public void Entering_never_runs_the_caller_on_its_own_stack()
     {
-        using var device = new FolderLogDevice(_folder);
+        using var device = new FolderLogDevice(_folder, platform: platform);
         for (int i = 0; i < 2000; i++)
         {
             int caller = Environment.CurrentManagedThreadId;
@@ -144,7 +150,7 @@ public sealed class FolderLogDeviceTests : IDisposable
             string filler = Path.Combine(_folder, "filler");
             File.WriteAllBytes(filler, new byte[4 << 20]);
             var groups = new Dictionary<long, KnownGroup> { [1] = new(0, 1, Deleted: false) };
-            using var device = new FolderLogDevice(Path.Combine(_folder, "wal"));
+            using var device = new FolderLogDevice(Path.Combine(_folder, "wal"), platform: platform);
             NodeLog log = (await OpenAsync(device, groups)).Log;
             byte[] batch = new byte[50_000];
             int appended = 0;

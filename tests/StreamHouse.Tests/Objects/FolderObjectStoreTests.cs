@@ -2,6 +2,7 @@ using Microsoft.Win32.SafeHandles;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Storage.Files;
+using StreamHouse.Storage.Files.Systems;
 using StreamHouse.Storage.Objects;
 using StreamHouse.Tests.Support;
 
@@ -101,9 +102,10 @@ public sealed class FolderObjectStoreTests : ObjectStoreContract, IDisposable
         const int Bytes = 1 << 20;
         await PutAsync("a", [Generate(Bytes)]);
         string path = Path.Combine(_folder, "a");
-        Assert.SkipWhen(DirectFile.TryRead(path, 0, AlignedMemory.Allocate(Bytes)) == 0, "This file system has no direct reads.");
+        var files = DurableFiles.ForThisSystem();
+        Assert.SkipWhen(DirectFile.TryRead(files, path, 0, AlignedMemory.Allocate(Bytes)) == 0, "This file system has no direct reads.");
 
-        DirectFile.TryRead(path, 0, new BufferPool(0).Rent(Bytes).Span).ShouldBe(Bytes);
+        DirectFile.TryRead(files, path, 0, new BufferPool(0).Rent(Bytes).Span).ShouldBe(Bytes);
     }
 
     [Theory]

@@ -34,12 +34,12 @@ internal sealed class SqliteExecutor : ISqlExecutor
     public Task<Exception> Failed { get; }
 
     /// <summary>Opens the connections and starts their threads.</summary>
-    public static SqliteExecutor Open(SqliteOptions options, TimeProvider clock)
+    public static SqliteExecutor Open(SqliteOptions options, TimeProvider clock, Platform platform = Platform.Native)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(options.Readers, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Readers, 64);
         List<SqlSession> open = [];
-        DiskReserve reserve = new(options.Path + "-reserve");
+        DiskReserve reserve = new(platform.Files(), options.Path + "-reserve");
         reserve.Release();
         try
         {
