@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs missing tools that the tests need besides the .NET SDK: real servers and clients, from Debian's packages.
+# Installs missing tools that the tests need besides the .NET SDK: real servers and clients, from Debian's packages, and linters from npm.
 # Without root it only prints what to install.
 set -euo pipefail
 
@@ -31,6 +31,9 @@ declare -A needed=(
   [/usr/bin/docker-compose]=docker-compose
   [/usr/bin/systemd-analyze]=systemd
   [/usr/bin/jq]=jq
+  [/usr/bin/zip]=zip
+  [/usr/bin/unzip]=unzip
+  [/usr/bin/file]=file
   [/usr/bin/zsh]=zsh
   [/usr/bin/fish]=fish
   [/usr/bin/kcat]=kcat
@@ -50,7 +53,8 @@ missing=()
 for proof in "${!needed[@]}"; do
   [ -e "$proof" ] || missing+=("${needed[$proof]}")
 done
-[ ${#missing[@]} -gt 0 ] || exit 0
+linters=$(dirname "$0")/lint/install.sh
+[ ${#missing[@]} -gt 0 ] || exec "$linters"
 
 if [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then
   echo "The tests need these Debian packages: ${missing[*]}" >&2
@@ -64,3 +68,4 @@ policy=/usr/sbin/policy-rc.d
 [ -e "$policy" ] || { printf '#!/bin/sh\nexit 101\n' >"$policy"; chmod +x "$policy"; trap 'rm -f "$policy"' EXIT; }
 apt-get update -qq
 apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
+"$linters"

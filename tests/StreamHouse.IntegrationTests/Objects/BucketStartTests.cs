@@ -173,7 +173,10 @@ public sealed class BucketStartTests : IDisposable
             {
                 roleCredentials = new
                 {
-                    accessKeyId = "SSO", secretAccessKey = "hidden", sessionToken = "session", expiration = expires.ToUnixTimeMilliseconds(),
+                    accessKeyId = "SSO",
+                    secretAccessKey = "hidden",
+                    sessionToken = "session",
+                    expiration = expires.ToUnixTimeMilliseconds(),
                 },
             });
             return;

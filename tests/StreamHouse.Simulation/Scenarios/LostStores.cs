@@ -73,7 +73,7 @@ internal sealed class LostStores : Scenario
             ClusterReport report = await InAsync(asked, b => b.Cluster.Admin.DescribeAsync(CancellationToken.None));
             Require(
                 report.Leaderless.Count == 0 && report.Agents.SingleOrDefault(a => a.Node.AgentId == node.Name) is
-                    { State: not AgentState.Running, Partitions: [], GroupShards: 0, Reason: not null, Fault: not null },
+                { State: not AgentState.Running, Partitions: [], GroupShards: 0, Reason: not null, Fault: not null },
                 $"{fault}, but {asked.Name} does not report that others do its work, and why.");
         }
         HealthReport health = await CheckHealthAsync(node);

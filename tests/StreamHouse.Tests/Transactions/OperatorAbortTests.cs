@@ -93,7 +93,11 @@ public sealed class OperatorAbortTests : IAsyncLifetime
         ProducerIdentity producer = _hanging.Producer;
         await ChangeRowAsync(row => row with
         {
-            Producer = isProducerUnknown ? new(999, 0) : producer, State = TransactionState.Empty, Number = 0, StartedAt = null, Partitions = [],
+            Producer = isProducerUnknown ? new(999, 0) : producer,
+            State = TransactionState.Empty,
+            Number = 0,
+            StartedAt = null,
+            Partitions = [],
         });
         await (uploads ? _rig.Engine.TierAsync(_topic) : Task.CompletedTask);
 

@@ -1,0 +1,41 @@
+using StreamHouse.IntegrationTests.Guides;
+using StreamHouse.IntegrationTests.Support;
+
+namespace StreamHouse.IntegrationTests.Packaging;
+
+/// <summary>Plants a fault for each linter in a clone of the repository.</summary>
+public sealed class LintTests
+{
+    private const string Script =
+        """
+        set -e
+        clone=$(mktemp -d)
+        trap 'rm -rf "$clone"' EXIT
+        git clone --quiet --shared "$1" "$clone"
+        cd "$clone"
+        mkdir new
+        echo 'class  Spaced { }' >new/spaced.cs
+        printf '#!/bin/sh\necho $1\n' >new/unquoted
+        echo 'import os' >tests/unused.py
+        echo 'number: int = "text"' | tee new/mistyped.py >tests/exempt.py
+        echo 'undefinedCall();' >tests/undefined.mjs
+        echo 'import os' >>demo/load.py
+        git mv demo/load.py new/exempt.py
+        eng/lint.sh 2>&1
+        """;
+
+    [Fact]
+    public async Task Each_linter_finds_a_fault_in_a_new_file_and_skips_a_moved_one()
+    {
+        Assert.SkipUnless(Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1", "It installs the linters again: ./test.sh --long runs it.");
+
+        ToolRun run = await Tool.RunAsync("bash", ["-c", Script, "bash", GuidePages.Root], "", patience: TimeSpan.FromMinutes(10));
+
+        run.ExitCode.ShouldBe(1, run.Output + run.Error);
+        foreach (string file in (string[])["new/spaced.cs", "new/unquoted", "tests/unused.py", "new/mistyped.py", "tests/undefined.mjs"])
+        {
+            run.Output.ShouldContain(file);
+        }
+        run.Output.ShouldNotContain("exempt.py");
+    }
+}
