@@ -1,9 +1,9 @@
-using System.Diagnostics;
 using StreamHouse.Broker;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
 
@@ -100,17 +100,18 @@ public class AppendTests
     [Fact]
     public async Task A_reader_at_the_end_of_a_closed_partition_waits_as_long_as_it_asked_to()
     {
-        await using EngineRig rig = await EngineRig.StartAsync();
+        ManualTimeProvider clock = new();
+        await using EngineRig rig = await EngineRig.StartAsync(clock: clock);
         TopicDescription topic = await rig.CreateTopicAsync();
         await rig.AppendAsync(topic, "a");
         rig.Log.WriteFailure = new IOException("sync failed, says the test");
         await rig.Append(topic, EngineRig.Batch(["b"])).WaitAsync(Soon);
 
-        long began = Stopwatch.GetTimestamp();
-        Task<FetchResult> fetch = rig.FetchAsync(topic, 1, wait: TimeSpan.FromSeconds(2));
+        // The clock stands still, so a call that reads again and again would never return.
+        Task<FetchResult> fetch = await Task.Run(() => Task.FromResult(rig.FetchAsync(topic, 1, wait: TimeSpan.FromSeconds(2)))).WaitAsync(Soon);
 
         fetch.IsCompleted.ShouldBeFalse("it waits, without reading again and again until its time is over");
-        Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromSeconds(1.5));
+        clock.Advance(TimeSpan.FromSeconds(2.1));
         using FetchResult result = await fetch.WaitAsync(Soon);
         result.Partitions[0].Error.ShouldBe(BrokerErrorCode.None);
     }

@@ -251,16 +251,23 @@ public class LinearizableReadTests
     [Fact]
     public async Task The_time_that_the_confirmation_takes_counts_as_waiting_for_data()
     {
-        await using EngineRig rig = await EngineRig.StartAsync();
+        ManualTimeProvider clock = new();
+        await using EngineRig rig = await EngineRig.StartAsync(clock: clock);
         TopicDescription topic = await rig.CreateTopicAsync();
-        rig.Metadata.BeforeLeaseRead = () => Task.Delay(3000);
-        long started = TimeProvider.System.GetTimestamp();
+        rig.Metadata.BeforeLeaseRead = () => Task.Delay(TimeSpan.FromSeconds(3), clock);
+        long started = clock.GetTimestamp();
 
-        using FetchResult fetched = await FetchAsync(rig, topic, 0, wait: TimeSpan.FromMilliseconds(3500)).WaitAsync(Soon);
+        OneThread.Run(
+            async () =>
+            {
+                using FetchResult fetched = await FetchAsync(rig, topic, 0, wait: TimeSpan.FromMilliseconds(3500));
+                fetched.Partitions[0].Error.ShouldBe(BrokerErrorCode.None);
+            },
+            clock);
 
-        fetched.Partitions[0].Error.ShouldBe(BrokerErrorCode.None);
         // The wait is neither shorter than requested nor longer by the three seconds of the confirmation.
-        TimeProvider.System.GetElapsedTime(started).ShouldBeInRange(TimeSpan.FromMilliseconds(3490), TimeSpan.FromMilliseconds(6400));
+        clock.GetElapsedTime(started).ShouldBeInRange(TimeSpan.FromMilliseconds(3500), TimeSpan.FromMilliseconds(3600));
+        rig.Metadata.BeforeLeaseRead = null;
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using StreamHouse.Broker;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
@@ -8,6 +7,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
 
@@ -182,18 +182,16 @@ public class SpaceTests
     [Fact]
     public async Task A_tiny_log_of_small_frames_is_tiered_before_appends_stall()
     {
-        await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { NodeLog = TinyLog });
+        // The clock stands still. So no regular upload comes, and a stall would never end.
+        await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { NodeLog = TinyLog }, new ManualTimeProvider());
         TopicDescription topic = await rig.CreateTopicAsync();
-        TimeSpan longest = default;
+
         for (int i = 0; i < 600; i++)
         {
-            long started = Stopwatch.GetTimestamp();
-            await rig.AppendAsync(topic, $"{i}");
-            TimeSpan took = Stopwatch.GetElapsedTime(started);
-            longest = took > longest ? took : longest;
+            (await rig.AppendAsync(topic, $"{i}")).ShouldBe(i);
         }
 
-        longest.ShouldBeLessThan(new TailOptions().WaitTimeout, "A stall lasts until the next regular upload, which is even later.");
+        rig.Status(topic).TieredEndOffset.ShouldBeGreaterThan(0, "The log cannot hold all frames.");
     }
 
     [Fact]
@@ -225,18 +223,25 @@ public class SpaceTests
     [Fact]
     public async Task A_producer_waits_no_longer_because_another_began_before()
     {
-        TimeSpan allowed = TimeSpan.FromSeconds(4);
-        await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { Tail = new TailOptions { WaitTimeout = allowed } });
+        (TimeSpan allowed, ManualTimeProvider clock) = (TimeSpan.FromSeconds(4), new());
+        await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { Tail = new TailOptions { WaitTimeout = allowed } }, clock);
         TopicDescription topic = await rig.CreateTopicAsync(durability: Durability.Object);
-        rig.Objects.Failing = (new ObjectStoreException("503, says the test"), false);
-        Task<AppendResult> first = rig.Append(topic, EngineRig.Batch(["a"]));
-        await Task.Delay(200);
+        rig.Objects.Close();
 
-        long started = Stopwatch.GetTimestamp();
-        AppendResult second = await rig.Append(topic, EngineRig.Batch(["b"])).WaitAsync(Soon);
+        OneThread.Run(
+            async () =>
+            {
+                Task<AppendResult> first = rig.Append(topic, EngineRig.Batch(["a"]));
+                await Task.Delay(TimeSpan.FromMilliseconds(200), clock);
+                long started = clock.GetTimestamp();
 
-        second.Error.ShouldBe(BrokerErrorCode.TimedOut);
-        Stopwatch.GetElapsedTime(started).ShouldBeLessThan(allowed * 1.75);
-        await first;
+                AppendResult second = await rig.Append(topic, EngineRig.Batch(["b"]));
+
+                second.Error.ShouldBe(BrokerErrorCode.TimedOut);
+                // The engine looks for overdue appends every 20 ms.
+                clock.GetElapsedTime(started).ShouldBeLessThanOrEqualTo(allowed + TimeSpan.FromMilliseconds(20));
+                (await first).Error.ShouldBe(BrokerErrorCode.TimedOut);
+            },
+            clock);
     }
 }

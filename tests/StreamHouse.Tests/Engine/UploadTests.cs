@@ -179,10 +179,12 @@ public class UploadTests
         TaskCompletionSource hold = new();
         int reading = 0;
         int most = 0;
+        int alone = 0;
         rig.Objects.Stored.BeforeRead = async (key, _) =>
         {
             int now = Interlocked.Increment(ref reading);
             most = Math.Max(most, now);
+            Interlocked.Add(ref alone, now <= 2 ? 1 : 0);
             await (key == slowKey ? hold.Task : Task.Delay(100));
             Interlocked.Decrement(ref reading);
         };
@@ -191,13 +193,11 @@ public class UploadTests
         {
             (await rig.Append(topic, EngineRig.Batch(["b"]), partition: i)).Error.ShouldBe(BrokerErrorCode.None);
         }
-        long started = TimeProvider.System.GetTimestamp();
 
         rig.Broker.Uploads.Flush();
         await EngineRig.UntilAsync(() => Enumerable.Range(0, 200).All(i => rig.Status(topic, i).TieredEndOffset == 2));
 
-        // One after another, the reads alone would take 20 s.
-        TimeProvider.System.GetElapsedTime(started).ShouldBeLessThan(TimeSpan.FromSeconds(10));
+        alone.ShouldBeLessThan(100, "Most reads begin while another one runs, besides the slow one.");
         most.ShouldBeInRange(8, 34);
         rig.Status(slow).TieredEndOffset.ShouldBe(1);
         hold.SetResult();

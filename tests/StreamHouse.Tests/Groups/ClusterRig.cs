@@ -38,8 +38,12 @@ internal sealed class ClusterRig : IAsyncDisposable
     /// <summary>The metrics of all processes together.</summary>
     public BrokerMetrics Metrics => _metrics;
 
-    public static async Task<ClusterRig> StartAsync() =>
-        new() { Store = await SqlMetadataStore.OpenInMemoryAsync(TimeProvider.System, CancellationToken.None) };
+    public TimeProvider Clock { get; init; } = TimeProvider.System;
+
+    public static Task<ClusterRig> StartAsync() => StartAsync(TimeProvider.System);
+
+    public static async Task<ClusterRig> StartAsync(TimeProvider clock) =>
+        new() { Clock = clock, Store = await SqlMetadataStore.OpenInMemoryAsync(clock, CancellationToken.None) };
 
     /// <summary>Starts a process.</summary>
     /// <param name="agent">Its agent id.</param>
@@ -57,7 +61,7 @@ internal sealed class ClusterRig : IAsyncDisposable
     {
         FaultyMetadata metadata = FaultyMetadata.Over(Store);
         BrokerPorts ports = new(
-            (IMetadataStore)(object)metadata, objects ?? Objects, new NoLogDevice(), TimeProvider.System, new SystemRandomSource(), _metrics,
+            (IMetadataStore)(object)metadata, objects ?? Objects, new NoLogDevice(), Clock, new SystemRandomSource(), _metrics,
             NullLoggerFactory.Instance)
         {
             PeerCalls = peers ?? new DirectPeerCalls(leader => _processes.Find(p => p.Agent == leader.AgentId && !p.Metadata.Unavailable)?.Broker),

@@ -76,16 +76,18 @@ public sealed class FleetTopicTests : IAsyncLifetime
         ShouldName(await again.ReadAsync(), _elsewhere);
         (await again.ReadAsync())!.Value.ShouldBe("two");
         await _asked.DrainAsync(Ct);
-        List<int> moved = [];
-        while (await again.ReadAsync() is { } last)
-        {
-            last.Kind.ShouldBe("elsewhere", last.Data);
-            moved.AddRange(last.Json["partitions"]!.AsArray().Select(p => (int)p!["partition"]!));
-        }
+        ServerEvent last = (await again.ReadAsync()).ShouldNotBeNull();
+        (await again.ReadAsync()).ShouldBeNull();
 
-        // The stream ends with the first move that it sees. The other partitions may move a moment later.
-        moved.ShouldNotBeEmpty();
-        moved.ShouldBeSubsetOf(_here);
+        // The stream ends with the first move that it sees. The other partition may move a moment later, so the next stream names all.
+        int[] moved = [.. _here.Intersect(last.Json["partitions"]!.AsArray().Select(p => (int)p!["partition"]!))];
+        moved.ShouldNotBeEmpty(last.Data);
+        ShouldName(last, moved);
+        await EngineRig.UntilAsync(async () => await _asked.Cluster.ReadAsync(isFresh: true) is { } view
+            && _here.All(p => view.LeaderOf(new TopicPartition(_asked.Topics.Find("t")!.Id, p)).Node?.AgentId == "a"));
+        await using EventStream third = await EventStream.OpenAsync(_server, "/v1/topics/t/events?from=earliest", first.Id);
+        ShouldName(await third.ReadAsync(), [.. Enumerable.Range(0, Partitions)]);
+        (await third.ReadAsync()).ShouldBeNull();
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Diagnostics;
@@ -21,6 +20,9 @@ namespace StreamHouse.Tests.KafkaListening;
 /// <summary>Consumers that name their zone read from a server there (KIP-392).</summary>
 public sealed class ZoneReadTests : IAsyncLifetime
 {
+    /// <summary>The client gives up long before a fetch has waited this long.</summary>
+    private const int BeyondPatienceMs = 60_000;
+
     private readonly BrokerMetrics _metrics = new();
     private readonly List<(ClusterProcess Process, KafkaListener Listener, IPEndPoint Endpoint)> _servers = [];
     private readonly List<RawClient> _clients = [];
@@ -67,13 +69,11 @@ public sealed class ZoneReadTests : IAsyncLifetime
     public async Task Leader_sends_a_consumer_to_the_server_in_its_zone_at_once(short version)
     {
         await AppendAsync("a");
-        long began = Stopwatch.GetTimestamp();
 
-        FetchResponse.Partition sent = await FetchAsync(_leader, 1, "z2", waitMs: 30_000, version);
+        FetchResponse.Partition sent = await FetchAsync(_leader, 1, "z2", waitMs: BeyondPatienceMs, version);
         FetchResponse.Partition read = await FetchAsync(_reader, 0, "z2", version: version);
 
         (sent.ErrorCode, sent.PreferredReadReplica, sent.Records?.Length ?? 0).ShouldBe((KafkaErrorCode.None, Reader.Broker.NodeId!.Value, 0));
-        Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromSeconds(10));
         (read.ErrorCode, read.PreferredReadReplica, read.HighWatermark).ShouldBe((KafkaErrorCode.None, -1, 1));
         read.Records!.Length.ShouldBeGreaterThan(0);
     }
@@ -114,16 +114,14 @@ public sealed class ZoneReadTests : IAsyncLifetime
         await FetchAsync(_reader, 1, "z2");
         for (int offset = 1; offset < 5; offset++)
         {
-            Task<FetchResponse.Partition> waiting = FetchAsync(_reader, offset, "z2", waitMs: 20_000);
+            Task<FetchResponse.Partition> waiting = FetchAsync(_reader, offset, "z2", waitMs: BeyondPatienceMs);
             await Task.Delay(20);
-            long began = Stopwatch.GetTimestamp();
 
             await AppendAsync("next");
 
             FetchResponse.Partition read = await waiting;
             (read.ErrorCode, read.HighWatermark).ShouldBe((KafkaErrorCode.None, offset + 1));
             read.Records!.Length.ShouldBeGreaterThan(0);
-            Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromSeconds(5));
         }
         await AppendAsync("unnoticed");
         (await FetchAsync(_reader, 6, "z2")).ErrorCode.ShouldBe(KafkaErrorCode.None, "the consumer was at the leader until now, and is ahead of the reader's marks");

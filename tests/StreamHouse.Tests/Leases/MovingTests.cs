@@ -7,19 +7,15 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Tests.Leases;
 
 /// <summary>Another process joins, and partitions move to it whatever else happens.</summary>
-public sealed class MovingTests : IAsyncLifetime
+public sealed class MovingTests
 {
     private readonly Session _other = new(Guid.NewGuid(), "b", new Dictionary<string, string>());
     private SharedRig _rig = null!;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    public async ValueTask InitializeAsync() => _rig = await SharedRig.StartAsync();
-
-    public ValueTask DisposeAsync() => _rig.DisposeAsync();
-
     [Fact]
-    public async Task New_topics_do_not_delay_moves()
+    public void New_topics_do_not_delay_moves() => Run(async () =>
     {
         await _rig.Store.RegisterSessionAsync(_other, TimeSpan.FromMinutes(5), Ct);
         int steps = 0;
@@ -37,10 +33,10 @@ public sealed class MovingTests : IAsyncLifetime
 
         time.ShouldBeLessThan(TimeSpan.FromSeconds(5));
         await _rig.AdvanceUntilAsync(() => creating.IsCompleted);
-    }
+    });
 
     [Fact]
-    public async Task A_partition_that_cannot_store_its_records_in_time_holds_up_no_other()
+    public void A_partition_that_cannot_store_its_records_in_time_holds_up_no_other() => Run(async () =>
     {
         TopicPartition slow = await _rig.LeadAsync();
         await _rig.Store.RegisterSessionAsync(_other, TimeSpan.FromMinutes(5), Ct);
@@ -63,7 +59,13 @@ public sealed class MovingTests : IAsyncLifetime
         }
         await _rig.AdvanceUntilAsync(() => append.IsCompleted);
         (await append).Error.ShouldBe(BrokerErrorCode.None);
-    }
+    });
+
+    private void Run(Func<Task> test) => SharedRig.Run(rig =>
+    {
+        _rig = rig;
+        return test();
+    });
 
     private bool IsReleased(Lease lease) => lease.Successor == _other.Incarnation;
 }

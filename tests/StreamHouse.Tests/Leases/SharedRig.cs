@@ -19,17 +19,13 @@ namespace StreamHouse.Tests.Leases;
 /// <summary>One process of a shared cluster: the real engine over real SQL metadata. The clock moves only when told.</summary>
 internal sealed class SharedRig : IAsyncDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("shared").FullName;
     private readonly BrokerMetrics _metrics = new();
-    private FolderLogDevice? _device;
 
-    private SharedRig()
-    {
-    }
+    private SharedRig(ManualTimeProvider time) => Time = time;
 
     public static ClusterMembership Membership { get; } = new() { AgentId = "a" };
 
-    public ManualTimeProvider Time { get; } = new();
+    public ManualTimeProvider Time { get; }
 
     public FaultyObjectStore Objects { get; } = new(new MemoryObjectStore());
 
@@ -44,14 +40,28 @@ internal sealed class SharedRig : IAsyncDisposable
     public SqlMetadataStore Store { get; private set; } = null!;
 
     /// <param name="clockOver">Returns the engine's clock; null uses <see cref="Time"/>.</param>
-    public static async Task<SharedRig> StartAsync(Func<TimeProvider, TimeProvider>? clockOver = null)
+    public static Task<SharedRig> StartAsync(Func<TimeProvider, TimeProvider>? clockOver = null) => StartAsync(new ManualTimeProvider(), clockOver);
+
+    /// <summary>Runs a test and its rig on <see cref="OneThread"/>. The clock moves only while the engine has nothing to do.</summary>
+    public static void Run(Func<SharedRig, Task> test)
     {
-        SharedRig rig = new();
+        ManualTimeProvider time = new();
+        OneThread.Run(
+            async () =>
+            {
+                await using SharedRig rig = await StartAsync(time, clockOver: null);
+                await test(rig);
+            },
+            time);
+    }
+
+    private static async Task<SharedRig> StartAsync(ManualTimeProvider time, Func<TimeProvider, TimeProvider>? clockOver)
+    {
+        SharedRig rig = new(time);
         rig.Store = await SqlMetadataStore.OpenInMemoryAsync(rig.Time, CancellationToken.None);
         rig.Metadata = FaultyMetadata.Over(rig.Store);
-        rig._device = new FolderLogDevice(rig._folder);
         BrokerPorts ports = new(
-            (IMetadataStore)(object)rig.Metadata, rig.Objects, rig._device, clockOver?.Invoke(rig.Time) ?? rig.Time, new CountingRandom(),
+            (IMetadataStore)(object)rig.Metadata, rig.Objects, new NoLogDevice(), clockOver?.Invoke(rig.Time) ?? rig.Time, new CountingRandom(),
             rig._metrics, rig.Log);
         rig.Broker = await LocalBroker.StartSharedAsync(ports, EngineRig.Options, Membership, CancellationToken.None);
         await rig.Broker.JoinAsync(new Dictionary<string, string>(), CancellationToken.None);
@@ -89,6 +99,14 @@ internal sealed class SharedRig : IAsyncDisposable
     public async Task<TimeSpan> AdvanceUntilAsync(Func<Task<bool>> condition, int stepMs = 50)
     {
         TimeSpan time = TimeSpan.Zero;
+        if (SynchronizationContext.Current is OneThread)
+        {
+            for (TimeSpan step = TimeSpan.FromMilliseconds(stepMs); !await condition(); time += step)
+            {
+                await Task.Delay(step, Time);
+            }
+            return time;
+        }
         await EngineRig.UntilAsync(async () =>
         {
             bool isTrue = await condition();
@@ -119,10 +137,8 @@ internal sealed class SharedRig : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Broker.DisposeAsync();
-        _device!.Dispose();
         await Store.DisposeAsync();
         _metrics.Dispose();
-        Directory.Delete(_folder, recursive: true);
     }
 
     private sealed class CountingRandom : IRandomSource

@@ -7,7 +7,7 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Tests.Leases;
 
 /// <summary>A process that hands over partitions to one that is registered, but hangs.</summary>
-public sealed class UnclaimedLeaseTests : IAsyncLifetime
+public sealed class UnclaimedLeaseTests
 {
     private const int Partitions = 8;
 
@@ -16,26 +16,17 @@ public sealed class UnclaimedLeaseTests : IAsyncLifetime
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    public async ValueTask InitializeAsync() => _rig = await SharedRig.StartAsync();
-
-    public async ValueTask DisposeAsync()
-    {
-        Task stopped = _rig.DisposeAsync().AsTask();
-        await AdvanceUntilAsync(() => Task.FromResult(stopped.IsCompleted));
-        await stopped;
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_last_holder_takes_the_leases_back_and_stores_the_appends_that_it_kept(bool losesReply)
+    public void The_last_holder_takes_the_leases_back_and_stores_the_appends_that_it_kept(bool losesReply) => Run(async () =>
     {
         TopicId topic = await CreateTopicAsync();
         _rig.Metadata.LosesReplyOf = losesReply ? nameof(ILeaseStore.ReleaseLeasesAsync) : null;
         List<Task<AppendResult>> kept = await AppendWhileMovingAsync(topic);
 
         // The hand-over sees the new lease before the process has opened the partitions.
-        _rig.Metadata.AfterTake = () => Task.Delay(TimeSpan.FromMilliseconds(100), Ct);
+        _rig.Metadata.AfterTake = () => Task.Delay(TimeSpan.FromMilliseconds(100), _rig.Time, Ct);
         TimeSpan waited = await AdvanceUntilAsync(() => Task.FromResult(kept.TrueForAll(a => a.IsCompleted)));
 
         await ShouldBeStoredAsync(kept);
@@ -47,10 +38,10 @@ public sealed class UnclaimedLeaseTests : IAsyncLifetime
         TimeSpan calm = TimeSpan.Zero;
         await AdvanceUntilAsync(() => Task.FromResult((calm += TimeSpan.FromMilliseconds(20)) > SharedRig.Membership.SessionTimeToLive * 0.8));
         (await ReadAsync(topic)).Select(l => l.Epoch).ShouldBe(back.Select(l => l.Epoch));
-    }
+    });
 
     [Fact]
-    public async Task A_successor_that_is_busy_with_other_partitions_gets_more_time()
+    public void A_successor_that_is_busy_with_other_partitions_gets_more_time() => Run(async () =>
     {
         TopicId topic = await CreateTopicAsync();
         await AppendWhileMovingAsync(topic);
@@ -60,10 +51,10 @@ public sealed class UnclaimedLeaseTests : IAsyncLifetime
         TimeSpan waited = await AdvanceUntilAsync(async () => (await ReadAsync(topic))[released[1].Partition.Partition].Epoch > released[1].Epoch);
 
         waited.ShouldBeGreaterThan(TimeSpan.FromSeconds(2));
-    }
+    });
 
     [Fact]
-    public async Task Appends_wait_if_the_metadata_goes_away_while_leases_are_released()
+    public void Appends_wait_if_the_metadata_goes_away_while_leases_are_released() => Run(async () =>
     {
         TopicId topic = await CreateTopicAsync();
         long? lostAt = null;
@@ -84,14 +75,14 @@ public sealed class UnclaimedLeaseTests : IAsyncLifetime
         await AdvanceUntilAsync(() => Task.FromResult(kept.TrueForAll(a => a.IsCompleted)));
 
         await ShouldBeStoredAsync(kept);
-    }
+    });
 
     [Fact]
-    public async Task The_last_holder_takes_the_leases_back_even_if_the_metadata_responds_late()
+    public void The_last_holder_takes_the_leases_back_even_if_the_metadata_responds_late() => Run(async () =>
     {
         TopicId topic = await CreateTopicAsync();
         await AppendWhileMovingAsync(topic);
-        TaskCompletionSource late = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource late = new();
         int waiting = 0;
         _rig.Metadata.AfterChanges = () =>
         {
@@ -104,10 +95,10 @@ public sealed class UnclaimedLeaseTests : IAsyncLifetime
         late.SetResult();
 
         await AdvanceUntilAsync(async () => (await ReadAsync(topic)).TrueForAll(l => l.Holder == _rig.Broker.Server.Incarnation));
-    }
+    });
 
     [Fact]
-    public async Task Partitions_that_move_can_be_read_while_the_metadata_is_away()
+    public void Partitions_that_move_can_be_read_while_the_metadata_is_away() => Run(async () =>
     {
         TopicId topic = await CreateTopicAsync();
         List<Task<AppendResult>> stored = [.. Enumerable.Range(0, Partitions).Select(p => _rig.Append(new TopicPartition(topic, p)))];
@@ -125,10 +116,10 @@ public sealed class UnclaimedLeaseTests : IAsyncLifetime
             (read.Partitions[0].Message, read.Partitions[0].Records).ShouldBe((null, 1));
         }
         _rig.Metadata.Unavailable = false;
-    }
+    });
 
     [Fact]
-    public async Task Kept_appends_are_refused_if_the_process_stops()
+    public void Kept_appends_are_refused_if_the_process_stops() => Run(async () =>
     {
         TopicId topic = await CreateTopicAsync();
         List<Task<AppendResult>> kept = await AppendWhileMovingAsync(topic);
@@ -138,7 +129,13 @@ public sealed class UnclaimedLeaseTests : IAsyncLifetime
 
         // The answer "perhaps stored" would make some clients stop.
         (await Task.WhenAll(kept)).ShouldAllBe(a => a.Error == BrokerErrorCode.NotLeader);
-    }
+    });
+
+    private void Run(Func<Task> test) => SharedRig.Run(rig =>
+    {
+        _rig = rig;
+        return test();
+    });
 
     private async Task<TopicId> CreateTopicAsync()
     {

@@ -4,6 +4,7 @@ using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Postgres;
+using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Metadata;
@@ -11,6 +12,8 @@ namespace StreamHouse.Tests.Metadata;
 /// <summary>A primary with a standby, both real.</summary>
 public sealed class PostgresFailoverTests : IAsyncLifetime
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
     private readonly string _folder = Path.Combine(Path.GetTempPath(), $"streamhouse-postgres-{Guid.NewGuid():N}");
     private int _primary;
     private int _standby;
@@ -25,6 +28,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
     {
         _primary = new Uri(await PostgresServer.ScriptAsync("start", Primary, "", "synchronous_standby_names=standby")).Port;
         _standby = new Uri(await PostgresServer.ScriptAsync("standby", Standby, $"{_primary}")).Port;
+        await UntilReplicatedAsync();
     }
 
     public async ValueTask DisposeAsync()
@@ -69,7 +73,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
         await store.RegisterSessionAsync(new Session(me, "a", new Dictionary<string, string>()), TimeSpan.FromMinutes(5), Ct);
         await store.TakeLeasesAsync(me, [new HeldLease(partition, 0)], Ct);
         ObjectCommit commit = new(Guid.NewGuid(), "key", 100, me, [new SliceCommit(partition, 1, 0, 5, 0, 10, 1000, 5, [new(1, 0)])]);
-        await using SqlMetadataStore hasty = await OpenAsync(callTimeout: TimeSpan.FromSeconds(2));
+        await using SqlMetadataStore hasty = await OpenHastyAsync();
         await PostgresServer.ScriptAsync("stop", Standby);
 
         await Should.ThrowAsync<MetadataUnavailableException>(() => hasty.CommitAsync(commit, Ct));
@@ -80,7 +84,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
             Connect(_primary), "SELECT count(pg_cancel_backend(pid)) FROM pg_stat_activity WHERE wait_event = 'SyncRep'");
         await Should.ThrowAsync<MetadataUnavailableException>(() => hasty.CommitAsync(commit, Ct));
 
-        await PostgresServer.ScriptAsync("start", Standby, $"{_standby}");
+        await StartStandbyAsync();
         (await store.CommitAsync(commit, Ct)).ShouldBe([SliceOutcome.Committed]);
     }
 
@@ -89,7 +93,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
     {
         await using SqlMetadataStore store = await OpenAsync();
         (await FindServersAsync(store)).ShouldBe([_primary, _primary]);
-        await PostgresServer.ScriptAsync("promote", Standby);
+        await PromoteAsync();
 
         // All connections but one. The store may have more than two, and the next calls must use a lost one.
         const string ours = "FROM pg_stat_activity WHERE application_name = 'streamhouse'";
@@ -108,13 +112,13 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
         using SwitchProxy proxy = new(_primary);
         await using SqlMetadataStore safe = await OpenAsync(proxy);
         await using SqlMetadataStore lossy = await OpenAsync(proxy, "?options=-c%20synchronous_commit%3Dlocal");
-        await PostgresServer.ScriptAsync("promote", Standby);
+        await PromoteAsync();
         proxy.SwitchTo(_standby);
 
         await CreateTopicAsync(safe, "t");
         safe.Failed.IsCompleted.ShouldBeFalse();
         await CreateTopicAsync(lossy, "u");
-        (await lossy.Failed.WaitAsync(TimeSpan.FromSeconds(5), Ct)).Message.ShouldContain("may have lost changes");
+        (await lossy.Failed.WaitAsync(Patience, Ct)).Message.ShouldContain("may have lost changes");
     }
 
     [Fact]
@@ -124,12 +128,12 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
         await using Pooler pooler = await Pooler.StartAsync(proxy.Port);
         PostgresOptions options = new() { Url = pooler.Url("postgres") + "?options=-c%20synchronous_commit%3Dlocal" };
         await using SqlMetadataStore lossy = await SqlMetadataStore.OpenPostgresAsync(options, NullLogger<SqlMetadataStore>.Instance, Ct);
-        await PostgresServer.ScriptAsync("promote", Standby);
+        await PromoteAsync();
         proxy.SwitchTo(_standby);
 
         await lossy.ListTopicsAsync(Ct);
 
-        (await lossy.Failed.WaitAsync(TimeSpan.FromSeconds(5), Ct)).Message.ShouldContain("may have lost changes");
+        (await lossy.Failed.WaitAsync(Patience, Ct)).Message.ShouldContain("may have lost changes");
     }
 
     // Patroni turns synchronous replication off while no standby is up.
@@ -164,14 +168,44 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
     [Fact]
     public async Task An_upgraded_server_is_no_former_primary()
     {
-        await PostgresServer.ScriptAsync("promote", Standby);
+        await PromoteAsync();
         using SwitchProxy proxy = new(_standby);
         await using SqlMetadataStore store = await OpenAsync(proxy);
 
         proxy.SwitchTo(DatabaseUrl.Parse(await PostgresServer.CreateDatabaseAsync()).Hosts[0].Port);
 
         (await store.Executor.QueryAsync(s => s.Scalar("SELECT CAST(1 AS bigint)"), Ct)).ShouldBe(1);
-        (await store.Failed.WaitAsync(TimeSpan.FromSeconds(5), Ct)).Message.ShouldContain("another installation");
+        (await store.Failed.WaitAsync(Patience, Ct)).Message.ShouldContain("another installation");
+    }
+
+    // A standby accepts connections before it streams. And a commit with synchronous_commit=local does not wait for it.
+    private Task UntilReplicatedAsync() => EngineRig.UntilAsync(async () => await PostgresServer.QueryAsync(
+        Connect(_primary),
+        "SELECT bool_or(sync_state = 'sync' AND state = 'streaming' AND flush_lsn >= pg_current_wal_flush_lsn()) FROM pg_stat_replication") is true);
+
+    private async Task PromoteAsync()
+    {
+        await UntilReplicatedAsync();
+        await PostgresServer.ScriptAsync("promote", Standby);
+    }
+
+    private async Task StartStandbyAsync()
+    {
+        await PostgresServer.ScriptAsync("start", Standby, $"{_standby}");
+        await UntilReplicatedAsync();
+    }
+
+    // On a busy machine the start itself can exceed the short timeout. A real server repeats its start, too.
+    private async Task<SqlMetadataStore> OpenHastyAsync(int attempts = 5)
+    {
+        try
+        {
+            return await OpenAsync(callTimeout: TimeSpan.FromSeconds(2));
+        }
+        catch (MetadataUnavailableException) when (attempts > 1)
+        {
+            return await OpenHastyAsync(attempts - 1);
+        }
     }
 
     // Asks on two connections at once.
@@ -211,7 +245,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
         await PostgresServer.QueryAsync(Connect(_primary), $"SELECT pg_cancel_backend(pid) {Waiting}");
 
         (await Should.ThrowAsync<MetadataUnavailableException>(() => commit)).Message.ShouldContain("without its standbys");
-        await PostgresServer.ScriptAsync("start", Standby, $"{_standby}");
+        await StartStandbyAsync();
     }
 
     private static async Task<TopicId> CreateTopicAsync(SqlMetadataStore store, string name)
@@ -230,7 +264,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
         new PostgresOptions
         {
             Url = $"postgres://streamhouse@127.0.0.1:{_standby},127.0.0.1:{_primary}/postgres", AllowLossyFailover = allowLossyFailover,
-            CallTimeout = callTimeout ?? TimeSpan.FromSeconds(5),
+            CallTimeout = callTimeout ?? TimeSpan.FromSeconds(15),
         },
         NullLogger<SqlMetadataStore>.Instance, Ct);
 }

@@ -120,11 +120,12 @@ public class NodeLogFilesTests
     public void One_entry_of_the_ledger_may_be_torn()
     {
         FillFiles(2);
+        _rig.Durable.Count.ShouldBe(10);
         foreach (int block in (int[])[0, 4096])
         {
             MemoryLogDevice disk = _rig.Device.Copy();
             disk.Files["ledger"].AsSpan(block, 512).Fill(0xAB);
-            _rig.Reopen(disk);
+            _rig.Reopen(disk).ShouldHaveRecovered([.. _rig.Durable]);
         }
     }
 
@@ -132,11 +133,13 @@ public class NodeLogFilesTests
     public void Files_that_are_tiered_may_go()
     {
         FillFiles(3);
+        LogRig.TestEntry untiered = _rig.Append(1, 15, 100);
+        _rig.Device.Pump();
         _rig.Log.MarkTiered(1, 15);
         _rig.Groups[1] = new KnownGroup(15, 1_000, Deleted: false);
         _rig.Device.Pump();
         _rig.Device.LogNames.First().ShouldNotBe("0000000000000001.log");
-        _rig.Reopen();
+        _rig.Reopen().ShouldHaveRecovered(untiered);
     }
 
     /// <summary>Appends until the log has this many more full files.</summary>

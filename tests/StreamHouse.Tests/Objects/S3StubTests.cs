@@ -12,11 +12,27 @@ public sealed class S3StubTests
     [Fact]
     public async Task Several_servers_create_the_bucket_at_once()
     {
-        using S3Stub stub = new(
-            request => request.HttpMethod == "PUT" ? S3Stub.Error(409, "BucketAlreadyOwnedByYou") : S3Stub.Error(404, "NoSuchBucket"));
+        List<string> requests = [];
+        using S3Stub stub = new(request =>
+        {
+            requests.Add($"{request.HttpMethod} {request.Url!.AbsolutePath.TrimEnd('/')}");
+            return request.HttpMethod == "PUT" ? S3Stub.Error(409, "BucketAlreadyOwnedByYou") : S3Stub.Error(404, "NoSuchBucket");
+        });
         using S3ObjectStore store = Open(Options(stub));
 
         await store.CreateBucketAsync(Ct);
+
+        requests.ShouldBe(["GET /b", "PUT /b"]);
+    }
+
+    [Fact]
+    public async Task A_conflict_is_an_error_if_the_bucket_cannot_be_used_afterwards()
+    {
+        using S3Stub stub = new(
+            request => request.HttpMethod == "PUT" ? S3Stub.Error(409, "BucketAlreadyExists") : S3Stub.Error(404, "NoSuchBucket"));
+        using S3ObjectStore store = Open(Options(stub));
+
+        await Should.ThrowAsync<ObjectStoreException>(store.CreateBucketAsync(Ct));
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Reflection;
 using StreamHouse.Broker.Producers;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Producers;
 
@@ -70,7 +71,7 @@ public class ProducerTableTests
     public void Forgetting_producers_does_not_take_longer_the_more_there_are()
     {
         ProducerTable large = new(producersMax: 200_000);
-        long started = TimeProvider.System.GetTimestamp();
+        TimeSpan started = ThreadTime.Now;
 
         for (int i = 0; i < 400_000; i++)
         {
@@ -78,7 +79,7 @@ public class ProducerTableTests
         }
 
         large.Count.ShouldBe(200_000);
-        TimeProvider.System.GetElapsedTime(started).ShouldBeLessThan(TimeSpan.FromSeconds(20), "a search through all of them takes minutes");
+        (ThreadTime.Now - started).ShouldBeLessThan(TimeSpan.FromSeconds(20), "a search through all of them takes minutes");
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using StreamHouse.Broker;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
@@ -69,16 +68,14 @@ public sealed class ApiServerTests : IAsyncLifetime
         using (await FetchAsync(0, 0, TimeSpan.Zero))
         {
         }
-        ValueTask<FetchResult> waiting = FetchAsync(0, 1, TimeSpan.FromSeconds(20));
+        ValueTask<FetchResult> waiting = FetchAsync(0, 1, TimeSpan.FromHours(1));
         await Task.Delay(50, Ct);
         waiting.IsCompleted.ShouldBeFalse();
-        long began = Stopwatch.GetTimestamp();
 
         await AppendAsync(0, "new");
 
-        using FetchResult read = await waiting;
+        using FetchResult read = await waiting.AsTask().Soon();
         read.Partitions[0].HighWatermark.ShouldBe(2);
-        Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromSeconds(5));
     }
 
     [Fact]

@@ -6,18 +6,20 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Remote;
 
 /// <summary>How an API server keeps up with the partitions of an agent.</summary>
-public sealed class FollowingTests : IAsyncLifetime
+public sealed class FollowingTests
 {
     private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan BelowBarrierTimeout = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan UntilMarksAreOld = TimeSpan.FromSeconds(1.1);
 
-    private readonly TaskCompletionSource _resumed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _resumed = new();
+    private readonly ManualTimeProvider _clock = new();
     private ClusterRig _rig = null!;
     private ClusterProcess _agent = null!;
     private ClusterProcess _api = null!;
@@ -25,33 +27,19 @@ public sealed class FollowingTests : IAsyncLifetime
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    public async ValueTask InitializeAsync()
-    {
-        _rig = await ClusterRig.StartAsync();
-        _agent = await _rig.AddAsync("a");
-        _api = await _rig.AddAsync("api", capacity: 0);
-        _partition = await CreateAsync("t");
-    }
-
-    public ValueTask DisposeAsync()
-    {
-        _resumed.TrySetResult();
-        return _rig.DisposeAsync();
-    }
-
     [Fact]
-    public async Task A_fetch_that_has_waited_long_still_learns_of_new_records()
+    public void A_fetch_that_has_waited_long_still_learns_of_new_records() => Run(async () =>
     {
         Task<PartitionFetch> waiting = FetchAsync(0, LongWait);
-        await Task.Delay(TimeSpan.FromSeconds(6), Ct);
+        await Task.Delay(TimeSpan.FromSeconds(6), _clock, Ct);
 
         await AppendAsync(_agent);
 
-        (await waiting.WaitAsync(Patience, Ct)).HighWatermark.ShouldBe(1);
-    }
+        (await waiting.WaitAsync(Patience, _clock, Ct)).HighWatermark.ShouldBe(1);
+    });
 
     [Fact]
-    public async Task New_objects_load_while_the_reader_still_waits_for_an_earlier_one()
+    public void New_objects_load_while_the_reader_still_waits_for_an_earlier_one() => Run(async () =>
     {
         await FetchAsync(0, TimeSpan.FromMilliseconds(300));
         Task<PartitionFetch> waiting = FetchAsync(0, LongWait);
@@ -65,61 +53,62 @@ public sealed class FollowingTests : IAsyncLifetime
         for (int objects = 1; objects <= 3; objects++)
         {
             await AppendAsync(_agent);
-            await EngineRig.UntilAsync(() => Volatile.Read(ref loads) == objects);
+            await UntilAsync(() => Volatile.Read(ref loads) == objects);
         }
 
         _resumed.SetResult();
         (await waiting).Error.ShouldBe(BrokerErrorCode.None);
-    }
+    });
 
     [Fact]
-    public async Task A_read_that_does_not_wait_sees_acknowledged_records()
+    public void A_read_that_does_not_wait_sees_acknowledged_records() => Run(async () =>
     {
         await FetchAsync(0, TimeSpan.Zero);
         await AppendAsync(_api);
 
         (await FetchAsync(0, TimeSpan.Zero)).HighWatermark.ShouldBe(1);
-    }
+    });
 
     [Fact]
-    public async Task A_reader_of_old_records_learns_the_new_end()
+    public void A_reader_of_old_records_learns_the_new_end() => Run(async () =>
     {
         await AppendAsync(_agent);
         await FetchAsync(0, LongWait);
         await AppendAsync(_agent);
-        await Task.Delay(UntilMarksAreOld, Ct);
+        await Task.Delay(UntilMarksAreOld, _clock, Ct);
 
         (await FetchAsync(0, LongWait)).HighWatermark.ShouldBe(2);
-    }
+    });
 
     [Fact]
-    public async Task Deleted_records_are_not_served_while_another_reader_waits_at_the_end()
+    public void Deleted_records_are_not_served_while_another_reader_waits_at_the_end() => Run(async () =>
     {
         await AppendAsync(_agent);
         await FetchAsync(0, LongWait);
         Task<PartitionFetch> waiting = FetchAsync(1, TimeSpan.FromSeconds(1.5));
         await _agent.Broker.Partitions.DeleteRecordsAsync(_partition, 1, Ct);
-        await Task.Delay(UntilMarksAreOld, Ct);
+        await Task.Delay(UntilMarksAreOld, _clock, Ct);
 
         (await FetchAsync(0, LongWait)).Error.ShouldBe(BrokerErrorCode.OffsetOutOfRange);
         await waiting;
-    }
+    });
 
     [Fact]
-    public async Task Known_records_are_served_while_the_metadata_hangs()
+    public void Known_records_are_served_while_the_metadata_hangs() => Run(async () =>
     {
         TopicPartition empty = await CreateAsync("empty");
         await AppendAsync(_agent);
         await FetchAsync(0, LongWait);
         _api.Metadata.BeforeLeaseRead = () => _resumed.Task;
 
-        PartitionFetch read = await FetchAsync(LongWait, new(_partition, 0, 1 << 20), new(empty, 0, 1 << 20)).WaitAsync(BelowBarrierTimeout, Ct);
+        PartitionFetch read = await FetchAsync(LongWait, new(_partition, 0, 1 << 20), new(empty, 0, 1 << 20))
+            .WaitAsync(BelowBarrierTimeout, _clock, Ct);
 
         (read.Error, read.HighWatermark).ShouldBe((BrokerErrorCode.None, 1));
-    }
+    });
 
     [Fact]
-    public async Task An_offset_that_was_acknowledged_before_its_commit_is_in_range()
+    public void An_offset_that_was_acknowledged_before_its_commit_is_in_range() => Run(async () =>
     {
         _agent.Metadata.BeforeCommit = _ => _resumed.Task;
         await AppendAsync(_agent, Acks.Leader);
@@ -127,33 +116,33 @@ public sealed class FollowingTests : IAsyncLifetime
 
         (await FetchAsync(1, TimeSpan.Zero)).Error.ShouldBe(BrokerErrorCode.None);
         (await FetchAsync(3, TimeSpan.Zero)).Error.ShouldBe(BrokerErrorCode.OffsetOutOfRange);
-    }
+    });
 
     [Fact]
-    public async Task The_latest_offset_includes_records_that_another_server_has_committed()
+    public void The_latest_offset_includes_records_that_another_server_has_committed() => Run(async () =>
     {
         for (int end = 1; end <= 10; end++)
         {
             await AppendAsync(_agent);
             (await FindLatestAsync()).Offset.ShouldBe(end);
         }
-    }
+    });
 
     [Fact]
-    public async Task The_latest_offset_waits_for_records_that_another_server_has_acknowledged_before_their_commit()
+    public void The_latest_offset_waits_for_records_that_another_server_has_acknowledged_before_their_commit() => Run(async () =>
     {
         _agent.Metadata.BeforeCommit = _ => _resumed.Task;
         await AppendAsync(_agent, Acks.Leader);
 
         Task<OffsetResult> latest = FindLatestAsync();
-        await EngineRig.UntilAsync(() => latest.IsCompleted || _api.Broker.Partitions.Describe(_partition).LogEndOffset == 1);
+        await UntilAsync(() => latest.IsCompleted || _api.Broker.Partitions.Describe(_partition).LogEndOffset == 1);
         _resumed.SetResult();
 
         (await latest).Offset.ShouldBe(1);
-    }
+    });
 
     [Fact]
-    public async Task A_waiting_fetch_learns_of_new_records_from_the_metadata_if_the_leader_does_not_answer()
+    public void A_waiting_fetch_learns_of_new_records_from_the_metadata_if_the_leader_does_not_answer() => Run(async () =>
     {
         _api = await _rig.AddAsync("api-2", capacity: 0, peers: new DirectPeerCalls(_ => null));
         await FetchAsync(0, TimeSpan.Zero);
@@ -161,14 +150,14 @@ public sealed class FollowingTests : IAsyncLifetime
 
         await AppendAsync(_agent);
 
-        (await waiting.WaitAsync(Patience, Ct)).HighWatermark.ShouldBe(1);
-    }
+        (await waiting.WaitAsync(Patience, _clock, Ct)).HighWatermark.ShouldBe(1);
+    });
 
     [Theory]
     [InlineData(BrokerErrorCode.NotLeader)]
     [InlineData(BrokerErrorCode.Fenced)]
     [InlineData(BrokerErrorCode.ShuttingDown)]
-    public async Task A_batch_that_a_former_leader_refuses_is_resent_four_times(BrokerErrorCode error)
+    public void A_batch_that_a_former_leader_refuses_is_resent_four_times(BrokerErrorCode error) => Run(async () =>
     {
         DirectPeerCalls peers = new(_ => null) { Answer = _ => new PeerAnswer(PeerArrival.Answered, AppendResult.Refused(error, "moved")) };
         ClusterProcess api = await _rig.AddAsync("api-2", capacity: 0, peers: peers);
@@ -177,40 +166,40 @@ public sealed class FollowingTests : IAsyncLifetime
         (await AppendAsync(api)).Error.ShouldBe(error);
 
         peers.Answered.ShouldBe(5);
-    }
+    });
 
     [Fact]
-    public async Task A_waiting_fetch_learns_that_its_topic_was_deleted()
+    public void A_waiting_fetch_learns_that_its_topic_was_deleted() => Run(async () =>
     {
         await FetchAsync(0, TimeSpan.Zero);
         Task<PartitionFetch> waiting = FetchAsync(0, LongWait);
 
         await _api.Broker.TopicAdmin.DeleteAsync(_partition.Topic, Ct);
 
-        (await waiting.WaitAsync(Patience, Ct)).Error.ShouldBe(BrokerErrorCode.UnknownTopic);
-    }
+        (await waiting.WaitAsync(Patience, _clock, Ct)).Error.ShouldBe(BrokerErrorCode.UnknownTopic);
+    });
 
     [Fact]
-    public async Task A_partition_without_a_leader_does_not_delay_the_news_of_others()
+    public void A_partition_without_a_leader_does_not_delay_the_news_of_others() => Run(async () =>
     {
         _agent.Metadata.OnCall = Failing(nameof(ILeaseStore.TakeLeasesAsync), () => new MetadataUnavailableException("The test says so."));
         TopicDescription orphan = _api.Broker.Topics.Find("t")! with { Id = new TopicId(Guid.NewGuid()), Name = "orphan" };
         await _rig.Store.CreateTopicAsync(orphan, Ct);
-        await EngineRig.UntilAsync(() => _api.Broker.Topics.Find("orphan") is not null);
+        await UntilAsync(() => _api.Broker.Topics.Find("orphan") is not null);
         await FetchAsync(TimeSpan.FromMilliseconds(300), new(_partition, 0, 1 << 20), new(new(orphan.Id, 0), 0, 1 << 20));
         Task<PartitionFetch> waiting = FetchAsync(0, LongWait);
         await FetchAsync(0, TimeSpan.Zero); // When this returns, the waiting fetch has finished reading the metadata.
         _api.Metadata.BeforeLeaseRead = () => _resumed.Task;
-        await Task.Delay(700, Ct);
+        await Task.Delay(TimeSpan.FromMilliseconds(700), _clock, Ct);
 
         await AppendAsync(_agent);
 
-        (await waiting.WaitAsync(BelowBarrierTimeout, Ct)).HighWatermark.ShouldBe(1);
-    }
+        (await waiting.WaitAsync(BelowBarrierTimeout, _clock, Ct)).HighWatermark.ShouldBe(1);
+    });
 
     /// <summary>PostgreSQL does that while a password is being changed.</summary>
     [Fact]
-    public async Task Appends_continue_if_the_metadata_refuses_the_search_for_a_leader()
+    public void Appends_continue_if_the_metadata_refuses_the_search_for_a_leader() => Run(async () =>
     {
         DirectPeerCalls peers = new(_ => null)
         {
@@ -221,6 +210,36 @@ public sealed class FollowingTests : IAsyncLifetime
         api.Metadata.OnCall = Failing(nameof(ISessionStore.ReadChangesAsync), () => new BrokerException(BrokerErrorCode.StorageFailed, "Wrong password."));
 
         (await AppendAsync(api)).Error.ShouldBe(BrokerErrorCode.None);
+    });
+
+    private void Run(Func<Task> test) => OneThread.Run(
+        async () =>
+        {
+            await using (_rig = await ClusterRig.StartAsync(_clock))
+            {
+                _agent = await _rig.AddAsync("a");
+                _api = await _rig.AddAsync("api", capacity: 0);
+                _partition = await CreateAsync("t");
+                try
+                {
+                    await test();
+                }
+                finally
+                {
+                    _resumed.TrySetResult();
+                }
+            }
+        },
+        _clock);
+
+    private Task UntilAsync(Func<bool> condition) => UntilAsync(() => Task.FromResult(condition()));
+
+    private async Task UntilAsync(Func<Task<bool>> condition)
+    {
+        for (long began = _clock.GetTimestamp(); !await condition(); await Task.Delay(TimeSpan.FromMilliseconds(10), _clock, Ct))
+        {
+            _clock.GetElapsedTime(began).ShouldBeLessThan(Patience);
+        }
     }
 
     private static Action<string> Failing(string method, Func<Exception> fault) => called =>
@@ -234,19 +253,19 @@ public sealed class FollowingTests : IAsyncLifetime
     private async Task<TopicPartition> CreateAsync(string topic)
     {
         TopicPartition partition = new((await _agent.Broker.TopicAdmin.CreateAsync(topic, 1, null, TopicConfig.Default, Ct)).Id, 0);
-        await EngineRig.UntilAsync(async () => (await _api.Broker.Cluster.ReadAsync(isFresh: true))!.LeaderOf(partition).Node is not null
+        await UntilAsync(async () => (await _api.Broker.Cluster.ReadAsync(isFresh: true))!.LeaderOf(partition).Node is not null
             && _api.Broker.Topics.Find(topic) is not null && _agent.Broker.Partitions.Describe(partition).Online);
         return partition;
     }
 
-    private Task<AppendResult> AppendAsync(ClusterProcess process, Acks acks = Acks.All)
+    private async Task<AppendResult> AppendAsync(ClusterProcess process, Acks acks = Acks.All)
     {
         byte[] batch = EngineRig.Batch(["value"]);
         SharedBuffer buffer = process.Broker.Buffers.Rent(batch.Length);
         batch.CopyTo(buffer.Span);
         Task<AppendResult> answer = process.Broker.Partitions.Append(new AppendRequest(_partition, new BufferSlice(buffer, 0, batch.Length), acks));
         buffer.Release();
-        return answer.WaitAsync(Patience, Ct);
+        return await answer;
     }
 
     private Task<OffsetResult> FindLatestAsync() =>

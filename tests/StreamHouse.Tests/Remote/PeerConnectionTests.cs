@@ -89,7 +89,7 @@ public sealed class PeerConnectionTests : IAsyncLifetime
         dying.Start();
 
         Task<PeerAnswer> answer = AppendAsync(_calls, NodeAt($"{dying.LocalEndpoint}"));
-        await Task.Delay(100, Ct);
+        await EngineRig.UntilAsync(() => dying.Pending() || answer.IsCompleted);
         dying.Stop();
 
         (await answer).Arrival.ShouldBe(PeerArrival.NotSent);

@@ -1,9 +1,9 @@
-using System.Diagnostics;
 using StreamHouse.Broker.Producers;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Records;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Segments;
 
@@ -146,9 +146,9 @@ public sealed class SegmentFormatTests
         SliceInput[] slices = [.. Enumerable.Range(0, 10_000).Select(p => world.Slice(p, 1, null, batch))];
         SegmentWorld.Build(1, slices);
         long before = GC.GetAllocatedBytesForCurrentThread();
-        long began = Stopwatch.GetTimestamp();
+        TimeSpan began = ThreadTime.Now;
         SegmentObject built = SegmentWorld.Build(2, slices);
-        Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromSeconds(1));
+        (ThreadTime.Now - began).ShouldBeLessThan(TimeSpan.FromSeconds(1));
         (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBeLessThan(16 << 20);
         built.Slices.Count.ShouldBe(10_000);
         built.Key.ShouldBe("c1000000-0000-4000-8000-000000000001/data/mixed/2026/03/04/00000002-0000-4000-8000-000000000009.seg");

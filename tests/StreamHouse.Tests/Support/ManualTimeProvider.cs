@@ -54,6 +54,22 @@ public sealed class ManualTimeProvider : TimeProvider
         return timer;
     }
 
+    /// <summary>Moves the clock to the next timer and runs it. Returns false if there is none.</summary>
+    public bool TryAdvanceToNextTimer()
+    {
+        TimeSpan left;
+        lock (_gate)
+        {
+            if (_timers.Count == 0)
+            {
+                return false;
+            }
+            left = _timers.Min(t => t.Due) - _now;
+        }
+        Advance(left > TimeSpan.Zero ? left : TimeSpan.Zero);
+        return true;
+    }
+
     /// <summary>Moves the clock forward and runs due timers.</summary>
     public void Advance(TimeSpan by)
     {

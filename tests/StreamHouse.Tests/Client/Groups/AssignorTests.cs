@@ -1,6 +1,7 @@
 using StreamHouse.Client;
 using StreamHouse.Client.Groups;
 using StreamHouse.Client.Groups.Assignment;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Client.Groups;
 
@@ -134,11 +135,11 @@ public sealed class AssignorTests
     {
         List<GroupSubscriber> members = [.. Enumerable.Range(0, 200).Select(m => Member($"m{m:D4}", "t", "u"))];
         members[0] = Member("m0000", ["t", "u"], [.. Enumerable.Range(0, 5000)]);
-        long began = TimeProvider.System.GetTimestamp();
+        TimeSpan began = ThreadTime.Now;
         Dictionary<string, List<TopicPartition>> assigned =
             Assignor.Assign(AssignmentStrategy.CooperativeSticky, members, Partitions(("t", 5000), ("u", 5000)));
         assigned["m0000"].Count.ShouldBe(50);
-        TimeProvider.System.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromSeconds(3));
+        (ThreadTime.Now - began).ShouldBeLessThan(TimeSpan.FromSeconds(3));
     }
 
     private static GroupSubscriber Member(string id, params string[] topics) => new(id, null, new Subscription(topics, []));

@@ -1,0 +1,19 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+
+namespace StreamHouse.Tests.Support;
+
+/// <summary>The processor time of the calling thread. Other load hardly changes it. Outside Linux it is the elapsed time.</summary>
+internal static class ThreadTime
+{
+    private const int ThreadClock = 3;
+
+    public static TimeSpan Now => OperatingSystem.IsLinux() && ReadClock(ThreadClock, out TimeSpec time) == 0
+        ? TimeSpan.FromSeconds(time.Seconds) + TimeSpan.FromTicks(time.Nanoseconds / TimeSpan.NanosecondsPerTick)
+        : Stopwatch.GetElapsedTime(0);
+
+    [DllImport("libc", EntryPoint = "clock_gettime")]
+    private static extern int ReadClock(int clock, out TimeSpec time);
+
+    private readonly record struct TimeSpec(long Seconds, long Nanoseconds);
+}
