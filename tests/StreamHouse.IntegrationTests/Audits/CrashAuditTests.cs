@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Server.Hosting;
 
 namespace StreamHouse.IntegrationTests.Audits;
@@ -31,7 +32,7 @@ public sealed class CrashAuditTests(ITestOutputHelper output)
 
     [Fact]
     public async Task Server_asked_to_stop_under_load_drains_within_ten_seconds_and_loses_nothing() => output.WriteLine(
-        await new CrashAudit(Random.Shared.Next(), new Dictionary<string, string>(), async server =>
+        await new CrashAudit(AuditSeed.Next(), new Dictionary<string, string>(), async server =>
         {
             long began = Stopwatch.GetTimestamp();
             (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
@@ -40,7 +41,7 @@ public sealed class CrashAuditTests(ITestOutputHelper output)
 
     [Fact]
     public async Task Server_paused_under_load_goes_on_where_it_was() => output.WriteLine(
-        await new CrashAudit(Random.Shared.Next(), new Dictionary<string, string>(), async server =>
+        await new CrashAudit(AuditSeed.Next(), new Dictionary<string, string>(), async server =>
         {
             server.Signal(19);
             await Task.Delay(1500);
@@ -51,7 +52,7 @@ public sealed class CrashAuditTests(ITestOutputHelper output)
     private async Task AuditAsync(Dictionary<string, string> environment)
     {
         int rounds = Setting("STREAMHOUSE_AUDIT_ROUNDS") ?? (Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 200 : 5);
-        int seed = Setting("STREAMHOUSE_AUDIT_SEED") ?? Random.Shared.Next();
+        int seed = AuditSeed.Next();
         output.WriteLine(await new CrashAudit(seed, environment).RunAsync(rounds));
     }
 

@@ -8,7 +8,6 @@ using StreamHouse.Server.Hosting;
 namespace StreamHouse.IntegrationTests.Audits;
 
 /// <summary>The data folder is on its own small file system, which fills up while the server runs.</summary>
-[Collection(AuditSuite.Name)]
 public sealed class FullDiskTests
 {
     private static readonly string[] Settings =

@@ -8,7 +8,6 @@ using StreamHouse.IntegrationTests.Support;
 namespace StreamHouse.IntegrationTests.Audits;
 
 /// <summary>A real server gives memory and descriptors back.</summary>
-[Collection(AuditSuite.Name)]
 public sealed class MemoryTests(ITestOutputHelper output)
 {
     private const long Mebibyte = 1 << 20;

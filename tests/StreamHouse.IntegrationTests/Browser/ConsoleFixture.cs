@@ -12,7 +12,8 @@ namespace StreamHouse.IntegrationTests.Browser;
 /// </summary>
 public sealed class ConsoleFixture : IAsyncLifetime
 {
-    public const string Chromium = "/usr/bin/chromium";
+    /// <summary>Chromium without a browser's own windows, which take more processor time than the pages.</summary>
+    public const string Chromium = "/usr/bin/chromium-headless-shell";
 
     /// <summary>A topic with three partitions, which gets a few JSON records with keys ten times a second.</summary>
     public const string BusyTopic = "shop.orders";
@@ -123,7 +124,7 @@ public sealed class ConsoleFixture : IAsyncLifetime
         await using Producer producer = Admin.CreateProducer();
         for (int order = 1; ; await Task.Delay(100, ct))
         {
-            for (int end = order + Random.Shared.Next(2, 6); order < end; order++)
+            for (int end = order + 2 + (order % 4); order < end; order++)
             {
                 string value =
                     $$"""{"order":{{order}},"city":"{{cities[order % cities.Length]}}","items":{{1 + (order % 4)}},"cents":{{order * 37 % 9000}}}""";

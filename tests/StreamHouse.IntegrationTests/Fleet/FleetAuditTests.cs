@@ -2,13 +2,14 @@ using System.Diagnostics;
 using StreamHouse.IntegrationTests.Audits;
 using StreamHouse.IntegrationTests.Kafka;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>
-/// Ten servers start at once on an empty database, and seven of them die at once under load. Then two random parts of the fleet fail, one after the
-/// other. In the end nothing is lost or doubled, and no client has reported an error. With <c>STREAMHOUSE_TEST_LONG=1</c> there are 50 faults.
-/// <c>STREAMHOUSE_AUDIT_SEED</c> repeats a run's random choices.
+/// Ten servers start at once on an empty database, and seven of them die at once under load. Then a server freezes, and PostgreSQL restarts. In the
+/// end nothing is lost or doubled, and no client has reported an error. With <c>STREAMHOUSE_TEST_LONG=1</c> there are 50 random faults.
+/// <c>STREAMHOUSE_AUDIT_SEED</c> chooses other faults, or repeats a long run's choices.
 /// </summary>
 [Collection(AuditSuite.Name)]
 public sealed class FleetAuditTests(S3Gateway gateway, ITestOutputHelper output)
@@ -18,11 +19,13 @@ public sealed class FleetAuditTests(S3Gateway gateway, ITestOutputHelper output)
     private const int ShortRounds = 2;
     private const int LongRounds = 50;
 
+    private static readonly string[] FixedFaults = ["a server is frozen for longer than its session lives", "PostgreSQL restarts"];
+
     [Fact]
     public async Task No_fault_of_a_fleet_loses_or_doubles_a_record_or_reaches_a_client()
     {
         await KafkaTools.RequireAsync();
-        int seed = int.TryParse(Environment.GetEnvironmentVariable("STREAMHOUSE_AUDIT_SEED"), out int given) ? given : Random.Shared.Next();
+        int seed = AuditSeed.Next();
         await using S3Server s3 = new(gateway);
         await s3.InitializeAsync();
         await using TestFleet fleet = await TestFleet.StartAsync(s3, StartedNodes);
@@ -38,7 +41,7 @@ public sealed class FleetAuditTests(S3Gateway gateway, ITestOutputHelper output)
         await using S3Server s3 = new(gateway);
         await s3.InitializeAsync();
         await using TestFleet fleet = await TestFleet.StartAsync(s3, nodes: 2, apiServers: 2);
-        output.WriteLine(await new FleetAudit(fleet, Random.Shared.Next()).RunAsync(async (_, random) =>
+        output.WriteLine(await new FleetAudit(fleet, AuditSeed.Next()).RunAsync(async (_, random) =>
         {
             foreach ((string name, Func<TestFleet, FleetNode, Task> run) in FleetFaults.OfOneServer)
             {
@@ -56,7 +59,9 @@ public sealed class FleetAuditTests(S3Gateway gateway, ITestOutputHelper output)
     {
         (string Name, Func<TestFleet, Random, Task> Run)[] faults = [.. FleetFaults.All];
         random.Shuffle(faults);
-        faults = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? random.GetItems(faults, LongRounds) : faults[..ShortRounds];
+        faults = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? random.GetItems(faults, LongRounds)
+            : AuditSeed.IsFixed ? [.. FixedFaults.Select(name => faults.Single(f => f.Name == name))]
+            : faults[..ShortRounds];
         await fleet.UntilSettledAsync();
         await fleet.ShrinkAsync(LastingNodes);
         foreach ((string name, Func<TestFleet, Random, Task> run) in faults)

@@ -1,12 +1,10 @@
 using System.Text;
 using StreamHouse.Client;
-using StreamHouse.IntegrationTests.Audits;
 using StreamHouse.IntegrationTests.Objects;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>Pages of topics and groups, and resets, where leaders and coordinators are other servers than the one that is asked.</summary>
-[Collection(AuditSuite.Name)]
 public sealed class FleetInspectionTests(S3Server s3) : IClassFixture<S3Server>
 {
     private const int Partitions = 6;

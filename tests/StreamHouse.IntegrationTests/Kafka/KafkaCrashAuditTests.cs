@@ -1,5 +1,6 @@
 using System.Globalization;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
 
 namespace StreamHouse.IntegrationTests.Kafka;
 
@@ -16,7 +17,7 @@ public sealed class KafkaCrashAuditTests(S3Server s3, ITestOutputHelper output) 
         await KafkaTools.RequireAsync();
         int rounds = Setting("STREAMHOUSE_AUDIT_ROUNDS")
             ?? (Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 200 : Enum.GetValues<StoreFault>().Length);
-        output.WriteLine(await new KafkaCrashAudit(s3, Setting("STREAMHOUSE_AUDIT_SEED") ?? Random.Shared.Next()).RunAsync(rounds));
+        output.WriteLine(await new KafkaCrashAudit(s3, AuditSeed.Next()).RunAsync(rounds));
     }
 
     private static int? Setting(string name) =>

@@ -1,7 +1,6 @@
 namespace StreamHouse.IntegrationTests.Kafka;
 
 /// <summary>Every client reads what each other client writes, byte for byte: all codecs, headers, null and empty fields.</summary>
-[Collection(Audits.AuditSuite.Name)]
 public sealed class MatrixTests(ITestOutputHelper output)
 {
     [Fact]

@@ -33,7 +33,7 @@ public sealed class AzureServerTests(Azurite azurite, ITestOutputHelper output) 
         };
         int rounds = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 30 : 3;
 
-        string summary = await new CrashAudit(Random.Shared.Next(), environment) { Bucket = container }.RunAsync(rounds);
+        string summary = await new CrashAudit(AuditSeed.Next(), environment) { Bucket = container }.RunAsync(rounds);
 
         output.WriteLine(summary);
         summary.ShouldNotContain(" 0 objects");

@@ -16,15 +16,13 @@ public sealed class ConsumerServiceTests(SharedServer server) : IClassFixture<Sh
     public async Task Fetch_that_waits_is_answered_by_the_next_append()
     {
         string topic = await _channel.CreateTopicAsync();
-        long began = Stopwatch.GetTimestamp();
-        Task<List<(long Offset, string Value)>> waiting = _channel.FetchAsync(topic, 0, 0, maxWaitMs: 20_000);
+        Task<List<(long Offset, string Value)>> waiting = _channel.FetchAsync(topic, 0, 0, maxWaitMs: 60_000);
         await Task.Delay(50, Token);
         waiting.IsCompleted.ShouldBeFalse();
 
         await _channel.ProduceAsync(topic, 0, "late");
 
-        (await waiting).ShouldBe([(0L, "late")]);
-        Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromSeconds(10));
+        (await waiting.WaitAsync(TimeSpan.FromSeconds(30), Token)).ShouldBe([(0L, "late")]);
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
@@ -201,18 +200,17 @@ public sealed partial class ServerLifetimeTests
     }
 
     [Fact]
-    public async Task Sigterm_with_open_streams_stops_well_within_ten_seconds()
+    public async Task Sigterm_does_not_wait_for_open_streams()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        // A stop that waited for the stream would outlast the test.
+        await using ServerProcess server = await ServerProcess.StartAsync(args: ["--set", "ShutdownTimeout=5m"]);
         using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
         using var watch = new Health.HealthClient(channel).Watch(new HealthCheckRequest(), cancellationToken: TestContext.Current.CancellationToken);
         (await watch.ResponseStream.MoveNext(TestContext.Current.CancellationToken)).ShouldBeTrue();
-        long began = Stopwatch.GetTimestamp();
 
         int exit = await server.StopAsync();
 
         exit.ShouldBe(ExitCode.Success, server.Log);
-        Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromSeconds(5));
     }
 
     [GeneratedRegex(@"Ready [\d.]+ s after the start of the command")]

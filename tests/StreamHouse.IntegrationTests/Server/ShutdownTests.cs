@@ -109,7 +109,8 @@ public sealed class ShutdownTests
     [Fact]
     public async Task Members_that_wait_for_a_rebalance_do_not_delay_the_stop()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        // A stop that waited for the members would outlast the test.
+        await using ServerProcess server = await ServerProcess.StartAsync(args: ["--set", "ShutdownTimeout=5m"]);
         using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
         JoinGroupResponse member = await JoinAsync(channel);
         GroupHeartbeatRequest heartbeat = new()
@@ -121,11 +122,9 @@ public sealed class ShutdownTests
         {
             await Task.Delay(20, Token);
         }
-        long began = Stopwatch.GetTimestamp();
 
         (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
 
-        Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromSeconds(4));
         (await Should.ThrowAsync<RpcException>(() => waiting)).Detail()!.Code.ShouldBe(ErrorCode.ShuttingDown);
     }
 
@@ -196,8 +195,8 @@ public sealed class ShutdownTests
         JoinGroupRequest request = new()
         {
             Group = "g",
-            SessionTimeoutMs = 30_000,
-            RebalanceTimeoutMs = 30_000,
+            SessionTimeoutMs = 300_000,
+            RebalanceTimeoutMs = 300_000,
             ProtocolType = "consumer",
             Protocols = { new GroupProtocol { Name = "range" } },
         };

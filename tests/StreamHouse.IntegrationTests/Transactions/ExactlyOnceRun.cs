@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Text;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Kafka;
+using StreamHouse.IntegrationTests.Support;
 using IsolationLevel = Confluent.Kafka.IsolationLevel;
 
 namespace StreamHouse.IntegrationTests.Transactions;
@@ -15,7 +16,6 @@ internal sealed class ExactlyOnceRun : IAsyncDisposable
 {
     private const int Partitions = 2;
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
-    private static readonly TimeSpan StallMax = TimeSpan.FromSeconds(30);
     private static readonly RetryOptions Quick = new() { BackoffMax = TimeSpan.FromMilliseconds(200) };
 
     private readonly string _bootstrap;
@@ -23,6 +23,7 @@ internal sealed class ExactlyOnceRun : IAsyncDisposable
     private readonly CopyWorker[] _workers;
     private readonly Dictionary<string, ConcurrentQueue<string>> _copies;
     private readonly Func<string> _logs;
+    private readonly Random _random = new(AuditSeed.Next());
     private int _inputs;
 
     /// <param name="bootstrap">The addresses for Kafka clients.</param>
@@ -68,7 +69,7 @@ internal sealed class ExactlyOnceRun : IAsyncDisposable
                 CopyWorker[] victims = round == rounds - 1 && round < _workers.Length ? _workers[round..] : [_workers[round % _workers.Length]];
                 int before = _copies[victims[0].Target].Count;
                 await UntilAsync($"{victims[0].Target} copies in round {round}", () => _copies[victims[0].Target].Count > before, feeder, reader);
-                await Task.Delay(Random.Shared.Next(100), Ct);
+                await Task.Delay(_random.Next(100), Ct);
                 await Task.WhenAll(victims.Select(v => v.RestartAsync()).Append(restartServerAsync(round)));
             }
             TestContext.Current.TestOutputHelper?.WriteLine($"{rounds} rounds took {Stopwatch.GetElapsedTime(began).TotalSeconds:F0} s");
@@ -149,10 +150,8 @@ internal sealed class ExactlyOnceRun : IAsyncDisposable
     private async Task UntilAsync(string what, Func<bool> isSo, params Task[] helpers)
     {
         long began = Stopwatch.GetTimestamp();
-        Dictionary<string, (int Count, long Since)> progress = _copies.ToDictionary(c => c.Key, c => (c.Value.Count, began));
         while (!isSo())
         {
-            await RestartStalledAsync(progress);
             await Task.WhenAll(helpers.Where(h => h.IsFaulted).Concat(_workers.Select(w => w.WatchAsync())));
             if (Stopwatch.GetElapsedTime(began) > Patience)
             {
@@ -160,26 +159,6 @@ internal sealed class ExactlyOnceRun : IAsyncDisposable
                 throw new TimeoutException($"'{what}' is not true after {Patience}:\n{string.Join('\n', workers)}\n{_logs()}");
             }
             await Task.Delay(50, Ct);
-        }
-    }
-
-    // librdkafka's send_offsets_to_transaction ignores its time-out, and can hang after a server was away. A supervisor would restart the program.
-    // Our own sample gets no such help.
-    private async Task RestartStalledAsync(Dictionary<string, (int Count, long Since)> progress)
-    {
-        foreach (CopyWorker worker in _workers.Where(w => w.Target.StartsWith("librdkafka", StringComparison.Ordinal)))
-        {
-            int count = _copies[worker.Target].Count;
-            if (count == progress[worker.Target].Count && count < _inputs)
-            {
-                if (Stopwatch.GetElapsedTime(progress[worker.Target].Since) < StallMax)
-                {
-                    continue;
-                }
-                TestContext.Current.TestOutputHelper?.WriteLine($"{worker.Target} has copied nothing for {StallMax}, and is restarted");
-                await worker.RestartAsync();
-            }
-            progress[worker.Target] = (count, Stopwatch.GetTimestamp());
         }
     }
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Text.RegularExpressions;
 using StreamHouse.Raft.Tests.Hosting;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Raft.Tests.Sample;
 
@@ -15,6 +16,7 @@ public sealed partial class StoreProgramTests : IDisposable
     [Fact]
     public async Task Commands_of_the_readme_work()
     {
+        RequiredTools.Require("curl");
         string built = Path.GetDirectoryName(StoreProcess.Program)!;
         string readme = await File.ReadAllTextAsync(Path.Combine(built, "../../../README.md"));
         IPEndPoint[] http = FreePorts.TakeConsecutive(3);
@@ -37,6 +39,7 @@ public sealed partial class StoreProgramTests : IDisposable
     [Fact]
     public async Task Failed_sync_ends_the_process_and_keeps_what_was_acknowledged()
     {
+        RequiredTools.Require("strace");
         IPEndPoint address = FreePorts.Take();
         string[] arguments = StoreProcess.Arguments(1, _folder, [FreePorts.Take()], [address]);
         string[] failing = ["-f", "--seccomp-bpf", "-o", "/dev/null", "-e", "trace=fdatasync", "-e", "inject=fdatasync:error=EIO:when=12"];

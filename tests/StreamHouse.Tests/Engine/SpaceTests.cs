@@ -7,6 +7,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Leases;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
@@ -221,27 +222,20 @@ public class SpaceTests
     }
 
     [Fact]
-    public async Task A_producer_waits_no_longer_because_another_began_before()
+    public void A_producer_waits_no_longer_because_another_began_before() => SharedRig.Run(async rig =>
     {
-        (TimeSpan allowed, ManualTimeProvider clock) = (TimeSpan.FromSeconds(4), new());
-        await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { Tail = new TailOptions { WaitTimeout = allowed } }, clock);
-        TopicDescription topic = await rig.CreateTopicAsync(durability: Durability.Object);
-        rig.Objects.Close();
+        TopicPartition partition = await rig.LeadAsync();
+        rig.Objects.Failing = (new ObjectStoreException("503, says the test"), false);
+        Task<AppendResult> first = rig.Append(partition);
+        await Task.Delay(TimeSpan.FromMilliseconds(200), rig.Time);
+        long started = rig.Time.GetTimestamp();
 
-        OneThread.Run(
-            async () =>
-            {
-                Task<AppendResult> first = rig.Append(topic, EngineRig.Batch(["a"]));
-                await Task.Delay(TimeSpan.FromMilliseconds(200), clock);
-                long started = clock.GetTimestamp();
+        AppendResult second = await rig.Append(partition);
 
-                AppendResult second = await rig.Append(topic, EngineRig.Batch(["b"]));
-
-                second.Error.ShouldBe(BrokerErrorCode.TimedOut);
-                // The engine looks for overdue appends every 20 ms.
-                clock.GetElapsedTime(started).ShouldBeLessThanOrEqualTo(allowed + TimeSpan.FromMilliseconds(20));
-                (await first).Error.ShouldBe(BrokerErrorCode.TimedOut);
-            },
-            clock);
-    }
+        TimeSpan waited = rig.Time.GetElapsedTime(started);
+        rig.Objects.Failing = null;
+        ((await first).Error, second.Error).ShouldBe((BrokerErrorCode.TimedOut, BrokerErrorCode.TimedOut));
+        // The engine looks for overdue appends every 20 ms.
+        waited.ShouldBeLessThanOrEqualTo(EngineRig.Options.Tail.WaitTimeout + TimeSpan.FromMilliseconds(20));
+    });
 }

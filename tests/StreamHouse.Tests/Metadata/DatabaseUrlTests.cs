@@ -99,6 +99,7 @@ public sealed class DatabaseUrlTests(DatabaseUrlTests.Server server) : IClassFix
     [InlineData("sslcrl={dir}/right.pem", "'sslcrl', which StreamHouse does not support")]
     public void A_refusal_names_its_cause(string parameters, string cause)
     {
+        RequiredTools.Require("psql");
         Connect(server.Fill($"postgres://streamhouse@127.0.0.1:{{port}}/postgres?{parameters}"), [], out string message).ShouldBe(Refused);
         message.ShouldContain(server.Fill(cause));
     }
@@ -113,6 +114,7 @@ public sealed class DatabaseUrlTests(DatabaseUrlTests.Server server) : IClassFix
 
     private async Task CompareAsync(string url, Dictionary<string, string> environment, string expected)
     {
+        RequiredTools.Require("psql");
         url = server.Fill(url);
         environment.TryAdd("HOME", server.Fill("{dir}"));
         ProcessStartInfo start = new("psql", ["-XAtw", "-c", Describe, url]) { RedirectStandardOutput = true, RedirectStandardError = true };
@@ -159,6 +161,10 @@ public sealed class DatabaseUrlTests(DatabaseUrlTests.Server server) : IClassFix
 
         public async ValueTask InitializeAsync()
         {
+            if (RequiredTools.AreLeftOut)
+            {
+                return;
+            }
             using TestAuthority right = new(_folder, "right") { Address = IPAddress.Loopback };
             using TestAuthority wrong = new(_folder, "wrong");
             (string certificate, string key) = right.Issue("server");
@@ -191,7 +197,10 @@ public sealed class DatabaseUrlTests(DatabaseUrlTests.Server server) : IClassFix
 
         public async ValueTask DisposeAsync()
         {
-            await PostgresServer.ScriptAsync("remove", Fill("{dir}/pg"));
+            if (!RequiredTools.AreLeftOut)
+            {
+                await PostgresServer.ScriptAsync("remove", Fill("{dir}/pg"));
+            }
             Directory.Delete(_folder, recursive: true);
         }
     }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Metrics;
 
@@ -8,6 +9,7 @@ internal static class PromTool
     /// <summary>Returns promtool's complaints. Empty if there are none.</summary>
     public static async Task<string> CheckAsync(string page)
     {
+        RequiredTools.Require("promtool");
         using Process process = Process.Start(new ProcessStartInfo("promtool", ["check", "metrics"])
         {
             RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,

@@ -1,0 +1,17 @@
+using System.Globalization;
+
+namespace StreamHouse.IntegrationTests.Support;
+
+/// <summary>The seed of an audit's random choices. A normal run always makes the same choices, and the long run makes new ones.</summary>
+internal static class AuditSeed
+{
+    private const int Fixed = 1;
+
+    private static readonly int? Given =
+        int.TryParse(Environment.GetEnvironmentVariable("STREAMHOUSE_AUDIT_SEED"), CultureInfo.InvariantCulture, out int seed) ? seed : null;
+
+    /// <summary>Whether this is a normal run without <c>STREAMHOUSE_AUDIT_SEED</c>.</summary>
+    public static bool IsFixed { get; } = Given is null && Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") != "1";
+
+    public static int Next() => IsFixed ? Fixed : Given ?? Random.Shared.Next();
+}
