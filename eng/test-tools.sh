@@ -25,6 +25,7 @@ declare -A needed=(
   [/usr/sbin/nginx]=nginx-light
   [/usr/lib/nginx/modules/ngx_stream_module.so]=libnginx-mod-stream
   [/usr/bin/chromium]=chromium
+  [/usr/bin/chromium-headless-shell]=chromium-headless-shell
   [/usr/share/fonts/opentype/inter]=fonts-inter
   [/usr/bin/curl]=curl
   [/usr/bin/openssl]=openssl

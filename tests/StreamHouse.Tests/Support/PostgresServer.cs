@@ -9,6 +9,8 @@ namespace StreamHouse.Tests.Support;
 /// <summary>A PostgreSQL server (eng/postgres.sh) for all tests of a run. It starts when the first test asks for a database.</summary>
 public sealed class PostgresServer : IAsyncDisposable
 {
+    private const string Program = "/usr/bin/pg_lsclusters";
+
     private readonly string _folder = Path.Combine(FindRoom(), $"streamhouse-postgres-{Guid.NewGuid():N}");
     private readonly Lazy<Task<string>> _url;
     private int _databases;
@@ -19,6 +21,7 @@ public sealed class PostgresServer : IAsyncDisposable
     /// <returns>Its connection string.</returns>
     public static async Task<string> CreateDatabaseAsync()
     {
+        RequiredTools.Require(Program);
         PostgresServer server = (await TestContext.Current.GetFixture<PostgresServer>())!;
         var administrator = new Uri(await server._url.Value);
         string name = $"test{Interlocked.Increment(ref server._databases)}";
@@ -44,7 +47,7 @@ public sealed class PostgresServer : IAsyncDisposable
 
     /// <summary>Runs eng/postgres.sh.</summary>
     /// <returns>What it printed.</returns>
-    public static Task<string> ScriptAsync(params string[] arguments) => RunAsync("eng/postgres.sh", "/usr/bin/pg_lsclusters", arguments);
+    public static Task<string> ScriptAsync(params string[] arguments) => RunAsync("eng/postgres.sh", Program, arguments);
 
     /// <summary>Runs eng/pgbouncer.sh.</summary>
     /// <returns>What it printed.</returns>
