@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using StreamHouse.Cli;
 using StreamHouse.Cli.Shell;
 
 // Never disposed: a signal can arrive while the process ends.

@@ -1,7 +1,10 @@
 using System.Runtime.InteropServices;
-using StreamHouse.Server.Configuration;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Hosting.Running;
+using StreamHouse.Server.CommandLine;
+using StreamHouse.Server.Lifetime;
+using StreamHouse.Server.Logs;
 using StreamHouse.Server.Telemetry;
+using StreamHouse.Services.Settings;
 
 // SIGHUP asks for a check of the certificates. It must not end a server that is still starting, or already stopping.
 using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, static signal => signal.Cancel = true);
@@ -21,4 +24,4 @@ if (settings.Get<ServerOptions>() is { IsDistributed: true } options)
 }
 using ILoggerFactory logs = Logging.Create(settings.Get<ServerOptions>());
 using IDisposable? telemetry = ExportedSignals.Read(Environment.GetEnvironmentVariable).Start(settings, logs);
-return await ServerHost.RunToEndAsync(settings, logs);
+return await new ProcessLifetime(settings, logs).RunAsync(ProgramFeatures.Settings.Features);

@@ -10,7 +10,7 @@ namespace StreamHouse.Broker.Diagnostics;
 /// Records the broker's metrics, one method per event. Thread-safe. Recording allocates nothing, and is almost free without a listener. Listeners
 /// find the instruments under <see cref="Meter"/>.
 /// </summary>
-public sealed class BrokerMetrics : IDisposable
+public sealed class BrokerMetrics : IMetricSource, IDisposable
 {
     /// <summary>The meter's name.</summary>
     public const string MeterName = "StreamHouse";

@@ -1,8 +1,8 @@
 using System.Net;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Hosting.Peers;
 using StreamHouse.Rpc.Tls;
-using StreamHouse.Server.Fleet.Peers;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Listening;
 
 namespace StreamHouse.Server.ConsoleHosting;
 

@@ -1,9 +1,9 @@
 using StreamHouse.Contracts;
-using StreamHouse.Server.Hosting;
-using StreamHouse.Server.Metrics;
-using StreamHouse.Server.Security;
-using StreamHouse.Server.Security.Logins;
-using StreamHouse.Server.Security.Web;
+using StreamHouse.Services.Listening;
+using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Logins;
+using StreamHouse.Services.Security.Web;
 using StreamHouse.WebConsole.Sessions;
 
 namespace StreamHouse.Server.ConsoleHosting;

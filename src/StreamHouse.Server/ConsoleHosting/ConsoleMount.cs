@@ -1,6 +1,7 @@
 using System.Net.Mime;
 using Microsoft.Net.Http.Headers;
-using StreamHouse.Server.Http.Home;
+using StreamHouse.FrontEnds.Http.Home;
+using StreamHouse.Server.Guides;
 using StreamHouse.WebConsole.Hosting;
 using StreamHouse.WebConsole.Sessions;
 

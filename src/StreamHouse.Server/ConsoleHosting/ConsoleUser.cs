@@ -1,7 +1,7 @@
 using StreamHouse.Client;
-using StreamHouse.Server.Security;
-using StreamHouse.Server.Security.Logins;
-using StreamHouse.Server.Security.Rights;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Logins;
+using StreamHouse.Services.Security.Rights;
 using StreamHouse.WebConsole.Sessions;
 
 namespace StreamHouse.Server.ConsoleHosting;

@@ -1,5 +1,5 @@
 using System.Diagnostics.Tracing;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Logs;
 
 namespace StreamHouse.Server.Telemetry;
 

@@ -1,4 +1,4 @@
-using StreamHouse.Server.Configuration;
+using StreamHouse.Services.Settings;
 
 namespace StreamHouse.Server.Telemetry;
 

@@ -6,8 +6,9 @@ using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
-using StreamHouse.Server.Configuration;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Listening;
+using StreamHouse.Services.Settings;
+using StreamHouse.Services.Tracing;
 
 namespace StreamHouse.Server.Telemetry;
 

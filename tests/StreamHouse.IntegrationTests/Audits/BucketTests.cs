@@ -1,7 +1,7 @@
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Starting;
 
 namespace StreamHouse.IntegrationTests.Audits;
 

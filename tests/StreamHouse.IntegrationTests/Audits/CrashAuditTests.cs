@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using StreamHouse.IntegrationTests.Support;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Starting;
 
 namespace StreamHouse.IntegrationTests.Audits;
 

@@ -1,7 +1,7 @@
 using Microsoft.Data.Sqlite;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Support;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Starting;
 using StreamHouse.Storage.Metadata.Sqlite;
 
 namespace StreamHouse.IntegrationTests.Audits;

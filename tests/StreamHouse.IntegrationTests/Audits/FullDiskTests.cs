@@ -3,7 +3,7 @@ using System.Net;
 using System.Text;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Support;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Starting;
 
 namespace StreamHouse.IntegrationTests.Audits;
 

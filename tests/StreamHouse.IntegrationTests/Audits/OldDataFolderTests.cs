@@ -3,7 +3,7 @@ using System.IO.Compression;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Support;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Starting;
 
 namespace StreamHouse.IntegrationTests.Audits;
 

@@ -3,7 +3,7 @@ using System.Net;
 using StreamHouse.IntegrationTests.Deploying;
 using StreamHouse.IntegrationTests.Fleet;
 using StreamHouse.IntegrationTests.Support;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Browser;

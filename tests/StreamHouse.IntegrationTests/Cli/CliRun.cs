@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using StreamHouse.Cli;
 using StreamHouse.Cli.Shell;
 using StreamHouse.IntegrationTests.Support;
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
+using StreamHouse.Cli;
 using StreamHouse.Cli.Shell;
 using StreamHouse.IntegrationTests.Support;
 

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Npgsql;
+using StreamHouse.Cli;
 using StreamHouse.Cli.Shell;
 using StreamHouse.IntegrationTests.Guides;
 using StreamHouse.IntegrationTests.Objects;
@@ -56,7 +57,7 @@ public sealed class DeploymentGuideTests(S3Gateway gateway)
         string installed = site.Fill("/etc/systemd/system/streamhouse.service");
         await File.WriteAllTextAsync(installed, site.Fill(await File.ReadAllTextAsync(installed)));
         (await RunAsync("systemd-analyze", "verify", installed)).Error.ShouldNotContain("streamhouse.service");
-        unit["RestartPreventExitStatus"].Split(' ').ShouldContain($"{StreamHouse.Server.Hosting.ExitCode.Replaced}");
+        unit["RestartPreventExitStatus"].Split(' ').ShouldContain($"{StreamHouse.Services.Starting.ExitCode.Replaced}");
     }
 
     /// <summary>No test has a container engine or a cluster, so their commands are only parsed.</summary>

@@ -28,7 +28,7 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
         await rig.Site.ShellAsync(Site.CommandsOf(Site.Migration, "Drain") + Site.CommandsOf(Site.Migration, "Copy"));
         ToolRun accident = await Tool.RunAsync(
             ServerProcess.Executable, ["--data-dir", rig.Data, "--grpc-port", "0", "--http-port", "0", "--kafka-port", "0"], "");
-        accident.ExitCode.ShouldBe(StreamHouse.Server.Hosting.ExitCode.DataRefused, accident.Error);
+        accident.ExitCode.ShouldBe(StreamHouse.Services.Starting.ExitCode.DataRefused, accident.Error);
         accident.Error.ShouldContain("It has moved to the fleet");
 
         ServerProcess fleet = await rig.StartFleetAsync();

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using StreamHouse.FrontEnds.Http;
 using StreamHouse.IntegrationTests.Guides;
-using StreamHouse.Server.Http;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 

@@ -1,10 +1,11 @@
 using Grpc.Core;
 using Grpc.Net.Client;
+using StreamHouse.Hosting.Running;
 using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Server;
 using StreamHouse.IntegrationTests.Support;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Fleet;

@@ -1,8 +1,9 @@
 using Grpc.Net.Client;
+using StreamHouse.Hosting.Running;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Server;
 using StreamHouse.IntegrationTests.Support;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Fleet;

@@ -1,7 +1,8 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using StreamHouse.Hosting.Settings;
 using StreamHouse.IntegrationTests.Support;
-using StreamHouse.Server.Configuration;
+using StreamHouse.Services.Settings;
 
 namespace StreamHouse.IntegrationTests.Guides;
 
@@ -51,9 +52,9 @@ public sealed partial class GuideTests
             }
             string file = Path.Combine(server.DataFolder, "sample.json");
             await File.WriteAllTextAsync(file, block.Text);
-            SettingValues settings = new();
+            SettingValues settings = new(ProgramFeatures.Settings);
             settings.AddFile(file);
-            Should.NotThrow(() => ServerSettings.Bind(settings), block.ToString());
+            Should.NotThrow(() => settings.Bind(), block.ToString());
         }
     }
 
@@ -64,13 +65,13 @@ public sealed partial class GuideTests
         const string Pod = "api-0";
         foreach (GuideBlock block in BlocksIn("yaml"))
         {
-            SettingValues settings = new();
+            SettingValues settings = new(ProgramFeatures.Settings);
             settings.AddEnvironment(new Dictionary<string, string> { ["AGENT_ID"] = Pod, ["DATABASE_URL"] = "postgres://db", ["STREAMHOUSE_BUCKET"] = "events" });
             settings.AddEnvironment(KubernetesVariable().Matches(block.Text.Replace("$(AGENT_ID)", Pod, StringComparison.Ordinal))
                 .ToDictionary(m => m.Groups[1].Value, m => m.Groups[2].Value));
 
             (string.Join('\n', settings.Failures), string.Join('\n', settings.Warnings)).ShouldBe(("", ""), block.ToString());
-            Should.NotThrow(() => ServerSettings.Bind(settings), block.ToString());
+            Should.NotThrow(() => settings.Bind(), block.ToString());
         }
     }
 

@@ -2,7 +2,7 @@ using System.Net.Sockets;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Starting;
 
 namespace StreamHouse.IntegrationTests.Kafka;
 

@@ -2,7 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using StreamHouse.IntegrationTests.Support;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Starting;
 
 namespace StreamHouse.IntegrationTests.Kafka;
 

@@ -1,13 +1,13 @@
 using Microsoft.CodeAnalysis;
 using StreamHouse.Broker.Diagnostics;
+using StreamHouse.FrontEnds.Kafka;
+using StreamHouse.Hosting.Settings;
 using StreamHouse.IntegrationTests.Guides;
 using StreamHouse.ReleaseGuard.Promises;
 using StreamHouse.ReleaseGuard.Running;
-using StreamHouse.Server.Configuration;
-using StreamHouse.Server.Kafka;
-using StreamHouse.Server.Metrics;
-using StreamHouse.Server.Security;
-using StreamHouse.Server.Tls;
+using StreamHouse.Services.Listening;
+using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Security;
 
 namespace StreamHouse.IntegrationTests.Releases;
 

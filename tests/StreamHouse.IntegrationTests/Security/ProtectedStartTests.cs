@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Support;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Starting;
 
 namespace StreamHouse.IntegrationTests.Security;
 

@@ -2,7 +2,7 @@ using Grpc.Net.Client;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Rpc.V1;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Starting;
 
 namespace StreamHouse.IntegrationTests.Server;
 

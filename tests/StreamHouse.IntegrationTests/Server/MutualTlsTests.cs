@@ -8,7 +8,7 @@ using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Rpc.Tls;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Server;

@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 using Grpc.Health.V1;
 using Grpc.Net.Client;
 using StreamHouse.IntegrationTests.Support;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Starting;
 
 namespace StreamHouse.IntegrationTests.Server;
 

@@ -1,10 +1,12 @@
 using System.Security.Cryptography;
 using Npgsql;
+using StreamHouse.Hosting.Running;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
-using StreamHouse.Server.Configuration;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Server.CommandLine;
+using StreamHouse.Services.Settings;
+using StreamHouse.Services.Starting;
 using StreamHouse.Storage.Objects;
 using StreamHouse.Tests.Support;
 

@@ -1,9 +1,10 @@
 using System.Net;
 using StreamHouse.Client;
+using StreamHouse.Hosting.Running;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Records;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Telemetry;

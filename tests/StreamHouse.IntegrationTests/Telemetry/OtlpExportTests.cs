@@ -6,7 +6,7 @@ using Grpc.Net.Client;
 using StreamHouse.IntegrationTests.Server;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Rpc.V1;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Telemetry;

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Listening;
 
 namespace StreamHouse.IntegrationTests.Telemetry;
 

@@ -16,13 +16,14 @@ internal sealed record PlantedRace(string Assembly, string Method, Action<Method
 
     public static IReadOnlyDictionary<string, PlantedRace> All { get; } = new Dictionary<string, PlantedRace>
     {
-        [ResponseSentTwice] = new("streamhouse", "ReplyWriter.TryCollect", Mistakes.ReturnWhetherFilled("_sending"), Workload.Kafka),
+        [ResponseSentTwice] =
+            new("StreamHouse.FrontEnds.Kafka", "ReplyWriter.TryCollect", Mistakes.ReturnWhetherFilled("_sending"), Workload.Kafka),
         [BufferReturnedTwice] = new("StreamHouse.Contracts", "SharedBuffer.Release", Mistakes.ReadAgain("_references"), Workload.NodeLog),
         [BufferRetainedLate] = new("StreamHouse.Broker", "LogWriter.Append", Mistakes.CallAfterLock("Retain"), Workload.NodeLog),
         ["a reply writer takes its role after the lock"] =
-            new("streamhouse", "ReplyQueue.TryBeginWriting", Mistakes.StoreAfterLock("_writing"), Workload.Kafka),
+            new("StreamHouse.FrontEnds.Kafka", "ReplyQueue.TryBeginWriting", Mistakes.StoreAfterLock("_writing"), Workload.Kafka),
         ["a gRPC stream forgets its waiter after the lock"] =
-            new("streamhouse", "PendingAnswers.Add", Mistakes.StoreAfterLock("_answerAwaited"), Workload.Grpc),
+            new("StreamHouse.FrontEnds.Grpc", "PendingAnswers.Add", Mistakes.StoreAfterLock("_answerAwaited"), Workload.Grpc),
         ["a Raft worker gets its work after the lock"] =
             new("StreamHouse.Raft.Hosting", "Worker.TryPost", Mistakes.CallAfterLock("Add"), Workload.RaftHost),
         ["a producer stops observing after the lock"] =

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
-using StreamHouse.Server.Browsing.Decoding;
+using StreamHouse.Services.Browsing.Decoding;
 
 namespace StreamHouse.Tests.Browsing;
 

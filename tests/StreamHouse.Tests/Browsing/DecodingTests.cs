@@ -5,7 +5,7 @@ using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using MessagePack;
 using StreamHouse.Client;
-using StreamHouse.Server.Browsing.Decoding;
+using StreamHouse.Services.Browsing.Decoding;
 using static StreamHouse.Tests.Browsing.BrowsingRig;
 
 namespace StreamHouse.Tests.Browsing;

@@ -1,5 +1,5 @@
 using System.Text;
-using StreamHouse.Server.Browsing.Decoding;
+using StreamHouse.Services.Browsing.Decoding;
 
 namespace StreamHouse.Tests.Browsing;
 

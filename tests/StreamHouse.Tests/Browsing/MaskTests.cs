@@ -4,7 +4,7 @@ using StreamHouse.Client;
 using StreamHouse.Contracts.Security;
 using StreamHouse.Records;
 using StreamHouse.Records.Partitioning;
-using StreamHouse.Server.Security.Rules;
+using StreamHouse.Services.Security.Rules;
 using StreamHouse.Tests.Engine;
 using static StreamHouse.Tests.Browsing.BrowsingRig;
 

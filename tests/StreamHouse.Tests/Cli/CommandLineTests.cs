@@ -1,3 +1,4 @@
+using StreamHouse.Cli;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using StreamHouse.Cli;
 using StreamHouse.Cli.Shell;
 
 namespace StreamHouse.Tests.Cli;

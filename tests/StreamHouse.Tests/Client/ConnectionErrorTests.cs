@@ -10,8 +10,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using StreamHouse.Client;
 using StreamHouse.Client.Transport;
-using StreamHouse.Server.Grpc.Limits;
-using StreamHouse.Server.Security.Web;
+using StreamHouse.FrontEnds.Grpc.Limits;
+using StreamHouse.Services.Security.Web;
 using StreamHouse.Tests.Http;
 using StreamHouse.Tests.Rpc;
 

@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using StreamHouse.Client;
 using StreamHouse.Contracts;
-using StreamHouse.Server.Http;
+using StreamHouse.FrontEnds.Http;
 using StreamHouse.Tests.Groups;
 using StreamHouse.Tests.Http;
 using StreamHouse.Tests.Rpc;
@@ -37,7 +37,7 @@ public sealed class ClusterApiTests : IAsyncLifetime
         await _rig.AddAsync("a");
         _api = await _rig.AddAsync("api", capacity: 0);
         HttpApiOptions options = new() { HealthCacheTime = TimeSpan.Zero, HealthCheckTimeout = TimeSpan.FromMinutes(1), EventStreamsMax = 1 };
-        _grpc = await GrpcTestServer.StartAsync(_api.Broker, register: s => s.AddSingleton(options), configure: app => app.Use(next => context =>
+        _grpc = await GrpcTestServer.StartAsync(_api.Broker, register: s => s.AddSingleton(options.Readiness), configure: app => app.Use(next => context =>
         {
             _lastCall = context;
             context.Response.StatusCode = _isAway ? 503 : 200;

@@ -4,7 +4,7 @@ using StreamHouse.Broker.Health;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Witnesses;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Hosting.Engines;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Objects;

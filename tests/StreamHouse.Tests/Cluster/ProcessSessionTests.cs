@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Hosting.Engines;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;

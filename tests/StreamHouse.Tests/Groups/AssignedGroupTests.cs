@@ -4,7 +4,7 @@ using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Server.Fleet.Peers;
+using StreamHouse.Hosting.Peers;
 
 namespace StreamHouse.Tests.Groups;
 

@@ -1,6 +1,6 @@
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Server.Metrics;
+using StreamHouse.Services.Metrics;
 
 namespace StreamHouse.Tests.Groups;
 

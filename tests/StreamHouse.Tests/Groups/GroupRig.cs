@@ -7,7 +7,8 @@ using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Hosting.Engines;
+using StreamHouse.Services.Routing;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Groups;

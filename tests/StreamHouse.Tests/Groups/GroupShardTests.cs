@@ -4,8 +4,8 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Grpc.Errors;
 using StreamHouse.Rpc.Errors;
-using StreamHouse.Server.Grpc.Errors;
 using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.Groups;

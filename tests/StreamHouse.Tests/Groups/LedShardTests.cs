@@ -3,7 +3,7 @@ using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Hosting.Engines;
 
 namespace StreamHouse.Tests.Groups;
 

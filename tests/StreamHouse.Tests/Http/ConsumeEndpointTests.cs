@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using StreamHouse.Contracts;
-using StreamHouse.Server.Http;
+using StreamHouse.FrontEnds.Http;
 
 namespace StreamHouse.Tests.Http;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using StreamHouse.Contracts;
-using StreamHouse.Server.Http;
-using StreamHouse.Server.Http.Events;
+using StreamHouse.FrontEnds.Http;
+using StreamHouse.FrontEnds.Http.Events;
 
 namespace StreamHouse.Tests.Http;
 

@@ -1,4 +1,4 @@
-using StreamHouse.Server.Http;
+using StreamHouse.FrontEnds.Http;
 
 namespace StreamHouse.Tests.Http;
 

@@ -6,11 +6,11 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts;
-using StreamHouse.Server.Budgets;
-using StreamHouse.Server.Hosting;
-using StreamHouse.Server.Http;
-using StreamHouse.Server.Kafka;
-using StreamHouse.Server.Metrics;
+using StreamHouse.FrontEnds.Http;
+using StreamHouse.FrontEnds.Kafka;
+using StreamHouse.Services.Budgets;
+using StreamHouse.Services.Listening;
+using StreamHouse.Services.Metrics;
 using StreamHouse.Tests.Security;
 
 namespace StreamHouse.Tests.Http;
@@ -28,12 +28,16 @@ internal sealed class HttpTestServer : IAsyncDisposable
             NullLoggerFactory.Instance,
             services =>
             {
-                services.AddSingleton(broker).AddSingleton(Metrics).AddSingleton(new FrontEndMetrics(Metrics.Meter)).AddSingleton(Identity);
+                services.AddSingleton(broker).AddSingleton<IMetricSource>(Metrics).AddSingleton(new FrontEndMetrics(Metrics.Meter)).AddSingleton(Identity);
                 services.AddSingleton(new FetchMemory(new KafkaOptions().FetchesBytesMax, TimeProvider.System)).AddHttpApi(options);
-                services.AddSingleton(TestAccess.Open());
+                services.AddSingleton(TestAccess.Open()).AddGuideLinks();
                 register?.Invoke(services);
             },
-            static app => app.MapHttpApi());
+            static app =>
+            {
+                app.MapHttpApi();
+                app.MapGuides();
+            });
     }
 
     public BrokerMetrics Metrics { get; }

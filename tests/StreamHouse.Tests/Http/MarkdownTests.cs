@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using StreamHouse.Server.Http.Home;
+using StreamHouse.Server.Guides;
 using StreamHouse.Tests.Server;
 
 namespace StreamHouse.Tests.Http;

@@ -13,8 +13,9 @@ using StreamHouse.Contracts.Insight;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
+using StreamHouse.Hosting.Engines;
+using StreamHouse.Hosting.Running;
 using StreamHouse.Records;
-using StreamHouse.Server.Hosting;
 using StreamHouse.Tests.Groups;
 
 namespace StreamHouse.Tests.Http;

@@ -3,9 +3,9 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json.Nodes;
 using StreamHouse.Contracts;
+using StreamHouse.FrontEnds.Http;
+using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Records.Partitioning;
-using StreamHouse.Server.Http;
-using StreamHouse.Server.Http.Requests;
 
 namespace StreamHouse.Tests.Http;
 

@@ -2,8 +2,8 @@ using System.IO.Pipelines;
 using System.Net;
 using Microsoft.AspNetCore.Http;
 using StreamHouse.Contracts;
-using StreamHouse.Server.Http;
-using StreamHouse.Server.Http.Requests;
+using StreamHouse.FrontEnds.Http;
+using StreamHouse.FrontEnds.Http.Requests;
 
 namespace StreamHouse.Tests.Http;
 

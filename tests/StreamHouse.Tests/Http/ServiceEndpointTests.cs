@@ -3,8 +3,8 @@ using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Routing;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Server.Http;
-using StreamHouse.Server.Http.Problems;
+using StreamHouse.FrontEnds.Http;
+using StreamHouse.FrontEnds.Http.Problems;
 using StreamHouse.Tests.Metrics;
 using StreamHouse.Tests.Support;
 

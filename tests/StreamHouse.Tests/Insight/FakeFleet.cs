@@ -4,8 +4,8 @@ using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Insight;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Server.Fleet.Peers;
-using StreamHouse.Server.Insight;
+using StreamHouse.Hosting.Peers;
+using StreamHouse.Services.Insight;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Insight;

@@ -2,9 +2,10 @@ using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Insight;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Server.Hosting;
-using StreamHouse.Server.Http;
-using StreamHouse.Server.Insight;
+using StreamHouse.FrontEnds.Http;
+using StreamHouse.Hosting.Running;
+using StreamHouse.Services.Health;
+using StreamHouse.Services.Insight;
 using StreamHouse.Tests.Http;
 using StreamHouse.Tests.Support;
 
@@ -24,7 +25,7 @@ public sealed class FleetInsightTests
         _fleet = new FakeFleet(_clock);
         (_a, _b) = (_fleet.Add("a", recordsPerSecond: 1, microseconds: 1000), _fleet.Add("b", recordsPerSecond: 10, microseconds: 50_000));
         MemoryBroker broker = new() { Admin = _fleet };
-        _insight = new FleetInsight(broker, new ReadinessProbe(broker, new HttpApiOptions(), _clock), _clock, _fleet);
+        _insight = new FleetInsight(broker, new ReadinessProbe(broker, ReadinessTimes.Default, _clock), _clock, _fleet);
     }
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

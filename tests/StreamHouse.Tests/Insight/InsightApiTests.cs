@@ -4,7 +4,7 @@ using System.Net.ServerSentEvents;
 using System.Text.Json.Nodes;
 using StreamHouse.Client;
 using StreamHouse.Rpc.V1;
-using StreamHouse.Server.Security.Rights;
+using StreamHouse.Services.Security.Rights;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Security;
 

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using StreamHouse.Client;
-using StreamHouse.Server.Security.Rights;
+using StreamHouse.Services.Security.Rights;
 using StreamHouse.Tests.Security;
 
 namespace StreamHouse.Tests.Inspection;

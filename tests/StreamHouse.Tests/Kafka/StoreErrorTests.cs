@@ -1,6 +1,6 @@
 using StreamHouse.Contracts;
+using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Kafka;
-using StreamHouse.Server.Kafka;
 
 namespace StreamHouse.Tests.Kafka;
 

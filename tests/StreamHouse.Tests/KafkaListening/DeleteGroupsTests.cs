@@ -7,11 +7,11 @@ using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
+using StreamHouse.FrontEnds.Kafka.Clients;
+using StreamHouse.FrontEnds.Kafka.Dispatch;
+using StreamHouse.FrontEnds.Kafka.Groups;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Server.Kafka.Connections;
-using StreamHouse.Server.Kafka.Dispatch;
-using StreamHouse.Server.Kafka.Groups;
 using StreamHouse.Tests.Security;
 
 namespace StreamHouse.Tests.KafkaListening;

@@ -1,7 +1,7 @@
 using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Server.Kafka;
 using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.KafkaListening;

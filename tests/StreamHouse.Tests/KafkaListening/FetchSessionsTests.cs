@@ -1,8 +1,8 @@
+using StreamHouse.FrontEnds.Kafka;
+using StreamHouse.FrontEnds.Kafka.Fetching;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Fetch;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Server.Kafka;
-using StreamHouse.Server.Kafka.Fetching;
 using StreamHouse.Tests.Kafka;
 using StreamHouse.Tests.Support;
 

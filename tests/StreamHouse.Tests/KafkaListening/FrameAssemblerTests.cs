@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using StreamHouse.Contracts.Buffers;
-using StreamHouse.Server.Kafka.Connections;
+using StreamHouse.FrontEnds.Kafka.Frames;
 
 namespace StreamHouse.Tests.KafkaListening;
 

@@ -1,4 +1,4 @@
-using StreamHouse.Server.Kafka.Listeners;
+using StreamHouse.FrontEnds.Kafka.Clients;
 
 namespace StreamHouse.Tests.KafkaListening;
 

@@ -6,12 +6,13 @@ using StreamHouse.Broker;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka;
+using StreamHouse.FrontEnds.Kafka.Clients;
+using StreamHouse.FrontEnds.Kafka.Listeners;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Server.Kafka;
-using StreamHouse.Server.Kafka.Listeners;
-using StreamHouse.Server.Metrics;
-using StreamHouse.Server.Tls;
+using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Tls;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Security;
 

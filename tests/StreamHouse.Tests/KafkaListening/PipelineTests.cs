@@ -1,6 +1,6 @@
+using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Server.Kafka;
 using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.KafkaListening;

@@ -1,8 +1,8 @@
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Server.Kafka;
 using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.KafkaListening;

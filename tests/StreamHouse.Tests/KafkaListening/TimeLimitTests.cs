@@ -1,11 +1,11 @@
 using System.Net;
+using StreamHouse.FrontEnds.Kafka;
+using StreamHouse.FrontEnds.Kafka.Listeners;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Server.Kafka;
-using StreamHouse.Server.Kafka.Listeners;
-using StreamHouse.Server.Metrics;
-using StreamHouse.Server.Security;
-using StreamHouse.Server.Security.Users;
+using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Users;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Security;
 using StreamHouse.Tests.Support;

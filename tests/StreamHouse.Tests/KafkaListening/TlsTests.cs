@@ -1,11 +1,11 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Server.Hosting;
-using StreamHouse.Server.Kafka;
-using StreamHouse.Server.Tls;
+using StreamHouse.Services.Starting;
+using StreamHouse.Services.Tls;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
 

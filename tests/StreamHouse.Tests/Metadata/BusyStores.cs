@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Settings;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Postgres;
 

@@ -1,7 +1,7 @@
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Server.Metrics;
+using StreamHouse.Services.Metrics;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Metrics;

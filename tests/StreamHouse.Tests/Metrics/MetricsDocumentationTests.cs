@@ -1,8 +1,8 @@
 using StreamHouse.Broker.Diagnostics;
-using StreamHouse.Server.Kafka;
-using StreamHouse.Server.Metrics;
-using StreamHouse.Server.Security;
-using StreamHouse.Server.Tls;
+using StreamHouse.FrontEnds.Kafka;
+using StreamHouse.Services.Listening;
+using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Security;
 using StreamHouse.Tests.Server;
 
 namespace StreamHouse.Tests.Metrics;

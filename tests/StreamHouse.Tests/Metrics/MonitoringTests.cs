@@ -3,7 +3,8 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Monitoring;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Server.Metrics;
+using StreamHouse.Hosting.Engines;
+using StreamHouse.Services.Metrics;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
 

@@ -1,4 +1,4 @@
-using StreamHouse.Server.Metrics;
+using StreamHouse.Services.Metrics;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Metrics;

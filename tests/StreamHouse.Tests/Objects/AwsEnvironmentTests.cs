@@ -1,4 +1,5 @@
-using StreamHouse.Server.Configuration;
+using StreamHouse.Hosting.Settings;
+using StreamHouse.Services.Settings;
 using StreamHouse.Storage.Objects;
 
 namespace StreamHouse.Tests.Objects;
@@ -91,9 +92,9 @@ public sealed class AwsEnvironmentTests : IDisposable
     {
         string file = Path.Join(_home, "appsettings.json");
         File.WriteAllText(file, json);
-        SettingValues values = new();
+        SettingValues values = new(ProgramFeatures.Settings);
         values.AddFile(file);
         values.AddEnvironment(environment);
-        return ServerSettings.Bind(values).Get<S3StoreOptions>();
+        return values.Bind().Get<S3StoreOptions>();
     }
 }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using StreamHouse.Server.Configuration;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Hosting.Settings;
+using StreamHouse.Hosting.Stores;
+using StreamHouse.Services.Settings;
 using StreamHouse.Storage.Objects;
 
 namespace StreamHouse.Tests.Objects;
@@ -76,8 +77,8 @@ public sealed class AzureStoreOptionsTests
 
     private static ServerSettings Bind(Dictionary<string, string> environment)
     {
-        SettingValues values = new();
+        SettingValues values = new(ProgramFeatures.Settings);
         values.AddEnvironment(environment);
-        return ServerSettings.Bind(values);
+        return values.Bind();
     }
 }

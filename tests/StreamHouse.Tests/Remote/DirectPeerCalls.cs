@@ -7,7 +7,7 @@ using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Server.Fleet.Peers;
+using StreamHouse.Hosting.Peers;
 
 namespace StreamHouse.Tests.Remote;
 

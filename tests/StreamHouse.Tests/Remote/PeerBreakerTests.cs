@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Remote;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Hosting.Engines;
+using StreamHouse.Hosting.Running;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Remote;

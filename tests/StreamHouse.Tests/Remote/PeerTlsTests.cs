@@ -6,10 +6,11 @@ using System.Security.Cryptography;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
+using StreamHouse.Hosting.Peers;
 using StreamHouse.Rpc.Tls;
-using StreamHouse.Server.Fleet.Peers;
-using StreamHouse.Server.Hosting;
-using StreamHouse.Server.Tls;
+using StreamHouse.Services.Listening;
+using StreamHouse.Services.Starting;
+using StreamHouse.Services.Tls;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
 

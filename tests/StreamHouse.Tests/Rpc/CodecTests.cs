@@ -2,10 +2,10 @@ using System.Buffers;
 using Google.Protobuf;
 using Grpc.Core;
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.FrontEnds.Grpc.Consuming;
+using StreamHouse.FrontEnds.Grpc.Producing;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Rpc.Wire;
-using StreamHouse.Server.Grpc.Consuming;
-using StreamHouse.Server.Grpc.Producing;
 
 namespace StreamHouse.Tests.Rpc;
 

@@ -1,9 +1,9 @@
 using System.Net;
-using StreamHouse.Server.Metrics;
-using StreamHouse.Server.Security;
-using StreamHouse.Server.Security.Limits;
-using StreamHouse.Server.Security.Logins;
-using StreamHouse.Server.Security.Rights;
+using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Limits;
+using StreamHouse.Services.Security.Logins;
+using StreamHouse.Services.Security.Rights;
 
 namespace StreamHouse.Tests.Security;
 

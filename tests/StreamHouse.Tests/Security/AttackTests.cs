@@ -4,11 +4,11 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.RegularExpressions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Server.Kafka;
-using StreamHouse.Server.Security;
-using StreamHouse.Server.Security.Rights;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Rights;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.KafkaListening;
 

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using StreamHouse.Client;
-using StreamHouse.Server.Metrics;
-using StreamHouse.Server.Security;
-using StreamHouse.Server.Security.Audit;
+using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Audit;
 
 namespace StreamHouse.Tests.Security;
 

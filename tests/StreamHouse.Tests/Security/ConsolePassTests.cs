@@ -4,10 +4,10 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using StreamHouse.Client;
 using StreamHouse.Server.ConsoleHosting;
-using StreamHouse.Server.Hosting;
-using StreamHouse.Server.Security;
-using StreamHouse.Server.Security.Logins;
-using StreamHouse.Server.Security.Rights;
+using StreamHouse.Services.Listening;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Logins;
+using StreamHouse.Services.Security.Rights;
 using StreamHouse.WebConsole.Sessions;
 
 namespace StreamHouse.Tests.Security;

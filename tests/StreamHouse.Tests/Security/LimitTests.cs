@@ -1,9 +1,9 @@
 using System.Diagnostics.Metrics;
 using System.Net;
 using StreamHouse.Contracts;
-using StreamHouse.Server.Security;
-using StreamHouse.Server.Security.Limits;
-using StreamHouse.Server.Security.Logins;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Limits;
+using StreamHouse.Services.Security.Logins;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Security;

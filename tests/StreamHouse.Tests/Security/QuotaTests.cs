@@ -6,9 +6,9 @@ using StreamHouse.Client;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Server.Security;
-using StreamHouse.Server.Security.Limits;
-using StreamHouse.Server.Security.Rights;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Limits;
+using StreamHouse.Services.Security.Rights;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.KafkaListening;
 

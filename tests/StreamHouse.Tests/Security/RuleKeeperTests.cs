@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
 using System.Text;
 using StreamHouse.Contracts;
-using StreamHouse.Server.Security.Limits;
-using StreamHouse.Server.Security.Rights;
-using StreamHouse.Server.Security.Rules;
-using StreamHouse.Server.Security.Users;
+using StreamHouse.Services.Security.Limits;
+using StreamHouse.Services.Security.Rights;
+using StreamHouse.Services.Security.Rules;
+using StreamHouse.Services.Security.Users;
 
 namespace StreamHouse.Tests.Security;
 

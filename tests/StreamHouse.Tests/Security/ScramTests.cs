@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using StreamHouse.Server.Security.Logins;
-using StreamHouse.Server.Security.Users;
+using StreamHouse.Services.Security.Logins;
+using StreamHouse.Services.Security.Users;
 using StreamHouse.Tests.Server;
 
 namespace StreamHouse.Tests.Security;

@@ -9,19 +9,20 @@ using Microsoft.Extensions.Logging;
 using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Security;
+using StreamHouse.FrontEnds.Http;
+using StreamHouse.FrontEnds.Kafka;
+using StreamHouse.FrontEnds.Kafka.Listeners;
+using StreamHouse.Hosting.Engines;
 using StreamHouse.Kafka;
-using StreamHouse.Server.Budgets;
-using StreamHouse.Server.Hosting;
-using StreamHouse.Server.Http;
-using StreamHouse.Server.Kafka;
-using StreamHouse.Server.Kafka.Listeners;
-using StreamHouse.Server.Metrics;
-using StreamHouse.Server.Security;
-using StreamHouse.Server.Security.Audit;
-using StreamHouse.Server.Security.Limits;
-using StreamHouse.Server.Security.Logins;
-using StreamHouse.Server.Security.Rights;
-using StreamHouse.Server.Security.Users;
+using StreamHouse.Services.Budgets;
+using StreamHouse.Services.Listening;
+using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Audit;
+using StreamHouse.Services.Security.Limits;
+using StreamHouse.Services.Security.Logins;
+using StreamHouse.Services.Security.Rights;
+using StreamHouse.Services.Security.Users;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.KafkaListening;
 using StreamHouse.Tests.Rpc;
@@ -165,10 +166,15 @@ internal sealed class SecuredRig : IAsyncDisposable, IAuditTarget
             Engine.Broker, logs: Log, register: services => services.AddSingleton(Access).AddSingleton(new ServerIdentity(null)));
         _http = new WebListener(
             new("HTTP", "--http-port", new(IPAddress.Loopback, 0), 1000), Log,
-            services => services.AddSingleton<IBroker>(Engine.Broker).AddSingleton(Engine.Metrics).AddSingleton(metrics).AddSingleton(Access)
+            services => services.AddSingleton<IBroker>(Engine.Broker).AddSingleton<IMetricSource>(Engine.Metrics).AddSingleton(metrics)
+                .AddSingleton(Access)
                 .AddSingleton(new ServerIdentity(null)).AddSingleton(new FetchMemory(kafka.FetchesBytesMax, TimeProvider.System))
                 .AddHttpApi(new HttpApiOptions { EventHeartbeatInterval = TimeSpan.FromMilliseconds(100) }),
-            static app => app.MapHttpApi());
+            static app =>
+            {
+                app.MapHttpApi();
+                app.MapGuides();
+            });
         Http = new Uri($"http://{await _http.StartAsync(CancellationToken.None)}");
     }
 }

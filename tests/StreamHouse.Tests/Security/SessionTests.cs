@@ -3,13 +3,13 @@ using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Security;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Server.Kafka;
-using StreamHouse.Server.Metrics;
-using StreamHouse.Server.Security;
-using StreamHouse.Server.Security.Logins;
-using StreamHouse.Server.Security.Rights;
+using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Logins;
+using StreamHouse.Services.Security.Rights;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.KafkaListening;
 

@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using StreamHouse.Server.Security.Logins;
+using StreamHouse.Services.Security.Logins;
 
 namespace StreamHouse.Tests.Security;
 

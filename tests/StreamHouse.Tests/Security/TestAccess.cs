@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Security;
-using StreamHouse.Server.Security;
-using StreamHouse.Server.Security.Limits;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Limits;
 
 namespace StreamHouse.Tests.Security;
 

@@ -5,9 +5,9 @@ using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Contracts;
-using StreamHouse.Server.Hosting;
-using StreamHouse.Server.Security;
-using StreamHouse.Server.Security.Logins;
+using StreamHouse.Services.Listening;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Logins;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Security;

@@ -6,8 +6,8 @@ using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Kafka;
-using StreamHouse.Server.Kafka;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
 

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Listening;
 
 namespace StreamHouse.Tests.Server;
 

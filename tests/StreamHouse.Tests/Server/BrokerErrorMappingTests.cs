@@ -1,9 +1,9 @@
 using Google.Protobuf;
 using Grpc.Core;
 using StreamHouse.Contracts;
+using StreamHouse.FrontEnds.Grpc.Errors;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.V1;
-using StreamHouse.Server.Grpc.Errors;
 using StreamHouse.Tests.Http;
 
 namespace StreamHouse.Tests.Server;

@@ -1,6 +1,6 @@
 using System.Collections;
-using StreamHouse.Server.Configuration;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Server.CommandLine;
+using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Objects;
 
 namespace StreamHouse.Tests.Server;

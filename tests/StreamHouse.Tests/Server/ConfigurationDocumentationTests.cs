@@ -1,6 +1,7 @@
 using System.Reflection;
-using StreamHouse.Server.Configuration;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Hosting.Settings;
+using StreamHouse.Services.Settings;
+using StreamHouse.Services.Starting;
 
 namespace StreamHouse.Tests.Server;
 
@@ -11,13 +12,13 @@ public sealed class ConfigurationDocumentationTests
 {
     private static readonly string Document = File.ReadAllText(Repository.PathOf("docs/reference/configuration.md"));
 
-    public static TheoryData<string> Keys => [.. SettingCatalog.All.Select(s => s.Key)];
+    public static TheoryData<string> Keys => [.. ProgramFeatures.Settings.All.Select(s => s.Key)];
 
     [Theory]
     [MemberData(nameof(Keys))]
     public void Setting_is_documented_with_its_default_and_range(string key)
     {
-        Setting setting = SettingCatalog.Find(key)!;
+        Setting setting = ProgramFeatures.Settings.Find(key)!;
 
         Rows().ShouldContainKey(key, "docs/reference/configuration.md has no row for it.");
         (string defaultText, string range, string meaning) = Rows()[key];
@@ -28,7 +29,7 @@ public sealed class ConfigurationDocumentationTests
     }
 
     [Fact]
-    public void Documented_settings_exist() => Rows().Keys.Except(SettingCatalog.All.Select(s => s.Key)).ShouldBeEmpty();
+    public void Documented_settings_exist() => Rows().Keys.Except(ProgramFeatures.Settings.All.Select(s => s.Key)).ShouldBeEmpty();
 
     [Fact]
     public void Every_exit_code_is_documented()
@@ -51,13 +52,13 @@ public sealed class ConfigurationDocumentationTests
     [Fact]
     public void Every_options_record_is_bound()
     {
-        Type[] bound = [.. SettingCatalog.Sections.Select(s => s.Create().GetType()).Distinct()];
+        Type[] bound = [.. ProgramFeatures.Settings.Sections.Select(s => s.Create().GetType()).Distinct()];
 
-        IEnumerable<Type> records = new[] { typeof(ServerOptions), typeof(StreamHouse.Contracts.IBroker), typeof(StreamHouse.Storage.Objects.FolderObjectStore) }
-            .SelectMany(t => t.Assembly.GetTypes())
+        IEnumerable<Type> records = bound.Select(t => t.Assembly).Append(typeof(StreamHouse.Contracts.IBroker).Assembly).Distinct()
+            .SelectMany(assembly => assembly.GetTypes())
             .Where(t => t.Name.EndsWith("Options", StringComparison.Ordinal) && t.IsClass && !t.IsNested && t.GetMethod("<Clone>$") is not null);
 
-        records.Except(bound).Select(t => t.FullName).ShouldBeEmpty("Options that cannot be set: add them to SettingCatalog or remove them.");
+        records.Except(bound).Select(t => t.FullName).ShouldBeEmpty("Options that cannot be set: register them with their feature or remove them.");
     }
 
     private static Dictionary<string, (string Default, string Range, string Meaning)> Rows()

@@ -1,4 +1,5 @@
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Listening;
+using StreamHouse.Services.Starting;
 
 namespace StreamHouse.Tests.Server;
 

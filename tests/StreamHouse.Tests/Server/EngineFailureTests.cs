@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Cluster;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Hosting.Running;
+using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Server;

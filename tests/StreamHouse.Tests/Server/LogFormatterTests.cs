@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Server.Logs;
 
 namespace StreamHouse.Tests.Server;
 

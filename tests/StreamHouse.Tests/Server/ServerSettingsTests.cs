@@ -1,7 +1,9 @@
 using System.Collections;
 using StreamHouse.Broker;
-using StreamHouse.Server.Configuration;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Hosting.Settings;
+using StreamHouse.Server.CommandLine;
+using StreamHouse.Services.Settings;
+using StreamHouse.Services.Starting;
 using StreamHouse.Storage.Objects;
 
 namespace StreamHouse.Tests.Server;
@@ -42,10 +44,10 @@ public sealed class ServerSettingsTests : IDisposable
 
         var consume = Read(["--config", file, "--set", "produce:StreamRequestsMax=7"], environment);
 
-        consume.Get<StreamHouse.Server.Grpc.Consuming.ConsumeOptions>().HeartbeatInterval.ShouldBe(TimeSpan.FromMilliseconds(250));
-        consume.Get<StreamHouse.Server.Grpc.Consuming.ConsumeOptions>().BytesMax.ShouldBe(2097152);
-        consume.Get<StreamHouse.Server.Grpc.Consuming.ConsumeOptions>().BytesDefault.ShouldBe(4096);
-        consume.Get<StreamHouse.Server.Grpc.Producing.ProduceOptions>().StreamRequestsMax.ShouldBe(7);
+        consume.Get<StreamHouse.FrontEnds.Grpc.Consuming.ConsumeOptions>().HeartbeatInterval.ShouldBe(TimeSpan.FromMilliseconds(250));
+        consume.Get<StreamHouse.FrontEnds.Grpc.Consuming.ConsumeOptions>().BytesMax.ShouldBe(2097152);
+        consume.Get<StreamHouse.FrontEnds.Grpc.Consuming.ConsumeOptions>().BytesDefault.ShouldBe(4096);
+        consume.Get<StreamHouse.FrontEnds.Grpc.Producing.ProduceOptions>().StreamRequestsMax.ShouldBe(7);
     }
 
     [Fact]
@@ -82,7 +84,7 @@ public sealed class ServerSettingsTests : IDisposable
 
         foreach (System.Reflection.PropertyInfo part in typeof(BrokerOptions).GetProperties().Where(p => p.PropertyType.Name.EndsWith("Options", StringComparison.Ordinal)))
         {
-            OptionSection section = SettingCatalog.Sections.Single(
+            OptionSection section = ProgramFeatures.Settings.Sections.Single(
                 s => s.Create().GetType() == part.PropertyType && (part.PropertyType != typeof(StreamHouse.Broker.Uploads.UploadOptions) || s.Name == part.Name));
             part.GetValue(options).ShouldBeSameAs(settings.Get<object>(section.Name), part.Name);
         }
@@ -209,13 +211,13 @@ public sealed class ServerSettingsTests : IDisposable
     [Fact]
     public void Every_setting_has_its_own_key_and_variable()
     {
-        SettingCatalog.All.Select(s => s.Key.ToUpperInvariant()).ShouldBeUnique();
-        SettingCatalog.All.Select(s => s.EnvironmentVariable).ShouldBeUnique();
-        SettingCatalog.EnvironmentAliases.Values.ShouldAllBe(key => SettingCatalog.Find(key) != null);
+        ProgramFeatures.Settings.All.Select(s => s.Key.ToUpperInvariant()).ShouldBeUnique();
+        ProgramFeatures.Settings.All.Select(s => s.EnvironmentVariable).ShouldBeUnique();
+        SettingCatalog.EnvironmentAliases.Values.ShouldAllBe(key => ProgramFeatures.Settings.Find(key) != null);
     }
 
     [Fact]
-    public void Every_default_is_in_its_range() => SettingCatalog.All
+    public void Every_default_is_in_its_range() => ProgramFeatures.Settings.All
         .Where(s => s.DefaultText.Length > 0 && !s.Accepts(SettingText.Parse(s.Property.PropertyType, s.DefaultText)))
         .Select(s => s.Key).ShouldBeEmpty();
 

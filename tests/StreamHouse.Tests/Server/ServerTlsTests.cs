@@ -1,7 +1,8 @@
 using System.Net;
-using StreamHouse.Server.Configuration;
-using StreamHouse.Server.Hosting;
-using StreamHouse.Server.Tls;
+using StreamHouse.Hosting.Settings;
+using StreamHouse.Services.Listening;
+using StreamHouse.Services.Settings;
+using StreamHouse.Services.Tls;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Server;
@@ -127,11 +128,11 @@ public sealed class ServerTlsTests : IDisposable
 
     private ServerTls Start(string[] settings)
     {
-        SettingValues values = new();
+        SettingValues values = new(ProgramFeatures.Settings);
         foreach (string[] setting in settings.Select(s => s.Split('=', 2)))
         {
             values.Add(setting[0], new SettingValue(setting[1], "test"));
         }
-        return new ServerTls(ServerSettings.Bind(values), _clock, _log);
+        return new ServerTls(values.Bind(), _clock, _log);
     }
 }

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Server.Fleet;
+using StreamHouse.Hosting.Peers;
 
 namespace StreamHouse.Tests.Server;
 

@@ -4,7 +4,7 @@ using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
-using StreamHouse.Server.Telemetry;
+using StreamHouse.Services.Tracing;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
 

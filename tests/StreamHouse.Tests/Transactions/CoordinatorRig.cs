@@ -12,7 +12,7 @@ using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Hosting.Engines;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;

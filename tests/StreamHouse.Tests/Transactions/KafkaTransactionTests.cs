@@ -2,7 +2,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Server.Security;
+using StreamHouse.Services.Security;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Kafka.Handlers;
 using StreamHouse.Tests.Security;

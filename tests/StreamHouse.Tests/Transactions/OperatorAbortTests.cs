@@ -6,7 +6,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Server.Security;
+using StreamHouse.Services.Security;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
 using StreamHouse.Tests.Kafka.Handlers;

@@ -1,7 +1,7 @@
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Server.Security.Rights;
+using StreamHouse.Services.Security.Rights;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.KafkaListening;
 using StreamHouse.Tests.Security;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using StreamHouse.IntegrationTests.Audits;
 using StreamHouse.IntegrationTests.Support;
-using StreamHouse.Server.Hosting;
+using StreamHouse.Services.Starting;
 
 namespace StreamHouse.IntegrationTests.Fleet.Chaos;
 

@@ -8,7 +8,7 @@ using StreamHouse.Records;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Security;
-using CommittedBatches = StreamHouse.Server.Grpc.Consuming.CommittedBatches;
+using CommittedBatches = StreamHouse.FrontEnds.Grpc.Consuming.CommittedBatches;
 using Producer = StreamHouse.Client.Producer;
 
 namespace StreamHouse.Tests.Client.Transactions;

@@ -1,8 +1,8 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Server.Kafka;
 
 namespace StreamHouse.Tests.Kafka.Handlers;
 

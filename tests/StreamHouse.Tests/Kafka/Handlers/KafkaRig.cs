@@ -4,10 +4,11 @@ using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.FrontEnds.Kafka;
+using StreamHouse.FrontEnds.Kafka.Clients;
+using StreamHouse.FrontEnds.Kafka.Listeners;
 using StreamHouse.Kafka;
-using StreamHouse.Server.Kafka;
-using StreamHouse.Server.Kafka.Listeners;
-using StreamHouse.Server.Metrics;
+using StreamHouse.Services.Metrics;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Security;
 

@@ -1,8 +1,8 @@
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka.Offsets;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Server.Kafka.Offsets;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
 

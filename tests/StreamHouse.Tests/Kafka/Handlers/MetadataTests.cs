@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Server.Kafka;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
 

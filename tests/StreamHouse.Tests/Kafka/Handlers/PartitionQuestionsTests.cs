@@ -1,4 +1,4 @@
-using StreamHouse.Server.Kafka.Offsets;
+using StreamHouse.FrontEnds.Kafka.Offsets;
 
 namespace StreamHouse.Tests.Kafka.Handlers;
 

@@ -1,8 +1,8 @@
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka;
+using StreamHouse.FrontEnds.Kafka.Groups;
 using StreamHouse.Kafka;
-using StreamHouse.Server.Kafka;
-using StreamHouse.Server.Kafka.Groups;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Kafka.Handlers;

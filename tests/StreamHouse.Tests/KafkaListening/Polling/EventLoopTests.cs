@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using StreamHouse.Server.Kafka.Polling;
+using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.KafkaListening.Polling;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using StreamHouse.Server.Kafka.Polling;
+using StreamHouse.FrontEnds.Kafka.Polling;
 
 namespace StreamHouse.Tests.KafkaListening.Polling;
 

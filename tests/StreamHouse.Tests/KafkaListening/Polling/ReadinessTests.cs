@@ -1,4 +1,4 @@
-using StreamHouse.Server.Kafka.Polling;
+using StreamHouse.FrontEnds.Kafka.Polling;
 
 namespace StreamHouse.Tests.KafkaListening.Polling;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using StreamHouse.Rpc.V1;
-using static StreamHouse.Server.Security.Rights.AclOperation;
+using static StreamHouse.Services.Security.Rights.AclOperation;
 using static StreamHouse.Tests.Security.Table.Need;
 using static StreamHouse.Tests.Security.Table.RightsRow;
 

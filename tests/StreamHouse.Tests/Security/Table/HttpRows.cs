@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.RegularExpressions;
-using static StreamHouse.Server.Security.Rights.AclOperation;
+using static StreamHouse.Services.Security.Rights.AclOperation;
 using static StreamHouse.Tests.Security.Table.Need;
 using static StreamHouse.Tests.Security.Table.RightsRow;
 

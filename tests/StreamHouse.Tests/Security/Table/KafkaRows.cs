@@ -2,7 +2,7 @@ using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.KafkaListening;
-using static StreamHouse.Server.Security.Rights.AclOperation;
+using static StreamHouse.Services.Security.Rights.AclOperation;
 using static StreamHouse.Tests.Security.Table.Need;
 using static StreamHouse.Tests.Security.Table.RightsRow;
 

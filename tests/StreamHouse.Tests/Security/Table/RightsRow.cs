@@ -1,5 +1,5 @@
 using System.Text;
-using StreamHouse.Server.Security.Rights;
+using StreamHouse.Services.Security.Rights;
 
 namespace StreamHouse.Tests.Security.Table;
 

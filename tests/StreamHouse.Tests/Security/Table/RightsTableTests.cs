@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Routing;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
-using StreamHouse.Server.Security.Rights;
+using StreamHouse.Services.Security.Rights;
 using StreamHouse.Tests.Server;
 
 namespace StreamHouse.Tests.Security.Table;
@@ -80,8 +80,20 @@ public sealed class RightsTableTests
             + @"|Cluster\.Admin\.(Move|SetDraining|Rebalance)Async|Rules\.ChangeAsync|\.Acls\.Of\("
             + @"|Groups\.StageOffsetsAsync|\.Transactions\.(Init|AddPartitions|CommitOffsets|End)Async");
 
-        Directory.GetFiles(Repository.PathOf($"src/StreamHouse.Server/{folder}"), "*.cs", SearchOption.AllDirectories)
+        Directory.GetFiles(Repository.PathOf($"src/StreamHouse.FrontEnds.{folder}"), "*.cs", SearchOption.AllDirectories)
             .Where(file => direct.IsMatch(File.ReadAllText(file))).ShouldBeEmpty("Use CheckedBroker or CheckedRules.");
+    }
+
+    /// <summary>Otherwise a front end could forget the check.</summary>
+    [Fact]
+    public void Records_pass_only_through_the_checked_produce_and_the_checked_fetch()
+    {
+        Regex direct = new(@"new (\w+\.)*AppendRequest\(|(Partitions|log)\s*\.FetchAsync");
+
+        Directory.GetDirectories(Repository.PathOf("src"), "StreamHouse.FrontEnds.*").Append(Repository.PathOf("src/StreamHouse.Services"))
+            .SelectMany(folder => Directory.GetFiles(folder, "*.cs", SearchOption.AllDirectories))
+            .Where(file => direct.IsMatch(File.ReadAllText(file))).Select(Path.GetFileName)
+            .ShouldBe(["AuditTopic.cs", "CheckedFetch.cs", "CheckedProduce.cs"], ignoreOrder: true);
     }
 
     private static Acl Grant((ResourceType Type, string Name, AclOperation Operation) grant) =>

@@ -1,0 +1,118 @@
+using Grpc.Core;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.FrontEnds.Grpc.Security;
+using StreamHouse.Rpc.V1;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Rights;
+using StreamHouse.Services.Security.Web;
+using ClusterEvent = StreamHouse.Contracts.Cluster.ClusterEvent;
+
+namespace StreamHouse.FrontEnds.Grpc.Cluster;
+
+/// <summary>Serves <c>streamhouse.v1.ClusterService</c>.</summary>
+internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime lifetime) : Rpc.V1.ClusterService.ClusterServiceBase
+{
+    public override async Task<DescribeClusterResponse> Describe(DescribeClusterRequest request, ServerCallContext context)
+    {
+        ClusterReport report = await broker.Cluster.Admin.DescribeAsync(context.CancellationToken);
+        if (request.AddressesOnly)
+        {
+            IEnumerable<Agent> agents = report.Agents.Select(a => ClusterMessages.Of(a, withPartitions: false));
+            return new DescribeClusterResponse { Agents = { agents.Select(a => new Agent { State = a.State, Addresses = { a.Addresses } }) } };
+        }
+        DescribeClusterResponse response = new() { Partitions = report.Partitions };
+        response.Agents.AddRange(request.AgentId.Length > 0
+            ? [ClusterMessages.Of(report.Require(request.AgentId), withPartitions: true)]
+            : report.Agents.Select(a => ClusterMessages.Of(a, withPartitions: false)));
+        response.Leaderless.AddRange(report.Leaderless.Select(
+            l => new DescribeClusterResponse.Types.Leaderless { Partition = ClusterMessages.Of(l.Partition), Reason = l.Reason }));
+        return response;
+    }
+
+    public override async Task<ListAssignmentsResponse> ListAssignments(ListAssignmentsRequest request, ServerCallContext context)
+    {
+        AssignmentQuery query = new(
+            request.Topic.Length > 0 ? (await broker.RequireAsync(request.Topic)).Name : null, NullIfEmpty(request.AgentId),
+            ClusterMessages.FilterOf(request.State), request.PageSize == 0 ? null : request.PageSize, NullIfEmpty(request.PageToken));
+        AssignmentPage page = await broker.Cluster.Admin.ListAssignmentsAsync(query, context.CancellationToken);
+        return new ListAssignmentsResponse
+        {
+            Assignments = { page.Assignments.Select(ClusterMessages.Of) }, NextPageToken = page.NextPageToken ?? "",
+        };
+    }
+
+    public override async Task Watch(WatchClusterRequest request, IServerStreamWriter<WatchClusterResponse> responseStream, ServerCallContext context)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
+        try
+        {
+            bool isFirst = true;
+            await foreach (IReadOnlyList<ClusterEvent> events in broker.Cluster.Admin.WatchAsync(ending.Token))
+            {
+                context.Caller().DemandStill(Right.DescribeCluster);
+                if (isFirst || events.Count > 0)
+                {
+                    await responseStream.WriteAsync(new WatchClusterResponse { Events = { events.Select(ClusterMessages.Of) } }, ending.Token);
+                }
+                isFirst = false;
+            }
+        }
+        catch (OperationCanceledException) when (lifetime.ApplicationStopping.IsCancellationRequested)
+        {
+            throw new BrokerException(BrokerErrorCode.ShuttingDown, "The server is shutting down. Watch through another one.");
+        }
+    }
+
+    public override async Task<DrainAgentResponse> DrainAgent(DrainAgentRequest request, ServerCallContext context)
+    {
+        await Changes(context).SetDrainingAsync(request.AgentId, !request.Undo, context.CancellationToken);
+        return new DrainAgentResponse();
+    }
+
+    public override async Task<MovePartitionResponse> MovePartition(MovePartitionRequest request, ServerCallContext context)
+    {
+        PartitionName name = request.Partition ?? throw new BrokerException(BrokerErrorCode.InvalidRequest, "The request names no partition.");
+        await Changes(context).MoveAsync(
+            await broker.RequireAsync(name.Topic), name.Partition, NullIfEmpty(request.AgentId), context.CancellationToken);
+        return new MovePartitionResponse();
+    }
+
+    public override async Task<RebalanceResponse> Rebalance(RebalanceRequest request, ServerCallContext context)
+    {
+        RebalanceResponse response = new();
+        response.Moves.AddRange((await Changes(context).RebalanceAsync(request.DryRun, context.CancellationToken)).Select(
+            m => new RebalanceResponse.Types.Move { Partition = ClusterMessages.Of(m.Partition), FromAgent = m.From ?? "", ToAgent = m.To ?? "" }));
+        return response;
+    }
+
+    public override Task<ListSettingsResponse> ListSettings(ListSettingsRequest request, ServerCallContext context)
+    {
+        ListSettingsResponse response = new();
+        foreach ((string name, string description) in ClusterSettings.Known)
+        {
+            ListSettingsResponse.Types.Setting setting = new() { Name = name, Description = description };
+            if (broker.Cluster.Settings.Values.TryGetValue(name, out string? value))
+            {
+                setting.Value = value;
+            }
+            response.Settings.Add(setting);
+        }
+        return Task.FromResult(response);
+    }
+
+    public override async Task<ChangeSettingsResponse> ChangeSettings(ChangeSettingsRequest request, ServerCallContext context)
+    {
+        await Changes(context).ChangeSettingsAsync(
+            [
+                .. request.Unset.Select(name => KeyValuePair.Create(name, (string?)null)),
+                .. request.Set.Select(s => KeyValuePair.Create(s.Key, (string?)s.Value)),
+            ],
+            context.CancellationToken);
+        return new ChangeSettingsResponse();
+    }
+
+    private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
+
+    private CheckedBroker Changes(ServerCallContext context) => new(broker, context.Caller());
+}

@@ -1,0 +1,76 @@
+using Grpc.Core;
+using Grpc.Health.V1;
+using Grpc.HealthCheck;
+using StreamHouse.Rpc.V1;
+using StreamHouse.Services.Health;
+
+namespace StreamHouse.FrontEnds.Grpc.Health;
+
+/// <summary>The standard gRPC health service. All services are serving while the server is ready.</summary>
+internal sealed class HealthService(ReadinessProbe probe, IHostApplicationLifetime lifetime, TimeProvider clock) : HealthServiceImpl
+{
+    /// <summary>The services with a status. The empty name stands for the whole server.</summary>
+    private static readonly string[] Names =
+    [
+        "", AdminService.Descriptor.FullName, ClusterService.Descriptor.FullName, ConsumerService.Descriptor.FullName,
+        GroupService.Descriptor.FullName, ProducerService.Descriptor.FullName, SecurityService.Descriptor.FullName,
+    ];
+
+    private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _lock = new();
+    private volatile bool _isStopping;
+
+    /// <summary>Marks all services as not serving from now on, and notifies watchers.</summary>
+    public void NoteStopping()
+    {
+        _isStopping = true;
+        Publish(isReady: false);
+    }
+
+    public override async Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context)
+    {
+        await RefreshAsync(request);
+        return await base.Check(request, context);
+    }
+
+    /// <summary>Like the base class, but also ends when the server stops, and not only when the client does.</summary>
+    public override async Task Watch(HealthCheckRequest request, IServerStreamWriter<HealthCheckResponse> responseStream, ServerCallContext context)
+    {
+        try
+        {
+            await RefreshAsync(request);
+            Task watching = base.Watch(request, responseStream, context).WaitAsync(lifetime.ApplicationStopping);
+            while (await Task.WhenAny(watching, Task.Delay(WatchInterval, clock)) != watching)
+            {
+                await RefreshAsync(request);
+            }
+            await watching;
+        }
+        catch (OperationCanceledException) when (lifetime.ApplicationStopping.IsCancellationRequested)
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, "The server is shutting down."));
+        }
+    }
+
+    // The stores are only checked on request, because each check of a bucket costs money.
+    private async Task RefreshAsync(HealthCheckRequest request)
+    {
+        if (!_isStopping && Names.Contains(request.Service))
+        {
+            Publish((await probe.CheckAsync()).WantsClients);
+        }
+    }
+
+    private void Publish(bool isReady)
+    {
+        lock (_lock)
+        {
+            bool isServing = isReady && !_isStopping;
+            foreach (string name in Names)
+            {
+                SetStatus(name, isServing ? HealthCheckResponse.Types.ServingStatus.Serving : HealthCheckResponse.Types.ServingStatus.NotServing);
+            }
+        }
+    }
+}

@@ -1,0 +1,97 @@
+using Grpc.Core;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Grpc.Groups;
+using StreamHouse.FrontEnds.Grpc.Security;
+using StreamHouse.Rpc.V1;
+using StreamHouse.Services.Inspection;
+
+namespace StreamHouse.FrontEnds.Grpc.Inspection;
+
+/// <summary>Serves <c>streamhouse.v1.InspectionService</c>.</summary>
+internal sealed class InspectionService(IBroker broker, TimeProvider clock) : Rpc.V1.InspectionService.InspectionServiceBase
+{
+    private readonly TopicBrowser _topics = new(broker, clock);
+
+    public override async Task<SearchTopicsResponse> SearchTopics(SearchTopicsRequest request, ServerCallContext context)
+    {
+        FoundTopics found = await _topics.SearchAsync(
+            context.Caller(), request.Search, (TopicOrder)request.Order, PageOf(request.Page), context.CancellationToken);
+        return new SearchTopicsResponse { Total = found.Total, Topics = { found.Topics.Select(t => InspectionMessages.Of(t.Topic, t.Bytes)) } };
+    }
+
+    public override async Task<ListPartitionsResponse> ListPartitions(ListPartitionsRequest request, ServerCallContext context)
+    {
+        TopicDescription topic = await broker.RequireAsync(request.Topic);
+        IReadOnlyList<PartitionRow> rows = await _topics.ListPartitionsAsync(topic, PageOf(request.Page), context.CancellationToken);
+        return new ListPartitionsResponse
+        {
+            Topic = InspectionMessages.Of(topic, await _topics.MeasureAsync(topic, context.CancellationToken)),
+            Partitions = { rows.Select(InspectionMessages.Of) },
+        };
+    }
+
+    public override async Task<ListTopicSettingsResponse> ListTopicSettings(ListTopicSettingsRequest request, ServerCallContext context) =>
+        new() { Settings = { TopicBrowser.ListSettings(await broker.RequireAsync(request.Topic)).Select(InspectionMessages.Of) } };
+
+    public override async Task<MapObjectsResponse> MapObjects(MapObjectsRequest request, ServerCallContext context) =>
+        InspectionMessages.Of(await _topics.MapObjectsAsync(
+            await broker.RequireAsync(request.Topic), PageOf(request.Page, TopicBrowser.MappedPartitionsMax), request.FromOffset,
+            request.HasSlices ? request.Slices : null, context.CancellationToken));
+
+    public override async Task<SearchGroupsResponse> SearchGroups(SearchGroupsRequest request, ServerCallContext context)
+    {
+        IReadOnlyList<FoundGroup> found = await new GroupBrowser(broker, context.Caller()).SearchAsync(
+            request.Search, request.HasAfter ? request.After : null, request.HasLimit ? request.Limit : null, context.CancellationToken);
+        return new SearchGroupsResponse
+        {
+            IsComplete = broker.Server.ForwardsAll || broker.Cluster.View is null,
+            Groups = { found.Select(InspectionMessages.Of) },
+        };
+    }
+
+    public override async Task<ListMembersResponse> ListMembers(ListMembersRequest request, ServerCallContext context)
+    {
+        GroupBrowser browser = new(broker, context.Caller());
+        GroupDescription group = await browser.RequireAsync(request.Group, context.CancellationToken);
+        return new ListMembersResponse
+        {
+            State = GroupOffsetService.StateOf(group.State),
+            Protocol = group.Protocol,
+            Generation = group.Generation,
+            Total = group.Members.Count,
+            Members = { browser.ListMembers(group, PageOf(request.Page, GroupBrowser.RowsMax)).Select(InspectionMessages.Of) },
+        };
+    }
+
+    public override async Task<GetGroupLagResponse> GetGroupLag(GetGroupLagRequest request, ServerCallContext context)
+    {
+        LagQuery query = new(
+            request.HasTopic ? (await broker.RequireAsync(request.Topic)).Name : null, request.ByLag, HasHistory: true,
+            PageOf(request.Page, GroupBrowser.RowsMax));
+        return InspectionMessages.Of(
+            await new GroupBrowser(broker, context.Caller()).MeasureLagAsync(request.Group, query, context.CancellationToken));
+    }
+
+    public override async Task<PreviewResetResponse> PreviewReset(PreviewResetRequest request, ServerCallContext context)
+    {
+        ResetPlan plan = await new OffsetResets(broker, context.Caller()).PreviewAsync(
+            request.Group, [.. request.Topics.Select(t => new ResetScope { Topic = t.Topic, Partitions = t.Partitions })],
+            (ResetTarget)request.Target, request.Value, context.CancellationToken);
+        return new() { Moves = { plan.Moves.Select(InspectionMessages.Of) }, Unchanged = { plan.Unchanged.Select(InspectionMessages.Of) } };
+    }
+
+    public override async Task<ApplyResetResponse> ApplyReset(ApplyResetRequest request, ServerCallContext context)
+    {
+        OffsetResets resets = new(broker, context.Caller());
+        OffsetMove[] moves =
+            [.. request.Moves.Select(m => new OffsetMove { Topic = m.Topic, Partition = m.Partition, From = m.FromOffset, To = m.ToOffset })];
+        await (request.Undo
+            ? resets.UndoAsync(request.Group, moves, context.CancellationToken) : resets.ApplyAsync(request.Group, moves, context.CancellationToken));
+        return new ApplyResetResponse();
+    }
+
+    private static Page PageOf(ListPage? page, int limitMax = Page.LimitMax) =>
+        Page.Of(page?.Skip, page is { HasLimit: true } ? page.Limit : null, limitMax);
+}

@@ -1,0 +1,125 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.FrontEnds.Http.Requests;
+using StreamHouse.Services.Security.Rights;
+
+namespace StreamHouse.FrontEnds.Http.Cluster;
+
+/// <summary>Shows and changes which servers lead which partitions.</summary>
+internal static class ClusterEndpoints
+{
+    private const string Json = "application/json";
+
+    public static void MapCluster(this RouteGroupBuilder api)
+    {
+        api.MapGet("/cluster", DescribeAsync).Needs(Right.DescribeCluster)
+            .WithSummary("Describes the servers, and the partitions without a leader.").Produces<ClusterDetails>();
+        api.MapGet("/cluster/agents", ListAgentsAsync).Needs(Right.DescribeCluster)
+            .WithSummary("Lists the servers.").Produces<AgentList>();
+        api.MapGet("/cluster/agents/{agent}", DescribeAgentAsync).Needs(Right.DescribeCluster)
+            .WithSummary("Describes a server and what it leads.").Produces<AgentDetails>();
+        api.MapPut("/cluster/agents/{agent}/drain", (string agent, HttpContext context) => DrainAsync(agent, true, context)).Needs(Right.AlterCluster)
+            .WithSummary("Tells a server to hand its work to others. Does not wait for that.").Produces(StatusCodes.Status204NoContent);
+        api.MapDelete("/cluster/agents/{agent}/drain", (string agent, HttpContext context) => DrainAsync(agent, false, context))
+            .Needs(Right.AlterCluster)
+            .WithSummary("Lets a drained server work again.").Produces(StatusCodes.Status204NoContent);
+        api.MapGet("/cluster/assignments", ListAssignmentsAsync).Needs(Right.DescribeCluster)
+            .WithSummary("Lists partitions with their leaders and states.")
+            .Produces<AssignmentList>();
+        api.MapPut("/cluster/assignments/{topic}/{partition}/pin", PinAsync).Needs(Right.AlterCluster)
+            .WithSummary("Moves a partition to an agent, and keeps it there. Responds when the agent leads it.")
+            .Accepts<MovePartition>(Json).Produces(StatusCodes.Status204NoContent);
+        api.MapDelete("/cluster/assignments/{topic}/{partition}/pin", UnpinAsync).Needs(Right.AlterCluster)
+            .WithSummary("Lets the cluster choose the leader again.")
+            .Produces(StatusCodes.Status204NoContent);
+        api.MapPost("/cluster/rebalance", RebalanceAsync).Needs(Right.AlterCluster)
+            .WithSummary("Removes all pins, or only lists what would move.")
+            .Accepts<Rebalance>(Json).Produces<RebalancePlan>();
+        api.MapGet("/cluster/settings", ListSettings).Needs(Right.DescribeClusterSettings)
+            .WithSummary("Lists the settings of the whole cluster.").Produces<SharedSettings>();
+        api.MapPatch("/cluster/settings", ChangeSettingsAsync).Needs(Right.AlterClusterSettings)
+            .WithSummary("Changes settings of the whole cluster. Null removes a setting.")
+            .Accepts<SharedSettings>(Json).Produces(StatusCodes.Status204NoContent);
+        ClusterEventsEndpoint.Map(api);
+    }
+
+    private static async Task<IResult> DescribeAsync(IBroker broker, CancellationToken ct)
+    {
+        ClusterReport report = await broker.Cluster.Admin.DescribeAsync(ct);
+        ClusterDetails details = new(
+            broker.Server.Status.ClusterId, [.. report.Agents.Select(AgentDetails.Of)], report.Partitions,
+            [.. report.Leaderless.Select(l => new Leaderless(l.Partition.Topic, l.Partition.Partition, l.Reason))]);
+        return Results.Json(details, ApiJson.Context.ClusterDetails);
+    }
+
+    private static async Task<IResult> ListAgentsAsync(IBroker broker, CancellationToken ct) =>
+        Results.Json(new AgentList([.. (await broker.Cluster.Admin.DescribeAsync(ct)).Agents.Select(AgentDetails.Of)]), ApiJson.Context.AgentList);
+
+    private static async Task<IResult> DescribeAgentAsync(string agent, IBroker broker, CancellationToken ct)
+    {
+        AgentReport report = (await broker.Cluster.Admin.DescribeAsync(ct)).Require(agent);
+        return Results.Json(AgentDetails.Of(report) with { Led = report.Partitions }, ApiJson.Context.AgentDetails);
+    }
+
+    private static async Task<IResult> DrainAsync(string agent, bool draining, HttpContext context)
+    {
+        await context.Changes().SetDrainingAsync(agent, draining, context.RequestAborted);
+        return Results.NoContent();
+    }
+
+    private static async Task<IResult> ListAssignmentsAsync(
+        string? topic, string? agent, string? state, int? limit, string? page, IBroker broker, CancellationToken ct)
+    {
+        AssignmentQuery query = new(topic is null ? null : broker.RequireTopic(topic).Name, agent, StateOf(state), limit, page);
+        AssignmentPage found = await broker.Cluster.Admin.ListAssignmentsAsync(query, ct);
+        AssignmentList list = new([.. found.Assignments.Select(AssignmentDetails.Of)], found.NextPageToken);
+        return Results.Json(list, ApiJson.Context.AssignmentList);
+    }
+
+    private static async Task<IResult> PinAsync(string topic, int partition, HttpContext context, IBroker broker)
+    {
+        MovePartition move = await JsonBody.ReadAsync(context, ApiJson.Context.MovePartition);
+        await context.Changes().MoveAsync(broker.RequireTopicWith(topic, partition), partition, move.Agent, context.RequestAborted);
+        return Results.NoContent();
+    }
+
+    private static async Task<IResult> UnpinAsync(string topic, int partition, HttpContext context, IBroker broker)
+    {
+        await context.Changes().MoveAsync(broker.RequireTopicWith(topic, partition), partition, null, context.RequestAborted);
+        return Results.NoContent();
+    }
+
+    private static async Task<IResult> RebalanceAsync(HttpContext context, CancellationToken ct)
+    {
+        Rebalance request = await JsonBody.ReadAsync(context, ApiJson.Context.Rebalance);
+        IReadOnlyList<PartitionMove> moves = await context.Changes().RebalanceAsync(request.DryRun, ct);
+        RebalancePlan plan = new(!request.DryRun, [.. moves.Select(m => new PlannedMove(m.Partition.Topic, m.Partition.Partition, m.From, m.To))]);
+        return Results.Json(plan, ApiJson.Context.RebalancePlan);
+    }
+
+    private static IResult ListSettings(IBroker broker)
+    {
+        SharedSettings list = new() { Settings = [] };
+        foreach ((string name, _) in ClusterSettings.Known)
+        {
+            list.Settings[name] = broker.Cluster.Settings.Values.GetValueOrDefault(name);
+        }
+        return Results.Json(list, ApiJson.Context.SharedSettings);
+    }
+
+    private static async Task<IResult> ChangeSettingsAsync(HttpContext context, CancellationToken ct)
+    {
+        SharedSettings changes = await JsonBody.ReadAsync(context, ApiJson.Context.SharedSettings);
+        await context.Changes().ChangeSettingsAsync(changes.Settings, ct);
+        return Results.NoContent();
+    }
+
+    private static AssignmentState? StateOf(string? state) => state switch
+    {
+        null => null,
+        "active" => AssignmentState.Active,
+        "moving" => AssignmentState.Moving,
+        "offline" => AssignmentState.Offline,
+        _ => throw Arguments.Invalid($"'state' is '{state}'. It must be active, moving or offline."),
+    };
+}

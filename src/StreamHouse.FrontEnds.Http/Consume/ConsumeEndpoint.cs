@@ -1,0 +1,207 @@
+using System.Buffers;
+using System.Globalization;
+using System.Net.Mime;
+using System.Text.Json;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Http.Requests;
+using StreamHouse.Records;
+using StreamHouse.Services.Budgets;
+using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Reading;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Limits;
+using StreamHouse.Services.Security.Rights;
+using StreamHouse.Services.Security.Web;
+
+namespace StreamHouse.FrontEnds.Http.Consume;
+
+/// <summary><c>GET /v1/topics/{topic}/partitions/{partition}/records</c>.</summary>
+internal sealed class ConsumeEndpoint(
+    IBroker broker, HttpApiOptions options, ResponseMemory memory, FrontEndMetrics metrics, TimeProvider clock, IHostApplicationLifetime lifetime)
+{
+    private const int LimitDefault = 100;
+    private const int BytesDefault = 1024 * 1024;
+
+    // Limits the work of one request in a long run of aborted transactions.
+    private const int ReadsMax = 8;
+
+    public static void Map(RouteGroupBuilder api) =>
+        api.MapGet("/topics/{topic}/partitions/{partition}/records", HandleAsync).Needs(Right.Consume)
+            .WithMetadata(new Metered(QuotaKind.FetchedBytes))
+            .WithSummary("Reads records from an offset, a time, or the start or end of the log. 'wait' is the longest wait for new ones.")
+            .Produces<FetchAnswer>(StatusCodes.Status200OK, MediaTypeNames.Application.Json, MediaTypeNames.Application.Octet)
+            .Produces(StatusCodes.Status204NoContent);
+
+    private static async Task HandleAsync(
+        string topic, int partition, long? offset, string? timestamp, string? from, int? limit, int? maxBytes, string? wait, string? encoding,
+        string? keyEncoding, string? consistency, HttpContext context, ConsumeEndpoint endpoint)
+    {
+        StartPosition start = StartPosition.Parse(offset, timestamp, from, OffsetQuery.Earliest)
+            with { Consistency = Arguments.Consistency(nameof(consistency), consistency) };
+        FieldEncodings encodings = FieldEncodings.Parse(encoding, keyEncoding);
+        HttpApiOptions options = endpoint.Options;
+        int limitWanted = Arguments.InRange(nameof(limit), limit, LimitDefault, 1, options.FetchRecordsMax);
+        int bytesWanted = Arguments.InRange(nameof(maxBytes), maxBytes, BytesDefault, 1, options.FetchBytesMax);
+        TimeSpan waitMax = Arguments.Duration(nameof(wait), wait, options.FetchWaitMax);
+        await endpoint.ConsumeAsync(context, topic, partition, start, limitWanted, bytesWanted, waitMax, encodings);
+    }
+
+    private HttpApiOptions Options => options;
+
+    private async Task ConsumeAsync(
+        HttpContext context, string topic, int partitionNumber, StartPosition start, int limit, int bytesMax, TimeSpan wait, FieldEncodings encodings)
+    {
+        long arrivedAt = clock.GetTimestamp();
+        BrokerErrorCode code = BrokerErrorCode.Internal;
+        try
+        {
+            TopicPartition partition = broker.RequirePartition(topic, partitionNumber);
+            using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
+            long offset = await start.FindAsync(broker, partition, ending.Token);
+            Caller caller = context.Caller();
+            bool raw = WantsRaw(context.Request);
+            for (int reads = 1; ; reads++)
+            {
+                using var answer = new PooledWriter();
+                TimeSpan left = reads == 1 ? wait : TimeSpan.FromTicks(Math.Max(0, (wait - clock.GetElapsedTime(arrivedAt)).Ticks));
+                using FetchResult result = await FetchAsync(caller, partition, offset, bytesMax, left, start.Consistency, ending.Token);
+                PartitionFetch fetch = result.Partitions[0];
+                if (fetch.Error != BrokerErrorCode.None)
+                {
+                    string message = fetch.Message ?? $"Partition {partitionNumber} of '{topic}' cannot be read.";
+                    throw new BrokerException(fetch.Error, message) { Partition = partition };
+                }
+                (long next, bool isFound) = raw
+                    ? WriteRaw(answer, context.Response, fetch, offset)
+                    : WriteJson(answer, topic, fetch, offset, limit, encodings);
+                if (!isFound && next > offset && reads < ReadsMax)
+                {
+                    // The batches were markers or aborted. The client waits for a record, so read on.
+                    offset = next;
+                    continue;
+                }
+
+                // The broker's buffers are released before the response is sent, so that a slow client does not hold them.
+                using IDisposable copies = memory.Hold(answer.BytesWhileSent, context);
+                result.Dispose();
+                caller.Charge(QuotaKind.FetchedBytes, answer.Length);
+                code = BrokerErrorCode.None;
+                await SendAsync(context, answer, raw, isFound);
+                return;
+            }
+        }
+        catch (BrokerException e)
+        {
+            code = e.Code;
+            throw;
+        }
+        finally
+        {
+            metrics.FetchAnswered(FrontEnd.Http, code, clock.GetElapsedTime(arrivedAt));
+        }
+    }
+
+    private async Task<FetchResult> FetchAsync(
+        Caller caller, TopicPartition partition, long offset, int bytesMax, TimeSpan wait, ReadConsistency consistency, CancellationToken ct)
+    {
+        bytesMax = caller.FitFetch(bytesMax);
+        FetchRequest request = new([new FetchPartition(partition, offset, bytesMax)], 1, bytesMax, wait)
+        {
+            Consistency = consistency,
+            Budget = memory,
+            Isolation = IsolationLevel.ReadCommitted,
+        };
+        try
+        {
+            return await new CheckedFetch(broker, caller).ReadAsync(request, ct);
+        }
+        catch (OperationCanceledException e) when (lifetime.ApplicationStopping.IsCancellationRequested)
+        {
+            throw new BrokerException(BrokerErrorCode.ShuttingDown, "The server is shutting down. Continue reading when it is back.", e);
+        }
+    }
+
+    private (long Next, bool IsFound) WriteRaw(PooledWriter answer, HttpResponse response, PartitionFetch fetch, long offset)
+    {
+        using var reader = new RecordBatchReader(broker.Server.Limits.DecompressedBatchBytesMax);
+        RawSink sink = new(response, answer);
+        long next = FetchedRecords.ReadInto(fetch, offset, reader, sink);
+        response.Headers["Streamhouse-Next-Offset"] = next.ToString(CultureInfo.InvariantCulture);
+        return (next, sink.Found);
+    }
+
+    private (long Next, bool IsFound) WriteJson(
+        PooledWriter answer, string topic, PartitionFetch fetch, long offset, int limit, FieldEncodings encodings)
+    {
+        using var json = new Utf8JsonWriter(answer, RecordJson.Options);
+        using var reader = new RecordBatchReader(broker.Server.Limits.DecompressedBatchBytesMax);
+        json.WriteStartObject();
+        json.WriteString("topic"u8, topic);
+        json.WriteNumber("partition"u8, fetch.Partition.Partition);
+        json.WriteStartArray("records"u8);
+        JsonSink sink = new(json, limit, options.FetchBytesMax, encodings);
+        long next = FetchedRecords.ReadInto(fetch, offset, reader, sink);
+        json.WriteEndArray();
+        json.WriteNumber("nextOffset"u8, next);
+        json.WriteNumber("highWatermark"u8, fetch.HighWatermark);
+        json.WriteNumber("lastStableOffset"u8, fetch.LastStableOffset);
+        json.WriteNumber("logStartOffset"u8, fetch.LogStartOffset);
+        json.WriteEndObject();
+        return (next, sink.Found);
+    }
+
+    private static async Task SendAsync(HttpContext context, PooledWriter answer, bool raw, bool rawFound)
+    {
+        if (raw && !rawFound)
+        {
+            context.Response.StatusCode = StatusCodes.Status204NoContent;
+            return;
+        }
+        context.Response.ContentType = raw ? MediaTypeNames.Application.Octet : "application/json; charset=utf-8";
+        context.Response.ContentLength = answer.Length;
+        await context.Response.Body.WriteAsync(answer.Written, context.RequestAborted);
+    }
+
+    private static bool WantsRaw(HttpRequest request) =>
+        request.Headers.Accept.Any(a => a?.Contains(MediaTypeNames.Application.Octet, StringComparison.OrdinalIgnoreCase) == true);
+
+    private sealed class JsonSink(Utf8JsonWriter json, int limit, int bytesMax, FieldEncodings encodings) : IRecordSink
+    {
+        private int _taken;
+
+        public bool Found => _taken > 0;
+
+        public bool Take(in Record record)
+        {
+            RecordJson.Write(json, record, encodings);
+
+            // Compressed batches can be a thousand times smaller than their records.
+            return ++_taken < limit && json.BytesCommitted + json.BytesPending < bytesMax;
+        }
+    }
+
+    /// <summary>Writes one record: its value into the body, the rest into response headers.</summary>
+    private sealed class RawSink(HttpResponse response, PooledWriter body) : IRecordSink
+    {
+        public bool Found { get; private set; }
+
+        public bool Take(in Record record)
+        {
+            Found = true;
+            body.Write(record.Value.Span);
+            response.Headers["Streamhouse-Offset"] = record.Offset.ToString(CultureInfo.InvariantCulture);
+            response.Headers["Streamhouse-Timestamp"] = record.Timestamp.ToString(CultureInfo.InvariantCulture);
+            if (!record.IsKeyNull)
+            {
+                response.Headers["Streamhouse-Key-Base64"] = Convert.ToBase64String(record.Key.Span);
+            }
+            if (record.IsValueNull)
+            {
+                response.Headers["Streamhouse-Value-Null"] = "true";
+            }
+            return false;
+        }
+    }
+}

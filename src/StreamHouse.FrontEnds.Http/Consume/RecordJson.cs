@@ -1,0 +1,100 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Unicode;
+using StreamHouse.Records;
+
+namespace StreamHouse.FrontEnds.Http.Consume;
+
+/// <summary>
+/// Writes records as JSON. If bytes do not fit the requested encoding (not UTF-8, not JSON), they are written as base64 and marked with
+/// <c>valueEncoding</c> or <c>keyEncoding</c>.
+/// </summary>
+internal static class RecordJson
+{
+    /// <summary>Leaves non-ASCII letters unescaped. That is safe because responses are never embedded in HTML.</summary>
+    public static JsonWriterOptions Options { get; } = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
+
+    /// <summary>Writes a record as an object. <paramref name="partition"/> is for streams with records of several partitions.</summary>
+    public static void Write(Utf8JsonWriter json, in Record record, FieldEncodings encodings, int? partition = null)
+    {
+        json.WriteStartObject();
+        if (partition is { } number)
+        {
+            json.WriteNumber("partition"u8, number);
+        }
+        json.WriteNumber("offset"u8, record.Offset);
+        json.WriteNumber("timestamp"u8, record.Timestamp);
+        if (!WriteField(json, "key"u8, record.Key, encodings.Key))
+        {
+            json.WriteString("keyEncoding"u8, "base64"u8);
+        }
+        if (!WriteField(json, "value"u8, record.Value, encodings.Value))
+        {
+            json.WriteString("valueEncoding"u8, "base64"u8);
+        }
+        if (record.HeaderCount > 0)
+        {
+            WriteHeaders(json, record, encodings.Key);
+        }
+        json.WriteEndObject();
+    }
+
+    private static void WriteHeaders(Utf8JsonWriter json, in Record record, FieldEncoding encoding)
+    {
+        json.WriteStartArray("headers"u8);
+        foreach (RecordHeaderView header in record.Headers)
+        {
+            json.WriteStartObject();
+            json.WriteString("key"u8, header.KeyText);
+            if (!WriteField(json, "value"u8, header.Value, encoding))
+            {
+                json.WriteString("valueEncoding"u8, "base64"u8);
+            }
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+    }
+
+    // Returns false if the bytes did not fit the encoding and were written as base64.
+    private static bool WriteField(Utf8JsonWriter json, ReadOnlySpan<byte> name, OptionalBytes bytes, FieldEncoding encoding)
+    {
+        if (bytes.IsNull)
+        {
+            json.WriteNull(name);
+            return true;
+        }
+        switch (encoding)
+        {
+            case FieldEncoding.String when Utf8.IsValid(bytes.Span):
+                json.WriteString(name, bytes.Span);
+                return true;
+            case FieldEncoding.Json when IsJson(bytes.Span):
+                json.WritePropertyName(name);
+                json.WriteRawValue(bytes.Span, skipInputValidation: true);
+                return true;
+            default:
+                json.WriteBase64String(name, bytes.Span);
+                return encoding == FieldEncoding.Base64;
+        }
+    }
+
+    private static bool IsJson(ReadOnlySpan<byte> bytes)
+    {
+        if (!Utf8.IsValid(bytes))
+        {
+            return false;
+        }
+        try
+        {
+            var reader = new Utf8JsonReader(bytes);
+            while (reader.Read())
+            {
+            }
+            return true;
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
+    }
+}

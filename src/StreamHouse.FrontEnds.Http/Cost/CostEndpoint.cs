@@ -1,0 +1,16 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.FrontEnds.Http.Requests;
+using StreamHouse.Services.Security.Rights;
+
+namespace StreamHouse.FrontEnds.Http.Cost;
+
+/// <summary>Endpoint that reports the cost of each topic.</summary>
+internal static class CostEndpoint
+{
+    public static void MapCost(this RouteGroupBuilder api) => api.MapGet("/cost", MeasureAsync).Needs(Right.DescribeCluster)
+        .WithSummary("Requests, storage and traffic of each topic in the last 'hours', and what 30 days of them cost.").Produces<CostReport>();
+
+    private static async Task<IResult> MeasureAsync(int? hours, string? topic, IBroker broker, CancellationToken ct) =>
+        Results.Json((await broker.Server.MeasureCostAsync(hours ?? CostReport.HoursDefault, ct)).Only(topic), ApiJson.Context.CostReport);
+}

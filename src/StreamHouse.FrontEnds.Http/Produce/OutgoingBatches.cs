@@ -1,0 +1,78 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Http.Answers;
+using StreamHouse.Records;
+using StreamHouse.Services.Listening;
+using StreamHouse.Services.Routing;
+using StreamHouse.Services.Security;
+
+namespace StreamHouse.FrontEnds.Http.Produce;
+
+/// <summary>The record batches of a produce request: one for each partition, or more if the records exceed the topic's maximum batch size.</summary>
+internal sealed class OutgoingBatches(TopicDescription topic) : IDisposable
+{
+    private readonly List<RecordBatchBuilder> _builders = [];
+    private readonly List<int> _partitions = [];
+    private readonly Dictionary<int, int> _open = [];
+    private readonly List<(int Batch, int Index)> _places = [];
+
+    /// <summary>Number of records.</summary>
+    public int Count => _places.Count;
+
+    public void Add(in IncomingRecord record, int partition, long nowMs)
+    {
+        if (!_open.TryGetValue(partition, out int batch))
+        {
+            batch = Open(partition);
+        }
+        if (!TryAdd(batch, record, nowMs))
+        {
+            // Add a record that exceeds the limit alone anyway. The broker rejects it with the right error.
+            batch = _builders[batch].Count == 0 ? batch : Open(partition);
+            if (!TryAdd(batch, record, nowMs))
+            {
+                _builders[batch].Add(record.TimestampMs ?? nowMs, record.Key, record.Value, record.Headers);
+            }
+        }
+        _places.Add((batch, _builders[batch].Count - 1));
+    }
+
+    /// <summary>Appends the batches in order. The results have the same order.</summary>
+    public Task<AppendResult>[] Append(CheckedProduce produce, Acks acks)
+    {
+        var answers = new Task<AppendResult>[_builders.Count];
+        for (int i = 0; i < answers.Length; i++)
+        {
+            answers[i] = produce.AppendCopy(_partitions[i], _builders[i].Build(RecordBatchOptions.Default).Span, acks);
+        }
+        return answers;
+    }
+
+    /// <summary>Returns the result of each record, in the order they were added.</summary>
+    public RecordOutcome[] Outcomes(IBroker broker, AppendResult[] results)
+    {
+        string?[] leaders = [.. _partitions.Select((partition, batch) =>
+            results[batch].Error == BrokerErrorCode.NotLeader ? broker.FindLeader(new TopicPartition(topic.Id, partition), BoundListener.Http) : null)];
+        var outcomes = new RecordOutcome[_places.Count];
+        for (int i = 0; i < outcomes.Length; i++)
+        {
+            (int batch, int index) = _places[i];
+            outcomes[i] = RecordOutcome.Of(_partitions[batch], index, results[batch], leaders[batch]);
+        }
+        return outcomes;
+    }
+
+    public void Dispose() => _builders.ForEach(b => b.Dispose());
+
+    private int Open(int partition)
+    {
+        _builders.Add(new RecordBatchBuilder());
+        _partitions.Add(partition);
+        return _open[partition] = _builders.Count - 1;
+    }
+
+    private bool TryAdd(int batch, in IncomingRecord record, long nowMs) =>
+        _builders[batch].TryAdd(record.TimestampMs ?? nowMs, record.Key, record.Value, record.Headers, topic.Config.MaxMessageBytes);
+}

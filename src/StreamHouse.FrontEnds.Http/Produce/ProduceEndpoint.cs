@@ -1,0 +1,143 @@
+using System.Net.Mime;
+using Microsoft.Net.Http.Headers;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Http.Answers;
+using StreamHouse.FrontEnds.Http.Problems;
+using StreamHouse.FrontEnds.Http.Requests;
+using StreamHouse.Records;
+using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Routing;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Limits;
+using StreamHouse.Services.Security.Rights;
+using StreamHouse.Services.Security.Web;
+using StreamHouse.Services.Tracing;
+
+namespace StreamHouse.FrontEnds.Http.Produce;
+
+/// <summary><c>POST /v1/topics/{topic}/records</c>.</summary>
+internal sealed class ProduceEndpoint(
+    IBroker broker, RequestBodies bodies, RecordPlacement placement, HttpApiOptions options, FrontEndMetrics metrics, TimeProvider clock)
+{
+    private const string NdJson = "application/x-ndjson";
+    private const string JsonLines = "application/jsonl";
+
+    public static void Map(RouteGroupBuilder api) =>
+        api.MapPost("/topics/{topic}/records", HandleAsync).Needs(Right.Produce).WithMetadata(new Metered(QuotaKind.ProducedBytes))
+            .WithSummary("Appends records: a JSON document, one JSON record on each line, or the bytes of one value.")
+            .Accepts<ProduceBody>(MediaTypeNames.Application.Json, NdJson, JsonLines, MediaTypeNames.Application.Octet)
+            .Produces<ProduceAnswer>().Produces<ProduceAccepted>(StatusCodes.Status202Accepted);
+
+    private static Task<IResult> HandleAsync(
+        string topic, string? acks, string? encoding, string? keyEncoding, string? key, int? partition, string? timestamp,
+        HttpContext context, ProduceEndpoint endpoint) =>
+        endpoint.ProduceAsync(context, topic, new Parameters(ParseAcks(acks), FieldEncodings.Parse(encoding, keyEncoding), key, partition, timestamp));
+
+    private async Task<IResult> ProduceAsync(HttpContext context, string topicName, Parameters parameters)
+    {
+        long arrivedAt = clock.GetTimestamp();
+        BrokerErrorCode code = BrokerErrorCode.Internal;
+        try
+        {
+            TopicDescription topic = broker.RequireTopic(topicName);
+            using var batches = new OutgoingBatches(topic);
+            Task<AppendResult>[] answers = await AppendAsync(context, topic, parameters, batches);
+            if (parameters.Acks == Acks.None)
+            {
+                code = BrokerErrorCode.None;
+                return Results.Json(
+                    new ProduceAccepted(topic.Name, batches.Count), ApiJson.Context.ProduceAccepted, statusCode: StatusCodes.Status202Accepted);
+            }
+            var results = new AppendResult[answers.Length];
+            for (int i = 0; i < answers.Length; i++)
+            {
+                results[i] = await answers[i].WaitAsync(context.RequestAborted);
+            }
+            Array.ForEach(results, static r => r.Timing?.Answered());
+            code = Array.Find(results, r => r.Error != BrokerErrorCode.None).Error;
+            return Answer(context, topic, batches.Outcomes(broker, results), Array.Find(results, r => r.Error != BrokerErrorCode.None));
+        }
+        catch (BrokerException e)
+        {
+            code = e.Code;
+            throw;
+        }
+        catch (BadHttpRequestException)
+        {
+            code = BrokerErrorCode.InvalidRequest;
+            throw;
+        }
+        finally
+        {
+            metrics.ProduceAnswered(FrontEnd.Http, code, clock.GetElapsedTime(arrivedAt));
+        }
+    }
+
+    // Releases the body's memory once the batches are built, before waiting for their acknowledgement.
+    private async Task<Task<AppendResult>[]> AppendAsync(HttpContext context, TopicDescription topic, Parameters parameters, OutgoingBatches batches)
+    {
+        Func<ReadOnlyMemory<byte>, List<IncomingRecord>> parse = ParserFor(context.Request, parameters);
+        using (RequestBody body = await bodies.ReadAsync(context))
+        {
+            broker.Server.Zones.Received(topic.Id, ClientZone.Of(context.Request), body.Bytes.Length);
+            context.Caller().Charge(QuotaKind.ProducedBytes, body.Bytes.Length);
+            List<IncomingRecord> records = parse(body.Bytes);
+            int sticky = placement.NextSticky(broker, topic);
+            long nowMs = clock.GetUtcNow().ToUnixTimeMilliseconds();
+            RecordHeader[] trace = RequestTraces.HeadersOfCaller();
+            for (int i = 0; i < records.Count; i++)
+            {
+                IncomingRecord record = records[i];
+                if (trace.Length > 0 && TraceHeaders.Read(record.Headers) is null)
+                {
+                    record = record with { Headers = [.. record.Headers, .. trace] };
+                }
+                batches.Add(record, RecordPlacement.Place(topic, record, i, sticky), nowMs);
+            }
+        }
+        return batches.Append(new CheckedProduce(broker, context.Caller()).To(topic.Name, topic).ThrowIfRefused(), parameters.Acks);
+    }
+
+    private Func<ReadOnlyMemory<byte>, List<IncomingRecord>> ParserFor(HttpRequest request, Parameters parameters)
+    {
+        string? type = MediaTypeHeaderValue.TryParse(request.ContentType, out MediaTypeHeaderValue? parsed) ? parsed.MediaType.Value : null;
+        if (type?.Equals(MediaTypeNames.Application.Octet, StringComparison.OrdinalIgnoreCase) == true)
+        {
+            return body => [RawRecord.Read(request, body, parameters.Key, parameters.Encodings, parameters.Partition, parameters.Timestamp)];
+        }
+        if (parameters.Key is not null || parameters.Partition is not null || parameters.Timestamp is not null)
+        {
+            throw Arguments.Invalid("In the query, 'key', 'partition' and 'timestamp' need application/octet-stream. For JSON, set them in the records.");
+        }
+        return type?.ToLowerInvariant() switch
+        {
+            MediaTypeNames.Application.Json => body => RecordsJson.ReadDocument(body, parameters.Encodings, options.ProduceRecordsMax),
+            NdJson or JsonLines => body => RecordsJson.ReadLines(body, parameters.Encodings, options.ProduceRecordsMax),
+            _ => throw new BadHttpRequestException(ProblemMiddleware.UnsupportedType, StatusCodes.Status415UnsupportedMediaType),
+        };
+    }
+
+    private static IResult Answer(HttpContext context, TopicDescription topic, RecordOutcome[] outcomes, in AppendResult refused)
+    {
+        if (refused.Error == BrokerErrorCode.None)
+        {
+            return Results.Json(new ProduceAnswer(topic.Name, outcomes), ApiJson.Context.ProduceAnswer);
+        }
+        int failed = outcomes.Count(o => o.Code is not null);
+        Problem problem = Problem.Of(
+            context, refused.Error, $"{failed} of {outcomes.Length} records were not acknowledged: {refused.Message}") with { Records = outcomes };
+        return new ProblemResult(problem);
+    }
+
+    private static Acks ParseAcks(string? acks) => acks switch
+    {
+        null or "all" or "-1" => Acks.All,
+        "1" or "leader" => Acks.Leader,
+        "0" or "none" => Acks.None,
+        _ => throw Arguments.Invalid($"'acks' is '{acks}'. It must be all, 1 or 0."),
+    };
+
+    private sealed record Parameters(Acks Acks, FieldEncodings Encodings, string? Key, int? Partition, string? Timestamp);
+}

@@ -1,0 +1,32 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Records.Partitioning;
+using StreamHouse.Services.Routing;
+
+namespace StreamHouse.FrontEnds.Http.Produce;
+
+/// <summary>
+/// Chooses the partition of a record: the requested one, or by key as Kafka's clients do. Records with neither go to one partition for each
+/// request, and requests rotate through the nearest partitions.
+/// </summary>
+internal sealed class RecordPlacement
+{
+    private int _requests;
+
+    /// <summary>Returns the partition for the records of a request that have neither partition nor key.</summary>
+    public int NextSticky(IBroker broker, TopicDescription topic) => broker.ChooseKeyless(topic, (uint)Interlocked.Increment(ref _requests));
+
+    /// <exception cref="BrokerException"><see cref="BrokerErrorCode.UnknownPartition"/>. The message names the record.</exception>
+    public static int Place(TopicDescription topic, in IncomingRecord record, int index, int sticky)
+    {
+        if (record.Partition is { } wanted)
+        {
+            return wanted < topic.Partitions
+                ? wanted
+                : throw new BrokerException(
+                    BrokerErrorCode.UnknownPartition,
+                    $"'records[{index}].partition' is {wanted}. Topic '{topic.Name}' has the partitions 0 to {topic.Partitions - 1}.");
+        }
+        return record.Key is { } key ? KeyPartitioner.PartitionOf(key.Span, topic.Partitions) : sticky;
+    }
+}

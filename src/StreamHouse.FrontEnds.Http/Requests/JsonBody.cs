@@ -1,0 +1,50 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using StreamHouse.Contracts;
+using StreamHouse.FrontEnds.Http.Problems;
+
+namespace StreamHouse.FrontEnds.Http.Requests;
+
+/// <summary>Reads JSON bodies of administrative requests.</summary>
+internal static class JsonBody
+{
+    /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidRequest"/>: a field is invalid, unknown or missing.</exception>
+    /// <exception cref="BadHttpRequestException">The body is not JSON (415) or too large (413).</exception>
+    public static async Task<T> ReadAsync<T>(HttpContext context, JsonTypeInfo<T> type)
+        where T : class
+    {
+        if (!context.Request.HasJsonContentType())
+        {
+            throw new BadHttpRequestException(ProblemMiddleware.UnsupportedType, StatusCodes.Status415UnsupportedMediaType);
+        }
+
+        // Count the body until the request ends, as an estimate of the decoded objects.
+        RequestBody body = await context.RequestServices.GetRequiredService<RequestBodies>().ReadAsync(context);
+        context.Response.RegisterForDispose(body);
+        ReadOnlyMemory<byte> json = body.Bytes.Span.StartsWith(Encoding.UTF8.Preamble) ? body.Bytes[Encoding.UTF8.Preamble.Length..] : body.Bytes;
+        try
+        {
+            return JsonSerializer.Deserialize(json.Span, type)
+                ?? throw new BrokerException(BrokerErrorCode.InvalidRequest, "The body is null. It must be a JSON object.");
+        }
+        catch (JsonException e)
+        {
+            throw new BrokerException(BrokerErrorCode.InvalidRequest, UnknownField(e, type) ?? $"The body is invalid: {Explain(e)}", e);
+        }
+    }
+
+    // For these errors, the serializer's message names .NET types and gives advice to the server's programmer.
+    private static string Explain(JsonException error) =>
+        error.Message.Contains("nullability annotation", StringComparison.Ordinal) ? $"{error.Path} must not be null."
+        : error.Message.Contains("could not be converted", StringComparison.Ordinal) ? $"{error.Path} has the wrong type, or is out of range."
+        : error.Message;
+
+    private static string? UnknownField(JsonException error, JsonTypeInfo type)
+    {
+        string name = error.Path is ['$', '.', .. string field] ? field : "";
+        return name.Length == 0 || name.AsSpan().ContainsAny('.', '[') || type.Properties.Any(p => p.Name == name)
+            ? null
+            : $"'{name}' is unknown. The body has the fields {string.Join(", ", type.Properties.Select(p => p.Name))}.";
+    }
+}

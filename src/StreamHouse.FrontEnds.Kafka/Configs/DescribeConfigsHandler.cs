@@ -1,0 +1,89 @@
+using StreamHouse.Contracts;
+using StreamHouse.FrontEnds.Kafka.Dispatch;
+using StreamHouse.FrontEnds.Kafka.Metadata;
+using StreamHouse.Kafka;
+using StreamHouse.Kafka.Messages;
+
+namespace StreamHouse.FrontEnds.Kafka.Configs;
+
+/// <summary>Returns the settings of topics, of groups and of this broker, including defaults.</summary>
+internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions options) : IKafkaHandler<DescribeConfigsRequest, DescribeConfigsResponse>
+{
+    // Every name has the settings of a group, so a small request could otherwise demand an unbounded response.
+    private const int GroupsMax = 10_000;
+
+    // Kafka answers each mention of a resource. For the same reason, further repetitions are left out here.
+    private const int RepetitionsMax = 100;
+
+    private readonly KafkaGroupConfig _groups = new(broker);
+    private readonly BrokerSettings _settings = new(broker.Server.Limits, options);
+
+    public async ValueTask<DescribeConfigsResponse> HandleAsync(DescribeConfigsRequest request, KafkaCall call)
+    {
+        // As in Kafka, an unknown type fails the whole request.
+        if (Array.Find(request.Resources, r => !ConfigResource.IsType(r.ResourceType)) is { } unknown)
+        {
+            return Refuse(request, KafkaErrorCode.InvalidRequest, ConfigResource.HasNoSettings(unknown.ResourceType));
+        }
+        if (request.Resources.Count(r => r.ResourceType == ConfigResource.Group) > GroupsMax)
+        {
+            return Refuse(request, KafkaErrorCode.InvalidRequest, $"A request can name {GroupsMax} groups.");
+        }
+        await ConfigResource.LearnAsync(broker, request.Resources.Select(r => (r.ResourceType, r.ResourceName)));
+        List<DescribeConfigsResponse.Result> results = [];
+        HashSet<(sbyte, string)> described = [];
+        int repeated = 0;
+        foreach (DescribeConfigsRequest.Resource asked in request.Resources)
+        {
+            if (described.Add((asked.ResourceType, asked.ResourceName)) || ++repeated <= RepetitionsMax)
+            {
+                DescribeConfigsResponse.Result result = new() { ResourceType = asked.ResourceType, ResourceName = asked.ResourceName };
+                (result.ErrorCode, result.ErrorMessage) =
+                    PartFailure.Of(() => result.Configs = [.. Wanted(asked, call).Select(s => Of(s, request))]);
+                results.Add(result);
+            }
+        }
+        return new DescribeConfigsResponse { Results = [.. results] };
+    }
+
+    public DescribeConfigsResponse Refuse(DescribeConfigsRequest request, KafkaErrorCode error, string message) => new()
+    {
+        Results = [.. request.Resources.Select(r => new DescribeConfigsResponse.Result
+        {
+            ResourceType = r.ResourceType, ResourceName = r.ResourceName, ErrorCode = error, ErrorMessage = message,
+        })],
+    };
+
+    private IEnumerable<SettingInfo> Wanted(DescribeConfigsRequest.Resource asked, KafkaCall call)
+    {
+        ConfigResource.Demand(call.Caller, asked.ResourceType, asked.ResourceName, isChange: false);
+        IEnumerable<SettingInfo> all = asked.ResourceType switch
+        {
+            ConfigResource.Broker => OfBroker(asked.ResourceName, options.BrokerIdFor(call.Client, broker.Cluster)),
+            ConfigResource.Group => _groups.Describe(asked.ResourceName),
+            _ => KafkaTopicConfig.Describe(
+                ConfigResource.RequireTopic(broker, asked.ResourceType, asked.ResourceName), broker.TopicAdmin.DurabilityDefault),
+        };
+        // An empty list of keys asks for all settings, like null.
+        return asked.ConfigurationKeys is { Length: > 0 } keys ? all.Where(s => keys.Contains(s.Name)) : all;
+    }
+
+    private IEnumerable<SettingInfo> OfBroker(string name, int id)
+    {
+        BrokerSettings settings = id == options.NodeId ? _settings : new(broker.Server.Limits, options with { NodeId = id });
+        return ConfigResource.IsThisBroker(name, id) ? settings.Effective(broker.Cluster.Settings) : settings.OfCluster(broker.Cluster.Settings);
+    }
+
+    private static DescribeConfigsResponse.Setting Of(SettingInfo setting, DescribeConfigsRequest request) => new()
+    {
+        Name = setting.Name,
+        Value = setting.Value,
+        ReadOnly = setting.ReadOnly,
+        ConfigSource = (sbyte)setting.Source,
+        ConfigType = (sbyte)setting.Type,
+        Documentation = request.IncludeDocumentation ? setting.Documentation : null,
+        Synonyms = request.IncludeSynonyms
+            ? [.. setting.Synonyms
+                .Select(s => new DescribeConfigsResponse.Synonym { Name = s.Name, Value = s.Value, Source = (sbyte)s.Source })] : [],
+    };
+}

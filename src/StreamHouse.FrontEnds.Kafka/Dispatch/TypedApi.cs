@@ -1,0 +1,67 @@
+using StreamHouse.Contracts;
+using StreamHouse.FrontEnds.Kafka.Frames;
+using StreamHouse.FrontEnds.Kafka.Replies;
+using StreamHouse.Kafka;
+
+namespace StreamHouse.FrontEnds.Kafka.Dispatch;
+
+/// <summary>An API with generated codecs.</summary>
+internal sealed class TypedApi<TRequest, TResponse>(IKafkaHandler<TRequest, TResponse> handler, KafkaMetrics metrics, ILogger log) : KafkaApi
+    where TRequest : IKafkaMessage<TRequest>
+    where TResponse : IKafkaMessage<TResponse>
+{
+    public override PendingReply Begin(in RequestFrame frame)
+    {
+        KafkaReader reader = new(frame.Body);
+        var request = TRequest.Read(ref reader, frame.Header.ApiVersion);
+        return new TypedReply<TResponse>(HandleAsync(request, frame.Call), frame.Header, frame.Arrived, metrics) { RequestBytes = frame.Bytes.Length };
+    }
+
+    public override PendingReply Refuse(in RequestFrame frame, KafkaErrorCode error, string message)
+    {
+        KafkaReader reader = new(frame.Body);
+        return TypedReply.Of(handler.Refuse(TRequest.Read(ref reader, frame.Header.ApiVersion), error, message), frame, metrics);
+    }
+
+    private ValueTask<TResponse> HandleAsync(TRequest request, KafkaCall call)
+    {
+        try
+        {
+            ValueTask<TResponse> response = handler.HandleAsync(request, call);
+            return response.IsCompletedSuccessfully ? response : WaitAsync(response, request, call);
+        }
+        catch (Exception e) when (e is not FrameException)
+        {
+            return ValueTask.FromResult(Refuse(request, call, e));
+        }
+    }
+
+    private async ValueTask<TResponse> WaitAsync(ValueTask<TResponse> response, TRequest request, KafkaCall call)
+    {
+        try
+        {
+            return await response;
+        }
+        catch (Exception e)
+        {
+            return Refuse(request, call, e);
+        }
+    }
+
+    private TResponse Refuse(TRequest request, in KafkaCall call, Exception cause)
+    {
+        if (cause is BrokerException failure)
+        {
+            return handler.Refuse(request, KafkaErrors.Of(failure.Code), failure.Message);
+        }
+        if (cause is PartRefusedException refusal)
+        {
+            return handler.Refuse(request, refusal.Code, refusal.Message);
+        }
+        if (cause is not OperationCanceledException)
+        {
+            log.HandlerFailed(cause, TRequest.Api, call.Version, call.Client.Remote);
+        }
+        return handler.Refuse(request, KafkaErrorCode.UnknownServerError, "Unexpected error in the server. Its log has the details.");
+    }
+}

@@ -1,0 +1,296 @@
+using System.Collections.Concurrent;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka.Clients;
+using StreamHouse.FrontEnds.Kafka.Dispatch;
+using StreamHouse.FrontEnds.Kafka.Metadata;
+using StreamHouse.FrontEnds.Kafka.Polling;
+using StreamHouse.FrontEnds.Kafka.Replies;
+using StreamHouse.Kafka;
+using StreamHouse.Kafka.Fetch;
+using StreamHouse.Services.Budgets;
+using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Routing;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Rights;
+using StreamHouse.Services.Security.Rules;
+
+namespace StreamHouse.FrontEnds.Kafka.Fetching;
+
+/// <summary>Serves Fetch. The broker reads and waits; the records are sent from its buffers without a copy.</summary>
+internal sealed class FetchApi(
+    IBroker broker, BrokerDirectory directory, FetchMemory memory, FrontEndMetrics frontEndMetrics, KafkaMetrics metrics, TimeProvider clock,
+    KafkaOptions options) : KafkaApi
+{
+    private const short TopicIdVersionMin = 13;
+
+    // Reading that many partitions takes about as long as waking a thread.
+    private const int ShortPartitionsMax = 32;
+
+    private readonly ConcurrentBag<FetchRequestView> _views = [];
+    private readonly FetchServices _services = new(new FetchSessions(options, clock), memory, new FetchFrames(), frontEndMetrics, metrics, clock);
+
+    public override PendingReply Begin(in RequestFrame frame) => Begin(frame, mustBeShort: false)!;
+
+    public override PendingReply? TryBeginShort(in RequestFrame frame) => Begin(frame, mustBeShort: true);
+
+    public override PendingReply Refuse(in RequestFrame frame, KafkaErrorCode error, string message) =>
+        TypedReply.Of(new StreamHouse.Kafka.Messages.FetchResponse { ErrorCode = error }, frame, metrics);
+
+    private FetchReply? Begin(in RequestFrame frame, bool mustBeShort)
+    {
+        FetchRequestView request = _views.TryTake(out FetchRequestView? idle) ? idle : new FetchRequestView();
+        KafkaReader reader = new(frame.Body);
+        request.Read(ref reader, frame.Header.ApiVersion);
+        if (mustBeShort && request.Partitions.Length + _services.Sessions.PartitionsOf(request.SessionId) > ShortPartitionsMax)
+        {
+            _views.Add(request);
+            return null;
+        }
+        FetchPlan plan = _services.Sessions.Begin(
+            request, usesTopicIds: frame.Header.ApiVersion >= TopicIdVersionMin, CountDenied(request, frame.Call.Caller));
+        FetchLimits limits = new(
+            Math.Max(0, Math.Min(request.MinBytes, request.MaxBytes)), Math.Max(0, request.MaxBytes),
+            request.MinBytes <= 0
+                ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Math.Clamp(request.MaxWaitMs, 0, options.FetchWaitMax.TotalMilliseconds)),
+            request.IsReadCommitted, request.ReplicaId < 0 ? request.RackId : "",
+            IsFromReplica: request.ReplicaId >= 0);
+        _views.Add(request);
+
+        // Process one fetch per connection at a time: a client that does not read its answers must not fill the server's memory.
+        Task turn = frame.Client.WaitForTurn() is { IsCompleted: false } earlier ? earlier : frame.Client.FetchTurn;
+        TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        frame.Client.FetchTurn = done.Task;
+        return new FetchReply(
+            ReadAsync(turn, plan, limits, frame.Client, frame.Call.Caller), plan, limits, frame.Header, frame.Arrived, done, _services)
+        {
+            RequestBytes = frame.Bytes.Length,
+        };
+    }
+
+    private async ValueTask<FetchOutcome> ReadAsync(Task turn, FetchPlan plan, FetchLimits limits, KafkaClient client, Caller caller)
+    {
+        if (!turn.IsCompleted)
+        {
+            await turn;
+        }
+        CheckedFetch fetch = new(broker, caller) { IsFromReplica = limits.IsFromReplica, OutlastsLogin = true };
+        FetchOutcome outcome = new(new KafkaErrorCode[plan.Partitions.Length], null);
+        List<FetchPartition> wanted = new(plan.Partitions.Length);
+        bool isFromThisZone = limits.Rack.Length > 0 && directory.IsIn(limits.Rack);
+        if (!Resolve(plan.Partitions, fetch, outcome.Errors, wanted) && isFromThisZone)
+        {
+            // The leader has sent the client here, and may know a new topic earlier than this server.
+            await broker.ReadTopicsAsync();
+            wanted.Clear();
+            Resolve(plan.Partitions, fetch, outcome.Errors, wanted);
+        }
+        if (limits.Rack.Length > 0 && !isFromThisZone && directory.FindIn(limits.Rack, client) is { } brokers)
+        {
+            outcome = outcome with { PreferredReaders = Redirect(brokers, limits.Rack, outcome.Errors, wanted) };
+        }
+        if (wanted.Count == 0)
+        {
+            return outcome;
+        }
+        int bytesMax = caller.FitFetch(Math.Min(limits.BytesMax, options.FetchBytesMax));
+        TimeSpan wait = client.Ending.IsCancellationRequested || outcome.PreferredReaders is not null ? TimeSpan.Zero : limits.Wait;
+        FetchRequest request = new(wanted, Math.Min(limits.BytesMin, bytesMax), bytesMax, wait)
+        {
+            Budget = _services.Memory,
+            ReadsAsFollower = isFromThisZone,
+            IsPolled = limits.Wait > TimeSpan.Zero,
+            Isolation = limits.IsReadCommitted ? IsolationLevel.ReadCommitted : IsolationLevel.ReadUncommitted,
+        };
+        try
+        {
+            if (EventLoop.IsCurrent)
+            {
+                // Leave the event loop to read records, because many small batches or objects may take long. Stay on it to wait for new ones.
+                if (request.WaitMax > TimeSpan.Zero && await IsAtEndAsync(fetch, request))
+                {
+                    EventLoop.Stay();
+                }
+                else
+                {
+                    await EventLoop.LeaveAsync();
+                }
+            }
+            FetchResult result = await ReadAsync(fetch, request, client);
+            EventLoop.StayNoMore();
+            return outcome with { Result = result };
+        }
+        catch (BrokerException e) when (e.Code is BrokerErrorCode.TopicNotAuthorized or BrokerErrorCode.ClusterNotAuthorized)
+        {
+            // The client has lost a right while it waited.
+            EventLoop.StayNoMore();
+            return await ReadAsync(turn, plan, limits with { Wait = TimeSpan.Zero }, client, caller);
+        }
+    }
+
+    // A session outlives its connection. So it keeps only a few names of denied topics, and no name that is too long for a topic.
+    private int CountDenied(FetchRequestView request, Caller caller)
+    {
+        CheckedFetch fetch = new(broker, caller) { IsFromReplica = request.ReplicaId >= 0 };
+        int denied = 0;
+        foreach (ref readonly FetchTopicView topic in request.Topics)
+        {
+            if (topic.Name.Length > TopicName.LengthMax)
+            {
+                return int.MaxValue;
+            }
+            if (topic.Name.Length > 0 && !fetch.May(topic.Name))
+            {
+                denied += request.PartitionsOf(topic).Length;
+            }
+        }
+        return denied;
+    }
+
+    private static async ValueTask<bool> IsAtEndAsync(CheckedFetch fetch, FetchRequest request)
+    {
+        using FetchResult marks = await fetch.ReadAsync(
+            request with { WaitMax = TimeSpan.Zero, Budget = NoBytes.Instance }, CancellationToken.None);
+        for (int i = 0; i < marks.Partitions.Count; i++)
+        {
+            PartitionFetch partition = marks.Partitions[i];
+            long end = request.Isolation == IsolationLevel.ReadCommitted ? partition.LastStableOffset : partition.HighWatermark;
+            if (partition.Error != BrokerErrorCode.None || end > request.Partitions[i].Offset)
+            {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static async ValueTask<FetchResult> ReadAsync(CheckedFetch fetch, FetchRequest request, KafkaClient client)
+    {
+        try
+        {
+            return await fetch.ReadAsync(request, client.Ending);
+        }
+        catch (OperationCanceledException) when (client.Ending.IsCancellationRequested)
+        {
+            // The connection is closing, but the client still expects an answer. Send the records that are available.
+            return await fetch.ReadAsync(request with { WaitMax = TimeSpan.Zero }, CancellationToken.None);
+        }
+    }
+
+    // Sends the client to the servers of its zone (KIP-392). Null if all partitions are read here.
+    private static int[]? Redirect(BrokerList brokers, string zone, KafkaErrorCode[] errors, List<FetchPartition> wanted)
+    {
+        int[]? preferred = null;
+        int kept = 0;
+        for (int i = 0, next = 0; i < errors.Length; i++)
+        {
+            if (errors[i] != KafkaErrorCode.None)
+            {
+                continue;
+            }
+            FetchPartition partition = wanted[next++];
+            if (brokers.FindReader(partition.Partition, zone) is { } reader)
+            {
+                if (preferred is null)
+                {
+                    preferred = new int[errors.Length];
+                    Array.Fill(preferred, -1);
+                }
+                preferred[i] = reader.Id;
+            }
+            else
+            {
+                wanted[kept++] = partition;
+            }
+        }
+        wanted.RemoveRange(kept, wanted.Count - kept);
+        return preferred;
+    }
+
+    // False if a topic is unknown.
+    private bool Resolve(FetchTarget[] targets, CheckedFetch fetch, KafkaErrorCode[] errors, List<FetchPartition> wanted)
+    {
+        bool areKnown = true;
+        string name = "";
+        Guid id = default;
+        TopicDescription? found = null;
+        bool isDenied = false;
+        for (int i = 0; i < targets.Length; i++)
+        {
+            SessionPartition state = targets[i].State;
+            FetchKey key = state.Key;
+            if (i == 0 || key.TopicId != id || !ReferenceEquals(key.Topic, name))
+            {
+                (name, id) = (key.Topic, key.TopicId);
+                found = (name.Length > 0 ? broker.Topics.Find(name) : broker.Topics.Find(new TopicId(id)));
+                isDenied = !fetch.Check(name.Length > 0 ? name : found?.Name);
+            }
+            if (isDenied)
+            {
+                errors[i] = KafkaErrorCode.TopicAuthorizationFailed;
+                continue;
+            }
+            state.WasFound |= found is not null;
+            areKnown &= found is not null;
+
+            // The engine would answer at once to a missing partition, and a client that does not know of the change yet would ask without a pause.
+            if (found is not null && key.Partition >= 0 && key.Partition < found.Partitions)
+            {
+                FetchPartitionView asked = targets[i].Wanted;
+                wanted.Add(new FetchPartition(
+                    new TopicPartition(found.Id, key.Partition), asked.FetchOffset, Math.Max(0, asked.PartitionMaxBytes), asked.CurrentLeaderEpoch));
+                errors[i] = KafkaErrorCode.None;
+            }
+            else
+            {
+                errors[i] = name.Length > 0 || state.WasFound ? KafkaErrorCode.UnknownTopicOrPartition : KafkaErrorCode.UnknownTopicId;
+            }
+        }
+        return areKnown;
+    }
+}
+
+/// <summary>A budget of zero, for a fetch that reads only the high watermarks.</summary>
+internal sealed class NoBytes : IFetchBudget
+{
+    private NoBytes()
+    {
+    }
+
+    /// <summary>The only instance. It has no state.</summary>
+    public static NoBytes Instance { get; } = new();
+
+    /// <inheritdoc/>
+    public ValueTask<int> ReserveAsync(int bytesMax, TimeSpan wait, CancellationToken ct) => new(0);
+
+    /// <inheritdoc/>
+    public void Release(long bytes)
+    {
+        // Nothing was reserved.
+    }
+}
+
+/// <summary>The limits of a whole fetch.</summary>
+/// <param name="BytesMin">The number of bytes to wait for.</param>
+/// <param name="BytesMax">Byte limit. The first batch may be larger.</param>
+/// <param name="Wait">The longest wait.</param>
+/// <param name="IsReadCommitted">Whether the answer must list aborted transactions.</param>
+/// <param name="Rack">The client's zone. Empty if it has not named one.</param>
+/// <param name="IsFromReplica">Whether the client names a replica id. It then needs a right on the cluster instead of one on each topic.</param>
+internal readonly record struct FetchLimits(int BytesMin, int BytesMax, TimeSpan Wait, bool IsReadCommitted, string Rack, bool IsFromReplica);
+
+/// <summary>The result of the read.</summary>
+/// <param name="Errors">One code for each partition of the plan.</param>
+/// <param name="Result">The broker's answer for the partitions that were read, in order. Null if there are none.</param>
+internal readonly record struct FetchOutcome(KafkaErrorCode[] Errors, FetchResult? Result)
+{
+    /// <summary>For each partition of the plan, the broker that the client should read from instead, or -1. Null if there is none.</summary>
+    public int[]? PreferredReaders { get; init; }
+
+    /// <summary>Whether <see cref="Result"/> contains a partition of the plan.</summary>
+    public bool IsRead(int index) => Errors[index] == KafkaErrorCode.None && !(PreferredReaders?[index] >= 0);
+}
+
+/// <summary>The objects that all fetches share.</summary>
+internal sealed record FetchServices(
+    FetchSessions Sessions, FetchMemory Memory, FetchFrames Frames, FrontEndMetrics FrontEndMetrics, KafkaMetrics KafkaMetrics, TimeProvider Clock);

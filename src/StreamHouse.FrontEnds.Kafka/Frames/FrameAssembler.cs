@@ -1,0 +1,142 @@
+using System.Buffers.Binary;
+using StreamHouse.Contracts.Buffers;
+using StreamHouse.Kafka;
+
+namespace StreamHouse.FrontEnds.Kafka.Frames;
+
+/// <summary>
+/// Assembles the bytes of one connection into frames, in pooled buffers that the frames keep. Memory grows with the received bytes, to at most
+/// <see cref="GrowthFactor"/> times their number, so announcing a large frame costs the server nothing until it is sent. Not thread-safe.
+/// </summary>
+internal sealed class FrameAssembler(BufferPool pool, int frameBytesMax)
+{
+    /// <summary>Size of the length prefix in bytes.</summary>
+    public const int PrefixBytes = sizeof(int);
+
+    /// <summary>The shortest request: key, version and correlation id.</summary>
+    public const int FrameBytesMin = 2 + 2 + 4;
+
+    /// <summary>Requests up to this size have arrived completely when <see cref="IsUnderWay"/> becomes true.</summary>
+    public const int WholeBytesMax = SmallBytes - PrefixBytes;
+
+    private const int ReceiveBytes = 64 * 1024;
+    private const int SmallBytes = 4096;
+    private const int GrowthFactor = 16;
+
+    private SharedBuffer? _buffer;
+    private int _start;
+    private int _end;
+
+    /// <summary>Whether the next frame is a SASL message without a header. It can be shorter than any request.</summary>
+    public bool IsBare { get; set; }
+
+    /// <summary>Whether a buffer is held. Without one there are no untaken bytes.</summary>
+    public bool HasBytes => _buffer is not null;
+
+    /// <summary>Number of received bytes that are not taken yet.</summary>
+    public int Buffered => _end - _start;
+
+    /// <summary>Whether enough of the next frame has arrived to reserve memory for all of it.</summary>
+    public bool IsUnderWay => Buffered >= PrefixBytes && Buffered >= Math.Min(SmallBytes, PrefixBytes + FrameBytes());
+
+    /// <summary>Returns the length of the next frame. Its prefix must have arrived.</summary>
+    /// <exception cref="FrameException">The length is negative, too small for a request, or above the limit.</exception>
+    public int FrameBytes()
+    {
+        int bytes = BinaryPrimitives.ReadInt32BigEndian(_buffer!.Span[_start..]);
+        if (bytes > frameBytesMax && IsKafka(_buffer.Span[(_start + PrefixBytes).._end]))
+        {
+            throw new FrameException($"The client sent a request of {bytes} bytes. The limit is {frameBytesMax}. "
+                + "Make its batches smaller (max.request.size, message.max.bytes), or raise Kafka:RequestBytesMax.");
+        }
+        return bytes >= (IsBare ? 0 : FrameBytesMin) && bytes <= frameBytesMax
+            ? bytes
+            : throw new FrameException($"The first four bytes announce a request of {bytes} bytes, so this is not the Kafka protocol.");
+    }
+
+    // Clients of other protocols, such as HTTP and TLS, seem to announce large requests.
+    private static bool IsKafka(ReadOnlySpan<byte> request) => request.Length >= FrameBytesMin
+        && SupportedApis.TryGet((ApiKey)BinaryPrimitives.ReadInt16BigEndian(request), out ApiSupport? api)
+        && api.IsAdvertised(BinaryPrimitives.ReadInt16BigEndian(request[sizeof(short)..]));
+
+    /// <summary>Returns the API of the next frame, which must be under way.</summary>
+    public ApiKey Api() => IsBare ? ApiKey.SaslAuthenticate : (ApiKey)BinaryPrimitives.ReadInt16BigEndian(_buffer!.Span[(_start + PrefixBytes)..]);
+
+    /// <summary>Takes the next frame without its length prefix if it is complete. The caller owns one reference to its buffer.</summary>
+    /// <exception cref="FrameException">The frame's length is not allowed.</exception>
+    public bool TryTake(out BufferSlice frame)
+    {
+        frame = default;
+        if (Buffered < PrefixBytes)
+        {
+            return false;
+        }
+        int bytes = FrameBytes();
+        if (Buffered - PrefixBytes < bytes)
+        {
+            return false;
+        }
+        SharedBuffer buffer = _buffer!;
+        frame = new BufferSlice(buffer, _start + PrefixBytes, bytes);
+        _start += PrefixBytes + bytes;
+        if (_start == _end)
+        {
+            // This reference passes to the frame.
+            _buffer = null;
+            _start = _end = 0;
+        }
+        else
+        {
+            buffer.Retain();
+        }
+        return true;
+    }
+
+    /// <summary>Returns the memory for the next bytes, which is never empty. Call <see cref="Received"/> afterwards.</summary>
+    /// <exception cref="FrameException">The next frame's length is not allowed.</exception>
+    public Memory<byte> Space()
+    {
+        if (_buffer is null)
+        {
+            _buffer = pool.Rent(ReceiveBytes);
+            return _buffer.Memory;
+        }
+        int wanted = Buffered < PrefixBytes ? SmallBytes : PrefixBytes + FrameBytes();
+        int earned = Math.Max(SmallBytes, GrowthFactor * Buffered);
+        int allowed = Math.Min(wanted, earned);
+        // The second condition releases a large buffer after a burst, when it holds only the start of a frame.
+        if (_start + allowed > _buffer.Capacity || _buffer.Capacity > 2 * earned)
+        {
+            MoveTo(pool.Rent(allowed));
+        }
+        // Do not read beyond a large frame, because it keeps its buffer to itself.
+        return wanted > ReceiveBytes ? _buffer.Memory[_end..Math.Min(_buffer.Capacity, _start + wanted)] : _buffer.Memory[_end..];
+    }
+
+    /// <summary>Adds the bytes that were written to the start of <see cref="Space"/>.</summary>
+    public void Received(int bytes)
+    {
+        _end += bytes;
+        if (Buffered == 0)
+        {
+            Drop();
+        }
+    }
+
+    /// <summary>Drops all untaken bytes.</summary>
+    public void Drop()
+    {
+        _buffer?.Release();
+        _buffer = null;
+        _start = _end = 0;
+    }
+
+    private void MoveTo(SharedBuffer buffer)
+    {
+        _buffer!.Span[_start.._end].CopyTo(buffer.Span);
+        _buffer.Release();
+        _buffer = buffer;
+        _end -= _start;
+        _start = 0;
+    }
+}

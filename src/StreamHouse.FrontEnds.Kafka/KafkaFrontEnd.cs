@@ -1,0 +1,132 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.FrontEnds.Kafka.Clients;
+using StreamHouse.FrontEnds.Kafka.Cluster;
+using StreamHouse.FrontEnds.Kafka.Configs;
+using StreamHouse.FrontEnds.Kafka.Connections;
+using StreamHouse.FrontEnds.Kafka.Dispatch;
+using StreamHouse.FrontEnds.Kafka.Fetching;
+using StreamHouse.FrontEnds.Kafka.Frames;
+using StreamHouse.FrontEnds.Kafka.Groups;
+using StreamHouse.FrontEnds.Kafka.Listeners;
+using StreamHouse.FrontEnds.Kafka.Metadata;
+using StreamHouse.FrontEnds.Kafka.Offsets;
+using StreamHouse.FrontEnds.Kafka.Producers;
+using StreamHouse.FrontEnds.Kafka.Producing;
+using StreamHouse.FrontEnds.Kafka.Quotas;
+using StreamHouse.FrontEnds.Kafka.Security;
+using StreamHouse.FrontEnds.Kafka.Topics;
+using StreamHouse.FrontEnds.Kafka.Transactions;
+using StreamHouse.Kafka;
+using StreamHouse.Services.Budgets;
+using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Security;
+
+namespace StreamHouse.FrontEnds.Kafka;
+
+/// <summary>Assembles the Kafka front end. Every served API is registered here.</summary>
+internal static class KafkaFrontEnd
+{
+    /// <summary>Creates the listener. <see cref="KafkaListener.Start"/> binds it.</summary>
+    /// <remarks>Without <paramref name="fetchMemory"/>, the listener must be the only front end of its broker.</remarks>
+    public static KafkaListener Create(
+        IBroker broker, AccessControl access, FrontEndMetrics metrics, BackgroundLoops loops, TimeProvider clock, KafkaOptions options,
+        IReadOnlyList<KafkaEndpoint> endpoints, ILoggerFactory logs, FetchMemory? fetchMemory = null)
+    {
+        ILogger log = logs.CreateLogger("StreamHouse.Kafka");
+        KafkaMetrics kafkaMetrics = new(metrics, clock);
+        KafkaHandlers handlers = new(kafkaMetrics, log);
+        handlers.Add(ApiKey.Produce, new ProduceApi(broker, metrics, kafkaMetrics, clock));
+        BrokerDirectory directory = new(broker.Cluster, options);
+        fetchMemory ??= new FetchMemory(options.FetchesBytesMax, clock);
+        handlers.Add(ApiKey.Fetch, new FetchApi(broker, directory, fetchMemory, metrics, kafkaMetrics, clock, options));
+        handlers.Add(new ApiVersionsHandler(handlers));
+        MetadataHandler metadata = new(broker, options, directory);
+        handlers.Add(metadata);
+        handlers.Add(new DescribeTopicPartitionsHandler(broker, metadata));
+        handlers.Add(new ListOffsetsHandler(broker));
+        handlers.Add(new OffsetForLeaderEpochHandler(broker));
+        handlers.Add(new InitProducerIdHandler(broker));
+        AddGroups(handlers, broker, clock, directory);
+        AddTransactions(handlers, broker, clock, directory);
+        AddAdministration(handlers, broker, clock, options, directory);
+        AddOperatorTools(handlers, broker, clock, options);
+        AddSecurity(handlers);
+        RequestMemory memory = new(options.RequestsBytesMax, FrameAssembler.WholeBytesMax);
+        KafkaServices services = new(options, handlers, broker.Buffers, memory, kafkaMetrics, clock, log)
+        {
+            WaitingMemory = new RequestMemory(options.RequestsBytesMax / 2, FrameAssembler.WholeBytesMax),
+            AreFetchesWaiting = () => fetchMemory.IsContested,
+        };
+        return new KafkaListener(endpoints, services, access, loops)
+        {
+            Dismissal = new ClientDismissal(() => broker.Cluster.HasSteppedAside, clock),
+        };
+    }
+
+    private static void AddGroups(KafkaHandlers handlers, IBroker broker, TimeProvider clock, BrokerDirectory directory)
+    {
+        handlers.Add(new FindCoordinatorHandler(broker, directory));
+        handlers.Add(new JoinGroupHandler(broker.Groups));
+        handlers.Add(new SyncGroupHandler(broker.Groups));
+        handlers.Add(new HeartbeatHandler(broker.Groups));
+        handlers.Add(new LeaveGroupHandler(broker.Groups));
+        handlers.Add(new ConsumerGroupHeartbeatHandler(broker, new TopicPatterns(broker.Topics, clock)));
+        handlers.Add(new ConsumerGroupDescribeHandler(broker.Groups));
+        handlers.Add(new ShareGroupHeartbeatHandler());
+        handlers.Add(new OffsetCommitHandler(broker));
+        handlers.Add(new OffsetFetchHandler(broker));
+        handlers.Add(new OffsetDeleteHandler(broker));
+        handlers.Add(new DescribeGroupsHandler(broker.Groups));
+        handlers.Add(new ListGroupsHandler(broker, directory));
+        handlers.Add(new DeleteGroupsHandler(broker, clock));
+    }
+
+    private static void AddTransactions(KafkaHandlers handlers, IBroker broker, TimeProvider clock, BrokerDirectory directory)
+    {
+        handlers.Add(new AddPartitionsToTxnHandler(broker));
+        handlers.Add(new AddOffsetsToTxnHandler(broker));
+        handlers.Add(new TxnOffsetCommitHandler(broker));
+        handlers.Add(new EndTxnHandler(broker));
+        handlers.Add(new WriteTxnMarkersHandler(broker));
+        handlers.Add(new ListTransactionsHandler(broker, directory, clock));
+        handlers.Add(new DescribeTransactionsHandler(broker));
+    }
+
+    private static void AddAdministration(
+        KafkaHandlers handlers, IBroker broker, TimeProvider clock, KafkaOptions options, BrokerDirectory directory)
+    {
+        handlers.Add(new CreateTopicsHandler(broker, options));
+        handlers.Add(new DeleteTopicsHandler(broker));
+        handlers.Add(new CreatePartitionsHandler(broker, options));
+        handlers.Add(new DeleteRecordsHandler(broker, clock));
+        handlers.Add(new DescribeConfigsHandler(broker, options));
+        handlers.Add(new AlterConfigsHandler(broker, options));
+        handlers.Add(new IncrementalAlterConfigsHandler(broker, options));
+        handlers.Add(new DescribeClusterHandler(broker, directory));
+        handlers.Add(new DescribeLogDirsHandler(broker));
+        handlers.Add(new ListConfigResourcesHandler(broker, options));
+    }
+
+    private static void AddOperatorTools(KafkaHandlers handlers, IBroker broker, TimeProvider clock, KafkaOptions options)
+    {
+        handlers.Add(new ListPartitionReassignmentsHandler());
+        handlers.Add(new AlterPartitionReassignmentsHandler(broker, options));
+        handlers.Add(new ElectLeadersHandler(broker));
+        handlers.Add(new DescribeQuorumHandler(broker.Cluster, options, clock));
+        handlers.Add(new DescribeProducersHandler(broker));
+    }
+
+    private static void AddSecurity(KafkaHandlers handlers)
+    {
+        handlers.Add(new SaslHandshakeHandler());
+        handlers.Add(ApiKey.SaslAuthenticate, new SaslAuthenticateApi());
+        handlers.Add(new DescribeAclsHandler());
+        handlers.Add(new CreateAclsHandler());
+        handlers.Add(new DeleteAclsHandler());
+        handlers.Add(new DescribeUserScramCredentialsHandler());
+        handlers.Add(new AlterUserScramCredentialsHandler());
+        handlers.Add(new DescribeClientQuotasHandler());
+        handlers.Add(new AlterClientQuotasHandler());
+    }
+}

@@ -1,0 +1,123 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka.Dispatch;
+using StreamHouse.Kafka;
+using StreamHouse.Kafka.Messages;
+using StreamHouse.Services.Security.Rights;
+
+namespace StreamHouse.FrontEnds.Kafka.Offsets;
+
+/// <summary>
+/// Finds offsets by timestamp, or by a special value for a position in the log. For a reader of committed records, the log ends at the last
+/// stable offset.
+/// </summary>
+internal sealed class ListOffsetsHandler(IBroker broker) : IKafkaHandler<ListOffsetsRequest, ListOffsetsResponse>
+{
+    private const sbyte ReadCommitted = 1;
+    private const long FirstPendingUpload = -6;
+
+    public async ValueTask<ListOffsetsResponse> HandleAsync(ListOffsetsRequest request, KafkaCall call)
+    {
+        List<Question> questions = [];
+        Dictionary<(string Topic, int Partition), int> places = [];
+        foreach (ListOffsetsRequest.Topic asked in request.Topics)
+        {
+            (TopicDescription? topic, KafkaErrorCode error) = broker.Find(asked.Name, call.Caller, Right.DescribeTopic);
+            foreach (ListOffsetsRequest.Partition partition in asked.Partitions)
+            {
+                if (places.TryAdd((asked.Name, partition.PartitionIndex), questions.Count))
+                {
+                    questions.Add(
+                        new Question(asked.Name, topic?.Id, error, partition.PartitionIndex, partition.Timestamp, partition.CurrentLeaderEpoch));
+                    continue;
+                }
+
+                // As in Kafka: an error instead of an answer to one of the questions.
+                int place = places[(asked.Name, partition.PartitionIndex)];
+                questions[place] = questions[place] with { IsRepeated = true };
+            }
+        }
+        OffsetPatience patience = new();
+        ListOffsetsResponse.Partition[] found = await PartitionQuestions.AnswerAsync(
+            questions, q => FindAsync(q, request.IsolationLevel == ReadCommitted, patience, call), call.Client.Closed);
+        return new ListOffsetsResponse
+        {
+            Topics = [.. questions.Zip(found).GroupBy(a => a.First.Name, a => a.Second).Select(t => new ListOffsetsResponse.Topic
+            {
+                Name = t.Key, Partitions = [.. t],
+            })],
+        };
+    }
+
+    public ListOffsetsResponse Refuse(ListOffsetsRequest request, KafkaErrorCode error, string message) => new()
+    {
+        Topics = [.. request.Topics.Select(t => new ListOffsetsResponse.Topic
+        {
+            Name = t.Name, Partitions = [.. t.Partitions.Select(p => Failed(p.PartitionIndex, error))],
+        })],
+    };
+
+    private static ListOffsetsResponse.Partition Failed(int partition, KafkaErrorCode error) =>
+        new() { PartitionIndex = partition, ErrorCode = error };
+
+    private async ValueTask<ListOffsetsResponse.Partition> FindAsync(Question asked, bool isReadCommitted, OffsetPatience patience, KafkaCall call)
+    {
+        if (asked.TopicError == KafkaErrorCode.TopicAuthorizationFailed)
+        {
+            return Failed(asked.Partition, asked.TopicError);
+        }
+        if (asked.IsRepeated)
+        {
+            return Failed(asked.Partition, KafkaErrorCode.InvalidRequest);
+        }
+        if (QueryOf(asked.Timestamp, call.Version) is not { } query)
+        {
+            return Failed(asked.Partition, KafkaErrorCode.UnsupportedVersion);
+        }
+        if (asked.Topic is not { } topic)
+        {
+            return Failed(asked.Partition, asked.TopicError);
+        }
+        try
+        {
+            TopicPartition partition = new(topic, asked.Partition);
+            query = isReadCommitted && query == OffsetQuery.Latest ? OffsetQuery.LatestStable : query;
+            LeaderEpochs.Check(asked.CurrentLeaderEpoch, broker.Partitions.Describe(partition));
+            OffsetResult found = await broker.Partitions.FindOffsetAsync(
+                partition, query, asked.Timestamp, ReadConsistency.Strong, patience, call.Client.Closed);
+            if (isReadCommitted && query is OffsetQuery.ByTimestamp or OffsetQuery.MaxTimestamp
+                && found.Offset >= broker.Partitions.Describe(partition).LastStableOffset)
+            {
+                found = new OffsetResult(-1, -1, -1);
+            }
+            return new ListOffsetsResponse.Partition
+            {
+                PartitionIndex = asked.Partition,
+                Offset = asked.Timestamp == FirstPendingUpload && found.Offset >= 0 ? found.Offset + 1 : found.Offset,
+                Timestamp = found.TimestampMs,
+                LeaderEpoch = (int)found.LeaderEpoch,
+            };
+        }
+        catch (BrokerException e)
+        {
+            return Failed(asked.Partition, KafkaErrors.OfOffsetSearch(e.Code));
+        }
+    }
+
+    // Each special value was added in a certain version. Returns null if the request's version does not have it.
+    private static OffsetQuery? QueryOf(long timestamp, short version) => timestamp switch
+    {
+        >= 0 => OffsetQuery.ByTimestamp,
+        -1 => OffsetQuery.Latest,
+        -2 => OffsetQuery.Earliest,
+        -3 when version >= 7 => OffsetQuery.MaxTimestamp,
+        -4 when version >= 8 => OffsetQuery.EarliestUntiered,
+        -5 when version >= 9 => OffsetQuery.LatestTiered,
+        FirstPendingUpload when version >= 11 => OffsetQuery.LatestTiered,
+        _ => null,
+    };
+
+    private readonly record struct Question(
+        string Name, TopicId? Topic, KafkaErrorCode TopicError, int Partition, long Timestamp, int CurrentLeaderEpoch, bool IsRepeated = false);
+}

@@ -1,0 +1,145 @@
+using System.Net.Sockets;
+
+namespace StreamHouse.FrontEnds.Kafka.Polling;
+
+/// <summary>
+/// A connected socket on an event loop. Allows one receive and one send at the same time. May be closed at any time from any thread.
+/// </summary>
+internal sealed class PolledSocket : IDisposable
+{
+    private readonly Socket _socket;
+    private readonly SafeSocketHandle _handle;
+    private readonly EventLoop _loop;
+    private readonly int _descriptor;
+    private readonly Readiness _readable = new();
+    private readonly Readiness _writable = new();
+    private bool _isWatched;
+    private int _disposed;
+
+    /// <param name="socket">The socket, which this instance owns from now on.</param>
+    /// <param name="loop">The event loop.</param>
+    public PolledSocket(Socket socket, EventLoop loop)
+    {
+        _socket = socket;
+        _handle = socket.SafeHandle;
+        _loop = loop;
+        _descriptor = (int)_handle.DangerousGetHandle();
+    }
+
+    /// <summary>Tells the socket from others with the same file descriptor. Only the event loop sets it.</summary>
+    public int Generation { get; set; }
+
+    /// <summary>The underlying socket. Do not receive, send or close through it.</summary>
+    public Socket Socket => _socket;
+
+    /// <summary>
+    /// Completes when there is data to receive or the client has stopped sending. Resumes on the event loop, unless data was already available. Must
+    /// be the first call.
+    /// </summary>
+    /// <returns>Zero.</returns>
+    /// <exception cref="IOException">The socket cannot be watched.</exception>
+    /// <exception cref="ObjectDisposedException">The socket was closed locally.</exception>
+    public ValueTask<int> WaitReadableAsync()
+    {
+        ValueTask<int> wait = _readable.WaitAsync(onPool: false);
+        if (!_isWatched)
+        {
+            // Start watching only now, so that the first request starts on the loop even if it has already arrived.
+            _isWatched = true;
+            Watch();
+        }
+        return wait;
+    }
+
+    /// <summary>Completes when there may be data to receive. Resumes on the pool.</summary>
+    /// <returns>Zero.</returns>
+    public ValueTask<int> WaitReadableOnPoolAsync() => _readable.WaitAsync(onPool: true);
+
+    /// <summary>Completes when there may be room to send. Resumes on the pool.</summary>
+    /// <returns>Zero.</returns>
+    public ValueTask<int> WaitWritableOnPoolAsync() => _writable.WaitAsync(onPool: true);
+
+    /// <summary>Receives the available data without waiting.</summary>
+    /// <returns>Number of bytes; 0 if the client will send no more; negative if no data is available.</returns>
+    /// <exception cref="IOException">The connection broke.</exception>
+    /// <exception cref="ObjectDisposedException">The socket was closed locally.</exception>
+    public int TryReceive(Span<byte> buffer)
+    {
+        _readable.Tried();
+        int received = SocketCalls.Receive(_handle, buffer);
+        if (received == buffer.Length || received == 0)
+        {
+            _readable.Set();
+        }
+        return received;
+    }
+
+    /// <summary>Sends as much as the socket accepts without waiting.</summary>
+    /// <param name="pieces">The bytes to send. They must be pinned.</param>
+    /// <returns>Number of bytes sent; negative if there is no room.</returns>
+    /// <exception cref="IOException">The connection broke.</exception>
+    /// <exception cref="ObjectDisposedException">The socket was closed locally.</exception>
+    public int TrySend(ReadOnlySpan<SocketCalls.Piece> pieces)
+    {
+        _writable.Tried();
+        return SocketCalls.Send(_handle, pieces);
+    }
+
+    /// <summary>Closes the socket. Waiting users notice at their next attempt.</summary>
+    public void Dispose()
+    {
+        if (Interlocked.Exchange(ref _disposed, 1) == 0)
+        {
+            // Remove it before closing, so that it gets no events of the next socket with this file descriptor. Remove it again afterwards, in case
+            // it was being added meanwhile.
+            _loop.Remove(this, _descriptor);
+            _socket.Dispose();
+            _loop.Remove(this, _descriptor);
+            _readable.End(mayRun: false);
+            _writable.End(mayRun: false);
+        }
+    }
+
+    /// <summary>Handles events from the event loop.</summary>
+    public void Signal(uint events)
+    {
+        if ((events & SocketCalls.Ended) != 0)
+        {
+            _writable.End(mayRun: true);
+        }
+        else if ((events & SocketCalls.Writable) != 0)
+        {
+            _writable.Signal(mayRun: true);
+        }
+        if ((events & (SocketCalls.Ended | SocketCalls.ReadEnded)) != 0)
+        {
+            _readable.End(mayRun: true);
+        }
+        else if ((events & SocketCalls.Readable) != 0)
+        {
+            _readable.Signal(mayRun: true);
+        }
+    }
+
+    private void Watch()
+    {
+        bool isHeld = false;
+        try
+        {
+            _handle.DangerousAddRef(ref isHeld);
+            _loop.Add(this, _descriptor);
+        }
+        catch (IOException)
+        {
+            _loop.Remove(this, _descriptor);
+            throw;
+        }
+        finally
+        {
+            if (isHeld)
+            {
+                _handle.DangerousRelease();
+            }
+        }
+    }
+}

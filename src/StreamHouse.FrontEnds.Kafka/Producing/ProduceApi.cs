@@ -1,0 +1,160 @@
+using System.Collections.Concurrent;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka.Dispatch;
+using StreamHouse.FrontEnds.Kafka.Replies;
+using StreamHouse.Kafka;
+using StreamHouse.Kafka.Produce;
+using StreamHouse.Records;
+using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Routing;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Limits;
+using StreamHouse.Services.Security.Rights;
+
+namespace StreamHouse.FrontEnds.Kafka.Producing;
+
+/// <summary>Serves Produce. Passes each batch to the broker in the order of arrival, without copying it out of the request's buffer.</summary>
+internal sealed class ProduceApi(IBroker broker, FrontEndMetrics frontEndMetrics, KafkaMetrics metrics, TimeProvider clock) : KafkaApi
+{
+    private const short VersionMin = 3;
+
+    // From this version on, a producer needs no separate request to add partitions to its transaction (KIP-890).
+    private const short AddsPartitionsVersionMin = 12;
+    private const short TopicIdVersionMin = 13;
+
+    private readonly ConcurrentBag<ProduceRequestView> _views = [];
+
+    public override PendingReply Begin(in RequestFrame frame) => Begin(frame, mustBeShort: false)!;
+
+    public override PendingReply? TryBeginShort(in RequestFrame frame) => Begin(frame, mustBeShort: true);
+
+    public override PendingReply Refuse(in RequestFrame frame, KafkaErrorCode error, string message) =>
+        Begin(frame, mustBeShort: false, (error, message))!;
+
+    private ProduceReply? Begin(in RequestFrame frame, bool mustBeShort, (KafkaErrorCode, string)? refusal = null)
+    {
+        ProduceRequestView request = _views.TryTake(out ProduceRequestView? idle) ? idle : new ProduceRequestView();
+        KafkaReader reader = new(frame.Body);
+        request.Read(ref reader, frame.Header.ApiVersion);
+        request.JoinRepeated();
+        if (mustBeShort && MayTakeLong(frame.Body, request))
+        {
+            _views.Add(request);
+            return null;
+        }
+        ProduceReply reply = new(frame.Header, frame.Arrived, request, broker, clock, frontEndMetrics, metrics) { RequestBytes = frame.Bytes.Length };
+        Append(frame, request, reply, refusal);
+        frame.Client.Pace.Charge(QuotaKind.ProducedBytes, frame.Bytes.Length);
+        reply.Begin();
+        _views.Add(request);
+        return reply;
+    }
+
+    // A compressed batch may grow ten thousandfold, and all of it is checked. Compressing for a topic takes long too.
+    private bool MayTakeLong(ReadOnlySpan<byte> body, ProduceRequestView request)
+    {
+        foreach (ref readonly ProducePartitionView partition in request.Partitions)
+        {
+            if (ProducedBatch.MayBeCompressed(RecordsOf(body, partition)))
+            {
+                return true;
+            }
+        }
+        foreach (ref readonly ProduceTopicView topic in request.Topics)
+        {
+            if (Find(topic)?.Config.Compression is not (null or CompressionCodec.None))
+            {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private TopicDescription? Find(in ProduceTopicView topic) =>
+        topic.TopicId == Guid.Empty ? broker.Topics.Find(topic.Name) : broker.Topics.Find(new TopicId(topic.TopicId));
+
+    private static bool HasTransaction(ReadOnlySpan<byte> body, ProduceRequestView request)
+    {
+        foreach (ref readonly ProducePartitionView partition in request.Partitions)
+        {
+            if (ProducedBatch.IsTransactional(RecordsOf(body, partition)))
+            {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static (KafkaErrorCode, string)? RefusalOf(in CheckedProduce produce) =>
+        produce.Refusal is var (code, message) ? (KafkaErrors.Of(code), message) : null;
+
+    // Turns the produce to a topic, unless the topic's id is unknown.
+    private static (KafkaErrorCode, string)? Choose(ref CheckedProduce produce, in ProduceTopicView topic, TopicDescription? found, bool byId)
+    {
+        if (byId && found is null)
+        {
+            return (KafkaErrorCode.UnknownTopicId, $"There is no topic with the id {topic.TopicId}.");
+        }
+        produce = byId ? produce.ToId(found!) : produce.To(topic.Name, found);
+        return RefusalOf(produce);
+    }
+
+    private static (KafkaErrorCode Code, string Message)? RefuseAcks(short acks) =>
+        acks is < -1 or > 1 ? (KafkaErrorCode.InvalidRequiredAcks, "acks must be 0, 1 or -1.") : null;
+
+    private static ReadOnlySpan<byte> RecordsOf(ReadOnlySpan<byte> body, in ProducePartitionView partition) =>
+        body.Slice(partition.RecordsPosition, Math.Max(0, partition.RecordsBytes));
+
+    private void Append(in RequestFrame frame, ProduceRequestView request, ProduceReply reply, (KafkaErrorCode Code, string Message)? whole)
+    {
+        short version = frame.Header.ApiVersion;
+        bool hasTransaction = HasTransaction(frame.Body, request);
+        whole ??=
+            version < VersionMin
+                ? (KafkaErrorCode.UnsupportedForMessageFormat, $"Use Produce version {VersionMin} or later, with record batches of magic 2.")
+            : hasTransaction && request.TransactionalId is null
+                ? (KafkaErrorCode.TransactionalIdAuthorizationFailed, "A request with a transactional batch must name its transactional id.")
+            : null;
+        TransactionClaim? claim = whole is null && hasTransaction ? new(request.TransactionalId!, version >= AddsPartitionsVersionMin) : null;
+        CheckedProduce ofRequest = whole is null ? new(broker, frame.Call.Caller, claim) : default;
+        whole ??= RefusalOf(ofRequest);
+        IZoneTraffic zones = broker.Server.Zones;
+        ReadOnlySpan<char> clientZone = zones.Zone.Length == 0 ? [] : ClientZone.InClientId(frame.Header.ClientId);
+        int next = 0;
+        foreach (ref readonly ProduceTopicView topic in request.Topics)
+        {
+            TopicDescription? found = Find(topic);
+            CheckedProduce produce = ofRequest;
+            (KafkaErrorCode Code, string Message)? ofTopic = whole ?? Choose(ref produce, topic, found, version >= TopicIdVersionMin);
+            foreach (ref readonly ProducePartitionView partition in request.PartitionsOf(topic))
+            {
+                if (ofTopic is { } refused)
+                {
+                    reply.Refuse(next++, refused.Code, refused.Message);
+                }
+                else if (found is null)
+                {
+                    reply.Refuse(next++, KafkaErrorCode.UnknownTopicOrPartition, $"Topic '{topic.Name}' does not exist.");
+                }
+                else if ((ProducedBatch.Find(RecordsOf(frame.Body, partition), version, out int bytes) ?? RefuseAcks(request.Acks)) is { } wrong)
+                {
+                    // As in Kafka, a missing partition is reported first.
+                    (KafkaErrorCode code, string message) = (uint)partition.Index < (uint)found.Partitions
+                        ? wrong : (KafkaErrorCode.UnknownTopicOrPartition, $"Topic '{found.Name}' has no partition {partition.Index}.");
+                    reply.Refuse(next++, code, message);
+                }
+                else
+                {
+                    zones.Received(found.Id, clientZone, bytes);
+                    TopicPartition target = new(found.Id, partition.Index);
+                    BufferSlice batch = frame.Bytes.Slice(frame.BodyAt + partition.RecordsPosition, bytes);
+                    reply.Wait(next++, target, produce.Append(partition.Index, batch, (Acks)request.Acks));
+                }
+            }
+        }
+    }
+}

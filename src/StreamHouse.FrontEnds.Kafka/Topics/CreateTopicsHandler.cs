@@ -1,0 +1,103 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka.Configs;
+using StreamHouse.FrontEnds.Kafka.Dispatch;
+using StreamHouse.Kafka;
+using StreamHouse.Kafka.Messages;
+using StreamHouse.Services.Routing;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Rights;
+
+namespace StreamHouse.FrontEnds.Kafka.Topics;
+
+/// <summary>Creates topics, or only validates the request. Each topic succeeds or fails separately.</summary>
+internal sealed class CreateTopicsHandler(IBroker broker, KafkaOptions options) : IKafkaHandler<CreateTopicsRequest, CreateTopicsResponse>
+{
+    // Clients of this version or later know the error for a used-up quota (KIP-599).
+    private const short QuotaVersion = 6;
+
+    public async ValueTask<CreateTopicsResponse> HandleAsync(CreateTopicsRequest request, KafkaCall call)
+    {
+        await broker.ReadTopicsAsync();
+        List<CreateTopicsResponse.Topic> answers = [];
+        foreach (IGrouping<string, CreateTopicsRequest.Topic> asked in request.Topics.GroupBy(t => t.Name))
+        {
+            CreateTopicsResponse.Topic answer = new() { Name = asked.Key };
+            PartFailure failure = await PartFailure.OfAsync(() => asked.Count() == 1
+                ? CreateAsync(asked.First(), request.ValidateOnly, answer, call)
+                : throw new BrokerException(BrokerErrorCode.InvalidRequest, $"The request names the topic '{asked.Key}' {asked.Count()} times."));
+            (answer.ErrorCode, answer.ErrorMessage) = (failure.Code, failure.Message);
+            answers.Add(answer);
+        }
+        return new CreateTopicsResponse { Topics = [.. answers] };
+    }
+
+    public CreateTopicsResponse Refuse(CreateTopicsRequest request, KafkaErrorCode error, string message) => new()
+    {
+        Topics = [.. request.Topics.Select(t => new CreateTopicsResponse.Topic { Name = t.Name, ErrorCode = error, ErrorMessage = message })],
+    };
+
+    private async Task CreateAsync(CreateTopicsRequest.Topic asked, bool validateOnly, CreateTopicsResponse.Topic answer, KafkaCall call)
+    {
+        call.Caller.Demand(Right.CreateTopic, asked.Name);
+        CheckedBroker changes = new(broker, call.Caller) { IsLenient = call.Version < QuotaVersion };
+
+        // Kafka's order: the name, an existing topic, the settings, the partitions. Many programs create their topics at each start.
+        TopicName.ThrowIfInvalid(asked.Name);
+        if (broker.Topics.Find(asked.Name) is not null)
+        {
+            throw new BrokerException(BrokerErrorCode.TopicAlreadyExists, $"Topic '{asked.Name}' already exists.");
+        }
+        (TopicConfig config, Durability? durability) = KafkaTopicConfig.ForNewTopic(asked.Configs.Select(c => KeyValuePair.Create(c.Name, c.Value)));
+        int? partitions = PartitionsOf(asked, out IReadOnlyList<string>? agents);
+        TopicDescription topic = validateOnly
+            ? broker.TopicAdmin.CheckNew(asked.Name, partitions, durability, config)
+            : await changes.CreateTopicAsync(asked.Name, partitions, durability, config, CancellationToken.None);
+        if (!validateOnly)
+        {
+            await ReplicaAssignments.MoveAsync(changes, topic, 0, agents);
+        }
+        // Like Kafka, give a topic that is only validated an id that no topic has.
+        answer.TopicId = validateOnly ? Guid.NewGuid() : topic.Id.Value;
+        if (!call.Caller.May(Right.DescribeTopicSettings, topic.Name))
+        {
+            answer.TopicConfigErrorCode = KafkaErrorCode.TopicAuthorizationFailed;
+            return;
+        }
+        answer.NumPartitions = topic.Partitions;
+        answer.ReplicationFactor = ReplicaAssignments.ReplicationFactor;
+        answer.Configs = [.. KafkaTopicConfig.Describe(topic, broker.TopicAdmin.DurabilityDefault).Select(s => new CreateTopicsResponse.Setting
+        {
+            Name = s.Name, Value = s.Value, ReadOnly = s.ReadOnly, ConfigSource = (sbyte)s.Source,
+        })];
+    }
+
+    // Returns null for the server's default.
+    private int? PartitionsOf(CreateTopicsRequest.Topic asked, out IReadOnlyList<string>? agents)
+    {
+        agents = null;
+        if (asked.Assignments.Length == 0)
+        {
+            ReplicaAssignments.CheckFactor(asked.ReplicationFactor);
+            return asked.NumPartitions == -1 ? null : asked.NumPartitions;
+        }
+        if (asked.NumPartitions != -1 || asked.ReplicationFactor != -1)
+        {
+            throw new BrokerException(
+                BrokerErrorCode.InvalidRequest,
+                "A request that assigns partitions to brokers must have -1 as number of partitions and as replication factor.");
+        }
+        CreateTopicsRequest.Assignment[] ordered = [.. asked.Assignments.OrderBy(a => a.PartitionIndex)];
+        for (int i = 0; i < ordered.Length; i++)
+        {
+            if (ordered[i].PartitionIndex != i)
+            {
+                throw new PartRefusedException(
+                    KafkaErrorCode.InvalidReplicaAssignment,
+                    $"Assigned partitions must be numbered from 0 without gaps or duplicates, but {ordered[i].PartitionIndex} is in place of {i}.");
+            }
+        }
+        agents = ReplicaAssignments.FindAgents(broker, ordered.Select(a => a.BrokerIds), options.NodeId);
+        return ordered.Length;
+    }
+}

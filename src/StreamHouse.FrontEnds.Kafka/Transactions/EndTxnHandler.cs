@@ -1,0 +1,51 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Transactions;
+using StreamHouse.FrontEnds.Kafka.Dispatch;
+using StreamHouse.Kafka;
+using StreamHouse.Kafka.Messages;
+using StreamHouse.Services.Security;
+
+namespace StreamHouse.FrontEnds.Kafka.Transactions;
+
+/// <summary>Commits or aborts a transaction.</summary>
+internal sealed class EndTxnHandler(IBroker broker) : IKafkaHandler<EndTxnRequest, EndTxnResponse>
+{
+    private const short FencedVersion = 2;
+    private const short BumpVersion = 5;
+
+    public async ValueTask<EndTxnResponse> HandleAsync(EndTxnRequest request, KafkaCall call)
+    {
+        try
+        {
+            ProducerIdentity next = await new CheckedBroker(broker, call.Caller).EndTransactionAsync(
+                request.TransactionalId, new ProducerIdentity(request.ProducerId, request.ProducerEpoch), request.Committed,
+                bumpsEpoch: call.Version >= BumpVersion, call.Client.Closed);
+            return new EndTxnResponse { ProducerId = next.Id, ProducerEpoch = next.Epoch };
+        }
+        catch (BrokerException e) when (e.Code == BrokerErrorCode.InvalidProducerEpoch && request.Committed && call.Version >= BumpVersion)
+        {
+            return Refuse(request, await ExplainEndedEpochAsync(request.TransactionalId, call), e.Message);
+        }
+        catch (BrokerException e)
+        {
+            return Refuse(request, TransactionErrors.Of(e.Code, call.Version >= FencedVersion), e.Message);
+        }
+    }
+
+    public EndTxnResponse Refuse(EndTxnRequest request, KafkaErrorCode error, string message) => new() { ErrorCode = error };
+
+    // If an abort has ended the epoch, no other producer has the id. The commit is refused, but the producer may still abort and continue.
+    private async Task<KafkaErrorCode> ExplainEndedEpochAsync(string transactionalId, KafkaCall call)
+    {
+        try
+        {
+            TransactionDescription? found = await broker.Transactions.DescribeAsync(transactionalId, call.Client.Closed);
+            return found?.State is TransactionState.PrepareAbort or TransactionState.CompleteAbort
+                ? KafkaErrorCode.InvalidTxnState : KafkaErrorCode.ProducerFenced;
+        }
+        catch (BrokerException e)
+        {
+            return TransactionErrors.Of(e.Code, knowsFenced: true);
+        }
+    }
+}

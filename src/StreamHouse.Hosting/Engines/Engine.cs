@@ -1,0 +1,181 @@
+using StreamHouse.Broker;
+using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.NodeLogs;
+using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.FrontEnds.Http;
+using StreamHouse.FrontEnds.Kafka.Polling;
+using StreamHouse.Hosting.Peers;
+using StreamHouse.Hosting.Settings;
+using StreamHouse.Hosting.Stores;
+using StreamHouse.Services.Health;
+using StreamHouse.Services.Insight;
+using StreamHouse.Services.Listening;
+using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Routing;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Audit;
+using StreamHouse.Services.Security.Limits;
+using StreamHouse.Services.Settings;
+using StreamHouse.Services.Starting;
+using StreamHouse.Services.Tracing;
+using StreamHouse.Storage.Files;
+using StreamHouse.Storage.Metadata;
+using StreamHouse.Storage.Metadata.Postgres;
+using StreamHouse.Storage.Metadata.Sqlite;
+using StreamHouse.Storage.NodeLogs;
+using StreamHouse.Storage.Objects;
+
+namespace StreamHouse.Hosting.Engines;
+
+/// <summary>The broker and its adapters: SQLite or PostgreSQL, the node log, and objects in the data folder or in a bucket.</summary>
+internal sealed class Engine : IAsyncDisposable
+{
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(5);
+
+    private readonly Undo _undo;
+
+    private Engine(Undo undo) => _undo = undo;
+
+    public required LocalBroker Broker { get; init; }
+
+    /// <summary>Logins, rights, limits and the audit log.</summary>
+    public required AccessControl Access { get; init; }
+
+    public required AuditTopic AuditTopic { get; init; }
+
+    /// <summary>Reports on the whole fleet. All listeners share it.</summary>
+    public required FleetInsight Insight { get; init; }
+
+    /// <summary>Runs the loops of the server's other parts.</summary>
+    public required BackgroundLoops Loops { get; init; }
+
+    public required BrokerMetrics Metrics { get; init; }
+
+    /// <summary>Collects what <see cref="Metrics"/> measures, from recovery on.</summary>
+    public required MetricsCollector Collector { get; init; }
+
+    /// <summary>Opens the stores and recovers the node log. A distributed server takes its leases only after <see cref="JoinAsync"/>.</summary>
+    /// <param name="folder">The data folder. Null for a server without one.</param>
+    /// <param name="host">The settings, the clock and the log.</param>
+    /// <param name="tls">TLS between servers, or null.</param>
+    /// <param name="ct">Cancels the start.</param>
+    /// <exception cref="StartupException">A store cannot be used. The stores opened before it are closed again.</exception>
+    public static async Task<Engine> StartAsync(DataFolder? folder, Surroundings host, PeerTls? tls, CancellationToken ct)
+    {
+        Undo undo = new();
+        try
+        {
+            ServerStores stores = await (host.OpenStores?.Invoke(ct) ?? ServerStores.OpenAsync(folder, host.Settings, host.Clock, host.Logs, undo, ct));
+            return await OpenAsync(stores, folder, host, tls, undo, ct);
+        }
+        catch (Exception e)
+        {
+            await undo.DisposeAsync();
+            throw Explain(e) ?? e;
+        }
+    }
+
+    /// <summary>Makes a distributed server a member of its cluster. Call it when clients can reach the addresses.</summary>
+    /// <exception cref="StartupException">The metadata did not respond.</exception>
+    public async Task JoinAsync(IReadOnlyDictionary<string, string> addresses, CancellationToken ct)
+    {
+        try
+        {
+            await Broker.JoinAsync(addresses, ct);
+        }
+        catch (Exception e) when (Explain(e) is { } explained)
+        {
+            throw explained;
+        }
+    }
+
+    /// <summary>Stops the broker until <paramref name="ct"/> is cancelled. Acknowledged records are safe either way.</summary>
+    public Task StopAsync(CancellationToken ct) => Broker.StopAsync(ct);
+
+    public ValueTask DisposeAsync() => _undo.DisposeAsync();
+
+    private static Task<LocalBroker> StartBrokerAsync(BrokerPorts ports, GrpcPeerCalls peers, ServerSettings settings, CancellationToken ct)
+    {
+        BrokerOptions options = EngineOptions.From(settings);
+        ClusterMembership membership = settings.Get<ClusterMembership>() with
+        {
+            Version = ServerIdentity.Version,
+            SharedSettings = Buckets.SharedSettings(settings),
+        };
+        if (settings.Get<ServerOptions>().Role == ServerRole.Api)
+        {
+            membership = membership with { Capacity = 0 };
+        }
+        return settings.Get<ServerOptions>().IsDistributed
+            ? LocalBroker.StartSharedAsync(ports with { Peers = new TcpPeerWatch(), PeerCalls = peers }, options, membership, ct)
+            : settings.Get<PostgresOptions>().Url.Length > 0 ? LocalBroker.StartAloneAsync(ports, options, membership, ct)
+            : LocalBroker.StartAsync(ports, options, ct);
+    }
+
+    private static async Task<Engine> OpenAsync(
+        ServerStores stores, DataFolder? folder, Surroundings host, PeerTls? tls, Undo undo, CancellationToken ct)
+    {
+        (ServerSettings settings, ILoggerFactory logs, TimeProvider clock) = (host.Settings, host.Logs, host.Clock);
+        bool isInFleet = host.Options.IsDistributed;
+        BrokerMetrics metrics = undo.Keep(new BrokerMetrics());
+        MetricsCollector collector = undo.Keep(new MetricsCollector(metrics));
+        stores.Metadata.Observe(metrics);
+        BackgroundLoops loops = new(metrics.BackgroundLoopFailed, clock, logs.CreateLogger<BackgroundLoops>());
+        AccessControl access = new(
+            stores.Metadata, settings.Get<SecurityOptions>(), settings.Get<LimitOptions>(), metrics.Meter, clock,
+            logs.CreateLogger("StreamHouse.Security"));
+        undo.Add(access.DisposeAsync);
+        await access.StartAsync(isInFleet, loops, ct);
+        GrpcPeerCalls peers = new(tls, host.Log) { Secret = isInFleet ? new PeerSecret(access).Value : "" };
+        undo.Add(peers.DisposeAsync);
+        EngineTracer? tracer = Spans.Source.HasListeners() ? new(Spans.Source, settings.Get<TelemetryOptions>(), clock) : null;
+        BrokerPorts ports = new(
+            stores.Metadata, stores.Objects, stores.LogDevice, clock == TimeProvider.System ? LoopClock.Instance : clock, new SystemRandomSource(),
+            metrics, logs)
+        {
+            FreeMemory = MemoryPages.Release,
+            Tracer = tracer,
+        };
+        LocalBroker broker = await StartBrokerAsync(ports, peers, settings, ct);
+        tracer?.Topics = broker.Topics;
+        undo.Add(broker.DisposeAsync);
+        if (stores.Objects is IBucket bucket)
+        {
+            await Buckets.ProbeAsync(bucket, broker.Server.Status.ClusterId, host.Log, ct);
+        }
+        metrics.Observe(ObservedMetric.PeerStreams, () => [MetricSample.Of(peers.OpenStreams)]);
+        undo.Add(new MonitoringLoops(broker.Monitor, metrics, folder, settings, clock, logs).DisposeAsync);
+        undo.Add(clock.CreateTimer(static b => ((LocalBroker)b!).FreeIdleMemory(), broker, IdleInterval, IdleInterval).DisposeAsync);
+        stores.Metadata.FillReserve();
+        return new Engine(undo)
+        {
+            Broker = broker,
+            Access = access,
+            AuditTopic = new AuditTopic(broker, isInFleet ? settings.Get<ClusterMembership>().AgentGroup : "", peers.AppendAuditAsync, clock),
+            Insight = new FleetInsight(broker, new ReadinessProbe(broker, settings.Get<HttpApiOptions>().Readiness, clock), clock, peers),
+            Loops = loops,
+            Metrics = metrics,
+            Collector = collector,
+        };
+    }
+
+    private static StartupException? Explain(Exception e) => e switch
+    {
+        ObjectStoreException store => new StartupException(ExitCode.ObjectStoreUnusable, $"The object store cannot be used: {e.Message}", e)
+        {
+            Retry = store.IsTransient ? StartRetry.WhileStorageRecovers : StartRetry.Never,
+        },
+        BrokerException { Code: BrokerErrorCode.NoSpace } or LogDeviceFullException or MetadataUnavailableException =>
+            new StartupException(ExitCode.DataFolderUnusable, e.Message, e) { Retry = StartRetry.WhileStorageRecovers },
+        BrokerException { InnerException: MetadataUnavailableException cause, Code: BrokerErrorCode.TimedOut } => Explain(cause),
+        ClusterOccupiedException => new StartupException(ExitCode.ClusterInUse, e.Message, e) { Retry = StartRetry.WhileAnotherProcessStops },
+        BrokerException { Code: BrokerErrorCode.InvalidConfig } => new StartupException(ExitCode.InvalidConfiguration, e.Message, e),
+        BrokerException => new StartupException(ExitCode.DataRefused, e.Message, e),
+        UnauthorizedAccessException or IOException => new StartupException(ExitCode.DataFolderUnusable, e.Message, e),
+        _ => null,
+    };
+}

@@ -1,0 +1,31 @@
+using StreamHouse.Contracts;
+using StreamHouse.Hosting.Stores;
+using StreamHouse.Services.Settings;
+
+namespace StreamHouse.Hosting.Engines;
+
+/// <summary>What a server gets from its host: the program, an application, or a test.</summary>
+/// <param name="Settings">All settings.</param>
+/// <param name="Logs">Creates the loggers.</param>
+internal sealed record Surroundings(ServerSettings Settings, ILoggerFactory Logs)
+{
+    public ServerOptions Options { get; } = Settings.Get<ServerOptions>();
+
+    /// <summary>The log of the start and the stop.</summary>
+    public ILogger Log { get; } = Logs.CreateLogger("StreamHouse.Server");
+
+    /// <summary>The clock of the engine and the front ends. The time limits of the start and the stop use the system's.</summary>
+    public TimeProvider Clock { get; init; } = TimeProvider.System;
+
+    /// <summary>Receives the password of a new administrator.</summary>
+    public TextWriter Output { get; init; } = Console.Out;
+
+    /// <summary>Opens stores in place of those that the settings name. The server then has no data folder, and does not close them.</summary>
+    public Func<CancellationToken, Task<ServerStores>>? OpenStores { get; init; }
+
+    /// <summary>Puts something between the front ends and the broker.</summary>
+    public Func<IBroker, IBroker>? WrapBroker { get; init; }
+
+    /// <summary>Ends the process with an exit code, after a failure of the engine or a stop that hangs. Null for a server in another program.</summary>
+    public Action<int>? EndProcess { get; init; }
+}

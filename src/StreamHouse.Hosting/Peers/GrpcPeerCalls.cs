@@ -1,0 +1,247 @@
+using System.Collections.Concurrent;
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+using StreamHouse.Broker.Remote;
+using StreamHouse.Broker.Witnesses;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Rpc.Errors;
+using StreamHouse.Rpc.Peer.V1;
+using StreamHouse.Rpc.Wire;
+using StreamHouse.Services.Insight;
+using StreamHouse.Services.Listening;
+
+namespace StreamHouse.Hosting.Peers;
+
+/// <summary>
+/// Calls other servers of the fleet: with TLS at their port for other servers, otherwise at their gRPC port. Keeps a few connections to each server,
+/// and closes idle ones.
+/// </summary>
+/// <param name="tls">TLS between servers. Null for clear text.</param>
+/// <param name="log">The log.</param>
+internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IReportingPeers, IAsyncDisposable
+{
+    private const int ConnectionsPerServer = 5;
+
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>Longer than a health check of a store that hangs.</summary>
+    private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(4);
+
+    /// <summary>Longer than a server tries its stores for another one.</summary>
+    private static readonly TimeSpan WitnessTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly ConcurrentDictionary<Guid, Peer> _peers = new();
+    private readonly ByteString _sender = ByteString.CopyFrom(Guid.NewGuid().ToByteArray(bigEndian: true));
+
+    /// <summary>Proves to the other servers that this one belongs to the fleet. See <see cref="PeerSecret"/>.</summary>
+    public string Secret { get; init; } = "";
+
+    /// <summary>How long an unused connection stays open. Its stream of appends ends after the first half of this time.</summary>
+    public TimeSpan IdleMax { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>The number of open streams of appends, to all servers.</summary>
+    public int OpenStreams => _peers.Sum(static p => p.Value.OpenStreams);
+
+    public Task<PeerAnswer> AppendAsync(ClusterNode leader, in PeerAppend append)
+    {
+        if (Find(leader) is not { } peer)
+        {
+            return Task.FromResult(new PeerAnswer(PeerArrival.NotSent, AppendResult.Refused(BrokerErrorCode.NotLeader, ExplainNoAddress(leader))));
+        }
+        AppendStream stream = peer.StreamOf(append.Request.Partition);
+        return append.Request.Trace is AppendTrace trace ? trace.ForwardAsync(leader, stream, append) : stream.AppendAsync(append);
+    }
+
+    public async Task<IReadOnlyList<PartitionNews>?> AwaitNewsAsync(ClusterNode leader, IReadOnlyList<KnownEnd> known, TimeSpan wait)
+    {
+        AwaitNewsRequest request = new() { WaitMs = (int)wait.TotalMilliseconds };
+        request.Known.AddRange(
+            known.Select(k => new AwaitNewsRequest.Types.KnownEnd { Partition = PeerMessages.Of(k.Partition), EndOffset = k.EndOffset }));
+        try
+        {
+            AwaitNewsResponse response = await Require(leader).Client.AwaitNewsAsync(
+                request, deadline: DateTime.UtcNow + wait + TimeSpan.FromSeconds(2));
+            return [.. response.News.Select(PeerMessages.Of)];
+        }
+        catch (Exception e) when (e is RpcException or BrokerException or ObjectDisposedException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Sends audit events to the agent that leads their topic.</summary>
+    public Task AppendAuditAsync(ClusterNode leader, ReadOnlyMemory<byte> batch, CancellationToken ct) =>
+        AskAsync(leader, c => c.AppendAuditAsync(new AppendAuditRequest { Batch = UnsafeByteOperations.UnsafeWrap(batch) }, OptionsOf(ct)));
+
+    public async Task<ServerReport> ReadActivityAsync(ClusterNode server, ReportQuery query)
+    {
+        ReadActivityRequest request = new() { AfterStep = query.AfterStep, TimelineBeforeMs = query.TimelineBefore.ToUnixTimeMilliseconds() };
+        return ActivityMessages.Of(await AskAsync(server, c => c.ReadActivityAsync(request, deadline: DateTime.UtcNow + ReportTimeout)));
+    }
+
+    public async Task<WitnessAnswer?> AskWitnessAsync(ClusterNode witness, WitnessQuestion question)
+    {
+        AskWitnessRequest request = new() { Question = WitnessCodec.Encode(question) };
+        try
+        {
+            AskWitnessResponse response = await AskAsync(witness, c => c.AskWitnessAsync(request, deadline: DateTime.UtcNow + WitnessTimeout));
+            return WitnessCodec.Decode<WitnessAnswer>(response.Answer);
+        }
+        catch (Exception e) when (e is BrokerException or MalformedMessageException)
+        {
+            return null;
+        }
+    }
+
+    public async Task RefreshTopicsAsync(ClusterNode server)
+    {
+        try
+        {
+            await AskAsync(server, static c => c.RefreshTopicsAsync(new RefreshTopicsRequest(), deadline: DateTime.UtcNow.AddSeconds(1)));
+        }
+        catch (BrokerException)
+        {
+            // The server finds the change with its next poll.
+        }
+    }
+
+    public async Task<T> AskGroupAsync<T>(ClusterNode coordinator, GroupCall<T> call, CancellationToken ct)
+    {
+        // No deadline: a join waits for the other members. The connection's pings find a dead server.
+        AskGroupResponse response = await AskAsync(
+            coordinator,
+            c => c.AskGroupAsync(new AskGroupRequest { Kind = call.GetType().Name, Call = GroupCallCodec.Encode(call) }, cancellationToken: ct));
+        return GroupCallCodec.Decode<T>(response.Answer);
+    }
+
+    public async Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(ClusterNode leader, TopicPartition partition, CancellationToken ct)
+    {
+        ListProducersResponse response = await AskAsync(
+            leader, c => c.ListProducersAsync(new ListProducersRequest { Partition = PeerMessages.Of(partition) }, OptionsOf(ct)));
+        return [.. response.Producers.Select(PeerMessages.Of)];
+    }
+
+    public Task WriteMarkerAsync(ClusterNode leader, TopicPartition partition, TransactionMarker marker, CancellationToken ct) =>
+        AskAsync(leader, c => c.WriteMarkerAsync(PeerMessages.Of(partition, marker), OptionsOf(ct)));
+
+    public async Task<long> DeleteRecordsAsync(ClusterNode leader, TopicPartition partition, long offset, CancellationToken ct) => (await AskAsync(
+        leader, c => c.DeleteRecordsAsync(
+            new Rpc.Peer.V1.DeleteRecordsRequest { Partition = PeerMessages.Of(partition), BeforeOffset = offset }, OptionsOf(ct)))).LogStartOffset;
+
+    public void Forget(Func<Guid, bool> hasLeft)
+    {
+        foreach (Guid process in _peers.Keys.Where(hasLeft))
+        {
+            if (_peers.TryRemove(process, out Peer? peer))
+            {
+                peer.Dispose();
+            }
+        }
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        foreach (Peer peer in _peers.Values)
+        {
+            peer.Dispose();
+        }
+        return ValueTask.CompletedTask;
+    }
+
+    private async Task<T> AskAsync<T>(ClusterNode leader, Func<Rpc.Peer.V1.PeerService.PeerServiceClient, AsyncUnaryCall<T>> ask)
+    {
+        try
+        {
+            return await ask(Require(leader).Client);
+        }
+        catch (RpcException e) when (e.Detail() is { } detail)
+        {
+            throw new BrokerException((BrokerErrorCode)(int)detail.Code, detail.Message, e);
+        }
+        catch (RpcException e)
+        {
+            throw new BrokerException(BrokerErrorCode.TimedOut, $"{leader.Describe()} has not answered: {e.Status.Detail}", e);
+        }
+        catch (ObjectDisposedException e)
+        {
+            throw new BrokerException(BrokerErrorCode.TimedOut, $"The connection to {leader.Describe()} is closed.", e);
+        }
+    }
+
+    private static CallOptions OptionsOf(CancellationToken ct) => new(deadline: DateTime.UtcNow + AnswerTimeout, cancellationToken: ct);
+
+    private Peer Require(ClusterNode node) => Find(node) ?? throw new BrokerException(BrokerErrorCode.NotLeader, ExplainNoAddress(node));
+
+    private string ExplainNoAddress(ClusterNode node) => tls is null
+        ? $"{node.Describe()} has no gRPC address."
+        : $"{node.Describe()} has no certificate for connections between servers. Set Peers:TlsCertificatePath there, too.";
+
+    private Peer? Find(ClusterNode node) =>
+        _peers.TryGetValue(node.Incarnation, out Peer? known) ? known
+        : node.Session.Endpoints.TryGetValue(tls is null ? BoundListener.Grpc : BoundListener.Peers, out string? address)
+            ? _peers.GetOrAdd(node.Incarnation, _ => new Peer(address, tls, Secret, log, _sender, IdleMax / 2))
+        : null;
+
+    /// <summary>The connections to one server.</summary>
+    private sealed class Peer : IDisposable
+    {
+        private readonly GrpcChannel[] _channels;
+        private readonly CallInvoker[] _invokers;
+        private readonly AppendStream?[] _streams = new AppendStream?[ConnectionsPerServer];
+        private readonly ByteString _sender;
+        private readonly TimeSpan _idleMax;
+
+        public Peer(string address, PeerTls? tls, string secret, ILogger log, ByteString sender, TimeSpan idleMax)
+        {
+            (_sender, _idleMax) = (sender, idleMax);
+            _channels = [.. Enumerable.Range(0, ConnectionsPerServer).Select(_ => Connect(address, tls, secret, log, idleMax))];
+            // Create them now, because a closed channel would throw in the middle of an append.
+            _invokers = Array.ConvertAll(_channels, static c => c.CreateCallInvoker());
+            Client = new Rpc.Peer.V1.PeerService.PeerServiceClient(_channels[0]);
+        }
+
+        public Rpc.Peer.V1.PeerService.PeerServiceClient Client { get; }
+
+        public int OpenStreams => _streams.Count(static s => s is { HasEnded: false });
+
+        /// <summary>The appends of a partition share one stream, which keeps their order.</summary>
+        public AppendStream StreamOf(TopicPartition partition)
+        {
+            int index = (int)((uint)partition.GetHashCode() % ConnectionsPerServer);
+            lock (_streams)
+            {
+                return _streams[index] is { HasEnded: false } open
+                    ? open : _streams[index] = new AppendStream(_invokers[index], _sender, AnswerTimeout, _idleMax);
+            }
+        }
+
+        public void Dispose() => Array.ForEach(_channels, static c => c.Dispose());
+
+        // The callback encrypts the connection, so HTTP must not do it again.
+        private static GrpcChannel Connect(string address, PeerTls? tls, string secret, ILogger log, TimeSpan idleMax) => GrpcChannel.ForAddress(
+            address.Replace("https:", "http:", StringComparison.Ordinal), new GrpcChannelOptions
+        {
+            HttpClient = new HttpClient(new PeerRefusals(log, new GatheringHandler(Rpc.Peer.V1.PeerService.Append, new SocketsHttpHandler
+            {
+                UseProxy = false,
+
+                // Members of large groups wait for each other in more calls than one connection can have.
+                EnableMultipleHttp2Connections = true,
+                ConnectCallback = tls is null ? null : tls.ConnectAsync,
+                InitialHttp2StreamWindowSize = 8 * 1024 * 1024,
+                PooledConnectionIdleTimeout = idleMax,
+                ConnectTimeout = TimeSpan.FromSeconds(2),
+                KeepAlivePingDelay = TimeSpan.FromSeconds(5),
+                KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
+                KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
+            })))
+            { Timeout = Timeout.InfiniteTimeSpan, DefaultRequestHeaders = { { PeerSecret.Header, secret } } },
+            DisposeHttpClient = true,
+            MaxReceiveMessageSize = null,
+        });
+    }
+}

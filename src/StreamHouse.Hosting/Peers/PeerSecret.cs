@@ -1,0 +1,45 @@
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using Grpc.Core;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.FrontEnds.Grpc.Security;
+using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Routing;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Logins;
+using StreamHouse.Services.Security.Web;
+
+namespace StreamHouse.Hosting.Peers;
+
+/// <summary>
+/// Servers prove to each other that they belong to the fleet with a secret from their metadata. Whoever can read the metadata could do any harm
+/// anyway, so the secret needs no setting.
+/// </summary>
+internal sealed class PeerSecret(AccessControl access)
+{
+    /// <summary>The request header with the secret.</summary>
+    public const string Header = "streamhouse-peer-secret";
+
+    /// <summary>The value of the header.</summary>
+    public string Value { get; } = Convert.ToHexStringLower(access.Rules.Current.Secret!.Derive("peers"));
+
+    /// <summary>Makes endpoints refuse all callers without the secret.</summary>
+    public void Guard(IEndpointConventionBuilder endpoints, ICluster cluster) => endpoints.WithMetadata(new WithoutLogin()).Add(endpoint =>
+    {
+        RequestDelegate next = endpoint.RequestDelegate!;
+        endpoint.RequestDelegate = context => IsPeer(context.Request, cluster) ? next(context) : RefuseAsync(context);
+    });
+
+    // During an upgrade, older servers send no secret. They know no logins either, so a server with logins never trusts them.
+    private bool IsPeer(HttpRequest request, ICluster cluster) =>
+        CryptographicOperations.FixedTimeEquals(
+            MemoryMarshal.AsBytes(request.Headers[Header].ToString().AsSpan()), MemoryMarshal.AsBytes(Value.AsSpan()))
+        || (!access.HasLogins && cluster.View?.Nodes.Any(node => !node.Session.SendsSecret) == true);
+
+    private async Task RefuseAsync(HttpContext context)
+    {
+        const string Reason = "This service answers only the servers of its fleet.";
+        await access.Authenticator.RefuseAsync(new Origin(FrontEnd.Grpc, context.Connection.RemoteIpAddress!.Unmapped()), LoginMethod.None, Reason);
+        GrpcGate.Refuse(context, StatusCode.Unauthenticated, Reason);
+    }
+}

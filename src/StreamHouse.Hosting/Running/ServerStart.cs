@@ -1,0 +1,166 @@
+using StreamHouse.Broker.Cluster;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.FrontEnds.Http;
+using StreamHouse.FrontEnds.Kafka;
+using StreamHouse.Hosting.Engines;
+using StreamHouse.Hosting.Peers;
+using StreamHouse.Hosting.Stores;
+using StreamHouse.Services.Browsing;
+using StreamHouse.Services.Budgets;
+using StreamHouse.Services.Features;
+using StreamHouse.Services.Listening;
+using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Starting;
+using StreamHouse.Storage.Metadata.Postgres;
+
+namespace StreamHouse.Hosting.Running;
+
+/// <summary>The steps of one start, in their order.</summary>
+internal sealed class ServerStart(Surroundings host)
+{
+    private readonly StartPatience _patience = new(host.Options, TimeProvider.System, host.Log);
+    private readonly Undo _undo = new();
+
+    /// <summary>Starts a server. If that fails, it closes what it has opened.</summary>
+    /// <exception cref="StartupException">The operator can fix the cause. With <see cref="ExitCode.Success"/>: the start was cancelled.</exception>
+    /// <exception cref="StreamHouseServerException">The engine failed during the start.</exception>
+    public async Task<RunningServer> RunAsync(ServerBuilder features, CancellationToken ct)
+    {
+        RunningServer? server = null;
+        try
+        {
+            // Before the data folder: a wrong certificate must not leave a half-initialized one behind.
+            ServerTls tls = _undo.Keep(new ServerTls(host.Settings, host.Clock, host.Log));
+            Listeners listeners = new(features.Plan(host.Settings, tls));
+            PeerTls? peerTls = tls.Peers is null ? null : new PeerTls(tls.Peers, host.Log);
+            DataFolder? folder = await OpenFolderAsync(ct);
+            await _patience.RunAsync(listeners.CheckPortsAsync, ct);
+            Engine engine = await StartEngineAsync(folder, peerTls, ct);
+            _undo.Add(listeners.DisposeAsync);
+            server = new RunningServer(host, engine, listeners, tls, EndpointsFile.Of(host.Options, folder), _undo);
+            SecurityStart security = await PrepareSecurityAsync(engine, folder, listeners.Ports);
+            IReadOnlyList<BoundListener> bound = await ListenAsync(engine, folder, listeners, peerTls, ct);
+            await security.FinishAsync(host.Output, CancellationToken.None);
+            server.Announce(bound);
+            return server;
+        }
+        catch when (server is not null)
+        {
+            await server.AbandonAsync();
+            throw;
+        }
+        catch
+        {
+            await _undo.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Writes all records of the node log to objects, and opens no port.</summary>
+    /// <returns>The program's exit code.</returns>
+    public async Task<int> UploadNodeLogAsync(CancellationToken ct)
+    {
+        await using Undo undo = _undo;
+        Engine engine = await StartEngineAsync(await OpenFolderAsync(ct), tls: null, ct);
+        Task<int> failed = EndWhenFailedAsync();
+        try
+        {
+            await engine.Broker.StopAsync(uploadNodeLog: true, ct);
+            ct.ThrowIfCancellationRequested();
+        }
+        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        {
+            return ExitCode.Interrupted;
+        }
+        if (engine.Broker.Failed.IsCompleted)
+        {
+            return await failed;
+        }
+        host.Log.NodeLogUploaded();
+        return ExitCode.Success;
+
+        async Task<int> EndWhenFailedAsync()
+        {
+            int exitCode = host.Log.EngineFailed(await engine.Broker.Failed).ExitCode;
+            host.EndProcess?.Invoke(exitCode);
+            return exitCode;
+        }
+    }
+
+    private async Task<DataFolder?> OpenFolderAsync(CancellationToken ct)
+    {
+        foreach (string warning in host.Settings.Warnings)
+        {
+            host.Log.SuspiciousSetting(warning);
+        }
+        DataFolder? folder = host.Options.IsDistributed || host.OpenStores is not null
+            ? null : _undo.Keep(await _patience.RunAsync(() => Task.FromResult(DataFolder.Open(host.Options.DataDir)), ct));
+        EndpointsFile.Of(host.Options, folder).Remove();
+        string objects = Buckets.Of(host.Settings)?.ToString() ?? folder?.PathOf("objects") ?? "in memory";
+        if (host.Options.IsDistributed)
+        {
+            (string agent, string metadata) = (host.Settings.Get<ClusterMembership>().AgentId, host.Settings.Get<PostgresOptions>().ToString());
+            host.Log.StartingAgent(ServerIdentity.Version, Environment.ProcessId, agent, metadata, objects);
+        }
+        else
+        {
+            host.Log.Starting(ServerIdentity.Version, Environment.ProcessId, folder?.Path ?? "none", objects);
+        }
+        return folder;
+    }
+
+    private async Task<Engine> StartEngineAsync(DataFolder? folder, PeerTls? tls, CancellationToken ct)
+    {
+        Engine engine = await _patience.RunAsync(() => Engine.StartAsync(folder, host, tls, ct), ct);
+        _undo.Add(engine.DisposeAsync);
+        return engine;
+    }
+
+    private async Task<SecurityStart> PrepareSecurityAsync(Engine engine, DataFolder? folder, IReadOnlyList<PlannedPort> ports)
+    {
+        SecurityStart security = new(engine.Access, host.Settings, host.Logs.CreateLogger("StreamHouse.Security"));
+        security.CheckProtection(ports);
+        security.RecordRefusedCertificates(ports);
+        await security.ReadTokenKeysAsync();
+        security.StartAudit(folder, engine.AuditTopic, engine.Loops);
+        return security;
+    }
+
+    private async Task<IReadOnlyList<BoundListener>> ListenAsync(
+        Engine engine, DataFolder? folder, Listeners listeners, PeerTls? peerTls, CancellationToken ct)
+    {
+        ServerIdentity identity = new(folder?.Path) { Warnings = host.Settings.Warnings, NodeId = engine.Broker.NodeId };
+        ConnectionLimits connections = FitConnections();
+        identity.Listeners = await listeners.StartAsync(
+            PartsOf(engine).Add(identity).Add(peerTls).Add(peerTls is null ? connections : connections.WithPeers()));
+        ServerTls.ObserveExpiry(engine.Metrics.Meter, identity.Listeners);
+        if (host.Options.IsDistributed)
+        {
+            IReadOnlyDictionary<string, string> addresses = AdvertisedAddresses.Of(host.Options, identity.Listeners, listeners.Ports);
+            await _patience.RunAsync(() => engine.JoinAsync(addresses, ct), ct);
+        }
+        return identity.Listeners;
+    }
+
+    private ServerParts PartsOf(Engine engine) => new ServerParts(host.Settings)
+        .Add(host.Logs).Add(host.Clock).Add(host.WrapBroker?.Invoke(engine.Broker) ?? engine.Broker).Add(engine.Broker.Peer)
+        .Add(engine.Access).Add(engine.AuditTopic).Add(engine.Insight).Add(engine.Loops).Add(engine.Collector)
+        .Add(new FrontEndMetrics(engine.Metrics.Meter))
+        .Add(new FetchMemory(host.Settings.Get<KafkaOptions>().FetchesBytesMax, host.Clock))
+        .Add(new BrowsingTurns(host.Settings.Get<SearchOptions>(), host.Clock))
+        .Add(host.Settings.Get<HttpApiOptions>().Readiness);
+
+    private ConnectionLimits FitConnections()
+    {
+        int web = host.Options.ConnectionsMax;
+        ConnectionLimits configured = new(web, web, host.Settings.Get<KafkaOptions>().ConnectionsMax);
+        long descriptors = ConnectionLimits.DescriptorsMax;
+        ConnectionLimits fitting = configured.Fit(descriptors, ConnectionLimits.DescriptorsOpen);
+        if (fitting != configured)
+        {
+            host.Log.ConnectionsReduced(descriptors, fitting.Kafka, fitting.Grpc, fitting.Http);
+        }
+        return fitting;
+    }
+}

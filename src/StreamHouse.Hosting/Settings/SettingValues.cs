@@ -1,0 +1,154 @@
+using System.Collections;
+using System.Text.Json;
+using StreamHouse.Services.Settings;
+using StreamHouse.Storage.Objects;
+
+namespace StreamHouse.Hosting.Settings;
+
+/// <summary>A value before it is parsed.</summary>
+/// <param name="Text">The text.</param>
+/// <param name="Source">The file, variable or flag that it comes from, for error messages.</param>
+internal readonly record struct SettingValue(string Text, string Source);
+
+/// <summary>
+/// Collects the settings from appsettings.json, the environment and the command line, in this order; a later value replaces an earlier one.
+/// An unknown key is an error. An unknown environment variable is only a warning.
+/// </summary>
+internal sealed class SettingValues(SettingCatalog catalog)
+{
+    private const string EndpointKey = "S3:EndpointUrl";
+
+    private readonly Dictionary<Setting, SettingValue> _values = [];
+
+    /// <summary>The settings that exist.</summary>
+    public SettingCatalog Catalog => catalog;
+
+    /// <summary>Errors found so far, each with the key of its setting.</summary>
+    public List<string> Failures { get; } = [];
+
+    /// <summary>Suspicious values that do not stop the server.</summary>
+    public List<string> Warnings { get; } = [];
+
+    /// <summary>
+    /// Warnings about variables that have kept the quotes or line ends of a file, as with <c>docker run --env-file</c>. They quote no value.
+    /// </summary>
+    public IEnumerable<string> FindLeftovers()
+    {
+        foreach ((string text, string source) in _values.Values.Where(v => v.Source.StartsWith("environment variable ", StringComparison.Ordinal)))
+        {
+            if (text is [.., '\r' or '\n'])
+            {
+                yield return $"The {source} ends with a line break. If it comes from a file, save that with Unix line ends.";
+            }
+            if (text.TrimEnd() is ['"', .., '"'] or ['\'', .., '\''])
+            {
+                yield return $"The {source} has quotes around its value. They count as part of it.";
+            }
+        }
+    }
+
+    public bool TryGet(Setting setting, out SettingValue value) => _values.TryGetValue(setting, out value);
+
+    /// <summary>Reads a JSON file: objects are sections, values are settings. Comments and trailing commas are allowed.</summary>
+    public void AddFile(string path)
+    {
+        try
+        {
+            using FileStream file = File.OpenRead(path);
+            using var document = JsonDocument.Parse(
+                file, new JsonDocumentOptions { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true });
+            if (document.RootElement.ValueKind != JsonValueKind.Object)
+            {
+                Failures.Add($"{path}: the top level is not a JSON object.");
+                return;
+            }
+            AddObject(document.RootElement, "", path);
+        }
+        catch (JsonException e)
+        {
+            Failures.Add($"{path}: line {e.LineNumber + 1} is not valid JSON: {e.Message}");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            Failures.Add($"{path}: cannot be read: {e.Message}");
+        }
+    }
+
+    /// <summary>Reads the settings' environment variables and their aliases. A setting's own variable replaces its alias.</summary>
+    public void AddEnvironment(IDictionary environment)
+    {
+        AddAws(new AwsEnvironment(name => environment[name] as string));
+        foreach (DictionaryEntry entry in environment)
+        {
+            var name = (string)entry.Key;
+            string text = entry.Value as string ?? "";
+            string source = $"environment variable {name}";
+            if (SettingCatalog.EnvironmentAliases.TryGetValue(name, out string? key))
+            {
+                if (text.Length > 0 && key != EndpointKey && environment[catalog.Find(key)!.EnvironmentVariable] is not string { Length: > 0 })
+                {
+                    Add(key, new SettingValue(text, source));
+                }
+            }
+            else if (catalog.All.FirstOrDefault(s => s.EnvironmentVariable == name) is { } setting)
+            {
+                _values[setting] = new SettingValue(text, source);
+            }
+            else if (name.StartsWith("STREAMHOUSE_", StringComparison.Ordinal) && !SettingCatalog.ForeignVariables.Contains(name))
+            {
+                Warnings.Add($"Ignoring the environment variable {name}: there is no such setting. streamhouse --settings lists all names.");
+            }
+        }
+    }
+
+    /// <summary>Adds one value. An unknown key becomes an error in <see cref="Failures"/>.</summary>
+    public void Add(string key, SettingValue value)
+    {
+        if (catalog.Find(key) is { } setting)
+        {
+            _values[setting] = value;
+        }
+        else
+        {
+            Failures.Add($"{key}: there is no such setting ({value.Source}).");
+        }
+    }
+
+    // The profile and AWS_DEFAULT_REGION serve all AWS tools of a user, so they are only defaults and do not replace the server's own file.
+    private void AddAws(AwsEnvironment aws)
+    {
+        foreach ((string key, AwsEnvironment.Found? found) in new[] { ("S3:Region", aws.DefaultRegion), (EndpointKey, aws.DefaultEndpoint) })
+        {
+            if (found is (string text, string source))
+            {
+                _values.TryAdd(catalog.Find(key)!, new SettingValue(text, source));
+            }
+        }
+        if (aws.Endpoint is { } endpoint)
+        {
+            Add(EndpointKey, new SettingValue(endpoint.Value, endpoint.Source));
+        }
+    }
+
+    private void AddObject(JsonElement section, string prefix, string path)
+    {
+        foreach (JsonProperty property in section.EnumerateObject())
+        {
+            string key = prefix + property.Name;
+            switch (property.Value.ValueKind)
+            {
+                case JsonValueKind.Object when prefix.Length == 0:
+                    AddObject(property.Value, key + ":", path);
+                    break;
+                case JsonValueKind.Null:
+                    break;
+                case JsonValueKind.Object or JsonValueKind.Array:
+                    Failures.Add($"{key}: a single value is expected ({path}).");
+                    break;
+                default:
+                    Add(key, new SettingValue(property.Value.ToString(), path));
+                    break;
+            }
+        }
+    }
+}

@@ -1,0 +1,50 @@
+using StreamHouse.Broker.NodeLogs;
+using StreamHouse.Broker.Segments;
+using StreamHouse.Services.Settings;
+using StreamHouse.Storage.Metadata;
+using StreamHouse.Storage.Metadata.Postgres;
+using StreamHouse.Storage.Metadata.Sqlite;
+using StreamHouse.Storage.NodeLogs;
+using StreamHouse.Storage.Objects;
+
+namespace StreamHouse.Hosting.Stores;
+
+/// <summary>Where a server keeps its data.</summary>
+/// <param name="Metadata">SQLite or PostgreSQL.</param>
+/// <param name="Objects">A folder or a bucket.</param>
+/// <param name="LogDevice">Holds the node log.</param>
+internal sealed record ServerStores(SqlMetadataStore Metadata, IObjectStore Objects, ILogDevice LogDevice)
+{
+    /// <summary>Opens the stores that the settings name. <paramref name="folder"/> is null for a distributed server.</summary>
+    public static async Task<ServerStores> OpenAsync(
+        DataFolder? folder, ServerSettings settings, TimeProvider clock, ILoggerFactory logs, Undo undo, CancellationToken ct)
+    {
+        SqlMetadataStore metadata = await OpenMetadataAsync(folder, settings, clock, logs, ct);
+        undo.Add(metadata.DisposeAsync);
+        IObjectStore objects = await OpenObjectsAsync(folder, settings, logs, undo, ct);
+        return new ServerStores(metadata, objects, folder is null ? new NoLogDevice() : undo.Keep(new FolderLogDevice(folder.PathOf("wal"))));
+    }
+
+    private static Task<SqlMetadataStore> OpenMetadataAsync(
+        DataFolder? folder, ServerSettings settings, TimeProvider clock, ILoggerFactory logs, CancellationToken ct)
+    {
+        PostgresOptions postgres = settings.Get<PostgresOptions>();
+        return postgres.Url.Length > 0
+            ? SqlMetadataStore.OpenPostgresAsync(postgres, logs.CreateLogger<SqlMetadataStore>(), ct)
+            : SqlMetadataStore.OpenSqliteAsync(settings.Get<SqliteOptions>() with { Path = folder!.PathOf("metadata.db") }, clock, ct);
+    }
+
+    private static async Task<IObjectStore> OpenObjectsAsync(
+        DataFolder? folder, ServerSettings settings, ILoggerFactory logs, Undo undo, CancellationToken ct)
+    {
+        if (Buckets.Of(settings) is { } bucket)
+        {
+            IBucket store = undo.Keep(bucket.Open(TimeProvider.System, logs));
+            await Buckets.PrepareAsync(store, settings, ct);
+            return store;
+        }
+        FolderObjectStore objects = undo.Keep(new FolderObjectStore(settings.Get<FolderStoreOptions>() with { Path = folder!.PathOf("objects") }));
+        await objects.CheckAsync(ct);
+        return objects;
+    }
+}

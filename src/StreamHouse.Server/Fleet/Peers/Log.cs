@@ -1,7 +1,0 @@
-namespace StreamHouse.Server.Fleet.Peers;
-
-internal static partial class Log
-{
-    [LoggerMessage(4, LogLevel.Warning, "No connection to the server at {address}: {reason}. This message appears at most once a minute")]
-    public static partial void NoPeerConnection(this ILogger logger, string address, string reason);
-}

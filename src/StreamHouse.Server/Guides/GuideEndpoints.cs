@@ -1,0 +1,45 @@
+using StreamHouse.Contracts;
+using StreamHouse.FrontEnds.Http.Home;
+using StreamHouse.FrontEnds.Http.Problems;
+using StreamHouse.FrontEnds.Http.Requests;
+using StreamHouse.Services.Features;
+using StreamHouse.Services.Listening;
+
+namespace StreamHouse.Server.Guides;
+
+/// <summary>Marks the route of the guides. It shows nothing of the cluster.</summary>
+internal sealed record GuideRoute;
+
+/// <summary>Serves the manual below <c>/guides/</c>.</summary>
+internal static class GuideEndpoints
+{
+    private static readonly HomeLink[] Guides =
+    [
+        new("Kafka clients", "/guides/kafka", "examples for kcat, Python, Java, .NET and JavaScript"),
+        new("Web console", "/guides/console", "topics, records, groups and servers in a browser"),
+        new("streamctl", "/guides/streamctl", "the command line"),
+        new("HTTP API", "/guides/http-api", "commands to paste"),
+        new("A fleet of servers", "/guides/fleet", "several servers over PostgreSQL and S3"),
+        new("Security", "/guides/security", "logins, rights, quotas and the audit log"),
+        new("Operations", "/guides/operations", "symptoms and their causes, restarts and backups"),
+        new(".NET client", "/guides/dotnet-client", "producers, consumers and consumer groups"),
+        new("Configuration", "/guides/configuration", "all settings, files and exit codes"),
+        new("Metrics and alerts", "/guides/metrics", "all metrics, and which need an alert"),
+        new("Architecture", "/guides/ARCHITECTURE", "how it works"),
+    ];
+
+    public static ServerBuilder AddGuides(this ServerBuilder server) =>
+        server.AddToPort(BoundListener.Http, new WebModule { Register = static (services, _) => services.AddGuideLinks(), Map = MapGuides });
+
+    /// <summary>Puts the main guides on the start page.</summary>
+    public static void AddGuideLinks(this IServiceCollection services) => Array.ForEach(Guides, link => services.AddSingleton(link));
+
+    public static void MapGuides(this IEndpointRouteBuilder endpoints) => endpoints
+        .MapMethods("/guides/{**page}", [HttpMethods.Get, HttpMethods.Head], ShowGuide).NeedsLogin().WithMetadata(new GuideRoute())
+        .ExcludeFromDescription();
+
+    private static IResult ShowGuide(string page, HttpContext context) => Guide.Find(page) is { } guide
+        ? HomeEndpoints.HtmlResult(context, Html.Page($"{guide.Title} - StreamHouse", $"<p><a href=\"/\">StreamHouse</a></p>\n{guide.ToHtml()}"))
+        : new ProblemResult(Problem.Of(
+            context, StatusCodes.Status404NotFound, BrokerErrorCode.InvalidRequest, $"There is no guide '{page}'. The start page / lists all."));
+}

@@ -1,9 +1,0 @@
-using StreamHouse.Contracts;
-
-namespace StreamHouse.Server.Http;
-
-internal static partial class Log
-{
-    [LoggerMessage(LogLevel.Warning, "{Method} {Path} failed with {Code}.")]
-    public static partial void RequestFailed(this ILogger logger, string method, string path, BrokerErrorCode code, Exception exception);
-}

@@ -1,0 +1,81 @@
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using System.Text;
+using StreamHouse.Services.Settings;
+using StreamHouse.Services.Starting;
+
+namespace StreamHouse.Server.Lifetime;
+
+/// <summary>Ends a server of a fleet that runs out of memory or file descriptors. The other servers then take over within a second.</summary>
+/// <remarks>
+/// Such a server cannot be trusted to recover. An allocation can fail in the middle of any change, and the runtime remembers libraries and types that
+/// it could not load. Meanwhile its ports stay open, so clients and other servers wait for it. Libraries catch these errors and retry, so the guard
+/// looks at exceptions when they are thrown.
+/// </remarks>
+internal sealed partial class ExhaustionGuard
+{
+    private const int StandardError = 2;
+    private const int SystemHasNoFiles = 23;
+    private const int ProcessHasNoFiles = 24;
+
+    private readonly byte[] _noMemory;
+    private readonly byte[] _noDescriptors;
+
+    private ExhaustionGuard(LogFormat format)
+    {
+        _noMemory = Line(format, "The server ran out of memory or threads, and exits. Raise its limits, or lower MemoryBytesMax.");
+        _noDescriptors = Line(format, "The server ran out of file descriptors, and exits. Raise ulimit -n, or the system's fs.file-max.");
+    }
+
+    /// <summary>Guards the process for the rest of its life.</summary>
+    public static void Install(LogFormat format)
+    {
+        ExhaustionGuard guard = new(format);
+
+        // Binding and compiling need memory and descriptors, so do them now.
+        Marshal.PrelinkAll(typeof(ExhaustionGuard));
+        guard.Check(new IOException());
+        AppDomain.CurrentDomain.FirstChanceException += (_, thrown) => guard.Check(thrown.Exception);
+    }
+
+    private void Check(Exception error)
+    {
+        if (error is not (OutOfMemoryException or IOException or SocketException))
+        {
+            return;
+        }
+        // If a new thread cannot get a descriptor, the runtime reports that it is out of memory.
+        if ((!HasDescriptors() ? _noDescriptors : error is OutOfMemoryException ? _noMemory : null) is { } line)
+        {
+            // Logging and an orderly exit would need memory and descriptors.
+            _ = Write(StandardError, line, line.Length);
+            Exit(ExitCode.Exhausted);
+        }
+    }
+
+    private static bool HasDescriptors()
+    {
+        int probe = OpenEvent(0, 0);
+        if (probe < 0)
+        {
+            return Marshal.GetLastPInvokeError() is not (SystemHasNoFiles or ProcessHasNoFiles);
+        }
+        _ = Close(probe);
+        return true;
+    }
+
+    private static byte[] Line(LogFormat format, string message) => Encoding.UTF8.GetBytes(
+        (format == LogFormat.Json ? $$"""{"level":"Critical","category":"StreamHouse.Server","message":"{{message}}"}""" : message) + "\n");
+
+    [LibraryImport("libc", EntryPoint = "eventfd", SetLastError = true)]
+    private static partial int OpenEvent(uint value, int flags);
+
+    [LibraryImport("libc", EntryPoint = "close")]
+    private static partial int Close(int descriptor);
+
+    [LibraryImport("libc", EntryPoint = "write")]
+    private static partial nint Write(int descriptor, ReadOnlySpan<byte> bytes, nint count);
+
+    [LibraryImport("libc", EntryPoint = "_exit")]
+    private static partial void Exit(int code);
+}

@@ -1,0 +1,42 @@
+using System.Globalization;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Diagnostics;
+
+namespace StreamHouse.Services.Insight;
+
+/// <summary>Judges a fleet by the checks of its servers and the state of its partitions.</summary>
+internal static class FleetChecks
+{
+    /// <summary>Returns the checks of a server. A drain is no fault, because an operator has asked for it.</summary>
+    public static IEnumerable<HealthCheck> Of(ServerState server) => server.Report?.Health.Checks.Where(c => c.Name != HealthCheck.Drain) ?? [];
+
+    public static FleetHealth Judge(ClusterSummary cluster, IReadOnlyList<ServerState> servers)
+    {
+        List<FleetCheck> checks =
+        [
+            Combine("servers", servers.Select(s => (s.Name, s.Error ?? ExplainState(s.Agent)))),
+            new("partitions", cluster.Offline == 0 ? null : ExplainOffline(cluster), []),
+            .. servers.SelectMany(s => Of(s).Select(c => (Server: s.Name, Check: c)))
+                .GroupBy(c => c.Check.Name, c => (c.Server, c.Check.Error), Combine),
+        ];
+        bool acceptsRecords = servers.Any(s => s.Agent.Node.Session.Capacity > 0 && s.Report is { Health.State: not HealthState.Unavailable });
+        return new FleetHealth(
+            cluster.Offline > 0 || !acceptsRecords ? HealthState.Unavailable
+            : checks.Exists(c => c.Error is not null) ? HealthState.Degraded
+            : HealthState.Ready,
+            checks);
+    }
+
+    private static FleetCheck Combine(string name, IEnumerable<(string Server, string? Error)> results)
+    {
+        List<(string Server, string? Error)> failing = [.. results.Where(r => r.Error is not null)];
+        return new FleetCheck(name, failing.FirstOrDefault().Error, [.. failing.Select(f => f.Server)]);
+    }
+
+    private static string? ExplainState(AgentSummary agent) =>
+        agent.State == AgentState.Unreachable ? $"Most other servers cannot connect to {agent.Node.Describe()}." : null;
+
+    private static string ExplainOffline(ClusterSummary cluster) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"Partitions without a leader: {cluster.Offline:N0} of {cluster.Partitions:N0}. See streamctl partition list --state offline.");
+}

@@ -1,0 +1,122 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Insight;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Services.Health;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Rights;
+
+namespace StreamHouse.Services.Insight;
+
+/// <summary>
+/// Reports what all servers of the agent group have done lately. It asks them only while clients ask, and at most once a second, however many
+/// clients there are. See docs/adr/0026.
+/// </summary>
+internal sealed class FleetInsight
+{
+    private const int MinutesDefault = 5;
+    private const int DaysPerMonth = 30;
+
+    private static readonly TimeSpan RoundAge = TimeSpan.FromSeconds(1);
+
+    /// <summary>A check of the bucket is a request that costs money.</summary>
+    private static readonly TimeSpan HealthAge = TimeSpan.FromSeconds(5);
+
+    /// <summary>The cost takes a scan of the manifest.</summary>
+    private static readonly TimeSpan CostAge = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan CostWaitMax = TimeSpan.FromMilliseconds(300);
+
+    private readonly IBroker _broker;
+    private readonly TimeProvider _clock;
+    private readonly Reused<FleetSnapshot> _snapshot;
+    private readonly Reused<HealthReport> _health;
+    private readonly Reused<DailyCost?> _cost;
+    private volatile DailyCost? _lastCost;
+
+    /// <param name="broker">This server.</param>
+    /// <param name="probe">Checks its stores.</param>
+    /// <param name="clock">The clock.</param>
+    /// <param name="peers">Asks the other servers. Null if there are none.</param>
+    public FleetInsight(IBroker broker, ReadinessProbe probe, TimeProvider clock, IReportingPeers? peers = null)
+    {
+        (_broker, _clock) = (broker, clock);
+        _snapshot = new(new FleetCollector(broker, AskAsync, clock).CollectAsync, RoundAge, clock);
+        _health = new(probe.CheckAsync, HealthAge, clock);
+        _cost = new(MeasureCostAsync, CostAge, clock);
+
+        Task<ServerReport> AskAsync(ClusterNode node, ReportQuery query) =>
+            peers is null || node.Incarnation == broker.Server.Incarnation ? ReportAsync(query) : peers.ReadActivityAsync(node, query);
+    }
+
+    /// <summary>Reports on this server alone.</summary>
+    public async Task<ServerReport> ReportAsync(ReportQuery query)
+    {
+        HealthReport health = await _health.ReadAsync();
+        Timeline timeline = _broker.Cluster.Admin.ReadTimeline();
+        return new ServerReport(
+            _broker.Server.ReadActivity(query.AfterStep), health,
+            timeline with { Events = [.. timeline.Events.Where(e => e.Time < query.TimelineBefore)] });
+    }
+
+    public async Task<Overview> ReadOverviewAsync(int? minutes, CancellationToken ct)
+    {
+        int length = InRange("minutes", minutes ?? MinutesDefault, 0, ActivitySample.KeptMinutes);
+        Task cost = _cost.ReadAsync();
+        FleetSnapshot snapshot = await ReadAsync(ct);
+        if (_lastCost is null)
+        {
+            // The overview matters most when the metadata hangs.
+            await cost.WaitAsync(CostWaitMax, _clock, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        return snapshot.OverviewOf(length) with { CostPerDay = _lastCost };
+    }
+
+    public async Task<FleetHealth> ReadHealthAsync(CancellationToken ct) => (await ReadAsync(ct)).Health;
+
+    /// <summary>Returns the traffic of the topics that the caller may describe. Without names, it returns that of the busiest.</summary>
+    public async Task<TopicRates> ReadTopicRatesAsync(Caller caller, IEnumerable<string> names, int? limit, CancellationToken ct)
+    {
+        int count = InRange("limit", limit ?? 1000, 1, TopicRate.CountMax);
+        HashSet<string> wanted = [.. names];
+        IEnumerable<TopicRate> rates = (await ReadAsync(ct)).Rates.Where(r => wanted.Count == 0 || wanted.Contains(r.Topic));
+        return new TopicRates([.. rates.Where(r => caller.May(Right.DescribeTopic, r.Topic)).Take(count)]);
+    }
+
+    public async Task<LatencyReport> ReadLatencyAsync(int? minutes, AckDurability? durability, CancellationToken ct)
+    {
+        int length = InRange("minutes", minutes ?? MinutesDefault, 1, ActivitySample.KeptMinutes);
+        return (await ReadAsync(ct)).LatencyOf(length, durability);
+    }
+
+    /// <summary>Returns the newest changes of the cluster, the newest first.</summary>
+    public async Task<(DateTimeOffset Since, IReadOnlyList<TimelineEvent> Events)> ReadTimelineAsync(int? limit, CancellationToken ct)
+    {
+        int count = InRange("limit", limit ?? 100, 1, Timeline.EventsMax);
+        Timeline timeline = (await ReadAsync(ct)).Timeline;
+        return (timeline.Since, [.. timeline.Events.Reverse().Take(count)]);
+    }
+
+    private static int InRange(string name, int value, int min, int max) => value >= min && value <= max
+        ? value
+        : throw new BrokerException(BrokerErrorCode.InvalidRequest, $"'{name}' is {value}. It must be from {min} to {max}.");
+
+    private Task<FleetSnapshot> ReadAsync(CancellationToken ct) => _snapshot.ReadAsync().WaitAsync(ct);
+
+    private async Task<DailyCost?> MeasureCostAsync()
+    {
+        try
+        {
+            CostReport report = await _broker.Server.MeasureCostAsync(CostReport.HoursDefault, CancellationToken.None);
+            return _lastCost = new DailyCost(report.Currency, Daily(m => m.Puts), Daily(m => m.Gets), Daily(m => m.Storage), Daily(m => m.CrossZone));
+
+            double Daily(Func<MonthlyCost, double> part) => report.Topics.Sum(t => part(t.Monthly)) / DaysPerMonth;
+        }
+        catch (BrokerException)
+        {
+            // The check of the metadata shows the error.
+            return _lastCost = null;
+        }
+    }
+}

@@ -1,0 +1,52 @@
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Groups;
+
+namespace StreamHouse.Services.Inspection;
+
+/// <summary>A group in a list, with its lag and the history of that lag.</summary>
+internal sealed record FoundGroup(GroupListing Group, int Members, long Lag, LagSamples History);
+
+/// <summary>Selects a part of a group's lag.</summary>
+/// <param name="Topic">Selects one topic. Null selects all.</param>
+/// <param name="IsByLag">Whether the partition with the largest lag comes first. Otherwise they are ordered by topic and number.</param>
+/// <param name="HasHistory">Whether to add the history.</param>
+/// <param name="Page">The partitions.</param>
+internal sealed record LagQuery(string? Topic, bool IsByLag, bool HasHistory, Page Page);
+
+/// <summary>How far a group is behind.</summary>
+/// <param name="Group">The group id.</param>
+/// <param name="Total">Sum over the selected partitions whose lag is known, on all pages.</param>
+/// <param name="PartitionCount">The number of selected partitions with a committed offset or an owner.</param>
+/// <param name="Partitions">A page of these partitions.</param>
+/// <param name="Topics">The group's topics, whichever is selected. At most the first 1,000 by name.</param>
+/// <param name="History">The recent values of the total, if requested.</param>
+internal sealed record LagReport(
+    string Group, long Total, int PartitionCount, IReadOnlyList<PartitionLag> Partitions, IReadOnlyList<string> Topics, LagSeries? History);
+
+/// <summary>The recent values of a lag.</summary>
+/// <param name="TimesMs">The times, oldest first, in milliseconds since 1970.</param>
+/// <param name="Lags">The lag at each time.</param>
+internal sealed record LagSeries(IReadOnlyList<long> TimesMs, IReadOnlyList<long> Lags);
+
+/// <summary>How far a group is behind in one partition.</summary>
+/// <param name="Topic">The topic.</param>
+/// <param name="Partition">The partition.</param>
+/// <param name="CommittedOffset">The next offset to read, or null if none is committed. A negative offset counts as none.</param>
+/// <param name="EndOffset">The end offset that consumers see.</param>
+/// <param name="Lag">The readable offsets between the two; null if no offset is committed.</param>
+/// <param name="MemberId">The member that owns the partition, or null.</param>
+internal sealed record PartitionLag(string Topic, int Partition, long? CommittedOffset, long EndOffset, long? Lag, string? MemberId)
+{
+    /// <summary>The lag at each time of the group's history, if requested. -1 where the server did not keep it.</summary>
+    public IReadOnlyList<long>? History { get; init; }
+}
+
+/// <summary>A member of a group.</summary>
+/// <param name="MemberId">The member id.</param>
+/// <param name="InstanceId">The static member's <c>group.instance.id</c>, or null.</param>
+/// <param name="ClientId">The client id.</param>
+/// <param name="ClientHost">The client's IP address.</param>
+/// <param name="PartitionCount">The number of its partitions.</param>
+/// <param name="Partitions">The first 100 of them.</param>
+internal sealed record MemberRow(
+    string MemberId, string? InstanceId, string ClientId, string ClientHost, int PartitionCount, IReadOnlyList<NamedPartition> Partitions);

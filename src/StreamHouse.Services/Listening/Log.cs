@@ -1,0 +1,8 @@
+namespace StreamHouse.Services.Listening;
+
+internal static partial class Log
+{
+    [LoggerMessage(
+        15, LogLevel.Warning, "Refusing {listener} connections: {connectionsMax} are open (ConnectionsMax). This message appears at most once a minute")]
+    public static partial void ConnectionsRefused(this ILogger logger, string listener, int connectionsMax);
+}

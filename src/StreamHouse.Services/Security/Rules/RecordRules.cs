@@ -1,0 +1,30 @@
+namespace StreamHouse.Services.Security.Rules;
+
+/// <summary>How the records of a topic are shown to people. The rules belong to the name, so they outlive the topic, as ACLs do.</summary>
+/// <param name="Topic">The topic's name.</param>
+/// <param name="Schema">The schema of its values, or null.</param>
+/// <param name="Masks">Its masks, or null.</param>
+internal sealed record RecordRules(string Topic, StoredSchema? Schema = null, StoredMasks? Masks = null)
+{
+    /// <summary>Roughly the size of the document.</summary>
+    public long CountChars() =>
+        200 + (Schema?.Text.Length ?? 0) + (Masks?.Paths.Concat(Masks.Headers).Concat(Masks.Patterns).Sum(t => t.Length) ?? 0);
+}
+
+/// <summary>An uploaded schema.</summary>
+/// <param name="Type"><c>avro</c> or <c>protobuf</c>.</param>
+/// <param name="Text">The content of its file.</param>
+/// <param name="Message">The name of the Protobuf message. May be empty.</param>
+internal sealed record StoredSchema(string Type, string Text, string Message);
+
+/// <summary>The masks of a topic.</summary>
+/// <param name="Paths">JSON paths in values.</param>
+/// <param name="Headers">Names of headers.</param>
+/// <param name="Patterns">Regular expressions for keys, values and headers.</param>
+/// <param name="Key">Whether keys are masked.</param>
+internal sealed record StoredMasks(IReadOnlyList<string> Paths, IReadOnlyList<string> Headers, IReadOnlyList<string> Patterns, bool Key)
+{
+    /// <summary>Whether these masks include all of the others.</summary>
+    public bool Covers(StoredMasks other) => (Key || !other.Key) && !other.Paths.Except(Paths).Any() && !other.Headers.Except(Headers).Any()
+        && !other.Patterns.Except(Patterns).Any();
+}

@@ -1,0 +1,35 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using StreamHouse.Services.Security.Limits;
+using StreamHouse.Services.Security.Rights;
+using StreamHouse.Services.Security.Users;
+
+namespace StreamHouse.Services.Security.Rules;
+
+/// <summary>One stored document. Exactly one of its parts is set. A document of a newer version may have none that this one knows.</summary>
+internal sealed record Rule(Acl? Acl = null, User? User = null, Quota? Quota = null, ClusterSecret? Secret = null, RecordRules? Records = null)
+{
+    public const string SecretId = "secret";
+
+    public static string IdOf(Acl acl) => Hash("acl", JsonSerializer.SerializeToUtf8Bytes(acl, RuleJson.Default.Acl));
+
+    public static string IdOf(string user) => Hash("user", Encoding.UTF8.GetBytes(user));
+
+    public static string IdOf(QuotaEntity entity) => Hash("quota", JsonSerializer.SerializeToUtf8Bytes(entity, RuleJson.Default.QuotaEntity));
+
+    public static string IdOfRecords(string topic) => Hash("records", Encoding.UTF8.GetBytes(topic));
+
+    public static Rule Parse(string document) => JsonSerializer.Deserialize(document, RuleJson.Default.Rule)!;
+
+    public string Format() => JsonSerializer.Serialize(this, RuleJson.Default.Rule);
+
+    // Names can be longer than a database allows in a key. The ids are stored, so the hashed bytes must never change.
+    private static string Hash(string kind, byte[] identity) => $"{kind}:{Convert.ToHexStringLower(SHA256.HashData(identity))}";
+}
+
+/// <summary>The stored form of rules.</summary>
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSerializable(typeof(Rule))]
+internal sealed partial class RuleJson : JsonSerializerContext;

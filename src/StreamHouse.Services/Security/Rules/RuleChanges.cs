@@ -1,0 +1,30 @@
+using StreamHouse.Services.Security.Limits;
+using StreamHouse.Services.Security.Rights;
+using StreamHouse.Services.Security.Users;
+
+namespace StreamHouse.Services.Security.Rules;
+
+/// <summary>Changes of rules that are stored together.</summary>
+internal sealed class RuleChanges
+{
+    private readonly Dictionary<string, Rule?> _byId = [];
+
+    /// <summary>The new rules. Null removes one.</summary>
+    public IReadOnlyDictionary<string, Rule?> ById => _byId;
+
+    public void Put(Acl acl) => _byId[Rule.IdOf(acl)] = new Rule(Acl: acl);
+
+    public void Remove(Acl acl) => _byId[Rule.IdOf(acl)] = null;
+
+    /// <summary>Stores a user, or removes one that has no credentials.</summary>
+    public void Put(User user) => _byId[Rule.IdOf(user.Name)] = user.Credentials.Count > 0 ? new Rule(User: user) : null;
+
+    /// <summary>Stores the quotas of an entity, or removes the entity if it has none.</summary>
+    public void Put(Quota quota) => _byId[Rule.IdOf(quota.Entity)] = quota.Values.Count > 0 ? new Rule(Quota: quota) : null;
+
+    /// <summary>Stores the schema and the masks of a topic, or removes the document if the topic has neither.</summary>
+    public void Put(RecordRules rules) =>
+        _byId[Rule.IdOfRecords(rules.Topic)] = rules is { Schema: null, Masks: null } ? null : new Rule(Records: rules);
+
+    public void Put(ClusterSecret secret) => _byId[Rule.SecretId] = new Rule(Secret: secret);
+}

@@ -1,0 +1,30 @@
+namespace StreamHouse.Services.Settings;
+
+/// <summary>All options records, bound and validated once at start.</summary>
+internal sealed class ServerSettings
+{
+    private readonly Dictionary<string, object> _options;
+
+    public ServerSettings(Dictionary<string, object> options, IReadOnlyList<string> warnings)
+    {
+        _options = options;
+        Warnings = warnings;
+    }
+
+    /// <summary>Suspicious settings, for the log. They do not stop the server.</summary>
+    public IReadOnlyList<string> Warnings { get; }
+
+    /// <summary>The options record of a type that only one section has.</summary>
+    public T Get<T>() where T : class => _options.Values.OfType<T>().Single();
+
+    /// <summary>The options record of a section. Needed for a type that several sections share.</summary>
+    public T Get<T>(string section) where T : class => (T)_options[section];
+}
+
+/// <summary>Some settings are invalid.</summary>
+/// <param name="failures">All errors, each with the key of its setting.</param>
+internal sealed class InvalidSettingsException(IReadOnlyList<string> failures)
+    : Exception("The configuration is not valid:" + string.Concat(failures.Select(f => Environment.NewLine + "  " + f)))
+{
+    public IReadOnlyList<string> Failures { get; } = failures;
+}
