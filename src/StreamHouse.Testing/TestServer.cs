@@ -1,0 +1,197 @@
+using System.Globalization;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Hosting;
+using StreamHouse.Hosting.Engines;
+using StreamHouse.Testing.Faults;
+using StreamHouse.Testing.Resources;
+
+namespace StreamHouse.Testing;
+
+/// <summary>
+/// The real StreamHouse server inside a test's process, on free ports of the loopback address. Kafka's clients and StreamHouse's own connect to it as
+/// to any other server. Servers share nothing, so tests can run side by side. Thread-safe.
+/// </summary>
+public sealed class TestServer : IAsyncDisposable
+{
+    private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly StreamHouseServerOptions _options;
+    private readonly TestData _data;
+    private readonly AppendFaults _faults = new();
+    private readonly ReservedPorts _ports = new();
+    private volatile StreamHouseServer? _server;
+    private volatile IBroker? _broker;
+    private ServerEndpoints? _endpoints;
+    private bool _isDisposed;
+
+    private TestServer(TestServerOptions options)
+    {
+        _options = TestSettings.Of(options);
+        _data = new TestData(options.Storage == TestStorage.Memory, Clock);
+        if (_data.Folder is { } folder)
+        {
+            _options.Settings["DataDir"] = folder;
+        }
+    }
+
+    /// <summary>The value for Kafka's <c>bootstrap.servers</c>. It stays the same after a restart, as all addresses do.</summary>
+    public string BootstrapServers => _endpoints!.Kafka;
+
+    /// <summary>The URL for <c>StreamHouseClient</c> and <c>streamctl</c>.</summary>
+    public string GrpcAddress => _endpoints!.Grpc;
+
+    /// <summary>The URL of the HTTP API.</summary>
+    public string HttpAddress => _endpoints!.Http;
+
+    /// <summary>The temporary folder. Null for a server in memory.</summary>
+    public string? DataFolder => _data.Folder;
+
+    /// <summary>The server's clock. A test can move it forward.</summary>
+    public TestClock Clock { get; } = new();
+
+    /// <summary>Starts a server in memory. Clients can connect when the task has completed.</summary>
+    public static Task<TestServer> StartAsync(CancellationToken cancellationToken = default) => StartAsync(new TestServerOptions(), cancellationToken);
+
+    /// <summary>Starts a server. Clients can connect when the task has completed.</summary>
+    /// <exception cref="StreamHouseServerException">A setting is invalid. The message lists all errors.</exception>
+    /// <exception cref="ArgumentException">A topic cannot be created, or a setting names a store.</exception>
+    public static async Task<TestServer> StartAsync(TestServerOptions options, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        TestServer server = new(options);
+        try
+        {
+            await server.RestartAsync(cancellationToken).ConfigureAwait(false);
+            foreach ((string name, int partitions) in options.Topics)
+            {
+                await server.CreateTopicAsync(name, partitions, cancellationToken).ConfigureAwait(false);
+            }
+            return server;
+        }
+        catch
+        {
+            await server.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>Creates a topic with the default settings. It needs no login.</summary>
+    /// <exception cref="ArgumentException">The name or the number is invalid, or the topic exists.</exception>
+    /// <exception cref="InvalidOperationException">The server is stopped.</exception>
+    public async Task CreateTopicAsync(string name, int partitions = 1, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        IBroker broker = _broker ?? throw new InvalidOperationException("The server is stopped.");
+        try
+        {
+            await Task.Run(() => broker.TopicAdmin.CreateAsync(name, partitions, durability: null, TopicConfig.Default, cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (BrokerException e) when (!e.Code.IsRetriable())
+        {
+            throw new ArgumentException(e.Message, e.Code == BrokerErrorCode.InvalidPartitions ? nameof(partitions) : nameof(name), e);
+        }
+    }
+
+    /// <summary>Closes the present connections of all clients, as a failing network does. Clients can connect again at once.</summary>
+    public void DropConnections() => _server?.Running.DropConnections();
+
+    /// <summary>Makes appends fail until the result is disposed. It holds for all protocols, and also after a restart.</summary>
+    /// <param name="failure">What the producer sees.</param>
+    /// <param name="topic">The topic. Null for all.</param>
+    /// <param name="times">The number of batches that fail. Null for no limit.</param>
+    public AppendFault FailAppends(AppendFailure failure = AppendFailure.Retriable, string? topic = null, int? times = null)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(times ?? 1, nameof(times));
+        return Enum.IsDefined(failure) ? new AppendFault(_faults, new FaultRule(topic, failure, times)) : throw new ArgumentOutOfRangeException(nameof(failure));
+    }
+
+    /// <summary>Makes appends wait until the result is disposed. They are then stored in their order. A stop of the server refuses them.</summary>
+    /// <param name="topic">The topic. Null for all.</param>
+    public AppendFault HoldAppends(string? topic = null) => new(_faults, new FaultRule(topic, failure: null, times: null));
+
+    /// <summary>Stops the server cleanly, and keeps its data. Clients cannot connect until <see cref="RestartAsync"/>.</summary>
+    /// <exception cref="StreamHouseServerException">The server had failed.</exception>
+    public Task StopAsync(CancellationToken cancellationToken = default) => TakeTurnAsync(StopServerAsync, cancellationToken);
+
+    /// <summary>Stops the server if it runs, and starts it again with its data and on the same ports.</summary>
+    public Task RestartAsync(CancellationToken cancellationToken = default) => TakeTurnAsync(
+        async () =>
+        {
+            await StopServerAsync().ConfigureAwait(false);
+            await StartServerAsync(cancellationToken).ConfigureAwait(false);
+        },
+        cancellationToken);
+
+    /// <summary>Closes all connections, stops the server, and deletes its data.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _turn.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            if (!Interlocked.Exchange(ref _isDisposed, true))
+            {
+                DropConnections();
+                await StopServerAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                _ports.Dispose();
+                await _data.DisposeAsync().ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    private static string PortOf(string address) => ReservedPorts.EndPointOf(address).Port.ToString(CultureInfo.InvariantCulture);
+
+    private async Task TakeTurnAsync(Func<Task> change, CancellationToken ct)
+    {
+        await _turn.WaitAsync(ct).ConfigureAwait(false);
+        try
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            await change().ConfigureAwait(false);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    private async Task StartServerAsync(CancellationToken ct)
+    {
+        IBroker? broker = null;
+        Surroundings Change(Surroundings host) => host with
+        {
+            Clock = Clock,
+            OpenStores = _data.Folder is null ? _data.OpenInMemoryAsync : null,
+            WrapBroker = real => new FaultyBroker(broker = real, _faults),
+        };
+
+        _ports.Dispose();
+        _faults.Open();
+        _server = await StreamHouseServer.StartAsync(_options, Change, ct).ConfigureAwait(false);
+        (_broker, _endpoints) = (broker, _server.Endpoints);
+        (_options.Settings["KafkaPort"], _options.Settings["GrpcPort"], _options.Settings["HttpPort"]) =
+            (PortOf(BootstrapServers), PortOf(GrpcAddress), PortOf(HttpAddress));
+    }
+
+    private async Task StopServerAsync()
+    {
+        if (_server is not { } server)
+        {
+            return;
+        }
+        (_server, _broker) = (null, null);
+        _faults.Close();
+        try
+        {
+            await server.StopAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            _ports.Reserve(BootstrapServers, GrpcAddress, HttpAddress);
+        }
+    }
+}

@@ -1,0 +1,27 @@
+namespace StreamHouse.Testing;
+
+/// <summary>Where a <see cref="TestServer"/> keeps its data. Both kinds survive a restart, and are gone after the server is disposed.</summary>
+public enum TestStorage
+{
+    /// <summary>In memory. Nothing is written to a disk.</summary>
+    Memory,
+
+    /// <summary>In a new temporary folder, with the files and the syncs of a real server.</summary>
+    TemporaryFolder,
+}
+
+/// <summary>The settings of a <see cref="TestServer"/>.</summary>
+public sealed class TestServerOptions
+{
+    /// <summary>Where the server keeps its data.</summary>
+    public TestStorage Storage { get; set; }
+
+    /// <summary>Topics to create at the start, each with its number of partitions.</summary>
+    public IDictionary<string, int> Topics { get; } = new Dictionary<string, int>(StringComparer.Ordinal);
+
+    /// <summary>The server's settings, with the keys and values of <c>streamhouse --set</c>, such as <c>["Topics:PartitionsDefault"] = "1"</c>.</summary>
+    public IDictionary<string, string> Settings { get; } = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Receives the server's log. Null for no log.</summary>
+    public ILoggerFactory? LoggerFactory { get; set; }
+}

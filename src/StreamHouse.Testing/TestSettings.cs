@@ -1,0 +1,39 @@
+using StreamHouse.Hosting;
+
+namespace StreamHouse.Testing;
+
+/// <summary>The settings in which a test server differs from the program.</summary>
+internal static class TestSettings
+{
+    private static readonly Dictionary<string, string> Defaults = new()
+    {
+        ["KafkaPort"] = "0",
+        ["GrpcPort"] = "0",
+        ["HttpPort"] = "0",
+
+        // A test should see a mistake at once, and the effect of a moved clock soon.
+        ["StartTimeout"] = "2s",
+        ["Groups:InitialRebalanceDelay"] = "0s",
+        ["Lifecycle:RetentionInterval"] = "500ms",
+
+        // Many servers share the process.
+        ["NodeLog:FrameBytesMax"] = "1048576",
+    };
+
+    private static readonly string[] Stores = ["DataDir", "Mode", "Postgres:Url", "S3:Bucket", "Azure:Container"];
+
+    /// <exception cref="ArgumentException">A setting names a store. A test server deletes its data, so it must own it.</exception>
+    public static StreamHouseServerOptions Of(TestServerOptions test)
+    {
+        if (Array.Find(Stores, test.Settings.ContainsKey) is { } key)
+        {
+            throw new ArgumentException($"A test server chooses its own stores, so it has no setting {key}. Use StreamHouseServer instead.");
+        }
+        StreamHouseServerOptions server = new() { LoggerFactory = test.LoggerFactory };
+        foreach ((string name, string value) in Defaults.Concat(test.Settings))
+        {
+            server.Settings[name] = value;
+        }
+        return server;
+    }
+}
