@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Server.CommandLine;
 using StreamHouse.Services.Settings;
 
 namespace StreamHouse.IntegrationTests.Guides;

@@ -1,4 +1,5 @@
 using StreamHouse.Hosting.Settings;
+using StreamHouse.Server.CommandLine;
 using StreamHouse.Services.Settings;
 using StreamHouse.Storage.Objects;
 

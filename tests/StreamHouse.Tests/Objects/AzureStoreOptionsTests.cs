@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.Hosting.Stores;
+using StreamHouse.Server.CommandLine;
 using StreamHouse.Services.Settings;
 using StreamHouse.Storage.Objects;
 

@@ -1,5 +1,6 @@
 using System.Reflection;
 using StreamHouse.Hosting.Settings;
+using StreamHouse.Server.CommandLine;
 using StreamHouse.Services.Settings;
 using StreamHouse.Services.Starting;
 

@@ -14,7 +14,7 @@ public sealed class EngineFailureTests : IDisposable
     [Fact]
     public void Replaced_server_says_who_replaced_it_and_has_an_exit_code_of_its_own()
     {
-        _log.EngineFailed(new SupersededException("A newer process has started.")).ShouldBe(ExitCode.Replaced);
+        _log.EngineFailed(new SupersededException("A newer process has started.")).ExitCode.ShouldBe(ExitCode.Replaced);
         _log.All.ShouldBe(["Critical: A newer process has started."]);
     }
 
@@ -23,14 +23,14 @@ public sealed class EngineFailureTests : IDisposable
     {
         ClusterOccupiedException cause = new(new ClusterMembership { AgentId = "a" }.Describe(Guid.Empty, new Dictionary<string, string>()), []);
 
-        _log.EngineFailed(cause).ShouldBe(ExitCode.ClusterInUse);
+        _log.EngineFailed(cause).ExitCode.ShouldBe(ExitCode.ClusterInUse);
         _log.All.ShouldBe([$"Critical: {cause.Message}"]);
     }
 
     [Fact]
     public void Any_other_failure_is_one_of_storage()
     {
-        _log.EngineFailed(new IOException("No space left.")).ShouldBe(ExitCode.StorageFailed);
+        _log.EngineFailed(new IOException("No space left.")).ExitCode.ShouldBe(ExitCode.StorageFailed);
         _log.All.ShouldHaveSingleItem().ShouldStartWith("Critical: Storage failed.");
     }
 }

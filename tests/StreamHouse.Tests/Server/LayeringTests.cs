@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 
@@ -6,21 +7,7 @@ namespace StreamHouse.Tests.Server;
 /// <summary>Checks the project files against the dependencies that docs/internals/architecture.md allows.</summary>
 public sealed partial class LayeringTests
 {
-    private static readonly Dictionary<string, string[]> Allowed = new()
-    {
-        ["Raft"] = [],
-        ["Raft.Hosting"] = ["Raft"],
-        ["Records"] = [],
-        ["Contracts"] = ["Records"],
-        ["Broker"] = ["Contracts", "Raft"],
-        ["Storage"] = ["Broker"],
-        ["Kafka"] = ["Records"],
-        ["Rpc"] = [],
-        ["Client"] = ["Records", "Rpc"],
-        ["Cli"] = ["Client", "Broker", "Storage"],
-        ["WebConsole"] = ["Client"],
-        ["Server"] = ["Raft", "Records", "Contracts", "Broker", "Storage", "Kafka", "Rpc", "Client", "WebConsole"],
-    };
+    private static readonly string Page = File.ReadAllText(Repository.PathOf("docs/internals/architecture.md"));
 
     /// <summary>Packages that only the listed projects may use.</summary>
     private static readonly Dictionary<string, string[]> Packages = new()
@@ -44,14 +31,14 @@ public sealed partial class LayeringTests
     [MemberData(nameof(Projects))]
     public void Project_refers_only_to_what_its_layer_allows(string folder)
     {
-        string name = folder["StreamHouse.".Length..];
-        Allowed.Keys.ShouldContain(name, $"{folder} is not a part of the architecture.");
+        string? row = Page.Split('\n').SingleOrDefault(line => line.StartsWith($"| `{folder}` |", StringComparison.Ordinal));
+        row.ShouldNotBeNull($"{folder} is not a part of the architecture.");
+        string[] allowed = [.. Word().Matches(row.Split('|')[2]).Select(word => word.Value)];
         var project = XDocument.Load(Repository.PathOf($"src/{folder}/{folder}.csproj"));
 
         string[] references = [.. Names(project, "ProjectReference").Select(p => Path.GetFileNameWithoutExtension(p)["StreamHouse.".Length..])];
 
-        references.Except(Allowed[name]).ShouldBeEmpty($"{folder} must not refer to these.");
-        File.ReadAllText(Repository.PathOf("docs/internals/architecture.md")).ShouldContain($"| `{folder}` |");
+        references.Except(allowed).ShouldBeEmpty($"{folder} must not refer to these.");
     }
 
     [Theory]
@@ -71,34 +58,39 @@ public sealed partial class LayeringTests
 
     /// <summary>A process without an engine can have the same front ends.</summary>
     [Theory]
-    [InlineData("Grpc")]
-    [InlineData("Http")]
-    [InlineData("Kafka")]
-    public void Front_end_knows_the_contracts_and_not_the_engine(string folder)
+    [InlineData("FrontEnds.Grpc")]
+    [InlineData("FrontEnds.Http")]
+    [InlineData("FrontEnds.Kafka")]
+    [InlineData("Services")]
+    public void Front_end_knows_the_contracts_and_not_the_engine(string project)
     {
-        string[] files = Directory.GetFiles(Repository.PathOf($"src/StreamHouse.Server/{folder}"), "*.cs", SearchOption.AllDirectories);
+        string?[] references = [.. Assembly.Load($"StreamHouse.{project}").GetReferencedAssemblies().Select(reference => reference.Name)];
 
-        files.ShouldNotBeEmpty();
-        files.Where(f => File.ReadAllText(f).Contains("StreamHouse.Broker", StringComparison.Ordinal)).ShouldBeEmpty();
+        references.ShouldContain("StreamHouse.Contracts");
+        references.Intersect(["StreamHouse.Broker", "StreamHouse.Storage"]).ShouldBeEmpty();
     }
 
-    /// <summary>Only the engine's own folder knows all others: it puts the parts together.</summary>
+    [Theory]
+    [MemberData(nameof(Projects))]
+    public void Folders_of_a_project_form_no_cycle(string project) =>
+        FolderGraph.Read(Repository.PathOf($"src/{project}")).FindCycles().ShouldBeEmpty("These folders depend on each other.");
+
     [Fact]
-    public void Folders_of_the_engine_form_no_cycle()
+    public void Cycle_is_found_through_a_using_and_through_a_shared_namespace()
     {
-        string engine = Repository.PathOf("src/StreamHouse.Broker");
-        Dictionary<string, string[]> uses = Directory.GetDirectories(engine).Select(d => Path.GetFileName(d)!).ToDictionary(f => f, f => UsedBy(engine, f));
+        FolderGraph graph = new(
+        [
+            ("A", "using P.B;\nnamespace P;\ninternal sealed class First;"),
+            ("B", "namespace P.B;\ninternal sealed record Second(First Owner);"),
+            ("C", "using P.B;\nnamespace P.C;\ninternal sealed class Third;"),
+        ]);
 
-        // Remove the folders that use none of the remaining ones, until nothing changes.
-        while (uses.Keys.Where(f => !uses[f].Any(uses.ContainsKey)).ToList() is { Count: > 0 } free)
-        {
-            free.ForEach(f => uses.Remove(f));
-        }
-
-        uses.Select(f => $"{f.Key} uses {string.Join(", ", f.Value.Where(uses.ContainsKey))}").ShouldBeEmpty("These folders depend on each other.");
-        string page = File.ReadAllText(Repository.PathOf("docs/internals/architecture.md"));
-        Directory.GetDirectories(engine).Select(d => Path.GetFileName(d)!).Where(f => f is not ("bin" or "obj")).ShouldAllBe(f => page.Contains($"`{f}/`"));
+        graph.FindCycles().ShouldBe(["A uses B", "B uses A"]);
     }
+
+    [Fact]
+    public void Page_names_every_folder_of_the_engine() => Directory.GetDirectories(Repository.PathOf("src/StreamHouse.Broker"))
+        .Select(d => Path.GetFileName(d)!).Where(f => f is not ("bin" or "obj")).ShouldAllBe(f => Page.Contains($"`{f}/`"));
 
     [Fact]
     public void Every_project_is_in_the_solution()
@@ -111,14 +103,8 @@ public sealed partial class LayeringTests
         }
     }
 
-    private static string[] UsedBy(string engine, string folder) =>
-    [
-        .. Directory.GetFiles(Path.Combine(engine, folder), "*.cs", SearchOption.AllDirectories).SelectMany(File.ReadLines)
-            .Select(l => EngineFolder().Match(l)).Where(m => m.Success).Select(m => m.Groups[1].Value).Where(f => f != folder).Distinct(),
-    ];
-
-    [GeneratedRegex(@"^using (?:\w+ = )?StreamHouse\.Broker\.(\w+)")]
-    private static partial Regex EngineFolder();
+    [GeneratedRegex(@"\w+(\.\w+)*")]
+    private static partial Regex Word();
 
     private static IEnumerable<string> Names(XDocument project, string element) =>
         project.Descendants(element).Select(e => e.Attribute("Include")!.Value.Replace('\\', '/'));

@@ -1,5 +1,6 @@
 using System.Net;
 using StreamHouse.Hosting.Settings;
+using StreamHouse.Server.CommandLine;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Settings;
 using StreamHouse.Services.Tls;

@@ -3,6 +3,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Hosting.Engines;
 using StreamHouse.Records;
 using StreamHouse.Services.Tracing;
 using StreamHouse.Tests.Engine;
