@@ -7,7 +7,7 @@ namespace StreamHouse.FrontEnds.Grpc.Limits;
 
 /// <summary>
 /// Limits the memory of all connections together: requests that are arriving or unread, responses that wait for the network, and the calls
-/// themselves. Above the limit, it closes the connection that holds the most. See docs/adr/0019.
+/// themselves. Above the limit, it closes the connection that holds the most. See docs/internals/decisions/0019.
 /// </summary>
 internal sealed class ConnectionBuffers(GrpcOptions options, ILoggerFactory logs)
 {

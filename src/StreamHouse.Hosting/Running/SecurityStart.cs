@@ -33,7 +33,7 @@ internal sealed class SecurityStart(AccessControl access, ServerSettings setting
             throw new StartupException(
                 ExitCode.InvalidConfiguration,
                 $"Other machines could reach {string.Join(", ", open)}, and do everything there without a login. "
-                + "To require logins, start with --create-admin or set Security:Logins=true (docs/security.md). "
+                + "To require logins, start with --create-admin or set Security:Logins=true (docs/operate/security.md). "
                 + "To let everybody in, set Security:AllowAnonymous=true.");
         }
     }

@@ -4,7 +4,7 @@ using StreamHouse.Storage.Objects;
 
 namespace StreamHouse.Hosting.Stores;
 
-/// <summary>Chooses the server's bucket, and checks at the start that it can work. See docs/stores.md.</summary>
+/// <summary>Chooses the server's bucket, and checks at the start that it can work. See docs/operate/stores.md.</summary>
 internal static partial class Buckets
 {
     private static readonly TimeSpan ProbeMax = TimeSpan.FromSeconds(10);

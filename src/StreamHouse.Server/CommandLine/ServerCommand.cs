@@ -65,7 +65,7 @@ internal sealed class ServerCommand
 
             Settings come from the JSON file, then environment variables (STREAMHOUSE_...), then the command line. A later value replaces an
             earlier one. The file endpoints.json in the data folder lists the addresses in use. SIGTERM or Ctrl+C stops the server within 10
-            seconds; a second signal ends it at once. docs/configuration.md lists the exit codes.
+            seconds; a second signal ends it at once. docs/reference/configuration.md lists the exit codes.
             """);
         foreach ((Option<string?> option, _) in _direct)
         {

@@ -2,7 +2,7 @@ using StreamHouse.Server.Guides;
 
 namespace StreamHouse.Server.CommandLine;
 
-/// <summary>Reads the meaning of each setting from the tables of the guide docs/configuration.md.</summary>
+/// <summary>Reads the meaning of each setting from the tables of the guide docs/reference/configuration.md.</summary>
 internal static class SettingMeanings
 {
     /// <summary>Returns the meanings by key.</summary>

@@ -11,7 +11,7 @@ namespace StreamHouse.Services.Insight;
 
 /// <summary>
 /// Reports what all servers of the agent group have done lately. It asks them only while clients ask, and at most once a second, however many
-/// clients there are. See docs/adr/0026.
+/// clients there are. See docs/internals/decisions/0026.
 /// </summary>
 internal sealed class FleetInsight
 {

@@ -55,7 +55,7 @@ internal sealed class ServerTls : IDisposable
         if (settings.Get<SecurityOptions>().CertificateRules.Length > 0
             && Array.TrueForAll([nameof(Kafka), nameof(Grpc), nameof(Http)], section => FilesOf(settings, section).Authority.Length == 0))
         {
-            yield return "Security:CertificateRules: no listener asks clients for a certificate. Set TlsAuthorityPath too (docs/tls.md).";
+            yield return "Security:CertificateRules: no listener asks clients for a certificate. Set TlsAuthorityPath too (docs/operate/tls.md).";
         }
         TlsFiles peers = FilesOf(settings, nameof(Peers));
         if (peers is { Certificate.Length: > 0, Authority: "" })
@@ -65,7 +65,7 @@ internal sealed class ServerTls : IDisposable
         if (settings.Get<ServerOptions>().IsDistributed && peers.IsEmpty && !FilesOf(settings, nameof(Grpc)).IsEmpty)
         {
             yield return "Peers:TlsCertificatePath: the gRPC port uses TLS, so other servers cannot call it in clear text. "
-                + "Set up TLS between servers too (docs/tls.md).";
+                + "Set up TLS between servers too (docs/operate/tls.md).";
         }
     }
 

@@ -1,6 +1,6 @@
 namespace StreamHouse.Services.Starting;
 
-/// <summary>The process's exit codes. docs/configuration.md lists them; the numbers never change.</summary>
+/// <summary>The process's exit codes. docs/reference/configuration.md lists them; the numbers never change.</summary>
 internal static class ExitCode
 {
     /// <summary>A signal asked the server to stop, and it stopped cleanly.</summary>

@@ -18,6 +18,6 @@ internal static partial class Log
 
     [LoggerMessage(
         5, LogLevel.Warning,
-        "{listener} listens on {address} in clear text. Anyone on the network can read its records and passwords. Set up TLS (docs/tls.md)")]
+        "{listener} listens on {address} in clear text. Anyone on the network can read its records and passwords. Set up TLS (docs/operate/tls.md)")]
     public static partial void ListensInClearText(this ILogger logger, string listener, IPEndPoint address);
 }
