@@ -66,7 +66,7 @@ internal static class HttpApi
             InsightJson.WithNames(json.SerializerOptions).TypeInfoResolverChain.Insert(1, InsightJson.Default);
             json.SerializerOptions.NumberHandling = ApiJson.Context.Options.NumberHandling;
         });
-        services.AddOpenApi("v1", o => o.AddDocumentTransformer((document, _, _) =>
+        services.AddOpenApi("v1", o => o.AddSchemaTransformer(new ServiceDescriptions()).AddDocumentTransformer((document, _, _) =>
         {
             document.Info.Title = "StreamHouse";
             document.Info.Description = "Durable event streams over HTTP. Errors are problem documents (RFC 9457).";

@@ -39,8 +39,9 @@ internal sealed class Listeners(IReadOnlyList<ListenerPlan> plans) : IAsyncDispo
     /// <summary>Creates all listeners, then binds their ports. Returns the <see cref="Ports"/> with their addresses.</summary>
     public async Task<IReadOnlyList<BoundListener>> StartAsync(ServerParts parts)
     {
+        IListener[] listeners = [.. plans.Select(plan => Add(plan.Create(parts)))];
+
         // Most of the time goes into loading code, which several cores can do at once.
-        IListener[] listeners = await Task.WhenAll(plans.Select(plan => Task.Run(() => Add(plan.Create(parts)))));
         IReadOnlyList<IPEndPoint>[] addresses = await Task.WhenAll(listeners.Select(listener => Task.Run(listener.StartAsync)));
         return [.. plans.SelectMany((plan, i) => Bound(plan, listeners[i], addresses[i]))];
     }

@@ -1,33 +1,148 @@
 using System.Net;
 using StreamHouse.Services.Listening;
+using StreamHouse.Services.Settings;
 
 namespace StreamHouse.Services.Features;
 
-/// <summary>Serves the <see cref="WebModule"/>s of one port.</summary>
+/// <summary>
+/// Serves the <see cref="WebModule"/>s of one port. ASP.NET Core takes longer to start than all the rest, so a unified server only binds the port,
+/// and starts it for the first client. A fleet's servers start it at once, because requests that others forward must not wait. Thread-safe.
+/// </summary>
 internal sealed class WebPort(PlannedPort port, int connectionsMax, WebModule[] modules, ServerParts parts) : IListener
 {
-    private readonly WebListener _listener = new(
-        new WebEndpoint(port.Kind, port.Setting, port.Address, connectionsMax) { Tls = port.Tls }, parts.Get<ILoggerFactory>(),
-        services =>
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
+    private readonly WebEndpoint _endpoint = new(port.Kind, port.Setting, port.Address, connectionsMax) { Tls = port.Tls };
+    private readonly Lock _gate = new();
+    private WaitingSocket? _socket;
+    private Task _serving = Task.CompletedTask;
+    private WebListener? _listener;
+    private bool _isClaimed;
+    private bool _isClosed;
+    private bool _isStopping;
+    private bool _dropsAll;
+
+    public async Task<IReadOnlyList<IPEndPoint>> StartAsync()
+    {
+        _socket = new WaitingSocket(_endpoint);
+        if (parts.Settings.Get<ServerOptions>().IsDistributed)
         {
-            parts.AddTo(services);
-            Array.ForEach(modules, module => module.Register?.Invoke(services, parts));
-        },
-        app =>
+            await ServeAsync(_socket);
+        }
+        else
         {
-            Array.ForEach(modules, module => module.BeforeLogin?.Invoke(app));
-            Array.ForEach(modules, module => module.Map?.Invoke(app));
-        });
+            _serving = ServeFirstClientAsync(_socket);
+        }
+        return [_socket.Address];
+    }
 
-    public async Task<IReadOnlyList<IPEndPoint>> StartAsync() => [await _listener.StartAsync(CancellationToken.None)];
+    public int CountConnections(PlannedPort port) => Volatile.Read(ref _listener)?.Connections ?? 0;
 
-    public int CountConnections(PlannedPort port) => _listener.Connections;
+    public void NoteStopping()
+    {
+        lock (_gate)
+        {
+            _isStopping = true;
+            TellModulesIfStopping();
+        }
+    }
 
-    public void NoteStopping() => Array.ForEach(modules, module => module.Stopping?.Invoke(_listener.Services));
+    public void DropConnections(bool forGood)
+    {
+        WebListener? listener;
+        lock (_gate)
+        {
+            _dropsAll |= forGood;
+            listener = _listener;
+        }
+        listener?.DropConnections(forGood);
+    }
 
-    public void DropConnections(bool forGood) => _listener.DropConnections(forGood);
+    public async Task StopAsync(CancellationToken ct)
+    {
+        await SettleAsync();
+        await (_listener?.StopAsync(ct) ?? Task.CompletedTask);
+    }
 
-    public Task StopAsync(CancellationToken ct) => _listener.StopAsync(ct);
+    public async ValueTask DisposeAsync()
+    {
+        await SettleAsync();
+        await (_listener?.DisposeAsync() ?? ValueTask.CompletedTask);
+        _socket?.Dispose();
+    }
 
-    public ValueTask DisposeAsync() => _listener.DisposeAsync();
+    // Afterwards the port either is served, or never will be.
+    private Task SettleAsync()
+    {
+        lock (_gate)
+        {
+            _isClosed = true;
+            if (!_isClaimed)
+            {
+                _socket?.Dispose();
+            }
+        }
+        return _serving;
+    }
+
+    private async Task ServeFirstClientAsync(WaitingSocket socket)
+    {
+        while (await socket.WaitForClientAsync() && !Volatile.Read(ref _isClosed))
+        {
+            try
+            {
+                await ServeAsync(socket);
+                return;
+            }
+            catch (Exception e)
+            {
+                // The process may lack memory or file descriptors for now.
+                parts.Get<ILoggerFactory>().CreateLogger("StreamHouse.Server").PortNotServed(e, port.Kind);
+                await Task.Delay(RetryDelay);
+            }
+        }
+    }
+
+    private async Task ServeAsync(WaitingSocket socket)
+    {
+        lock (_gate)
+        {
+            if (_isClosed)
+            {
+                return;
+            }
+            _isClaimed = true;
+        }
+        WebListener listener = _listener ?? new(_endpoint with { Socket = socket.Socket }, parts.Get<ILoggerFactory>(), Register, Map);
+        lock (_gate)
+        {
+            Volatile.Write(ref _listener, listener);
+            if (_dropsAll)
+            {
+                listener.DropConnections(forGood: true);
+            }
+            TellModulesIfStopping();
+        }
+        await listener.StartAsync(CancellationToken.None);
+    }
+
+    private void Register(IServiceCollection services)
+    {
+        parts.AddTo(services);
+        Array.ForEach(modules, module => module.Register?.Invoke(services, parts));
+    }
+
+    private void Map(WebApplication app)
+    {
+        Array.ForEach(modules, module => module.BeforeLogin?.Invoke(app));
+        Array.ForEach(modules, module => module.Map?.Invoke(app));
+    }
+
+    private void TellModulesIfStopping()
+    {
+        if (_isStopping && _listener is { } listener)
+        {
+            Array.ForEach(modules, module => module.Stopping?.Invoke(listener.Services));
+        }
+    }
 }

@@ -20,6 +20,9 @@ internal sealed record WebEndpoint(string Name, string Setting, IPEndPoint Addre
 {
     /// <summary>The certificates. Null for clear text.</summary>
     public ListenerTls? Tls { get; init; }
+
+    /// <summary>A socket that is bound to the address already. The listener takes it over.</summary>
+    public Socket? Socket { get; init; }
 }
 
 /// <summary>A port that ASP.NET Core serves.</summary>
@@ -53,6 +56,10 @@ internal sealed class WebListener : IAsyncDisposable
             });
         });
         builder.Services.AddSingleton<SocketTransportFactory>();
+        if (endpoint.Socket is { } socket)
+        {
+            builder.Services.Configure<SocketTransportOptions>(transport => transport.CreateBoundListenSocket = _ => socket);
+        }
         builder.Services.Replace(ServiceDescriptor.Singleton<IConnectionListenerFactory>(
             services => new BoundedTransport(endpoint.Name, endpoint.ConnectionsMax, services.GetRequiredService<SocketTransportFactory>(), logs)));
         builder.Services.AddRoutingCore();

@@ -3,7 +3,7 @@ using StreamHouse.Services.Starting;
 namespace StreamHouse.Services.Starting;
 
 /// <summary>The server cannot start, and the operator can fix the cause.</summary>
-/// <param name="exitCode">One of <see cref="Hosting.ExitCode"/>.</param>
+/// <param name="exitCode">One of <see cref="Starting.ExitCode"/>.</param>
 /// <param name="message">What is wrong and what to do.</param>
 /// <param name="inner">The cause, if another exception was.</param>
 internal sealed class StartupException(int exitCode, string message, Exception? inner = null) : Exception(message, inner)

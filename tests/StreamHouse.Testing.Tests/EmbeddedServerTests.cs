@@ -1,0 +1,179 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Reflection.Metadata;
+using System.Reflection.PortableExecutable;
+using Confluent.Kafka;
+using StreamHouse.Broker.NodeLogs;
+using StreamHouse.Hosting;
+using StreamHouse.Hosting.Stores;
+using StreamHouse.Testing.Resources;
+
+namespace StreamHouse.Testing.Tests;
+
+public sealed class EmbeddedServerTests : IDisposable
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("streamhouse-embedded-");
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    [Fact]
+    public async Task Stop_completes_the_server_and_the_next_one_has_its_records()
+    {
+        StreamHouseServer first = await StreamHouseServer.StartAsync(Options());
+        using (IProducer<Null, string> producer = Clients.Producer(first.Endpoints.Kafka))
+        {
+            await producer.SendAsync("t", "kept");
+        }
+        first.Completion.IsCompleted.ShouldBeFalse();
+
+        await Task.WhenAll(first.StopAsync(), first.StopAsync(), first.DisposeAsync().AsTask());
+
+        File.Exists(Path.Combine(_folder.FullName, "endpoints.json")).ShouldBeFalse();
+        await using StreamHouseServer second = await StreamHouseServer.StartAsync(Options());
+        (await Clients.ReadAsync(second.Endpoints.Http, "t")).ShouldBe(["kept"]);
+    }
+
+    [Theory]
+    [InlineData("HttpPort", "many", 2, "HttpPort: ")]
+    [InlineData("Kafka:Nothing", "1", 2, "Kafka:Nothing: there is no such setting")]
+    [InlineData("Drain", "true", 2, "streamhouse --drain")]
+    [InlineData("Kafka:AdvertisedListeners", "outer://host:1", 2, "There is no Kafka listener 'outer'")]
+    [InlineData("TlsCertificatePath", "absent.pem", 2, "absent.pem")]
+    [InlineData("Audit:Path", "absent/folder/audit.jsonl", 2, "Audit:Path")]
+    public async Task Bad_setting_throws_the_programs_message_and_leaves_the_folder_free(string key, string value, int exitCode, string message)
+    {
+        StreamHouseServerOptions options = Options();
+        options.Settings[key] = value;
+
+        StreamHouseServerException error = await Should.ThrowAsync<StreamHouseServerException>(() => StreamHouseServer.StartAsync(options));
+
+        error.Message.ShouldContain(message);
+        error.ExitCode.ShouldBe(exitCode);
+        await using StreamHouseServer next = await StreamHouseServer.StartAsync(Options());
+    }
+
+    [Fact]
+    public async Task Folder_or_port_of_another_server_in_the_same_process_is_refused()
+    {
+        await using StreamHouseServer first = await StreamHouseServer.StartAsync(Options());
+        StreamHouseServerOptions samePort = Options();
+        (samePort.Settings["DataDir"], samePort.Settings["KafkaPort"]) = (Path.Combine(_folder.FullName, "other"), first.Endpoints.Kafka.Split(':')[1]);
+
+        (await Should.ThrowAsync<StreamHouseServerException>(() => StreamHouseServer.StartAsync(Options()))).ExitCode.ShouldBe(4);
+        (await Should.ThrowAsync<StreamHouseServerException>(() => StreamHouseServer.StartAsync(samePort))).ExitCode.ShouldBe(5);
+        File.Exists(Path.Combine(_folder.FullName, "endpoints.json")).ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task Start_that_waits_for_its_folder_can_be_cancelled()
+    {
+        await using StreamHouseServer first = await StreamHouseServer.StartAsync(Options());
+        StreamHouseServerOptions patient = Options();
+        (patient.Settings["StartTimeout"], patient.Settings["ShutdownTimeout"]) = ("5m", "5m");
+        using CancellationTokenSource cancel = new(TimeSpan.FromMilliseconds(50));
+
+        await Should.ThrowAsync<OperationCanceledException>(() => StreamHouseServer.StartAsync(patient, cancel.Token));
+    }
+
+    [Fact]
+    public async Task After_a_failed_sync_the_server_acknowledges_nothing_and_closes_its_ports()
+    {
+        await using TestData data = new(isInMemory: true, TimeProvider.System);
+        BreakableLog? log = null;
+        await using StreamHouseServer server = await StartOnAsync(data, device => log = new BreakableLog(device));
+        using IProducer<Null, string> producer = Clients.Producer(server.Endpoints.Kafka, c => (c.EnableIdempotence, c.MessageSendMaxRetries) = (false, 0));
+        await producer.SendAsync("t", "safe");
+        using HttpClient http = new();
+        await using Stream events = await http.GetStreamAsync($"{server.Endpoints.Http}/v1/topics/t/events?from=latest");
+
+        log!.OnWrite = static () => throw new IOException("The disk is gone.");
+
+        await Should.ThrowAsync<ProduceException<Null, string>>(() => producer.SendAsync("t", "lost"));
+        StreamHouseServerException failure = await Should.ThrowAsync<StreamHouseServerException>(() => server.Completion.WaitAsync(Clients.Patience));
+        failure.ExitCode.ShouldBe(8);
+        failure.Message.ShouldStartWith("Storage failed.");
+        await Should.ThrowAsync<IOException>(() => events.CopyToAsync(Stream.Null));
+        foreach (string address in new[] { server.Endpoints.Kafka, server.Endpoints.Grpc, server.Endpoints.Http })
+        {
+            using TcpClient probe = new();
+            await Should.ThrowAsync<SocketException>(() => probe.ConnectAsync(IPEndPoint.Parse(address.Split("//")[^1])));
+        }
+        await using StreamHouseServer next = await StartOnAsync(data, static device => device);
+        (await Clients.ReadAsync(next.Endpoints.Http, "t")).ShouldBe(["safe"]);
+    }
+
+    [Fact]
+    public async Task Stop_with_a_hanging_disk_ends_with_an_error_and_without_an_acknowledgement()
+    {
+        await using TestData data = new(isInMemory: true, TimeProvider.System);
+        BreakableLog? log = null;
+        await using StreamHouseServer server = await StartOnAsync(data, device => log = new BreakableLog(device), shutdownTimeout: "1s");
+        using IProducer<Null, string> producer = Clients.Producer(server.Endpoints.Kafka, c => (c.EnableIdempotence, c.MessageSendMaxRetries) = (false, 0));
+        await producer.SendAsync("t", "safe");
+        TaskCompletionSource reached = new(TaskCreationOptions.RunContinuationsAsynchronously), disk = new();
+        log!.OnWrite = () =>
+        {
+            reached.TrySetResult();
+            return disk.Task;
+        };
+        Task sent = producer.SendAsync("t", "hangs");
+        await reached.Task.WaitAsync(Clients.Patience);
+
+        (await Should.ThrowAsync<StreamHouseServerException>(() => server.StopAsync().WaitAsync(Clients.Patience))).ExitCode.ShouldBe(9);
+
+        producer.Flush(TimeSpan.FromMilliseconds(100));
+        sent.IsCompletedSuccessfully.ShouldBeFalse();
+        disk.SetResult();
+    }
+
+    /// <summary>Reads the calls in every assembly of the embedded server.</summary>
+    [Fact]
+    public void Library_has_no_call_that_ends_or_changes_its_process()
+    {
+        string[] forbidden =
+        [
+            "Environment.Exit", "Environment.FailFast", "Environment.SetEnvironmentVariable", "Environment.set_", "PosixSignalRegistration.",
+            "AppDomain.add_", "AppContext.Set", "ThreadPool.Set", "GCSettings.set_", "Console.add_", "Console.Set", "Directory.SetCurrentDirectory",
+            "CultureInfo.set_Default", "Activity.set_Default", "Activity.set_Force", "TaskScheduler.add_",
+        ];
+        string[] assemblies = [.. Directory.GetFiles(AppContext.BaseDirectory, "StreamHouse.*.dll").Where(file => !file.EndsWith("Tests.dll", StringComparison.Ordinal))];
+
+        assemblies.Length.ShouldBeGreaterThan(10);
+        assemblies.SelectMany(CallsOf).ShouldContain("Environment.get_ProcessId");
+        assemblies.SelectMany(CallsOf).Where(call => forbidden.Any(f => call.StartsWith(f, StringComparison.Ordinal))).ShouldBeEmpty();
+    }
+
+    private static List<string> CallsOf(string assembly)
+    {
+        using PEReader file = new(File.OpenRead(assembly));
+        MetadataReader metadata = file.GetMetadataReader();
+        return
+        [
+            .. from member in metadata.MemberReferences.Select(metadata.GetMemberReference)
+               where member.Parent.Kind == HandleKind.TypeReference
+               select $"{metadata.GetString(metadata.GetTypeReference((TypeReferenceHandle)member.Parent).Name)}.{metadata.GetString(member.Name)}",
+        ];
+    }
+
+    private Task<StreamHouseServer> StartOnAsync(TestData data, Func<ILogDevice, ILogDevice> wrap, string shutdownTimeout = "1m")
+    {
+        StreamHouseServerOptions options = Options();
+        options.Settings["ShutdownTimeout"] = shutdownTimeout;
+        return StreamHouseServer.StartAsync(options, host => host with { OpenStores = OpenAsync }, CancellationToken.None);
+
+        async Task<ServerStores> OpenAsync(CancellationToken ct)
+        {
+            ServerStores stores = await data.OpenInMemoryAsync(ct);
+            return stores with { LogDevice = wrap(stores.LogDevice) };
+        }
+    }
+
+    private StreamHouseServerOptions Options() => new()
+    {
+        Settings =
+        {
+            ["DataDir"] = _folder.FullName, ["KafkaPort"] = "0", ["GrpcPort"] = "0", ["HttpPort"] = "0", ["StartTimeout"] = "0s",
+            ["Topics:PartitionsDefault"] = "1",
+        },
+    };
+}

@@ -1,0 +1,78 @@
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+
+namespace StreamHouse.Testing.Tests;
+
+/// <summary>These tests count what the whole process holds, so no other test runs beside them.</summary>
+[CollectionDefinition(nameof(SideBySideTests), DisableParallelization = true)]
+[Collection(nameof(SideBySideTests))]
+public sealed class SideBySideTests
+{
+    [Fact]
+    public async Task Fifty_servers_share_nothing_and_leave_nothing_behind()
+    {
+        // The first use loads libraries, which stay open.
+        await UseAsync(2);
+        await CollectAsync();
+        (int descriptors, int threads) = (CountDescriptors(), CountOwnThreads());
+
+        Used[] used = await UseAsync(50);
+
+        used.Select(u => u.Port).ShouldBeUnique();
+        used.Where(u => Directory.Exists(u.Folder)).ShouldBeEmpty();
+        used.Count(u => u.Folder is not null).ShouldBe(25);
+        foreach (Used server in used)
+        {
+            using TcpClient probe = new();
+            await Should.ThrowAsync<SocketException>(() => probe.ConnectAsync("127.0.0.1", server.Port));
+        }
+        for (int round = 0; round < 100 && (used.Any(u => u.Clock.IsAlive) || CountDescriptors() > descriptors || CountOwnThreads() > threads); round++)
+        {
+            await CollectAsync();
+        }
+        used.Count(u => u.Clock.IsAlive).ShouldBe(0, "All parts of a server refer to its clock.");
+        CountDescriptors().ShouldBeLessThanOrEqualTo(descriptors);
+        CountOwnThreads().ShouldBeLessThanOrEqualTo(threads);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static async Task<Used[]> UseAsync(int count)
+    {
+        TestServer[] servers = await Task.WhenAll(Enumerable.Range(0, count).Select(i => TestServer.StartAsync(
+            new TestServerOptions { Storage = i % 2 == 0 ? TestStorage.Memory : TestStorage.TemporaryFolder, Topics = { ["t"] = 1 } })));
+        await Task.WhenAll(servers.Select(async (server, i) =>
+        {
+            await Clients.SendAsync(server.GrpcAddress, "t", $"{i}");
+            (await Clients.ReadAsync(server.HttpAddress, "t")).ShouldBe([$"{i}"]);
+        }));
+        await Task.WhenAll(servers.Select(server => server.DisposeAsync().AsTask()));
+        return [.. servers.Select(server => new Used(new Uri(server.HttpAddress).Port, server.DataFolder, new WeakReference(server.Clock)))];
+    }
+
+    private static async Task CollectAsync()
+    {
+        await Task.Delay(100);
+        GC.Collect();
+        GC.WaitForPendingFinalizers();
+    }
+
+    // Sockets, event queues and files in temporary folders. The runtime opens assemblies at any time.
+    private static int CountDescriptors() => Entries("/proc/self/fd")
+        .Count(entry => new FileInfo(entry).LinkTarget is { } target && (target[0] != '/' || target.Contains("streamhouse-test-")));
+
+    private static int CountOwnThreads() => Entries("/proc/self/task").Count(static task =>
+    {
+        try
+        {
+            return !File.ReadAllText(Path.Combine(task, "comm")).StartsWith(".NET", StringComparison.Ordinal);
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    });
+
+    private static string[] Entries(string folder) => Directory.Exists(folder) ? Directory.GetFileSystemEntries(folder) : [];
+
+    private sealed record Used(int Port, string? Folder, WeakReference Clock);
+}
