@@ -94,9 +94,6 @@ public sealed record BrokerOptions
     /// <summary>Settings of retention and garbage collection.</summary>
     public LifecycleOptions Lifecycle { get; init; } = new();
 
-    /// <summary>The deliberate fault, if any. See <see cref="BrokenBy"/>.</summary>
-    internal EngineBreak Break { get; private init; }
-
     /// <summary>What front ends report to clients.</summary>
     public ServerLimits Limits => new()
     {
@@ -119,15 +116,6 @@ public sealed record BrokerOptions
     /// </summary>
     internal UploadOptions LocalUploadsInForce =>
         LocalUploads with { FlushBytes = (int)Math.Min(LocalUploads.FlushBytes, (long)NodeLog.FilesMax * NodeLog.FileBytes / 4) };
-
-    /// <summary>Returns a copy with a deliberate fault in every part. For the simulation only.</summary>
-    internal BrokerOptions BrokenBy(EngineBreak what) => this with
-    {
-        Break = what,
-        NodeLog = NodeLog with { Break = what },
-        Groups = Groups with { Break = what },
-        Lifecycle = Lifecycle with { Break = what },
-    };
 
     /// <summary>Returns contradictions between the options of different parts. Each message starts with the key of a setting.</summary>
     public IEnumerable<string> FindContradictions()

@@ -63,9 +63,9 @@ internal sealed record BrokerStart(
         ILogger logger = ports.Loggers.CreateLogger<Milestones>();
         OwnerServices services = new(
             ports.Metadata, new MilestoneObjects(clusterId, ports.Objects, logger), ports.Random.NextGuid(), options.Lifecycle.MilestoneInterval,
-            ports.Clock, options.Break, logger);
+            ports.Clock, logger);
         TakeOver takeOver = new(services, new TakeOverRequest(
-            options.DatabaseMoved, options.AcceptOldMetadata, isOnlyProcess, token => MetadataRepair.RunAsync(clusterId, ports, options, token)));
+            options.DatabaseMoved, options.AcceptOldMetadata, isOnlyProcess, token => MetadataRepair.RunAsync(clusterId, ports, token)));
 
         // This comes before the marker, because a refused database must not write one.
         OwnerFindings found = await takeOver.InspectAsync(ct);

@@ -22,9 +22,6 @@ internal sealed class EngineGauges(
     TailMemory memory, NodeLog nodeLog, SegmentCache cache, DamagedObjects damaged, Uploaders uploads, TopicCatalog catalog, LedPartitions led,
     ClusterFollower? cluster)
 {
-    /// <summary>Retention and collection, once they run.</summary>
-    public LifecycleWorkers? Lifecycle { get; set; }
-
     /// <summary>Number of partitions that this process leads. A unified server leads all, even if it has lost a lease.</summary>
     public int Led => cluster is null ? catalog.PartitionCount : led.Visible.Count();
 
@@ -34,7 +31,9 @@ internal sealed class EngineGauges(
         : led.Visible.Count(p => !p.IsOpen) + view.Leases.Count(l => catalog.Contains(l.Partition) && view.LeaderOf(l.Partition).Node is null);
 
     /// <summary>Registers the numbers as metrics.</summary>
-    public void Observe(BrokerMetrics metrics)
+    /// <param name="metrics">The metrics.</param>
+    /// <param name="lifecycle">Retention and collection. Null if this process does neither.</param>
+    public void Observe(BrokerMetrics metrics, LifecycleWorkers? lifecycle)
     {
         metrics.Observe(BrokerGauge.TailBytes, () => memory.UntieredBytes);
         metrics.Observe(BrokerGauge.TailBytesMax, () => memory.Options.UntieredBytesMax);
@@ -49,10 +48,10 @@ internal sealed class EngineGauges(
         metrics.Observe(BrokerGauge.Topics, () => catalog.Count);
         metrics.Observe(BrokerGauge.Partitions, () => Led);
         metrics.Observe(BrokerGauge.PartitionsOffline, () => Offline);
-        metrics.Observe(BrokerGauge.ObjectsPendingDelete, () => Lifecycle?.Collector?.PendingObjects ?? 0);
-        metrics.Observe(BrokerGauge.ObjectsUnreferenced, () => Lifecycle?.Collector?.UnreferencedObjects ?? 0);
-        metrics.Observe(BrokerGauge.ObjectsRetained, () => Lifecycle?.Collector?.RetainedObjects ?? 0);
-        metrics.Observe(BrokerGauge.Maintainer, () => Lifecycle?.Collector is null ? 0 : 1);
-        metrics.Observe(BrokerGauge.CollectorHalted, () => Lifecycle is { Collector.Halted: true } ? 1 : 0);
+        metrics.Observe(BrokerGauge.ObjectsPendingDelete, () => lifecycle?.Collector?.PendingObjects ?? 0);
+        metrics.Observe(BrokerGauge.ObjectsUnreferenced, () => lifecycle?.Collector?.UnreferencedObjects ?? 0);
+        metrics.Observe(BrokerGauge.ObjectsRetained, () => lifecycle?.Collector?.RetainedObjects ?? 0);
+        metrics.Observe(BrokerGauge.Maintainer, () => lifecycle?.Collector is null ? 0 : 1);
+        metrics.Observe(BrokerGauge.CollectorHalted, () => lifecycle is { Collector.Halted: true } ? 1 : 0);
     }
 }

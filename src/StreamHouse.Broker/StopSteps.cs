@@ -24,6 +24,17 @@ internal sealed class StopSteps(ILogger logger)
         }
     }
 
+    /// <summary>Runs a step that does not wait.</summary>
+    public Task DoAsync(string what, Action step) => RunAsync(what, () =>
+    {
+        step();
+        return Task.CompletedTask;
+    });
+
+    /// <summary>Disposes a part, if the process has it.</summary>
+    public Task DisposeAsync(string what, IAsyncDisposable? part) =>
+        part is null ? Task.CompletedTask : RunAsync(what, async () => await part.DisposeAsync());
+
     /// <summary>Throws the first failure, if any.</summary>
     public void ThrowIfFailed() => _first?.Throw();
 }

@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Assigning;
@@ -7,8 +7,7 @@ namespace StreamHouse.Broker.Assigning;
 /// Moves members towards their targets so that no partition has two owners. A member first gives up the partitions outside its target. Then it gets
 /// the new epoch, and the partitions of its target as they become free. Guarded by the group's lock.
 /// </summary>
-/// <param name="broken">See <see cref="EngineBreak"/>.</param>
-internal sealed class PartitionOwners(EngineBreak broken)
+internal sealed class PartitionOwners(FailureLatch latch)
 {
     private readonly HashSet<TopicPartition> _held = [];
 
@@ -59,14 +58,13 @@ internal sealed class PartitionOwners(EngineBreak broken)
         TopicPartition[] lost = [.. member.Assigned.Except(member.Target)];
         if (lost.Length > 0)
         {
-            Debug.Assert(member.Epoch != targetEpoch, "A member with the target's epoch has only partitions of its target.");
+            Invariant.Check(member.Epoch != targetEpoch, "A member with the target's epoch has only partitions of its target.", latch);
             member.Assigned = [.. member.Assigned.Except(lost)];
             member.Revoking = lost;
             if (MayOwnAny(lost, owned))
             {
                 // The partitions of its last revocation are free now. A new epoch fences its late commits for them.
                 member.Epoch += hasRevoked && member.Epoch + 1 < targetEpoch ? 1 : 0;
-                Release(broken == EngineBreak.AssignBeforeRevocation ? lost : []);
                 return true;
             }
             EndRevocation(member);

@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Async;
 
@@ -37,7 +37,9 @@ internal sealed class AsyncSignal(TimeProvider clock)
                 _set = false;
                 return true;
             }
-            Debug.Assert(_waiter is null, "One caller waits at a time.");
+
+            // Only loops and uploads wait, and both fail the engine with this exception.
+            Invariant.Check(_waiter is null, "One caller waits at a time.");
             _waiter = waiter;
         }
         if (timeout == Timeout.InfiniteTimeSpan)

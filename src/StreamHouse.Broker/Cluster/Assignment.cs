@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
@@ -25,7 +26,7 @@ internal static class Assignment
     {
         Dictionary<TopicPartition, ClusterNode> assigned = [];
         foreach (IGrouping<(string AgentGroup, bool IsHidden), TopicDescription> group in view.Topics.Values
-            .Where(t => t.Durability == Durability.Object).GroupBy(t => (t.AgentGroup, t.IsHidden)))
+            .Where(t => DurabilityRules.Of(t.Durability).CanMove).GroupBy(t => (t.AgentGroup, t.IsHidden)))
         {
             List<ClusterNode> nodes = [.. view.Nodes.Where(n => n.Session.AgentGroup == group.Key.AgentGroup && n.Session.Capacity > 0 && !n.IsDraining)];
             List<ClusterNode> reachable = nodes.FindAll(n => !IsCutOff(view, n));

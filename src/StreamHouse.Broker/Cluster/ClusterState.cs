@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
@@ -123,7 +124,7 @@ internal sealed record ClusterState(ClusterView View, IReadOnlyDictionary<TopicP
         string[] agents = [.. View.Nodes.Where(n => n.Session.AgentGroup == topic.AgentGroup && n.Session.Capacity > 0).Select(n => n.AgentId)];
         string of = topic.AgentGroup.Length > 0 ? $" of {GroupText(topic.AgentGroup)}" : "";
         return next is not null ? $"Agent '{next.AgentId}' is taking it over."
-            : topic.Durability == Durability.Local ? "The topic has the durability local, so only a unified server can lead it."
+            : !DurabilityRules.Of(topic.Durability).CanMove ? "The topic has the durability local, so only a unified server can lead it."
             : agents.Length == 0 ? $"No agent{of} is running. Start one."
             : $"All agents{of} are draining: {string.Join(", ", agents)}. Undo a drain, or start another agent.";
     }

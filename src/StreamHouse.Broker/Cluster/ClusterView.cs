@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
@@ -75,7 +74,6 @@ public sealed class ClusterView : IClusterView
         {
             return this;
         }
-        Debug.Assert(changes.Leases.All(l => FindLease(l.Partition) is not { } known || known.Epoch <= l.Epoch), "Epochs only grow.");
         HashSet<TopicId> deleted = [.. changes.DeletedTopics.Where(Topics.ContainsKey)];
         ImmutableDictionary<TopicPartition, Lease> leases = deleted.Count == 0
             ? _leases : _leases.RemoveRange(_leases.Keys.Where(p => deleted.Contains(p.Topic)));

@@ -10,6 +10,7 @@ namespace StreamHouse.Broker.Cluster;
 /// </summary>
 internal sealed class ProcessSession(
     ISessionStore store, ClusterMembership options, Leadership leadership, IRandomSource random, TimeProvider clock, ILogger logger)
+    : IRenewedSession
 {
     private readonly Lock _lock = new();
     private IReadOnlyDictionary<string, string> _endpoints = new Dictionary<string, string>();

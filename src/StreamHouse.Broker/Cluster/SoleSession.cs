@@ -9,7 +9,7 @@ namespace StreamHouse.Broker.Cluster;
 /// The session of a unified server whose metadata other processes can reach. It keeps them out while the server renews it. If another process ends the
 /// session, the server must end too.
 /// </summary>
-internal sealed class SoleSession : IAsyncDisposable
+internal sealed class SoleSession : IRenewedSession, IAsyncDisposable
 {
     private readonly ISessionStore _store;
     private readonly ClusterMembership _times;

@@ -16,7 +16,6 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
     private readonly KeyMap _keys = new(services.Merging.Buffers, services.Options.KeyMapBytesMax, state.CleanableEnd - state.CompactedOffset);
     private readonly RecordBatchReader _reader = new(services.DecompressedBytesMax);
     private readonly RecordBatchRewriter _rewriter = new(services.DecompressedBytesMax);
-    private readonly EngineBreak _break = services.Break;
     private bool[] _keep = [];
 
     /// <summary>The end of the records that the pass compacts. It moves back if the key map gets full.</summary>
@@ -35,7 +34,7 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
         {
             RecordBatchView batch = walker.Current;
             bool isDirty = batch.NextOffset > state.CompactedOffset && batch.BaseOffset < End && !batch.IsControl;
-            bytes += isDirty && (!aborted.Contains(batch) || _break == EngineBreak.MapAbortedRecords) ? MapRecords(batch) : batch.Bytes.Length;
+            bytes += isDirty && !aborted.Contains(batch) ? MapRecords(batch) : batch.Bytes.Length;
         }
         batches = batches[walker.NextPosition..];
         return bytes;
@@ -82,8 +81,7 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
         while (records.MoveNext())
         {
             ref readonly Record record = ref records.Current;
-            if (record.Offset >= state.CompactedOffset && !record.IsKeyNull && !_keys.TryPut(KeyOf(record), record.Offset)
-                && _break != EngineBreak.SkipKeysOfFullMap)
+            if (record.Offset >= state.CompactedOffset && !record.IsKeyNull && !_keys.TryPut(record.Key.Span, record.Offset))
             {
                 End = record.Offset;
                 break;
@@ -99,8 +97,7 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
 
         // A producer can set the flag too. So trust it only if an earlier pass has checked the batch and removed all older values.
         long? stamped = batch.HasDeleteHorizon && batch.NextOffset <= state.CompactedOffset ? batch.BaseTimestamp : null;
-        bool isExpired = CompactionPolicy.TombstonesDueAt(stamped, config) <= nowMs
-            || (stamped is not null && _break == EngineBreak.DropTombstonesEarly);
+        bool isExpired = CompactionPolicy.TombstonesDueAt(stamped, config) <= nowMs;
         int kept = Choose(records, batch.IsControl, isExpired, out bool hasTombstones);
         long? since = hasTombstones && batch.NextOffset <= End ? stamped ?? nowMs : null;
         if (kept == 0)
@@ -127,7 +124,6 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
     // readers find the end of an aborted transaction by it.
     private int Choose(RecordReader records, bool isControl, bool isExpired, out bool hasTombstones)
     {
-        long end = _break == EngineBreak.CompactBeyondKeyMap ? long.MaxValue : End;
         int kept = 0;
         hasTombstones = false;
         for (int i = 0; records.MoveNext(); i++)
@@ -136,7 +132,7 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
             bool isTombstone = isControl ? IsCommitMarker(record) : record.IsValueNull;
 
             // The last record of the log stays. Otherwise a reader in the gap would get no record, and some clients would never reach the end.
-            bool stays = record.Offset >= end || record.Offset == state.EndOffset - 1
+            bool stays = record.Offset >= End || record.Offset == state.EndOffset - 1
                 || (!(isTombstone && isExpired) && (isControl || IsNewest(record)));
             if (i == _keep.Length)
             {
@@ -149,10 +145,5 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
         return kept;
     }
 
-    private bool IsNewest(in Record record) => !record.IsKeyNull && (_break == EngineBreak.CompactBeyondKeyMap && record.Offset >= End
-        ? _keys.Find(KeyOf(record)) < 0
-        : _keys.Find(KeyOf(record)) <= record.Offset);
-
-    private ReadOnlySpan<byte> KeyOf(in Record record) =>
-        _break == EngineBreak.CompareKeyPrefixes && record.Key.Span is [.. var prefix, _] ? prefix : record.Key.Span;
+    private bool IsNewest(in Record record) => !record.IsKeyNull && _keys.Find(record.Key.Span) <= record.Offset;
 }

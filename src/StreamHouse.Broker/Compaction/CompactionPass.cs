@@ -171,11 +171,7 @@ internal sealed class CompactionPass(PartitionWriter writer, TopicConfig config,
         SegmentRow[] rows = [.. _output.Replaced.Select(s => s.Row)];
         ProducerSnapshot producers = await _reader.ReadProducersAsync(rows, ct);
         MergeWriter merges = new(services.Merging);
-        SegmentObject built = merges.Build(
-        [
-            MergeWriter.InputOf(
-                writer, rows, _output.Finish(), services.Break == EngineBreak.CompactWithoutProducers ? ProducerSnapshot.Empty : producers),
-        ]);
+        SegmentObject built = merges.Build([MergeWriter.InputOf(writer, rows, _output.Finish(), producers)]);
         await merges.PutAsync(built, ct);
         MergedSlice slice = new(built.Slices[0].ToCommit() with { Compression = _output.Compression }, rows);
         return new CompactedObject(built.Id, built.Key, built.Bytes, slice, _output.TombstonesSinceMs);

@@ -9,9 +9,8 @@ namespace StreamHouse.Broker.Compaction;
 /// <param name="Merging">Reads slices and stores objects.</param>
 /// <param name="Manifest">The rows that this process's readers use.</param>
 /// <param name="DecompressedBytesMax">Limit for the decompressed size of a batch.</param>
-/// <param name="Break">The deliberate fault, if any.</param>
 internal sealed record CompactionServices(
-    CompactionOptions Options, MergeOptions Sizes, MergeServices Merging, ManifestCache Manifest, int DecompressedBytesMax, EngineBreak Break)
+    CompactionOptions Options, MergeOptions Sizes, MergeServices Merging, ManifestCache Manifest, int DecompressedBytesMax)
 {
     public BrokerPorts Ports => Merging.Ports;
 

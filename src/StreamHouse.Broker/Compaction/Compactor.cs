@@ -103,7 +103,7 @@ internal sealed class Compactor(LedPartitions led, CompactionServices services) 
         }
         partition.Idle = null;
         IMetadataStore metadata = services.Ports.Metadata;
-        long stable = services.Break == EngineBreak.CompactOpenTransactions ? end : await metadata.ReadStableOffsetAsync(writer.Partition, ct);
+        long stable = await metadata.ReadStableOffsetAsync(writer.Partition, ct);
 
         // The metadata may have a slice whose commit is not confirmed yet. Readers cannot see its records, so they must not replace any.
         if (await metadata.ReadCompactionStateAsync(writer.Partition, Math.Min(stable, end), config.MinCompactionLagMs, ct) is not { } state)

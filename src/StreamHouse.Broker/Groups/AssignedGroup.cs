@@ -35,7 +35,7 @@ internal sealed class AssignedGroup(string name, int epoch, int targetEpoch, Gro
     /// <summary>The members in the order they joined.</summary>
     public IReadOnlyList<AssignedMember> Members => _members;
 
-    public PartitionOwners Owners { get; } = new(services.Options.Break);
+    public PartitionOwners Owners { get; } = new(services.Latch);
 
     /// <summary>Whether the group differs from its stored state.</summary>
     public bool HasChanged { get; set; }
@@ -144,7 +144,7 @@ internal sealed class AssignedGroup(string name, int epoch, int targetEpoch, Gro
     public void Reconcile(AssignedMember member, HashSet<TopicPartition>? owned)
     {
         UpdateTargets();
-        HasChanged |= Owners.Reconcile(member, owned, TargetEpoch) && services.Options.Break != EngineBreak.StoreOnlyGroupEpochs;
+        HasChanged |= Owners.Reconcile(member, owned, TargetEpoch);
         Hear(member);
     }
 
@@ -194,15 +194,11 @@ internal sealed class AssignedGroup(string name, int epoch, int targetEpoch, Gro
             string? why = member.SessionDue <= now ? "sent no heartbeat within its session timeout"
                 : member.RevokeDue <= now ? "did not give up its partitions within its rebalance timeout"
                 : member.StepDue <= now ? "did not rejoin or ask for its assignment in time" : null;
-            if (why is not null && services.Options.Break != EngineBreak.KeepSilentMembers)
+            if (why is not null)
             {
                 Log.MemberRemoved(services.Logger, _shown, member.Id, why);
                 services.Metrics.GroupMembersLost(1);
                 Remove(member);
-            }
-            else if (why is not null)
-            {
-                (member.SessionDue, member.RevokeDue, member.StepDue) = (long.MaxValue, long.MaxValue, long.MaxValue);
             }
         }
     }

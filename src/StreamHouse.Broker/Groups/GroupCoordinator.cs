@@ -23,8 +23,9 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
     /// <summary>Coordinates all groups.</summary>
     public GroupCoordinator(
         IGroupStore store, ITopicCatalog topics, GroupOptions options, TimeProvider clock, IRandomSource random,
-        BrokerMetrics metrics, ILogger<GroupCoordinator> logger, Func<GroupSettings>? settings = null)
-        : this(new GroupStore(store, lease: null), new GroupSpace(options, settings), topics, clock, random, metrics, logger)
+        BrokerMetrics metrics, ILogger<GroupCoordinator> logger, Func<GroupSettings>? settings = null, FailureLatch? latch = null)
+        : this(
+            new GroupStore(store, lease: null), new GroupSpace(options, settings) { Latch = latch ?? new() }, topics, clock, random, metrics, logger)
     {
         metrics.ObserveGroups(Table.CountIn);
         metrics.Observe(BrokerGauge.GroupMembers, () => Table.MemberCount);
@@ -37,7 +38,7 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
     {
         _store = store;
         _options = space.Options;
-        BackgroundLoops loops = new(metrics.BackgroundLoopFailed, clock, logger);
+        BackgroundLoops loops = new(metrics.BackgroundLoopFailed, clock, logger) { Latch = space.Latch };
         _records = new GroupRecords(store, _writes, clock, logger);
         Table = new GroupTable(store, _records, space, topics, clock, random, metrics, loops, logger);
         _offsets = new GroupOffsets(store, topics.Find, space, clock, _writes);

@@ -55,14 +55,13 @@ internal sealed class GroupOffsets(
         {
             return Task.FromResult<IReadOnlyList<BrokerErrorCode>>(outcomes);
         }
+        if (space.Latch.IsBroken)
+        {
+            return Task.FromResult<IReadOnlyList<BrokerErrorCode>>(All(outcomes.Length, BrokerErrorCode.ShuttingDown));
+        }
         if (!space.TryAcceptOffsets(valid.Count))
         {
             return Task.FromResult<IReadOnlyList<BrokerErrorCode>>(All(outcomes.Length, BrokerErrorCode.Overloaded));
-        }
-        if (space.Options.Break == EngineBreak.LoseGroupCommit)
-        {
-            _ = StoreAsync(group, [.. outcomes], valid, transaction);
-            return Task.FromResult<IReadOnlyList<BrokerErrorCode>>(outcomes);
         }
         return StoreAsync(group, outcomes, valid, transaction);
     }

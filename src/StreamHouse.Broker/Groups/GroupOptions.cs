@@ -64,9 +64,6 @@ public sealed record GroupOptions : IValidatableObject
     [Range(typeof(TimeSpan), "00:00:00.001", "1.00:00:00")]
     public TimeSpan OffsetsCheckInterval { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>See <see cref="BrokerOptions.BrokenBy"/>.</summary>
-    internal EngineBreak Break { get; init; }
-
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {

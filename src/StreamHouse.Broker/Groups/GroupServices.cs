@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 
@@ -11,4 +12,7 @@ internal sealed record GroupServices(
 {
     /// <summary>Returns the present settings of single groups.</summary>
     public Func<GroupSettings> Settings { get; init; } = static () => GroupSettings.None;
+
+    /// <summary>The latch of the engine.</summary>
+    public FailureLatch Latch { get; init; } = new();
 }

@@ -1,3 +1,4 @@
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
 
 namespace StreamHouse.Broker.Groups;
@@ -19,6 +20,9 @@ internal sealed class GroupSpace
     }
 
     public GroupOptions Options { get; }
+
+    /// <summary>The latch of the engine.</summary>
+    public FailureLatch Latch { get; init; } = new();
 
     /// <summary>Returns the present settings of single groups.</summary>
     public Func<GroupSettings> Settings { get; }

@@ -39,7 +39,10 @@ internal sealed class GroupTable : IDisposable
         _options = space.Options;
         _logger = logger;
         _timers = new GroupTimers(clock, loops, OnTime);
-        _services = new GroupServices(topics, _options, _timers, space.Memory, random, metrics, logger) { Settings = space.Settings };
+        _services = new GroupServices(topics, _options, _timers, space.Memory, random, metrics, logger)
+        {
+            Settings = space.Settings, Latch = space.Latch,
+        };
     }
 
     /// <summary>Number of groups that have members or pending ids.</summary>

@@ -175,7 +175,7 @@ internal readonly struct HeartbeatMembers(AssignedGroup group, GroupServices ser
             || request is { RebalanceTimeout: not null, Owned: not null } and ({ Topics: not null } or { Pattern: not null });
 
         // The write proves that this process still coordinates the group. A former coordinator could send partitions that have a new owner.
-        group.HasChanged |= tells && services.Options.Break != EngineBreak.StoreOnlyGroupEpochs;
+        group.HasChanged |= tells;
         bool waits = member.Epoch == group.TargetEpoch && member.Assigned.Length < member.Target.Length;
         TimeSpan interval = group.HeartbeatInterval;
         return new MemberHeartbeatResult

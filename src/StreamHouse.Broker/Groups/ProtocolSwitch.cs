@@ -138,8 +138,7 @@ internal sealed class ProtocolSwitch(string name, Rebalance rebalance, GroupServ
             {
                 continue;
             }
-            bool forgets = services.Options.Break == EngineBreak.ConvertWithoutOwners;
-            TopicPartition[] assigned = forgets ? [] : [.. ClassicFormat.Resolve(named, services.Topics).Distinct()];
+            TopicPartition[] assigned = [.. ClassicFormat.Resolve(named, services.Topics).Distinct()];
             members.Add(new AssignedMember(member.Id, member.InstanceId)
             {
                 Profile = new(member.ClientId, member.ClientHost, "", member.RebalanceTimeout, member.SessionTimeout, member.Protocols),
@@ -150,7 +149,7 @@ internal sealed class ProtocolSwitch(string name, Rebalance rebalance, GroupServ
                 Target = assigned,
 
                 // A cooperative member still owns what it claimed in its last join, even if its leader has taken it away.
-                Revoking = forgets ? [] : [.. ClassicFormat.Resolve(subscribed.Owned, services.Topics)],
+                Revoking = [.. ClassicFormat.Resolve(subscribed.Owned, services.Topics)],
             });
         }
         return members;

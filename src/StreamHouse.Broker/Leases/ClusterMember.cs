@@ -28,9 +28,8 @@ internal sealed class ClusterMember : IAsyncDisposable
     private readonly LeaseKeeper _leases;
     private readonly PeerKeeper? _peers;
     private readonly StoreHealth _objects;
-    private readonly TopicAdmin _admin;
+    private readonly TopicGate _topics;
     private readonly BackgroundLoops _loops;
-    private readonly Action<Exception> _fail;
     private readonly ILogger _logger;
     private readonly AsyncSignal _wake;
     private readonly CancellationTokenSource _stopFollowing = new();
@@ -48,17 +47,16 @@ internal sealed class ClusterMember : IAsyncDisposable
     /// <param name="leases">Its leases.</param>
     /// <param name="bucket">Whether this process can use the object store.</param>
     /// <param name="findAgentFault">Tries the agents. Null if this process is one.</param>
-    /// <param name="admin">Excludes changes of topics while leases change.</param>
+    /// <param name="topics">Orders the changes of the served topics.</param>
     /// <param name="loops">Runs the loops.</param>
-    /// <param name="fail">Ends the process. Called when a newer process of the same agent, or a unified server, has replaced it.</param>
     public ClusterMember(
-        BrokerPorts ports, ClusterMembership options, Leadership leadership, ClusterFollower cluster, LeaseKeeper leases, BucketWatch bucket,
-        Func<CancellationToken, Task<string?>>? findAgentFault, TopicAdmin admin, BackgroundLoops loops, Action<Exception> fail)
+        BrokerPorts ports, ClusterMembership options, ProcessSession session, Leadership leadership, ClusterFollower cluster, LeaseKeeper leases,
+        BucketWatch bucket, Func<CancellationToken, Task<string?>>? findAgentFault, TopicGate topics, BackgroundLoops loops)
     {
-        (_ports, _options, _leadership, _cluster, _leases, _admin, _loops, _fail) = (ports, options, leadership, cluster, leases, admin, loops, fail);
+        (_ports, _options, _leadership, _cluster, _leases, _topics, _loops) = (ports, options, leadership, cluster, leases, topics, loops);
         _objects = bucket.Health;
         _logger = ports.Loggers.CreateLogger<ClusterMember>();
-        _session = new ProcessSession(ports.Metadata, options, leadership, ports.Random, ports.Clock, _logger);
+        _session = session;
         _wake = new AsyncSignal(ports.Clock);
         Guard = new StoreGuard(ports, options, _session, leadership, cluster, leases, TryApplyAsync, bucket, findAgentFault);
         _peers = ports.Peers is { } peers ? new PeerKeeper(peers, ports.Metadata, options, ports.Clock, _wake.Set, _logger) : null;
@@ -66,12 +64,6 @@ internal sealed class ClusterMember : IAsyncDisposable
 
     /// <summary>Makes this process step aside while it lacks a store that others have.</summary>
     public StoreGuard Guard { get; }
-
-    /// <summary>See <see cref="ProcessSession.IsSure"/>.</summary>
-    public bool IsSure => _session.IsSure;
-
-    /// <summary>See <see cref="ProcessSession.SinceRenewal"/>.</summary>
-    public TimeSpan SinceRenewal => _session.SinceRenewal;
 
     /// <summary>The agent's permanent number, once started.</summary>
     public int NodeId { get; private set; }
@@ -174,7 +166,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         }
     }
 
-    private Task ApplyAsync() => _admin.ExclusivelyAsync(() =>
+    private Task ApplyAsync() => _topics.ExclusivelyAsync(() =>
     {
         _leases.Follow();
         return Task.CompletedTask;
@@ -195,7 +187,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         }
         catch (Exception e) when (e is SupersededException or ClusterOccupiedException)
         {
-            _fail(e);
+            _loops.Latch.Fail(e);
         }
         finally
         {
@@ -231,7 +223,7 @@ internal sealed class ClusterMember : IAsyncDisposable
             }
         }
         _peers?.Follow(_cluster.View, me);
-        await _admin.ExclusivelyAsync(() => _leases.TakeAsync(ct));
+        await _topics.ExclusivelyAsync(() => _leases.TakeAsync(ct));
     }
 
     private async Task MoveAsync(CancellationToken ct)

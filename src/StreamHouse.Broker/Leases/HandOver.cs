@@ -16,7 +16,7 @@ namespace StreamHouse.Broker.Leases;
 /// were sent to the successor before it holds the lease, a later batch of a producer could overtake a refused one.
 /// </summary>
 internal sealed class HandOver(
-    ILeaseStore store, ClusterFollower cluster, SegmentUploader uploads, GroupShards groups, ClusterMembership options, EngineBreak broken, TimeProvider clock,
+    ILeaseStore store, ClusterFollower cluster, SegmentUploader uploads, GroupShards groups, ClusterMembership options, TimeProvider clock,
     ILogger logger)
 {
     /// <summary>Maximum number of partitions that hold back appends at the same time.</summary>
@@ -80,11 +80,8 @@ internal sealed class HandOver(
     private async Task RunAsync(List<PartitionWriter> partitions, ClusterNode successor, Guid me, bool canWrite, CancellationToken ct)
     {
         long started = clock.GetTimestamp();
-        if (broken != EngineBreak.AppendWhileMoving)
-        {
-            partitions.ForEach(static p => p.Hold());
-        }
-        if (canWrite && broken != EngineBreak.ReleaseBeforeCommit)
+        partitions.ForEach(static p => p.Hold());
+        if (canWrite)
         {
             partitions = await FlushAsync(partitions, successor, ct);
             if (partitions.Count == 0)
@@ -98,12 +95,9 @@ internal sealed class HandOver(
         List<PartitionWriter> waiting = [.. partitions.Where(p => released.Contains(p.Partition))];
         try
         {
-            if (broken != EngineBreak.SendClientsAwayTooEarly)
-            {
-                int moved = await AwaitSuccessorAsync(waiting, successor, me, ct);
-                TimeSpan elapsed = clock.GetElapsedTime(started);
-                Log.HandedOver(logger, moved, partitions.Count, successor.AgentId, (long)elapsed.TotalMilliseconds);
-            }
+            int moved = await AwaitSuccessorAsync(waiting, successor, me, ct);
+            TimeSpan elapsed = clock.GetElapsedTime(started);
+            Log.HandedOver(logger, moved, partitions.Count, successor.AgentId, (long)elapsed.TotalMilliseconds);
         }
         finally
         {

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
@@ -17,7 +18,7 @@ namespace StreamHouse.Broker.Leases;
 /// </summary>
 internal sealed class LeaseKeeper(
     ILeaseStore store, ClusterFollower cluster, ClusterMembership options, Leadership leadership, TopicCatalog catalog, TopicCatalog hidden,
-    LedPartitions partitions, GroupShards groups, HandOver handOver, EngineBreak broken, BrokerMetrics metrics, TimeProvider clock, ILogger logger)
+    LedPartitions partitions, GroupShards groups, HandOver handOver, BrokerMetrics metrics, TimeProvider clock, ILogger logger)
     : ILeasedPartitions
 {
     /// <summary>How often to look for a partition that another process is about to hand over.</summary>
@@ -158,10 +159,6 @@ internal sealed class LeaseKeeper(
         Dictionary<TopicPartition, ClusterNode> before = _assigned;
         _assigned = Assignment.Compute(view);
         History.Observe(view, _assigned);
-        if (broken == EngineBreak.KeepEverything && view.Find(leadership.Incarnation) is { } self)
-        {
-            _assigned = _assigned.Keys.ToDictionary(p => p, _ => self);
-        }
         (_applied, _appliedAt) = (view, clock.GetTimestamp());
         if (_assigned.Any(a => before.TryGetValue(a.Key, out ClusterNode? node) && node.Incarnation != a.Value.Incarnation))
         {
@@ -173,7 +170,8 @@ internal sealed class LeaseKeeper(
 
     private bool IsDue(ClusterView view, Lease lease, Guid me)
     {
-        if (Find(lease.Partition.Topic) is not { Durability: Durability.Object } topic || lease.Partition.Partition >= topic.Partitions)
+        if (Find(lease.Partition.Topic) is not { } topic || !DurabilityRules.Of(topic.Durability).CanMove
+            || lease.Partition.Partition >= topic.Partitions)
         {
             return false;
         }

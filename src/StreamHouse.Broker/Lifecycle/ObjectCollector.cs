@@ -136,11 +136,6 @@ public sealed class ObjectCollector
         }
         foreach ((Guid id, StoredObject orphan) in sorted.Collectable)
         {
-            if (_options.Break == EngineBreak.CollectWithoutTombstone)
-            {
-                await _objects.DeleteAsync(orphan.Key, ct);
-                continue;
-            }
             if (await _manifest.TombstoneAsync(id, orphan.Key, orphan.Bytes, ct))
             {
                 _metrics.OrphansClaimed(1);
@@ -199,9 +194,8 @@ public sealed class ObjectCollector
     // database has taken over, and that this one still uses.
     private async Task<IReadOnlyList<PendingObject>> ListDueAsync(CancellationToken ct)
     {
-        bool isChecked = _options.Break == EngineBreak.CheckEraBeforeListing && await MayChangeBucket(ct);
         IReadOnlyList<PendingObject> due = await _manifest.ListPendingDeletesAsync(_options.DeleteDelay, PageObjects, ct);
-        return due.Count == 0 || isChecked || await MayChangeBucket(ct) ? due : [];
+        return due.Count == 0 || await MayChangeBucket(ct) ? due : [];
     }
 
     // Many run at once. A fault or a stop throws nothing, so that the pass waits for all of them.

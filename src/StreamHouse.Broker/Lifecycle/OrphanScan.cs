@@ -51,7 +51,7 @@ internal sealed class OrphanScan(
         List<Orphan> old = [];
         foreach (StoredObject stored in page)
         {
-            if ((stored.LastModified < newest || options.Break == EngineBreak.CollectYoungOrphan)
+            if (stored.LastModified < newest
                 && stored.Key.StartsWith(prefix, StringComparison.Ordinal)
                 && SegmentKeys.TryParseObjectId(stored.Key, out Guid id))
             {

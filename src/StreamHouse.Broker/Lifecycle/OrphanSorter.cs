@@ -61,8 +61,8 @@ internal sealed class OrphanSorter(IManifestStore manifest, IObjectStore objects
             : string.Create(CultureInfo.InvariantCulture, $"{named}, and those of {slices.Count - LoggedSlicesMax} more partitions");
     }
 
-    private bool IsRetained(StoredObject stored) => options.OrphanRetention > TimeSpan.Zero && options.Break != EngineBreak.CollectReplacedOrphan
-        && clock.GetUtcNow() - stored.LastModified < options.OrphanRetention;
+    private bool IsRetained(StoredObject stored) =>
+        options.OrphanRetention > TimeSpan.Zero && clock.GetUtcNow() - stored.LastModified < options.OrphanRetention;
 }
 
 /// <summary>The result of <see cref="OrphanSorter"/>.</summary>

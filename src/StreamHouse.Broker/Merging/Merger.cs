@@ -1,7 +1,5 @@
-using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
-using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 
@@ -11,49 +9,27 @@ namespace StreamHouse.Broker.Merging;
 /// Decides when to merge the small slices of the object topics that this process leads. Uploaded slices become slices of the first level, and these
 /// become slices of the last level. So a record is written at most three times. An idle process sends no query. See docs/internals/decisions/0014.
 /// </summary>
-internal sealed class Merger(LedPartitions led, MergeOptions options, MergeServices services) : IAsyncDisposable
+internal sealed class Merger(LedPartitions led, NewUploads uploads, MergeOptions options, MergeServices services) : IAsyncDisposable
 {
     /// <summary>Copies of uploads are kept for this many intervals.</summary>
     private const int IntervalsKept = 5;
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly AsyncSignal _due = new(services.Ports.Clock);
     private Dictionary<PartitionWriter, MergedPartition> _partitions = [];
     private Task _loop = Task.CompletedTask;
-    private int _newObjects;
-    private long _newCopyBytes;
 
     private IEnumerable<PartitionWriter> Mergeable =>
-        led.Visible.Where(w => w.Durability == Durability.Object && w.IsOpen && w.Describe().TieredEndOffset > 0);
+        led.Visible.Where(w => w.Durability.WaitsForUpload && w.IsOpen && w.Describe().TieredEndOffset > 0);
 
     /// <summary>Starts to merge in the background.</summary>
     public void Start(BackgroundLoops loops) => _loop = loops.RunAsync(BackgroundLoop.Merging, RunAsync, _stop.Token);
-
-    /// <summary>Notes an uploaded object of object topics. Thread-safe.</summary>
-    /// <param name="stored">The object, or null if an API server has stored it.</param>
-    public void NoteUpload(SegmentObject? stored)
-    {
-        long copied = Interlocked.Add(ref _newCopyBytes, stored is null ? 0 : services.Recent.Add(stored));
-        int objects = Interlocked.Increment(ref _newObjects);
-
-        // Merge before new copies displace those that the merge needs.
-        if (objects >= options.ObjectsMax || (objects >= options.ObjectsMin && copied >= options.ObjectBytesMax / 4 * 3))
-        {
-            _due.Set();
-        }
-    }
 
     /// <summary>Runs the pending merges. One caller at a time.</summary>
     /// <returns>True if more merges are pending.</returns>
     public async Task<bool> RunOnceAsync(CancellationToken ct)
     {
         List<MergedPartition> partitions = ListPartitions();
-        bool hasNew = Volatile.Read(ref _newObjects) >= Math.Min(options.ObjectsMin, options.ObjectsMax);
-        if (hasNew)
-        {
-            Interlocked.Exchange(ref _newObjects, 0);
-            Interlocked.Exchange(ref _newCopyBytes, 0);
-        }
+        bool hasNew = uploads.TryTake();
         List<MergedPartition> due = partitions.FindAll(p => p.MayBeBehind || (hasNew && p.Writer.Describe().TieredEndOffset > p.ListedEnd));
         MergePass first = new(MergeLevel.First, options, services);
         try
@@ -78,7 +54,7 @@ internal sealed class Merger(LedPartitions led, MergeOptions options, MergeServi
     public async ValueTask DisposeAsync()
     {
         _stop.Cancel();
-        _due.Set();
+        uploads.Due.Set();
         await _loop;
         _stop.Dispose();
         services.Recent.Drop(TimeSpan.Zero);
@@ -92,7 +68,7 @@ internal sealed class Merger(LedPartitions led, MergeOptions options, MergeServi
         while (true)
         {
             // With a backlog, the pause is 100 ms by default.
-            bool isDue = await _due.WaitAsync(options.Interval / (hasMore ? 600 : 10));
+            bool isDue = await uploads.Due.WaitAsync(options.Interval / (hasMore ? 600 : 10));
             ct.ThrowIfCancellationRequested();
             services.Recent.Drop(options.Interval * IntervalsKept);
 

@@ -36,7 +36,7 @@ internal sealed class LogFileSet(IReadOnlyList<LogFileOnDisk> files, IReadOnlyLi
     /// <exception cref="BrokerException">
     /// <see cref="BrokerErrorCode.DataDamaged"/>: a file is missing, or its header is damaged or from another version or log.
     /// </exception>
-    public static async Task<LogFileSet> OpenAsync(ILogDevice device, CancellationToken ct, bool ignoreLedger = false)
+    public static async Task<LogFileSet> OpenAsync(ILogDevice device, CancellationToken ct)
     {
         (IReadOnlyList<string> found, LogLedgerEntry? ledger) = await ListAsync(device, ct);
         var names = new SortedDictionary<long, string>();
@@ -53,10 +53,6 @@ internal sealed class LogFileSet(IReadOnlyList<LogFileOnDisk> files, IReadOnlyLi
             }
         }
         spares.Sort(StringComparer.Ordinal);
-        if (ignoreLedger && ledger is { } entry)
-        {
-            ledger = entry with { First = 1, Last = 0, Synced = 0 };
-        }
         CheckComplete(names, ledger);
         var set = new LogFileSet(new List<LogFileOnDisk>(names.Count), spares, ledger);
         try

@@ -16,7 +16,7 @@ internal sealed class LogRecoverer(
     /// <summary>Runs the recovery. Afterwards all recovered data is synced.</summary>
     public async Task<RecoveredLog> RunAsync(CancellationToken ct)
     {
-        LogFileSet set = await LogFileSet.OpenAsync(device, ct, options.Break == EngineBreak.TrustLogFiles);
+        LogFileSet set = await LogFileSet.OpenAsync(device, ct);
         try
         {
             if (set.Files.Count > 0 && set.Files[0].Header.ClusterId != clusterId)
@@ -59,16 +59,10 @@ internal sealed class LogRecoverer(
 
         // Copy everything if it is little. Otherwise each of several restarts in a row would leave one more file.
         bool copyAll = _recovered.Bytes <= options.FileBytes / 4;
-        long copied = options.Break switch
-        {
-            EngineBreak.RecoverWithoutSync => scanner.End,
-            EngineBreak.CutBelowDurable => scanner.Proven,
-            _ => copyAll ? 0 : scanner.Proven,
-        };
-        long cut = options.Break == EngineBreak.CutBelowDurable ? Math.Max(0, copied - LogLayout.BlockBytes) : copied;
+        long copied = copyAll ? 0 : scanner.Proven;
         LogFileHeader? last = set.Files.Count > 0 ? set.Files[^1].Header : null;
         long sequence = kept > 0 ? set.Files[kept - 1].Header.Sequence + 1 : last?.Sequence ?? 1;
-        LogFileInUse active = await StartFileAsync(store, sequence, last?.End ?? 0, cut, copied, ct);
+        LogFileInUse active = await StartFileAsync(store, sequence, last?.End ?? 0, copied, ct);
 
         var files = new List<LogFileInUse>(kept + 1);
         for (int i = 0; i < kept; i++)
@@ -92,13 +86,7 @@ internal sealed class LogRecoverer(
         {
             AddRecords(scanner);
         }
-        NodeLogVerdict? damaged = options.Break switch
-        {
-            EngineBreak.TakeDamageForTornEnd => null,
-            EngineBreak.TakeTornEndForDamage => NodeLogVerdict.Torn,
-            _ => NodeLogVerdict.Corrupt,
-        };
-        if (scanner.Verdict >= damaged)
+        if (scanner.Verdict >= NodeLogVerdict.Corrupt)
         {
             throw new BrokerException(
                 BrokerErrorCode.DataDamaged,
@@ -126,12 +114,12 @@ internal sealed class LogRecoverer(
     /// Starts the new active file with a copy of the batches at or above <paramref name="copied"/>. Data that was only in the page cache must not be
     /// served, so this syncs it. The empty frame at the end proves the sync. Only then does the file become part of the log.
     /// </summary>
-    private async Task<LogFileInUse> StartFileAsync(LogFileStore store, long sequence, long start, long cut, long copied, CancellationToken ct)
+    private async Task<LogFileInUse> StartFileAsync(LogFileStore store, long sequence, long start, long copied, CancellationToken ct)
     {
-        PreparedFile prepared = await store.PrepareAsync(sequence, start, Math.Min(cut, start), ct);
+        long durable = Math.Min(copied, start);
+        PreparedFile prepared = await store.PrepareAsync(sequence, start, durable, ct);
         var builder = new FrameBuilder(device, options.FrameBytesMax);
         int used = LogLayout.FirstFrameOffset;
-        long durable = Math.Min(cut, start);
         IReadOnlyList<RecoveredEntry> entries = _recovered.Entries;
         int i = 0;
         while (i < entries.Count && entries[i].Position < copied)

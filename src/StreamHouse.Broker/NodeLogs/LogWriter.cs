@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using System.Runtime.InteropServices;
 using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Broker.NodeLogs;
@@ -55,6 +55,9 @@ internal sealed class LogWriter : IAsyncDisposable
         _frame = new FrameBuilder(device, options.FrameBytesMax);
         _durable = space.Active.Header.Start + space.Active.Used;
     }
+
+    /// <summary>The latch of the engine.</summary>
+    public FailureLatch Latch { get; init; } = new();
 
     /// <summary>The next file has become the active one.</summary>
     public event Action? RolledOver;
@@ -230,7 +233,7 @@ internal sealed class LogWriter : IAsyncDisposable
     // Forgets the groups that ended first. Their batches must be written.
     private void ForgetEnded(int count)
     {
-        Debug.Assert(_gate.IsHeldByCurrentThread, "The lock guards the groups.");
+        Invariant.Check(_gate.IsHeldByCurrentThread, "The lock guards the groups.", Latch);
         for (int i = 0; i < count; i++)
         {
             _lastIndexes.Remove(_ended[i]);
@@ -253,10 +256,6 @@ internal sealed class LogWriter : IAsyncDisposable
             int offset = file.Used;
             int batches = _built - _done;
             bool refused = _space.Use(_frame.FrameBytes, _taken, _done, batches);
-            if (_options.Break == EngineBreak.AcknowledgeBeforeSync)
-            {
-                CompleteBuilt();
-            }
             await WriteAsync(file, offset, batches);
             _unproven = true;
             CompleteBuilt();
@@ -277,10 +276,8 @@ internal sealed class LogWriter : IAsyncDisposable
 
     private void RollOver()
     {
-        if (!_space.TryRollOver())
-        {
-            throw new InvalidOperationException("The node log has no file for batches it had admitted.");
-        }
+        bool hasRolled = _space.TryRollOver();
+        Invariant.Check(hasRolled, "The node log has a file for the batches that it has admitted.", Latch);
         RolledOver?.Invoke();
     }
 
@@ -317,6 +314,8 @@ internal sealed class LogWriter : IAsyncDisposable
     private async ValueTask WriteAsync(LogFileInUse file, int offset, int batches)
     {
         ReadOnlyMemory<byte> frame = _frame.Finish(file.Header.FileId, file.Header.Start + offset, _durable);
+        Invariant.Check(
+            offset % LogLayout.BlockBytes == 0 && file.Header.Start + offset >= _durable, "A write never touches a block with synced data.", Latch);
         Interlocked.Increment(ref _frames);
         long started = _clock.GetTimestamp();
         await file.File.WriteDurablyAsync(offset, frame, CancellationToken.None);

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.NodeLogs;
 
@@ -19,14 +20,16 @@ public sealed class NodeLog : IAsyncDisposable
     private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _disposed;
 
-    private NodeLog(ILogDevice device, NodeLogOptions options, RecoveredLog recovered, TimeProvider clock, BrokerMetrics metrics, ILogger logger)
+    private NodeLog(
+        ILogDevice device, NodeLogOptions options, RecoveredLog recovered, TimeProvider clock, BrokerMetrics metrics, FailureLatch latch,
+        ILogger logger)
     {
         _options = options;
         _store = recovered.Store;
         Id = recovered.Identity.NodeLogId;
         _space = new LogSpace(recovered.Files);
         _housekeeper = new LogHousekeeper(device, options, _space, _store, clock, metrics, logger);
-        _writer = new LogWriter(device, options, _space, _store, recovered.LastIndexes, clock, metrics);
+        _writer = new LogWriter(device, options, _space, _store, recovered.LastIndexes, clock, metrics) { Latch = latch };
         _writer.RolledOver += _housekeeper.Wake;
         _writer.Failed += cause => Fail(cause, logger);
         _housekeeper.Failed += _writer.Poison;
@@ -112,7 +115,7 @@ public sealed class NodeLog : IAsyncDisposable
         options.Validate();
         RecoveredLog recovered = await new LogRecoverer(device, options, recoveredBytesMax, clusterId, groups, pool, random, logger).RunAsync(ct);
         HashSet<long> met = [.. recovered.LastIndexes.Keys];
-        return new NodeLogRecovery(new NodeLog(device, options, recovered, clock, metrics, logger), recovered.Groups, met);
+        return new NodeLogRecovery(new NodeLog(device, options, recovered, clock, metrics, pool.Latch, logger), recovered.Groups, met);
     }
 
     /// <summary>

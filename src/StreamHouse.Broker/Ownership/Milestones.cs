@@ -102,7 +102,7 @@ internal sealed class Milestones(OwnerServices services, OwnerGuard guard, DateT
             : state;
     }
 
-    private bool IsQuiet(OwnerState state) => state.QuietFor is not null && !_objects.IsLocal && services.Break != EngineBreak.TrustNewTimeline;
+    private bool IsQuiet(OwnerState state) => state.QuietFor is not null && !_objects.IsLocal;
 
     // A quiet fleet looks stopped to a copy that wants to take over. So it is quiet only while a live owner may still show itself.
     private async Task<bool> MustBeQuietAsync(OwnerState state, CancellationToken ct)

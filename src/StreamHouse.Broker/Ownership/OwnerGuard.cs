@@ -248,7 +248,7 @@ internal sealed class OwnerGuard(OwnerServices services, OwnerState started)
 
     private async Task CheckEndAsync(TopicPartition partition, long end, long committed)
     {
-        if (end < committed && services.Break != EngineBreak.TrustShorterLog)
+        if (end < committed)
         {
             throw await LoseAsync(
                 $"The database has gone back: {partition} ends at offset {end}, but a server had committed it up to {committed}.",

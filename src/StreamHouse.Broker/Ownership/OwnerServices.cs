@@ -9,10 +9,9 @@ namespace StreamHouse.Broker.Ownership;
 /// <param name="Process">A random id of this process.</param>
 /// <param name="Interval">How often this process stores milestones.</param>
 /// <param name="Clock">The clock.</param>
-/// <param name="Break">The deliberate fault, if any.</param>
 /// <param name="Logger">The logger.</param>
 internal sealed record OwnerServices(
-    IMetadataStore Metadata, MilestoneObjects Milestones, Guid Process, TimeSpan Interval, TimeProvider Clock, EngineBreak Break, ILogger Logger)
+    IMetadataStore Metadata, MilestoneObjects Milestones, Guid Process, TimeSpan Interval, TimeProvider Clock, ILogger Logger)
 {
     /// <summary>The first milestone of the era after that of <paramref name="milestone"/>.</summary>
     public static long NextEra(long milestone) => ((milestone / OwnerState.EraLength) + 1) * OwnerState.EraLength;

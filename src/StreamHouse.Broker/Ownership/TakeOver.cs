@@ -180,7 +180,7 @@ internal sealed class TakeOver(OwnerServices services, TakeOverRequest request)
     private async Task<long> ClaimAsync(OwnerFindings found, Plan plan, Guid takeOverId, CancellationToken ct)
     {
         EraClaim ours = new(found.State.Identity, takeOverId, plan.Repairs);
-        if (found.Newest is { } newest && !plan.Newest!.IsStopped && !_milestones.IsLocal && services.Break != EngineBreak.TakeOverLiveBucket
+        if (found.Newest is { } newest && !plan.Newest!.IsStopped && !_milestones.IsLocal
             && await new SilenceWait(services).FindNextAsync(newest, plan.Newest.Interval, ct) is { } next)
         {
             // The claim of an earlier start can arrive late.
@@ -188,7 +188,7 @@ internal sealed class TakeOver(OwnerServices services, TakeOverRequest request)
                 : throw Refuse($"Another database is using {_milestones.Location}: its servers have just stored '{next.Key}'. Stop them first.");
         }
         long highest = Math.Max(found.Newest?.Number ?? 0, found.State.Milestone);
-        long era = services.Break == EngineBreak.ClaimNextNumber ? highest + 1 : OwnerServices.NextEra(highest);
+        long era = OwnerServices.NextEra(highest);
         return await _milestones.TryStoreAsync(services.NewMilestone(era) with { Claim = ours }, ct)
             || (await _milestones.ReadAsync(era, ct)).Claim == ours
             ? era

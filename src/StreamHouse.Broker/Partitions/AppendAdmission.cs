@@ -1,9 +1,9 @@
+using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Health;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Partitions;
 
@@ -27,13 +27,13 @@ internal enum AdmissionOutcome
 internal sealed class AppendAdmission(NodeLog nodeLog, TailMemory memory, StorageHealth storage, AppendTimeouts timeouts, Action requestFlush)
 {
     /// <summary>Refuses a batch that is too large for the node log or for the buffers that read it. Null if it fits.</summary>
-    public AppendResult? RefuseSize(Durability durability, int bytes)
+    public AppendResult? RefuseSize(DurabilityRules durability, int bytes)
     {
-        if (durability == Durability.Local && bytes > nodeLog.BatchBytesMax)
+        if (bytes > durability.BatchBytesMax(nodeLog))
         {
             return AppendResult.Refused(
                 BrokerErrorCode.BatchTooLarge,
-                $"The batch has {bytes} bytes, but this server's node log accepts at most {nodeLog.BatchBytesMax}. "
+                $"The batch has {bytes} bytes, but this server's node log accepts at most {durability.BatchBytesMax(nodeLog)}. "
                 + "Send smaller batches or raise NodeLog:FileBytes.");
         }
         return bytes > BufferPool.RentBytesMax
@@ -47,11 +47,11 @@ internal sealed class AppendAdmission(NodeLog nodeLog, TailMemory memory, Storag
     /// <param name="durability">The topic's durability.</param>
     /// <param name="bytes">The size of the batch, already checked by <see cref="RefuseSize"/>.</param>
     /// <param name="refusal">Why the batch was refused.</param>
-    public AdmissionOutcome Admit(Durability durability, int bytes, out AppendResult refusal) =>
+    public AdmissionOutcome Admit(DurabilityRules durability, int bytes, out AppendResult refusal) =>
         Admit(durability, bytes, reserve: true, out refusal);
 
-    /// <summary>What <see cref="Admit(Durability, int, out AppendResult)"/> would answer now. Reserves nothing.</summary>
-    public AdmissionOutcome Probe(Durability durability, int bytes, out AppendResult refusal)
+    /// <summary>What <see cref="Admit(DurabilityRules, int, out AppendResult)"/> would answer now. Reserves nothing.</summary>
+    public AdmissionOutcome Probe(DurabilityRules durability, int bytes, out AppendResult refusal)
     {
         AdmissionOutcome outcome = Admit(durability, bytes, reserve: false, out refusal);
         if (outcome == AdmissionOutcome.Admitted)
@@ -76,7 +76,7 @@ internal sealed class AppendAdmission(NodeLog nodeLog, TailMemory memory, Storag
         ? AppendResult.Refused(fault.Code, $"{reason} because {fault.Step} of segments fail: {fault.Error.Message} Retry later. Reads still work.")
         : AppendResult.Refused(BrokerErrorCode.Overloaded, $"{reason}. Retry later, or send less.");
 
-    private AdmissionOutcome Admit(Durability durability, int bytes, bool reserve, out AppendResult refusal)
+    private AdmissionOutcome Admit(DurabilityRules durability, int bytes, bool reserve, out AppendResult refusal)
     {
         refusal = default;
         if (!memory.TryAdmit(bytes))
@@ -84,11 +84,15 @@ internal sealed class AppendAdmission(NodeLog nodeLog, TailMemory memory, Storag
             requestFlush();
             return AdmissionOutcome.Wait;
         }
-        if (durability == Durability.Object)
+
+        // Admit no more batches that depend on their upload while uploads fail.
+        if (durability.WaitsForUpload && storage.Fault is { } fault && timeouts.IsOver(fault.Since))
         {
-            return AdmitToObjects(bytes, out refusal);
+            memory.Entered(bytes);
+            refusal = RefuseWaiting("The batch could not be stored in time");
+            return AdmissionOutcome.Refused;
         }
-        NodeLogAdmission logged = reserve ? nodeLog.Admit(bytes) : nodeLog.Probe(bytes);
+        NodeLogAdmission logged = durability.Admit(nodeLog, bytes, reserve);
         if (logged == NodeLogAdmission.Admitted)
         {
             return AdmissionOutcome.Admitted;
@@ -106,19 +110,6 @@ internal sealed class AppendAdmission(NodeLog nodeLog, TailMemory memory, Storag
         refusal = logged == NodeLogAdmission.NoSpace
             ? AppendResult.Refused(BrokerErrorCode.NoSpace, "The disk of the node log is full. Free some space, then retry. Reads still work.")
             : AppendResult.Refused(BrokerErrorCode.ShuttingDown, "The server is shutting down. Retry after its restart.");
-        return AdmissionOutcome.Refused;
-    }
-
-    // Object topics have no log, so a batch depends on its upload: admit no more while uploads fail.
-    private AdmissionOutcome AdmitToObjects(int bytes, out AppendResult refusal)
-    {
-        refusal = default;
-        if (storage.Fault is not { } fault || !timeouts.IsOver(fault.Since))
-        {
-            return AdmissionOutcome.Admitted;
-        }
-        memory.Entered(bytes);
-        refusal = RefuseWaiting("The batch could not be stored in time");
         return AdmissionOutcome.Refused;
     }
 }

@@ -3,6 +3,7 @@ using StreamHouse.Broker.Producers;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
@@ -46,8 +47,7 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         {
             return false;
         }
-        if (idempotent && !view.IsControl && services.Break != EngineBreak.AppendOutsideTransactions
-            && _transactions.Refuse(request, stamp, view.IsTransactional) is { } outside)
+        if (idempotent && !view.IsControl && _transactions.Refuse(request, stamp, view.IsTransactional) is { } outside)
         {
             // As in Kafka, only refusals that need no coordinator name the log start.
             answer = RefuseOutside(request, stamp, view.IsTransactional ? outside : outside with { LogStartOffset = log.Start });
@@ -56,11 +56,6 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         if (idempotent && CheckSequence(request, view.RecordCount, stamp, out answer) is var outcome and not AdmissionOutcome.Admitted)
         {
             return outcome == AdmissionOutcome.Refused;
-        }
-        if (services.Break == EngineBreak.AcknowledgeUnsequenced && request.Acks == Acks.Leader)
-        {
-            answer = Task.FromResult(Acknowledge(log.End, view.RecordCount, -1));
-            return true;
         }
         switch (services.Admission.Admit(partition.Durability, request.Batch.Length, out AppendResult refusal))
         {
@@ -79,8 +74,9 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
     /// <returns>The answer for the first batch, or null.</returns>
     public Task<AppendResult>? TryAppend(ReferencedSlice slice)
     {
-        bool isInOrder = producers.AreNext(slice.Batches, allowsUnknown: partition.Refused.IsEmpty) || services.Break == EngineBreak.TrustReferences;
-        if (!isInOrder || services.Admission.Admit(Durability.Object, slice.Batches.Count * ReferencedBatchBytes, out _) != AdmissionOutcome.Admitted)
+        bool isInOrder = producers.AreNext(slice.Batches, allowsUnknown: partition.Refused.IsEmpty);
+        int bytes = slice.Batches.Count * ReferencedBatchBytes;
+        if (!isInOrder || services.Admission.Admit(partition.Durability, bytes, out _) != AdmissionOutcome.Admitted)
         {
             return null;
         }
@@ -110,20 +106,15 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         return first;
     }
 
-    /// <summary>Completes a batch that has become durable. Batches become durable in the order of their offsets.</summary>
+    /// <summary>Completes a batch that has become durable.</summary>
     /// <returns>False if the batch was already given up.</returns>
-    /// <exception cref="InvalidOperationException">An earlier batch is not durable yet.</exception>
     public bool TryComplete(PendingAppend append)
     {
         if (!_inFlight.TryDequeue(out PendingAppend? oldest))
         {
             return false;
         }
-        if (oldest != append)
-        {
-            throw new InvalidOperationException(
-                $"The node log completed offset {append.BaseOffset} of {partition.Name} before offset {oldest.BaseOffset}.");
-        }
+        Invariant.Check(oldest == append, "Batches become durable in the order of their offsets.", services.Latch);
         Complete(append);
         return true;
     }
@@ -171,20 +162,14 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
     /// <summary>Answers producers that have waited too long. Their batches stay in flight, so a retry is recognized as a duplicate.</summary>
     public void AnswerOverdue(in AppendResult answer)
     {
-        List<PendingAppend>? again = null;
         foreach (PendingAppend append in _inFlight)
         {
             if (!services.AppendTimeouts.IsOver(append.SequencedAt))
             {
                 break;
             }
-            if (services.Break == EngineBreak.AppendOverdueAgain && append.Stamp is null && !append.Answer.IsCompleted)
-            {
-                (again ??= []).Add(append);
-            }
             append.Refuse(answer);
         }
-        again?.ForEach(a => Sequence(new AppendRequest(partition.Partition, a.Batch, Acks.None), a.Count, null));
     }
 
     /// <summary>Drops all batches that are not durable.</summary>
@@ -203,12 +188,7 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
     {
         answer = null!;
         SequenceCheck check = producers.Check(stamp, out long original);
-        AppendResult? earlier = stamp.MarkerNumber is not null || services.Break == EngineBreak.ForgetRefusedSequences
-            ? null : partition.Refused.Find(stamp)?.Refusal;
-        if (stamp.MarkerNumber is not null && services.Break == EngineBreak.RepeatMarkers)
-        {
-            return AdmissionOutcome.Admitted;
-        }
+        AppendResult? earlier = stamp.MarkerNumber is not null ? null : partition.Refused.Find(stamp)?.Refusal;
         if (check == SequenceCheck.Next || (check == SequenceCheck.Unknown && earlier is null && !MustStartAtZero(request, stamp)))
         {
             return AdmissionOutcome.Admitted;
@@ -218,7 +198,7 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
             answer = AnswerDuplicate(original, count, request.Acks);
             return AdmissionOutcome.Refused;
         }
-        if (check != SequenceCheck.OldEpoch && services.Break != EngineBreak.CheckSequenceBeforeAdmission)
+        if (check != SequenceCheck.OldEpoch)
         {
             // Report a gap only if no earlier refusal explains it and there is space for the batch. A wrong sequence may be fatal for the producer,
             // but refusals and a lack of space are temporary.
@@ -275,11 +255,12 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
     }
 
     // A batch that adds its partition to a transaction is the first of its epoch. Only such a batch has both a verdict and that claim.
-    private bool MustStartAtZero(in AppendRequest request, in ProducerStamp stamp) => stamp.FirstSequence > 0
-        && (request is { Verdict: not null, Transaction.AddsPartition: true } || services.Break == EngineBreak.StartSequencesAtZero);
+    private static bool MustStartAtZero(in AppendRequest request, in ProducerStamp stamp) =>
+        stamp.FirstSequence > 0 && request is { Verdict: not null, Transaction.AddsPartition: true };
 
     private Task<AppendResult> Sequence(in AppendRequest request, int count, ProducerStamp? stamp)
     {
+        Invariant.Check(stamp is null || producers.Loaded, "A sequence is checked only against the complete state of the producers.", services.Latch);
         long baseOffset = log.End;
         long now = NowMs;
         BufferSlice stored = Store(request.Batch);
@@ -325,16 +306,9 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         {
             log.AnsweredEarlyEnd = log.End;
         }
-        if (services.Break == EngineBreak.ServeAboveHighWatermark)
-        {
-            log.Show(log.End, stored.Length);
-        }
         CountSequenced(count, stored.Length);
-        if (partition.Durability == Durability.Local)
-        {
-            services.NodeLog.Append(append);
-        }
-        else
+        partition.Durability.Write(services.NodeLog, append);
+        if (partition.Durability.WaitsForUpload)
         {
             partition.ReadyForUpload(partition, stored.Length);
             partition.Watch(append.SequencedAt);
@@ -363,19 +337,14 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         ? append.Answer
         : Task.FromResult(append.Acknowledgement with { Durability = AckDurability.Eventual, Timing = append.IsAnsweredEarly ? append : null });
 
-    private AppendResult Acknowledge(long baseOffset, int count, long appendTimeMs) => new(
-        BrokerErrorCode.None, null, baseOffset, count, appendTimeMs, log.Start, partition.Epoch,
-        partition.Durability == Durability.Local ? AckDurability.Local : AckDurability.Object);
+    private AppendResult Acknowledge(long baseOffset, int count, long appendTimeMs) =>
+        new(BrokerErrorCode.None, null, baseOffset, count, appendTimeMs, log.Start, partition.Epoch, partition.Durability.Acknowledged);
 
     private Task<AppendResult> AnswerDuplicate(long originalOffset, int count, Acks acks)
     {
-        if (services.Break == EngineBreak.AnswerDuplicateWithNewOffset)
-        {
-            return Task.FromResult(Acknowledge(log.End, count, -1));
-        }
         foreach (PendingAppend pending in _inFlight)
         {
-            if (pending.BaseOffset == originalOffset && services.Break != EngineBreak.AdvanceSequenceBeforeDurability)
+            if (pending.BaseOffset == originalOffset)
             {
                 return Answer(pending, acks);
             }
@@ -385,6 +354,7 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
 
     private void Complete(PendingAppend append)
     {
+        Invariant.Check(append.BaseOffset == log.HighWatermark, "The high watermark passes each batch when it becomes durable.", services.Latch);
         if (append.Stamp is { } stamp)
         {
             producers.NoteDurable(stamp, append.BaseOffset, append.SequencedMs);

@@ -13,7 +13,10 @@ namespace StreamHouse.Broker.Partitions;
 /// <param name="services">The services that all partitions share.</param>
 /// <param name="readyForUpload">See <see cref="PartitionWriter.ReadyForUpload"/>.</param>
 /// <param name="readyForCommit">See <see cref="PartitionWriter.ReadyForCommit"/>.</param>
-internal sealed class LedPartitions(PartitionServices services, Action<PartitionWriter, int> readyForUpload, Action<SealedSlice> readyForCommit)
+/// <param name="finishCut">Called with a new writer whose lease has verdicts. Its appends wait for <see cref="PartitionWriter.EndCut"/>.</param>
+internal sealed class LedPartitions(
+    PartitionServices services, Action<PartitionWriter, int> readyForUpload, Action<SealedSlice> readyForCommit,
+    Action<PartitionWriter, IReadOnlyList<CommitVerdict>> finishCut)
 {
     private readonly ConcurrentDictionary<TopicPartition, PartitionWriter> _writers = new();
 
@@ -23,11 +26,8 @@ internal sealed class LedPartitions(PartitionServices services, Action<Partition
     // The groups of local partitions in the node log. A deletion must free them, even if a refused commit has just closed their writers.
     private readonly ConcurrentDictionary<TopicPartition, long> _logGroups = new();
 
-    /// <summary>Called when this process ceases to lead a partition, while <see cref="Find"/> still returns it.</summary>
-    public Action<PartitionWriter> BeforeLeaving { get; set; } = static _ => { };
-
-    /// <summary>Called with a new writer whose lease has verdicts. Its appends wait for <see cref="PartitionWriter.EndCut"/>.</summary>
-    public Action<PartitionWriter, IReadOnlyList<CommitVerdict>> FinishCut { get; set; } = static (_, _) => { };
+    /// <summary>This process ceases to lead a partition. <see cref="Find"/> still returns it.</summary>
+    public event Action<PartitionWriter>? Leaving;
 
     /// <summary>All writers, those of hidden topics too.</summary>
     public IEnumerable<PartitionWriter> All => _writers.Select(static w => w.Value);
@@ -66,10 +66,6 @@ internal sealed class LedPartitions(PartitionServices services, Action<Partition
     /// <summary>Opens a partition whose lease this process has just taken. A former writer passes on the appends that it holds.</summary>
     public void Open(TopicDescription topic, Lease lease)
     {
-        if (services.Break == EngineBreak.ForgetRefusedSequencesWithTheLease)
-        {
-            _refused.TryRemove(lease.Partition, out _);
-        }
         PartitionWriter next = Create(topic, lease, []);
         if (Find(lease.Partition) is { } before)
         {
@@ -146,11 +142,11 @@ internal sealed class LedPartitions(PartitionServices services, Action<Partition
             ReadyForCommit = readyForCommit,
             NoLongerLed = w =>
             {
-                BeforeLeaving(w);
+                Leaving?.Invoke(w);
                 _writers.TryRemove(new KeyValuePair<TopicPartition, PartitionWriter>(w.Partition, w));
             },
         };
-        if (partition.Durability == Durability.Local)
+        if (partition.Durability.UsesNodeLog)
         {
             _logGroups[lease.Partition] = partition.Group;
         }
@@ -161,7 +157,7 @@ internal sealed class LedPartitions(PartitionServices services, Action<Partition
         if (lease.Verdicts is { } verdicts)
         {
             partition.BeginCut();
-            FinishCut(partition, verdicts);
+            finishCut(partition, verdicts);
         }
         return partition;
     }

@@ -1,8 +1,8 @@
-using System.Diagnostics;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Records;
 
@@ -13,10 +13,11 @@ namespace StreamHouse.Broker.Partitions;
 /// <see cref="PartitionWriter"/> guards it.
 /// </summary>
 /// <remarks>
-/// <see cref="Start"/> ≤ <see cref="TieredEnd"/> ≤ <see cref="SealedEnd"/> ≤ <see cref="End"/>, and
-/// <see cref="TieredEnd"/> ≤ <see cref="HighWatermark"/> ≤ <see cref="End"/>.
+/// <see cref="TieredEnd"/> ≤ <see cref="SealedEnd"/> ≤ <see cref="End"/>, and <see cref="Start"/>, <see cref="TieredEnd"/> ≤
+/// <see cref="HighWatermark"/> ≤ <see cref="End"/>. Retention reads the manifest, so <see cref="Start"/> can pass <see cref="TieredEnd"/> while
+/// the response to a commit is on its way.
 /// </remarks>
-internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, EngineBreak broken)
+internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, FailureLatch latch)
 {
     private readonly List<FetchWaiter> _waiters = [];
 
@@ -24,10 +25,10 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, E
     public HotTail Tail { get; } = new(memory);
 
     /// <summary>The transactions in the log.</summary>
-    public PartitionTransactions Transactions { get; } = new(broken == EngineBreak.ForgetOpenTransactions ? lease with { OpenTransactions = [] } : lease);
+    public PartitionTransactions Transactions { get; } = new(lease);
 
     /// <summary>See <see cref="PartitionStatus.FirstOpenOffset"/>.</summary>
-    public long? FirstOpenOffset => broken == EngineBreak.StableOffsetTooHigh ? null : Transactions.FirstOpenBelow(HighWatermark);
+    public long? FirstOpenOffset => Transactions.FirstOpenBelow(HighWatermark);
 
     /// <summary>First readable offset.</summary>
     public long Start { get; private set; } = lease.LogStartOffset;
@@ -53,7 +54,8 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, E
     /// <summary>Adds a sequenced batch at <see cref="End"/> and takes over one reference to its buffer.</summary>
     public void Add(in TailBatch batch)
     {
-        Debug.Assert(batch.BaseOffset == End, "Batches have no gaps.");
+        Invariant.Check(batch.BaseOffset == End && batch.Count > 0, "Batches have no gaps, and each offset belongs to one of them.", latch);
+        Invariant.Check(batch.Epoch <= lease.Epoch, "No batch is from a later epoch than the lease.", latch);
         Tail.Add(batch);
         RecordBatchView view = new(batch.Slice.Span);
         if (view.IsTransactional)
@@ -79,7 +81,7 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, E
     /// <param name="bytes">The bytes that became visible.</param>
     public void Show(long end, int bytes)
     {
-        Debug.Assert(end >= HighWatermark, "Readers never lose records that they have seen.");
+        Invariant.Check(end >= HighWatermark, "Readers never lose records that they have seen.", latch);
         HighWatermark = end;
         CheckMarks();
         for (int i = 0; i < _waiters.Count; i++)
@@ -122,6 +124,7 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, E
     /// <summary>Notes that the manifest contains everything below <paramref name="end"/>.</summary>
     public void MarkTiered(long end)
     {
+        Invariant.Check(end > TieredEnd, "Each committed slice extends the manifest.", latch);
         TieredEnd = end;
         Tail.MarkTiered(end);
         Transactions.MarkTiered(end);
@@ -170,12 +173,13 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, E
         return true;
     }
 
-    [Conditional("DEBUG")]
     private void CheckMarks()
     {
-        Debug.Assert(guard.IsHeldByCurrentThread, "The partition's lock guards the log.");
-        Debug.Assert(Start <= TieredEnd && TieredEnd <= SealedEnd && SealedEnd <= End, "The marks are in order.");
-        Debug.Assert(TieredEnd <= HighWatermark && HighWatermark <= End, "Readers see what is in objects, and nothing that does not exist.");
+        Invariant.Check(guard.IsHeldByCurrentThread, "The partition's lock guards the log.", latch);
+        Invariant.Check(TieredEnd <= SealedEnd && SealedEnd <= End, "Only sequenced records are sealed, and only sealed ones are tiered.", latch);
+        Invariant.Check(
+            Start <= HighWatermark && TieredEnd <= HighWatermark && HighWatermark <= End,
+            "Readers see what is in objects, and nothing that does not exist.", latch);
     }
 
     /// <summary>The marks now.</summary>

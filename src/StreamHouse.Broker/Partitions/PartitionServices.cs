@@ -4,11 +4,12 @@ using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Producers;
 using StreamHouse.Broker.Reading;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Partitions;
 
 /// <summary>What all partitions of a process share.</summary>
-/// <param name="Transactions">Returns the transaction check. It is a function, because the check is created after these services.</param>
+/// <param name="Transactions">Tells whether a batch may begin a transaction.</param>
 /// <param name="Barrier">Confirms in a cluster that this process still leads a partition. Null for a unified server, which leads all.</param>
 internal sealed record PartitionServices(
     TimeProvider Clock,
@@ -21,8 +22,8 @@ internal sealed record PartitionServices(
     BrokerMetrics Metrics,
     IProducerSnapshots ProducerSnapshots,
     ProducerExpiry ProducerExpiry,
-    Func<ITransactionCheck> Transactions,
+    ITransactionCheck Transactions,
     Func<bool> LeasesAreSure,
     ReadBarrier? Barrier,
-    EngineBreak Break,
+    FailureLatch Latch,
     ILogger Logger);

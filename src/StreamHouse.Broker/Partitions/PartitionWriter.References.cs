@@ -1,7 +1,5 @@
-using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Partitions;
 
@@ -31,7 +29,7 @@ internal sealed partial class PartitionWriter
     /// <returns>The answer for the first batch. The others follow it without gaps, and share its outcome.</returns>
     public Task<AppendResult> AppendReference(SliceReference reference, ReadOnlySpan<byte> headers)
     {
-        if (Durability == Durability.Object && !IsHidden && ReferencedSlice.TryRead(reference, headers, Config) is { } slice)
+        if (Durability.WaitsForUpload && !IsHidden && ReferencedSlice.TryRead(reference, headers, Config) is { } slice)
         {
             lock (_lock)
             {
@@ -58,10 +56,6 @@ internal sealed partial class PartitionWriter
             long expiredBeforeMs = _services.ProducerExpiry.BeforeMs;
             SealedState state = _sealedProducers.Advance(slice, _log.Start, NowMs, expiredBeforeMs);
             _producers.ForgetIdle(expiredBeforeMs);
-            if (_services.Break == EngineBreak.CommitReferencesWithoutProducers)
-            {
-                state = new SealedState(ProducerSnapshot.Empty, []);
-            }
             Task earlier = _lastUpload;
             _lastUpload = slice.Ended;
             ReadyForCommit(new SealedSlice(this, Epoch, slice.BaseOffset, _log.SealedEnd, _log.Start, [], slice.Bytes, state)

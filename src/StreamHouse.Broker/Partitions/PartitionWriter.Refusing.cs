@@ -1,6 +1,5 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Partitions;
 
@@ -37,11 +36,11 @@ internal sealed partial class PartitionWriter
             {
                 _services.Metrics.BatchRefused(refusal.Error);
             }
-            if (Durability == Durability.Object && _services.Admission.RefuseUnstored() is { } unstored)
+            if (Durability.WaitsForUpload && _services.Admission.RefuseUnstored() is { } unstored)
             {
                 _sequencer.AnswerOverdue(unstored);
             }
-            if (Durability == Durability.Object && _sequencer.UnansweredSince is { } since)
+            if (Durability.WaitsForUpload && _sequencer.UnansweredSince is { } since)
             {
                 // An overdue batch without an answer means that uploads work. Look at it again after another wait.
                 long next = _services.AppendTimeouts.IsOver(since) ? _services.Clock.GetTimestamp() : since;
@@ -81,7 +80,7 @@ internal sealed partial class PartitionWriter
             NoLongerLed(this);
         }
         // These batches have been sequenced. Their commit may have succeeded, or the next start may find them in the node log.
-        AppendResult unknown = error == BrokerErrorCode.UnknownTopic || _services.Break == EngineBreak.CallSequencedBatchesRefused
+        AppendResult unknown = error == BrokerErrorCode.UnknownTopic
             ? refusal : AppendResult.Refused(BrokerErrorCode.TimedOut, $"The batch may or may not be stored. {message}");
         foreach (PendingAppend append in failed)
         {

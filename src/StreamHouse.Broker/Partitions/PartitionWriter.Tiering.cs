@@ -1,8 +1,8 @@
 using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Partitions;
 
@@ -12,7 +12,7 @@ internal sealed partial class PartitionWriter
     private Task _lastUpload = Task.CompletedTask;
 
     // The end of the batches that are ready for upload.
-    private long ReadyEnd => Durability == Durability.Local ? _log.HighWatermark : _log.End;
+    private long ReadyEnd => Durability.UploadableEnd(_log.HighWatermark, _log.End);
 
     /// <summary>The age of the oldest batch that is not in objects. Zero if there is none.</summary>
     public TimeSpan UntieredAge
@@ -43,14 +43,11 @@ internal sealed partial class PartitionWriter
                 return null;
             }
             List<BufferSlice> batches = _log.Seal(end, bytesMax, out long bytes, out long? uncompressedBytes);
+            Invariant.Check(batches.Count > 0, "The tail has every batch that is not sealed yet.", _services.Latch);
             long expiredBeforeMs = _services.ProducerExpiry.BeforeMs;
             SealedState state = _sealedProducers.Advance(
                 batches, (start, _log.SealedEnd), _log.Start, isPartial: !_producers.Loaded, NowMs, expiredBeforeMs);
             _producers.ForgetIdle(expiredBeforeMs);
-            if (_services.Break == EngineBreak.SnapshotWithPendingState)
-            {
-                state = state with { Snapshot = _producers.Snapshot(sequenced: true, expiredBeforeMs) };
-            }
             Task earlier = _lastUpload;
             _lastUpload = upload;
             SealedSlice slice = new(this, Epoch, start, _log.SealedEnd, _log.Start, batches, bytes, state)
@@ -175,7 +172,9 @@ internal sealed partial class PartitionWriter
             {
                 return;
             }
-            if (Durability == Durability.Object)
+            Invariant.Check(
+                slice.Epoch == Epoch && slice.BaseOffset == _log.TieredEnd, "Slices are committed in order, in their own epoch.", _services.Latch);
+            if (Durability.WaitsForUpload)
             {
                 durable = _sequencer.CompleteBelow(slice.EndOffset);
             }

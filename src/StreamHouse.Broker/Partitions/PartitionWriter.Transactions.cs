@@ -64,7 +64,7 @@ internal sealed partial class PartitionWriter
     {
         try
         {
-            ITransactionCheck check = _services.Transactions();
+            ITransactionCheck check = _services.Transactions;
             return new ClaimVerdict(await StorageFaults.TranslateAsync(() => check.CheckAsync(claim, producerId, epoch, Partition, default)), null);
         }
         catch (BrokerException e)

@@ -1,8 +1,9 @@
-using System.Diagnostics;
+using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
@@ -40,13 +41,13 @@ internal sealed partial class PartitionWriter : IReadablePartition
         Partition = lease.Partition;
         Topic = topic.Name;
         IsHidden = topic.IsHidden;
-        Durability = topic.Durability;
+        Durability = DurabilityRules.Of(topic.Durability);
         Epoch = lease.Epoch;
         Holder = lease.Holder ?? Guid.Empty;
         Group = lease.GroupId;
         _config = topic.Config;
         _queue = new AppendQueue(this, services.Memory, services.AppendTimeouts, services.Clock);
-        _log = new PartitionLog(lease, services.Memory, _lock, services.Break);
+        _log = new PartitionLog(lease, services.Memory, _lock, services.Latch);
         lock (_lock)
         {
             foreach (RecoveredBatch batch in recovered)
@@ -79,7 +80,7 @@ internal sealed partial class PartitionWriter : IReadablePartition
     public string Name => $"{Topic}/{Partition.Partition}";
 
     /// <summary>When a batch counts as durable.</summary>
-    public Durability Durability { get; }
+    public DurabilityRules Durability { get; }
 
     /// <summary>The lease epoch.</summary>
     public long Epoch { get; }
@@ -126,7 +127,7 @@ internal sealed partial class PartitionWriter : IReadablePartition
 
     // Why reads and appends are refused now, or null. No other process can take the lease of a local topic, because this one has its newest records.
     private AppendResult? Refusal => IsUnreadable ? _closed
-        : Durability == Durability.Local || _services.LeasesAreSure() ? null
+        : !Durability.CanMove || _services.LeasesAreSure() ? null
         : AppendResult.Refused(BrokerErrorCode.NotLeader,
             "This process has not renewed its session in time, so another one may lead the partition. Refresh the metadata.");
 
@@ -218,7 +219,7 @@ internal sealed partial class PartitionWriter : IReadablePartition
     /// </summary>
     public void Watch(long since)
     {
-        Debug.Assert(_lock.IsHeldByCurrentThread, "The lock guards the flag.");
+        Invariant.Check(_lock.IsHeldByCurrentThread, "The lock guards the flag.", _services.Latch);
         if (!_watched)
         {
             _watched = true;
@@ -249,6 +250,11 @@ internal sealed partial class PartitionWriter : IReadablePartition
         {
             Refused.Add(request.Batch.Span, closed);
             answer = Task.FromResult(closed);
+            return true;
+        }
+        if (_services.Latch.IsBroken)
+        {
+            answer = Task.FromResult(AppendResult.Refused(BrokerErrorCode.ShuttingDown, FailureLatch.BrokenMessage));
             return true;
         }
         if (_held)

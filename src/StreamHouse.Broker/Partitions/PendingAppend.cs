@@ -2,6 +2,7 @@ using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Broker.Partitions;
@@ -70,8 +71,10 @@ internal sealed class PendingAppend(PartitionWriter partition, PartitionServices
     /// <summary>Notes when the batch became durable.</summary>
     public void NoteDurable(long at) => _durableAt = at;
 
-    /// <summary>Sends the acknowledgement.</summary>
-    public void Acknowledge() => _answer.TrySetResult(Acknowledgement with { Timing = this });
+    /// <summary>Sends the acknowledgement, unless an invariant is broken.</summary>
+    public void Acknowledge() => _answer.TrySetResult(services.Latch.IsBroken
+        ? AppendResult.Refused(BrokerErrorCode.TimedOut, $"The batch may or may not be stored. {FailureLatch.BrokenMessage}")
+        : Acknowledgement with { Timing = this });
 
     /// <inheritdoc/>
     public void Answered()

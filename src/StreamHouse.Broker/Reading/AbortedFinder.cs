@@ -6,7 +6,7 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Reading;
 
 /// <summary>Finds the aborted transactions among the records of a fetch: the newest in memory, older ones in the metadata.</summary>
-internal sealed class AbortedFinder(IManifestStore manifest, ReadBarrier barrier, EngineBreak broken)
+internal sealed class AbortedFinder(IManifestStore manifest, ReadBarrier barrier)
 {
     // A read of the metadata also covers the next fetches of the same size, within these limits.
     private const int FetchesAhead = 16;
@@ -22,7 +22,7 @@ internal sealed class AbortedFinder(IManifestStore manifest, ReadBarrier barrier
     {
         long end = offset + fetch.Records;
         List<AbortedTransaction>? aborted = partition.ListAborted(offset, end, out long knownFrom);
-        if (offset < knownFrom && broken != EngineBreak.ForgetStoredAborts)
+        if (offset < knownFrom)
         {
             try
             {
@@ -37,16 +37,10 @@ internal sealed class AbortedFinder(IManifestStore manifest, ReadBarrier barrier
                     fetch, (e as BrokerException)?.Code ?? BrokerErrorCode.StorageFailed, e.Message, partition.Describe().LogStartOffset);
             }
         }
-        if (broken == EngineBreak.CutAbortedList)
-        {
-            aborted = aborted?.FindAll(IsFrom(offset));
-        }
         aborted?.Sort(static (a, b) => a.FirstOffset.CompareTo(b.FirstOffset));
         fetch.Aborted = aborted ?? fetch.Aborted;
         return fetch;
     }
-
-    private static Predicate<AbortedTransaction> IsFrom(long offset) => a => a.FirstOffset >= offset;
 
     // The transactions whose markers are below knownFrom never change. So a list stays complete while that offset is the same.
     private async ValueTask<IEnumerable<AbortedTransaction>> FindStoredAsync(

@@ -36,7 +36,7 @@ namespace StreamHouse.Broker.Reading;
 /// </para>
 /// </remarks>
 internal sealed class LinearizableReads(
-    Func<TopicPartition, IReadablePartition?> find, ReadBarrier barrier, FetchCoordinator fetches, TimeProvider clock, EngineBreak broken)
+    Func<TopicPartition, IReadablePartition?> find, ReadBarrier barrier, FetchCoordinator fetches, TimeProvider clock)
 {
     /// <summary>See <see cref="IPartitions.FetchAsync"/>. The time of the confirmation counts towards the wait for data.</summary>
     public async ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken ct)
@@ -59,10 +59,6 @@ internal sealed class LinearizableReads(
     /// </exception>
     public async Task ConfirmAsync(IReadablePartition writer, CancellationToken ct)
     {
-        if (broken == EngineBreak.SkipTheReadBarrier)
-        {
-            return;
-        }
         IReadOnlyDictionary<TopicPartition, Lease> rows = await barrier.ReadAsync([writer.Partition], ct);
         if (ReadBarrier.FindRefusal(writer, rows) is { } refusal)
         {
@@ -74,10 +70,6 @@ internal sealed class LinearizableReads(
     // later, because of a lease row that was read before this request arrived.
     private async Task<PartitionFetch?[]?> ConfirmAsync(IReadOnlyList<FetchPartition> wanted, CancellationToken ct)
     {
-        if (broken == EngineBreak.SkipTheReadBarrier)
-        {
-            return null;
-        }
         IReadablePartition?[] writers = new IReadablePartition?[wanted.Count];
         PartitionFetch?[]? refused = null;
         List<TopicPartition> led = new(wanted.Count);

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -25,7 +24,6 @@ internal readonly record struct LogMarks(TopicPartition Partition, long Epoch, l
     /// <summary>Checks whether a fetch can be served. Returns the reason if not.</summary>
     public (BrokerErrorCode Error, string? Message) Check(in FetchPartition request)
     {
-        Debug.Assert(Start <= HighWatermark && HighWatermark <= End, "The marks are in order.");
         if (request.LeaderEpoch >= 0 && request.LeaderEpoch != Epoch)
         {
             return request.LeaderEpoch < Epoch

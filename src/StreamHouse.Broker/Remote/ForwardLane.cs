@@ -1,8 +1,8 @@
-using System.Diagnostics;
 using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Records;
 
@@ -33,6 +33,10 @@ internal sealed partial class ForwardLane(Forwarder forwarder)
     /// <param name="byReference">Whether the batch is checked, and may go into a shared object.</param>
     public Task<AppendResult> Append(in AppendRequest request, bool byReference)
     {
+        if (forwarder.Latch.IsBroken)
+        {
+            return Task.FromResult(AppendResult.Refused(BrokerErrorCode.ShuttingDown, FailureLatch.BrokenMessage));
+        }
         if (!forwarder.Memory.TryWait(request.Batch.Length))
         {
             AppendResult refusal = AppendResult.Refused(
@@ -46,11 +50,11 @@ internal sealed partial class ForwardLane(Forwarder forwarder)
         lock (_lock)
         {
             _open.AddLast(append.Place);
-            if ((_isStopped && forwarder.Break != EngineBreak.OvertakeInLanes) || (byReference && TryGather(append)))
+            if (_isStopped || (byReference && TryGather(append)))
             {
                 return append.Answer.Task;
             }
-            if (_backlog is { IsEmpty: false } && forwarder.Break != EngineBreak.OvertakeReferences)
+            if (_backlog is { IsEmpty: false })
             {
                 _backlog.AddForwarded(append);
                 sent = SendBacklog();
@@ -70,7 +74,7 @@ internal sealed partial class ForwardLane(Forwarder forwarder)
 
     private void Send(Forwarded append)
     {
-        Debug.Assert(_lock.IsHeldByCurrentThread, "The lock orders the batches.");
+        Invariant.Check(_lock.IsHeldByCurrentThread, "The lock orders the batches.", forwarder.Latch);
         RecordBatchView batch = new(append.Request.Batch.Span);
         RefusedBatch? missing = ProducerStamp.TryRead(batch, out ProducerStamp stamp) ? _refused.Find(stamp) : null;
         _unanswered++;
@@ -115,10 +119,10 @@ internal sealed partial class ForwardLane(Forwarder forwarder)
     }
 
     // A batch that may already be stored is sent again only if it has a sequence, by which the leader detects duplicates.
-    private bool MaySendAgain(Forwarded append, in PeerAnswer answer) => answer.Arrival switch
+    private static bool MaySendAgain(Forwarded append, in PeerAnswer answer) => answer.Arrival switch
     {
         PeerArrival.NotSent => true,
-        PeerArrival.Unknown => new RecordBatchView(append.Request.Batch.Span).HasProducerId || forwarder.Break == EngineBreak.ForwardUnknownAgain,
+        PeerArrival.Unknown => new RecordBatchView(append.Request.Batch.Span).HasProducerId,
         _ => PeerAppend.EndsAttempt(answer.Result.Error),
     };
 
@@ -138,7 +142,7 @@ internal sealed partial class ForwardLane(Forwarder forwarder)
         List<Forwarded> again;
         lock (_lock)
         {
-            Debug.Assert(_unanswered == 0 || forwarder.Break == EngineBreak.OvertakeInLanes, "A batch in flight could overtake the resent ones.");
+            Invariant.Check(_unanswered == 0, "No batch in flight can overtake the resent ones.", forwarder.Latch);
             _attempt++;
             _position = 0;
             _isStopped = false;

@@ -5,6 +5,7 @@ using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
@@ -12,8 +13,7 @@ namespace StreamHouse.Broker.Remote;
 
 /// <summary>Sends appends to the processes that lead their partitions. Safe for concurrent use.</summary>
 internal sealed class Forwarder(
-    IPeerCalls peers, ClusterFollower cluster, TopicCatalog catalog, TailMemory memory, ZoneTraffic zones, IRandomSource random, TimeProvider clock,
-    EngineBreak broken)
+    IPeerCalls peers, ClusterFollower cluster, TopicCatalog catalog, TailMemory memory, ZoneTraffic zones, IRandomSource random, TimeProvider clock)
 {
     private readonly ConcurrentDictionary<TopicPartition, ForwardLane> _lanes = new();
     private readonly ConcurrentDictionary<Guid, PeerBreaker> _breakers = new();
@@ -25,7 +25,8 @@ internal sealed class Forwarder(
 
     public IRandomSource Random => random;
 
-    public EngineBreak Break => broken;
+    /// <summary>The latch of the engine.</summary>
+    public required FailureLatch Latch { get; init; }
 
     /// <summary>Counts the times of the appends that this process answers.</summary>
     public required ActivityLedger Activity { get; init; }
@@ -67,7 +68,7 @@ internal sealed class Forwarder(
             return NotSent("No server leads this partition now. Retry.");
         }
         PeerBreaker breaker = _breakers.GetOrAdd(
-            leader.Incarnation, static (_, f) => new PeerBreaker(f.Clock, f.Random, f.Memory.Options.WaitingBytesMax / 2), this);
+            leader.Incarnation, static (_, f) => new PeerBreaker(f.Clock, f.Random, f.Memory.Options.WaitingBytesMax / 2) { Latch = f.Latch }, this);
         int sentBytes = append.Request.Batch.Length + (append.Reference is null ? 0 : SliceReference.Bytes);
         TopicId topic = append.Request.Partition.Topic;
         return breaker.TryPass(bytes)
@@ -106,14 +107,7 @@ internal sealed class Forwarder(
     /// <summary>See <see cref="IPeerCalls.AskGroupAsync"/>.</summary>
     public async Task<T> AskGroupAsync<T>(ClusterNode coordinator, GroupCall<T> call, CancellationToken ct)
     {
-        try
-        {
-            return await peers.AskGroupAsync(coordinator, call, ct);
-        }
-        catch (BrokerException e) when (broken == EngineBreak.AskGroupsTwice && e.Code == BrokerErrorCode.TimedOut)
-        {
-            return await peers.AskGroupAsync(coordinator, call, ct);
-        }
+        return await peers.AskGroupAsync(coordinator, call, ct);
     }
 
     /// <summary>Reads the current leaders of all partitions from the metadata.</summary>

@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using StreamHouse.Broker.Clocks;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Remote;
 
@@ -27,6 +27,9 @@ internal sealed class PeerBreaker(TimeProvider clock, IRandomSource random, long
     private long _failedAt;
     private TimeSpan _pause;
     private bool _tries;
+
+    /// <summary>The latch of the engine.</summary>
+    public FailureLatch Latch { get; init; } = new();
 
     /// <summary>Whether the process is failing now. Old failures do not count, because without requests a recovery goes unnoticed.</summary>
     public bool IsOpen
@@ -70,7 +73,7 @@ internal sealed class PeerBreaker(TimeProvider clock, IRandomSource random, long
         lock (_lock)
         {
             _openBytes -= bytes;
-            Debug.Assert(_openBytes >= 0, "Each request has one outcome.");
+            Invariant.Check(_openBytes >= 0, "Each request has one outcome.", Latch);
             _heardAt = clock.GetTimestamp();
             (_failures, _tries) = (0, false);
         }
@@ -82,7 +85,7 @@ internal sealed class PeerBreaker(TimeProvider clock, IRandomSource random, long
         lock (_lock)
         {
             _openBytes -= bytes;
-            Debug.Assert(_openBytes >= 0, "Each request has one outcome.");
+            Invariant.Check(_openBytes >= 0, "Each request has one outcome.", Latch);
             if (_failures >= FailuresMax && !_tries)
             {
                 // This request was sent before the pause. Do not count it, because one broken connection fails many requests at once.

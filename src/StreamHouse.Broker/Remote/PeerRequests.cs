@@ -18,13 +18,11 @@ public sealed class PeerRequests
     private readonly LedPartitions _led;
     private readonly WaitTimeouts _timeouts;
     private readonly NewSlices _slices;
-    private readonly EngineBreak _broken;
     private readonly ConcurrentDictionary<(Guid Sender, TopicPartition Partition), Lane> _lanes = new();
 
-    internal PeerRequests(
-        Func<PeerAppend, PartitionWriter?, Task<AppendResult>> append, LedPartitions led, NewSlices slices, TimeProvider clock, EngineBreak broken)
+    internal PeerRequests(Func<PeerAppend, PartitionWriter?, Task<AppendResult>> append, LedPartitions led, NewSlices slices, TimeProvider clock)
     {
-        (_append, _led, _slices, _clock, _timeouts, _broken) = (append, led, slices, clock, new WaitTimeouts(clock), broken);
+        (_append, _led, _slices, _clock, _timeouts) = (append, led, slices, clock, new WaitTimeouts(clock));
     }
 
     /// <summary>Answers <see cref="IWitnessCalls"/>. Null for a unified server.</summary>
@@ -43,7 +41,7 @@ public sealed class PeerRequests
         lock (lane)
         {
             lane.UsedAt = _clock.GetTimestamp();
-            if (!lane.TryEnter(append) && _broken != EngineBreak.TakeAfterRefusal)
+            if (!lane.TryEnter(append))
             {
                 return Task.FromResult(
                     lane.Refusal ?? AppendResult.Refused(BrokerErrorCode.NotLeader, "The leader did not get the batches in order. Retry."));
@@ -131,10 +129,6 @@ public sealed class PeerRequests
         {
             PartitionWriter? writer = _led.Find(end.Partition);
             PartitionStatus now = writer?.Describe() ?? PartitionStatus.Offline(end.Partition);
-            if (_broken == EngineBreak.NoticeBeforeCommit)
-            {
-                now = now with { HighWatermark = now.LogEndOffset };
-            }
             now = now with { LogEndOffset = Math.Max(now.HighWatermark, writer?.AnsweredEarlyEnd ?? 0) };
             if (!now.Online || now.HighWatermark != end.EndOffset || now.LogEndOffset > end.EndOffset)
             {

@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Producers;
 using StreamHouse.Broker.Segments;
@@ -63,8 +64,9 @@ internal sealed class SharedUploader
         // The leader must check a transactional batch before the batch gets an offset.
         RecordBatchView batch = new(request.Batch.Span);
         CompressionCodec codec = batch.Codec;
-        bool isEligible = request.Acks == Acks.All && topic.Durability == Durability.Object && topic.Config.TimestampType == TimestampType.CreateTime
-            && (topic.Config.Compression ?? codec) == codec && _cluster.View.AllReadReferences && !IsPaused && !batch.IsTransactional;
+        bool isEligible = request.Acks == Acks.All && DurabilityRules.Of(topic.Durability).WaitsForUpload
+            && topic.Config.TimestampType == TimestampType.CreateTime && (topic.Config.Compression ?? codec) == codec
+            && _cluster.View.AllReadReferences && !IsPaused && !batch.IsTransactional;
         return isEligible && _intake.Prepare(request, topic.Config, out AppendRequest prepared) is null
             ? request with { UncompressedBytes = prepared.UncompressedBytes } : null;
     }

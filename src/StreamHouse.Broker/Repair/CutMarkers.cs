@@ -12,7 +12,7 @@ namespace StreamHouse.Broker.Repair;
 /// The leader's part of a cut: it ends each open transaction of a partition, because no coordinator knows them any more. Appends wait until the
 /// metadata says that the cut is over. Otherwise the next leader would abort new transactions. Thread-safe.
 /// </summary>
-internal sealed class CutMarkers(BrokerPorts ports, TieredReader tiered, EngineBreak broken)
+internal sealed class CutMarkers(BrokerPorts ports, TieredReader tiered)
 {
     private const int AttemptsPerReport = 30;
 
@@ -46,10 +46,7 @@ internal sealed class CutMarkers(BrokerPorts ports, TieredReader tiered, EngineB
 
     private async Task FinishAsync(PartitionWriter partition, IReadOnlyList<CommitVerdict> verdicts)
     {
-        if (broken != EngineBreak.CutWithoutMarkers)
-        {
-            await WriteMarkersAsync(partition, verdicts);
-        }
+        await WriteMarkersAsync(partition, verdicts);
         if (await ports.Metadata.FinishCutAsync(new HeldLease(partition.Partition, partition.Epoch), partition.Holder, CancellationToken.None))
         {
             partition.EndCut();
@@ -66,7 +63,7 @@ internal sealed class CutMarkers(BrokerPorts ports, TieredReader tiered, EngineB
         foreach ((OpenTransaction open, int ended) in partition.ListOpenTransactions())
         {
             CommitVerdict verdict = verdicts.LastOrDefault(v => v.ProducerId == open.ProducerId);
-            bool commits = broken == EngineBreak.MatchByProducerOnly ? verdict.Number > 0 : await IsDecidedAsync(partition, open, ended, verdict);
+            bool commits = await IsDecidedAsync(partition, open, ended, verdict);
             partition.AppendCutMarker(new TransactionMarker(open.ProducerId, open.Epoch, commits, Math.Max(verdict.Number, ended + 1)));
             if (!commits)
             {

@@ -16,15 +16,13 @@ internal sealed class MetadataRepair
     // They take about 100 MB.
     private const int SlicesInMemoryMax = 250_000;
 
-    private MetadataRepair(BrokerPorts ports, EngineBreak broken, long milestone)
+    private MetadataRepair(BrokerPorts ports, long milestone)
     {
-        (Ports, Break, Milestone) = (ports, broken, milestone);
+        (Ports, Milestone) = (ports, milestone);
         Logger = ports.Loggers.CreateLogger<MetadataRepair>();
     }
 
     public BrokerPorts Ports { get; }
-
-    public EngineBreak Break { get; }
 
     /// <summary>The milestone of the restored metadata. See <see cref="IRepairStore"/>.</summary>
     public long Milestone { get; }
@@ -35,13 +33,12 @@ internal sealed class MetadataRepair
     /// Runs the repair. Call it before the node log is opened, and before the epochs of the leases are raised. It is safe to repeat until then.
     /// </summary>
     /// <exception cref="IOException">A store did not respond.</exception>
-    public static Task RunAsync(Guid clusterId, BrokerPorts ports, BrokerOptions options, CancellationToken ct) =>
-        RunAsync(clusterId, ports, options.Break, SlicesInMemoryMax, ct);
+    public static Task RunAsync(Guid clusterId, BrokerPorts ports, CancellationToken ct) => RunAsync(clusterId, ports, SlicesInMemoryMax, ct);
 
     /// <summary>Does the same with another limit on the slices in memory. See <see cref="SliceSearch"/>.</summary>
-    public static async Task RunAsync(Guid clusterId, BrokerPorts ports, EngineBreak broken, int slicesMax, CancellationToken ct)
+    public static async Task RunAsync(Guid clusterId, BrokerPorts ports, int slicesMax, CancellationToken ct)
     {
-        MetadataRepair repair = new(ports, broken, await ports.Metadata.ReadMilestoneAsync(ct));
+        MetadataRepair repair = new(ports, await ports.Metadata.ReadMilestoneAsync(ct));
         Log.Started(repair.Logger, ports.Objects.Location);
         await ports.Metadata.TakeVerdictsAsync(repair.Milestone, ct);
         long slices = await repair.ReplayAsync(clusterId, slicesMax, ct);

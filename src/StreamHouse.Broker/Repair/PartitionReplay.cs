@@ -47,13 +47,12 @@ internal sealed class PartitionReplay(MetadataRepair repair, FoundSlices found)
         return _adopted;
     }
 
-    private bool IsCurrent(FoundSlice slice) => slice.Slice.Epoch >= _log.Epoch || repair.Break == EngineBreak.ReplayFencedUpload;
+    private bool IsCurrent(FoundSlice slice) => slice.Slice.Epoch >= _log.Epoch;
 
     // The highest epoch wins. A leader begins at the committed end, so a slice of an earlier leader at the same offset was never committed.
     private async Task<bool> TryBestAsync(IEnumerable<FoundSlice> rivals, CancellationToken ct, long logStart = 0)
     {
-        int direction = repair.Break == EngineBreak.ReplayFencedUpload ? 1 : -1;
-        foreach (FoundSlice slice in rivals.OrderBy(s => direction * s.Slice.Epoch).ThenByDescending(s => s.IsMerged).ToList())
+        foreach (FoundSlice slice in rivals.OrderByDescending(s => s.Slice.Epoch).ThenByDescending(s => s.IsMerged).ToList())
         {
             if (!IsCurrent(slice))
             {
@@ -119,7 +118,7 @@ internal sealed class PartitionReplay(MetadataRepair repair, FoundSlices found)
             return false;
         }
         bool isLater = slice.EndOffset > _log.EndOffset;
-        transactions = isLater && repair.Break != EngineBreak.ReplayWithoutAborts ? transactions : null;
+        transactions = isLater ? transactions : null;
         Adoption adoption = new(
             new PendingObject(candidate.ObjectId, candidate.Stored.Key, candidate.Stored.Bytes),
             slice.ToCommit() with { Transactions = transactions }, candidate.IsMerged ? MergeLevel.Last : MergeLevel.Uploaded,

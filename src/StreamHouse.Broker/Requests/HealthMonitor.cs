@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Async;
+using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Health;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Remote;
@@ -7,7 +8,6 @@ using StreamHouse.Broker.Witnesses;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Requests;
 
@@ -135,7 +135,7 @@ internal sealed class HealthMonitor(
             return HealthState.Ready;
         }
         bool acceptsRecords = agentCheck is null && memory.UntieredBytes < memory.Options.UntieredBytesMax
-            && (topics.Count == 0 || topics.All.Any(t => t.Durability == Durability.Local));
+            && (topics.Count == 0 || topics.All.Any(t => !DurabilityRules.Of(t.Durability).WaitsForUpload));
         return metadata.Error is null && acceptsRecords ? HealthState.Degraded : HealthState.Unavailable;
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.InteropServices;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
@@ -50,7 +49,6 @@ internal sealed class SegmentBlock(SegmentSource source, long start, int length)
     /// <summary>Completes when loading succeeds or fails. Call under the cache's lock while the block is loading.</summary>
     public Task WhenLoaded()
     {
-        Debug.Assert(Buffer is null && Failure is null, "A later waiter would get no reference.");
         Waiters++;
         return (_loaded ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
     }

@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Segments;
 
@@ -124,6 +124,7 @@ public sealed class SegmentCache : IDisposable
                 return block;
             }
             ClearReadAhead(block);
+            Invariant.Check(block.Failure is null, "Readers wait only for a block that still loads.", _pool.Latch);
             loaded = block.WhenLoaded();
             if (added)
             {
@@ -252,7 +253,7 @@ public sealed class SegmentCache : IDisposable
     // Returns the block if its load may start now. Otherwise the block waits in the queue and holds no memory.
     private SegmentBlock? Admit(SegmentBlock block)
     {
-        Debug.Assert(_lock.IsHeldByCurrentThread, "The lock guards the queue.");
+        Invariant.Check(_lock.IsHeldByCurrentThread, "The lock guards the queue.", _pool.Latch);
         if (_loads >= _loadsMax)
         {
             _waiting.Enqueue(block);

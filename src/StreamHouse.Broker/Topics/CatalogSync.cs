@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -8,11 +9,9 @@ namespace StreamHouse.Broker.Topics;
 
 /// <summary>Applies metadata changes to the topics that this process serves. One caller at a time.</summary>
 internal sealed class CatalogSync(
-    IMetadataStore metadata, TopicCatalog catalog, LedPartitions partitions, Leadership leadership, bool shared, BrokerMetrics metrics)
+    IMetadataStore metadata, TopicCatalog catalog, LedPartitions partitions, Leadership leadership, bool shared, BrokerMetrics metrics,
+    Func<IReadOnlyList<Lease>, CancellationToken, Task> checkTaken)
 {
-    /// <summary>Checks leases before their partitions open. Null if the database cannot be replaced under this process.</summary>
-    public Func<IReadOnlyList<Lease>, CancellationToken, Task>? CheckTaken { get; set; }
-
     /// <summary>Serves a topic. A process that leads every partition first takes the leases of those that are new.</summary>
     public async Task OpenAsync(TopicDescription topic)
     {
@@ -22,7 +21,7 @@ internal sealed class CatalogSync(
             Guid me = leadership.Incarnation;
             int present = Enumerable.Range(0, topic.Partitions).Count(p => partitions.Find(new TopicPartition(topic.Id, p)) is not null);
             IReadOnlyList<Lease> leases = await metadata.TakeTopicLeasesAsync(
-                topic.Id, me, topic.Durability == Durability.Local ? partitions.NodeLogId : null, CancellationToken.None);
+                topic.Id, me, DurabilityRules.Of(topic.Durability).UsesNodeLog ? partitions.NodeLogId : null, CancellationToken.None);
             metrics.LeasesTaken(leases.Count);
             if (leases.Count < topic.Partitions - present)
             {
@@ -30,7 +29,7 @@ internal sealed class CatalogSync(
                 leases = [.. (await metadata.ListLeasesAsync(CancellationToken.None))
                     .Where(l => l.Partition.Topic == topic.Id && l.Holder == me)];
             }
-            await (CheckTaken?.Invoke(leases, CancellationToken.None) ?? Task.CompletedTask);
+            await checkTaken(leases, CancellationToken.None);
             partitions.OpenAll(topic, leases);
         }
         catalog.Put(topic);

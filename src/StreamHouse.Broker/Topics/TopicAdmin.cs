@@ -1,6 +1,6 @@
-using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Contracts;
@@ -15,28 +15,21 @@ namespace StreamHouse.Broker.Topics;
 /// </summary>
 internal sealed class TopicAdmin(
     IMetadataStore metadata, TopicCatalog catalog, LedPartitions partitions, TopicOptions options, SettingsKeeper settings, Leadership leadership,
-    ClusterFollower? cluster, IRandomSource random, TimeProvider clock, BrokerMetrics metrics, BackgroundLoops loops) : ITopicAdmin, IDisposable
+    ClusterFollower? cluster, IRandomSource random, TimeProvider clock, BrokerMetrics metrics, BackgroundLoops loops, TopicGate gate,
+    Func<IReadOnlyList<Lease>, CancellationToken, Task> checkTaken) : ITopicAdmin, IDisposable
 {
     private static readonly TimeSpan CatchUpInterval = TimeSpan.FromSeconds(1);
 
-    private readonly AsyncGate _oneAtATime = new(1);
-    private readonly CatalogSync _sync = new(metadata, catalog, partitions, leadership, cluster is not null, metrics);
+    private readonly CatalogSync _sync = new(metadata, catalog, partitions, leadership, cluster is not null, metrics, checkTaken);
     private readonly CancellationTokenSource _stop = new();
     private Task _catchingUp = Task.CompletedTask;
     private bool _isUnsure;
 
-    /// <summary>See <see cref="CatalogSync.CheckTaken"/>.</summary>
-    public Func<IReadOnlyList<Lease>, CancellationToken, Task>? CheckTaken
-    {
-        get => _sync.CheckTaken;
-        set => _sync.CheckTaken = value;
-    }
-
     /// <summary>Waits until a new topic's partitions have leaders. Null for a unified server, which leads them at once.</summary>
-    public Func<TopicDescription, Task>? AwaitLeaders { get; set; }
+    public Func<TopicDescription, Task>? AwaitLeaders { get; init; }
 
     /// <summary>Makes the API servers read a change. Null for a unified server.</summary>
-    public Func<Task>? Announce { get; set; }
+    public Func<Task>? Announce { get; init; }
 
     public Durability DurabilityDefault => options.DurabilityDefault;
 
@@ -62,7 +55,8 @@ internal sealed class TopicAdmin(
         ThrowIfTooMany(count, count);
         TopicDescription topic = new(
             default, name, count, durability ?? (cluster is not null ? Durability.Object : options.DurabilityDefault), Claim(config), default);
-        return cluster is not null && topic.Durability == Durability.Local
+        DurabilityRules rules = DurabilityRules.Of(topic.Durability);
+        return cluster is not null && !rules.CanMove
             ? throw new BrokerException(
                 BrokerErrorCode.InvalidConfig,
                 "Durability 'local' needs a cluster of one process, because other processes cannot take over its node log. Use 'object'.")
@@ -71,20 +65,6 @@ internal sealed class TopicAdmin(
 
     public Task<TopicDescription> CreateAsync(string name, int? partitionCount, Durability? durability, TopicConfig config, CancellationToken ct) =>
         AnswerAsync(LedAsync(ChangeAsync(() => CreateAsync(name, partitionCount, durability, config))), ct);
-
-    /// <summary>Runs a change of the served topics while no other change runs.</summary>
-    public async Task ExclusivelyAsync(Func<Task> change)
-    {
-        await _oneAtATime.EnterAsync();
-        try
-        {
-            await change();
-        }
-        finally
-        {
-            _oneAtATime.Leave();
-        }
-    }
 
     public Task DeleteAsync(TopicId topic, CancellationToken ct) => AnswerAsync(
         ChangeAsync(async () =>
@@ -178,7 +158,7 @@ internal sealed class TopicAdmin(
     // outdated.
     private async Task<T> ChangeAsync<T>(Func<Task<T>> change)
     {
-        await _oneAtATime.EnterAsync();
+        await gate.EnterAsync();
         try
         {
             await CatchUpIfUnsureAsync(CancellationToken.None);
@@ -197,7 +177,7 @@ internal sealed class TopicAdmin(
         }
         finally
         {
-            _oneAtATime.Leave();
+            gate.Leave();
         }
     }
 
@@ -228,7 +208,7 @@ internal sealed class TopicAdmin(
         while (_isUnsure)
         {
             await Task.Delay(CatchUpInterval, clock, ct);
-            await ExclusivelyAsync(() => CatchUpIfUnsureAsync(ct));
+            await gate.ExclusivelyAsync(() => CatchUpIfUnsureAsync(ct));
         }
     }
 

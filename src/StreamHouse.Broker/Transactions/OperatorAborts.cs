@@ -32,7 +32,7 @@ internal sealed class OperatorAborts(
             bool isCovered = row is { State: TransactionState.Ongoing } && row.Partitions.Intersect(partitions).Any();
             if (isCovered && row!.Producer == producer)
             {
-                if (await TryStoreAsync(row, row.Decide(commits: false).Bump(mayContinue: true), ct))
+                if (await TryStoreAsync(row, row.Decide(commits: false, services.Latch).Bump(mayContinue: true), ct))
                 {
                     return;
                 }

@@ -34,7 +34,7 @@ internal sealed class ProducerRequests(
             }
             else if (row.State == TransactionState.Ongoing)
             {
-                await rows.TryEndAsync(row, Fence(row.Decide(commits: false), present), TransactionOutcome.Fenced, ct);
+                await rows.TryEndAsync(row, Fence(row.Decide(commits: false, services.Latch), present), TransactionOutcome.Fenced, ct);
             }
             else
             {
@@ -59,7 +59,7 @@ internal sealed class ProducerRequests(
             StoredTransaction open = row.State != TransactionState.Ongoing
                 ? (await rows.FinishAsync(row, ct)).Begin(services.Clock.GetUtcNow(), isImplicit)
                 : row.IsImplicit && !isImplicit ? row with { IsImplicit = false } : row;
-            StoredTransaction next = open.Add(partitions, services.Options.PartitionsMax);
+            StoredTransaction next = open.Add(partitions, services.Options.PartitionsMax, services.Latch);
             if (ReferenceEquals(next, row) || await rows.TryChangeAsync(row, next, ct))
             {
                 return next.Number;
@@ -81,7 +81,7 @@ internal sealed class ProducerRequests(
             StoredTransaction? ended = row;
             if (row.State == TransactionState.Ongoing)
             {
-                ended = bumpsEpoch ? row.Decide(commits).Bump(mayContinue: true) : row.Decide(commits);
+                ended = bumpsEpoch ? row.Decide(commits, services.Latch).Bump(mayContinue: true) : row.Decide(commits, services.Latch);
                 ended = await rows.TryEndAsync(row, ended, commits ? TransactionOutcome.Committed : TransactionOutcome.Aborted, ct) ? ended : null;
             }
             else if (bumpsEpoch && !isBumped)
@@ -115,8 +115,7 @@ internal sealed class ProducerRequests(
     private static BrokerException NotOpen() => new(
         BrokerErrorCode.InvalidTransactionState, "The producer has no open transaction. It has not begun one, or has ended it already.");
 
-    private StoredTransaction Fence(StoredTransaction row, ProducerIdentity? present) =>
-        services.Break == EngineBreak.KeepEpochOfFencedProducer && present is null ? row : row.Bump(mayContinue: present is not null);
+    private static StoredTransaction Fence(StoredTransaction row, ProducerIdentity? present) => row.Bump(mayContinue: present is not null);
 
     private async Task<StoredTransaction> RenewIfExhaustedAsync(StoredTransaction row, CancellationToken ct) =>
         row.IsExhausted() ? row.Renew(await newProducerId(ct)) : row;

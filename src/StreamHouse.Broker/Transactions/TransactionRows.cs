@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Transactions;
 
 namespace StreamHouse.Broker.Transactions;
@@ -30,7 +31,7 @@ internal sealed class TransactionRows(TransactionServices services, MarkerWriter
     /// <summary>Aborts an open transaction that has timed out, unless its row has changed meanwhile.</summary>
     public async Task TimeOutAsync(StoredTransaction open, CancellationToken ct)
     {
-        if (await TryEndAsync(open, open.Decide(commits: false).Bump(mayContinue: true), TransactionOutcome.TimedOut, ct))
+        if (await TryEndAsync(open, open.Decide(commits: false, services.Latch).Bump(mayContinue: true), TransactionOutcome.TimedOut, ct))
         {
             Log.TimedOut(services.Logger, open.Id, open.Timeout);
         }
@@ -60,14 +61,8 @@ internal sealed class TransactionRows(TransactionServices services, MarkerWriter
     /// <summary>Stores the outcome of an open transaction, and starts its markers. Returns false if the row has changed meanwhile.</summary>
     public async Task<bool> TryEndAsync(StoredTransaction open, StoredTransaction ended, TransactionOutcome outcome, CancellationToken ct)
     {
-        if (services.Break == EngineBreak.WriteMarkersBeforeDeciding)
-        {
-            await markers.TryFinishAsync(ended, ct);
-        }
-
         // Published offsets stay staged until the markers are written. So a consumer that asks for stable offsets also finds the records.
-        bool publishes = ended.IsCommitted || services.Break == EngineBreak.ShowOffsetsOfAbortedTransaction;
-        if (!await TryStoreAsync(open, ended, publishes, drops: ended.State != TransactionState.PrepareCommit, ct))
+        if (!await TryStoreAsync(open, ended, publishes: ended.IsCommitted, drops: ended.State != TransactionState.PrepareCommit, ct))
         {
             return false;
         }
@@ -86,6 +81,10 @@ internal sealed class TransactionRows(TransactionServices services, MarkerWriter
 
     private async Task<bool> TryStoreAsync(StoredTransaction before, StoredTransaction after, bool publishes, bool drops, CancellationToken ct)
     {
+        if (services.Latch.IsBroken)
+        {
+            throw new BrokerException(BrokerErrorCode.ShuttingDown, FailureLatch.BrokenMessage);
+        }
         TransactionChange change = new(before, after with { Version = before.Version + 1, ChangedAt = services.Clock.GetUtcNow() })
         {
             PublishesOffsets = publishes, DropsOffsets = drops,

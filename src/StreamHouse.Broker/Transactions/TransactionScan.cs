@@ -63,7 +63,7 @@ internal sealed class TransactionScan(TransactionServices services, TransactionR
         {
             bool isDue = listed.State == TransactionState.Ongoing
                 ? listed.HasTimedOut(services.Clock.GetUtcNow())
-                : !markers.HasFinished(listed) && services.Break != EngineBreak.NeverFinishAfterTakeOver;
+                : !markers.HasFinished(listed);
             if (isDue && await rows.FindInTimeAsync(listed.Id, ct) is { } row)
             {
                 markers.Start(row);

@@ -8,4 +8,8 @@ namespace StreamHouse.Broker.Transactions;
 /// <summary>Dependencies of all parts of the transaction coordinator.</summary>
 internal sealed record TransactionServices(
     ITransactionStore Store, string AgentGroup, TransactionOptions Options, TimeProvider Clock, BrokerMetrics Metrics, BackgroundLoops Loops,
-    EngineBreak Break, ILogger Logger);
+    ILogger Logger)
+{
+    /// <summary>The latch of the engine.</summary>
+    public FailureLatch Latch => Loops.Latch;
+}

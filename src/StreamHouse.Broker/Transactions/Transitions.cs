@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 
@@ -30,9 +30,10 @@ internal static class Transitions
         };
 
     /// <summary>Adds partitions to the open transaction. Returns the same row if it has them all.</summary>
-    public static StoredTransaction Add(this StoredTransaction row, IReadOnlyCollection<TopicPartition> partitions, int partitionsMax)
+    public static StoredTransaction Add(
+        this StoredTransaction row, IReadOnlyCollection<TopicPartition> partitions, int partitionsMax, FailureLatch latch)
     {
-        Debug.Assert(row.State == TransactionState.Ongoing, "Only open transactions grow.");
+        Invariant.Check(row.State == TransactionState.Ongoing, "Only open transactions grow.", latch);
         TopicPartition[] all = [.. row.Partitions.Union(partitions)];
         return all.Length == row.Partitions.Count ? row
             : all.Length <= partitionsMax ? row with { Partitions = all }
@@ -42,9 +43,9 @@ internal static class Transitions
     }
 
     /// <summary>Decides the outcome. A transaction without partitions needs no markers, so it is complete at once.</summary>
-    public static StoredTransaction Decide(this StoredTransaction row, bool commits)
+    public static StoredTransaction Decide(this StoredTransaction row, bool commits, FailureLatch latch)
     {
-        Debug.Assert(row.State == TransactionState.Ongoing, "An outcome never changes.");
+        Invariant.Check(row.State == TransactionState.Ongoing, "An outcome never changes.", latch);
         StoredTransaction decided = row with { State = commits ? TransactionState.PrepareCommit : TransactionState.PrepareAbort };
         return row.Partitions.Count == 0 ? decided.Complete() : decided;
     }

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Runtime.ExceptionServices;
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Partitions;
@@ -17,7 +16,6 @@ internal sealed class SegmentPut(
     private readonly Lock _lock = new();
     private readonly AsyncSignal _copyEnded = new(services.Clock);
     private readonly List<ProgressLimit> _copies = [];
-    private SegmentObject? _newest;
     private SegmentObject? _stored;
     private Exception? _error;
     private long _lastProgress;
@@ -110,13 +108,12 @@ internal sealed class SegmentPut(
         SegmentObject? segment = null;
         try
         {
-            segment = _newest = Build();
-            ProgressLimit? progress = services.Break == EngineBreak.JudgeUploadsByTotalTime ? null : limit;
-            await services.Objects.PutAsync(segment.Key, segment.Content, progress, limit.Token);
+            segment = Build();
+            await services.Objects.PutAsync(segment.Key, segment.Content, limit, limit.Token);
             times.Note(services.Clock.GetElapsedTime(started));
             services.Metrics.Usage.CountPut(
                 slices.Select(static s => (s.Partition.Partition.Topic, s.Bytes)), services.Objects.RequestsToPut(segment.Bytes));
-            End(limit, services.Break == EngineBreak.CommitNewestCopy ? _newest : segment, error: null);
+            End(limit, segment, error: null);
         }
         catch (Exception e)
         {
@@ -153,8 +150,7 @@ internal sealed class SegmentPut(
 
     private SegmentObject Build()
     {
-        Guid id = services.Break == EngineBreak.ReuseObjectKey ? IdOf(slices[0]) : services.Random.NextGuid();
-        SegmentBuilder builder = new(id, services.ClusterId, slices[0].Partition.Holder, services.Clock.GetUtcNow());
+        SegmentBuilder builder = new(services.Random.NextGuid(), services.ClusterId, slices[0].Partition.Holder, services.Clock.GetUtcNow());
         foreach (SealedSlice slice in slices)
         {
             builder.AddSlice(new SliceInput
@@ -170,14 +166,5 @@ internal sealed class SegmentPut(
             });
         }
         return builder.Build();
-    }
-
-    // Imitates systems that name an object only by its first offset.
-    private static Guid IdOf(SealedSlice slice)
-    {
-        byte[] id = slice.Partition.Partition.Topic.Value.ToByteArray();
-        BinaryPrimitives.WriteInt32LittleEndian(id, slice.Partition.Partition.Partition);
-        BinaryPrimitives.WriteInt64LittleEndian(id.AsSpan(8), slice.BaseOffset);
-        return new Guid(id);
     }
 }

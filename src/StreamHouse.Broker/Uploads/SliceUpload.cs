@@ -1,12 +1,11 @@
-using System.Diagnostics;
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Health;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Uploads;
 
@@ -35,14 +34,7 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
                 {
                     slices[i].Upload = (beganAt, endedAt);
                 }
-                if (services.Break == EngineBreak.TrimBeforeCommit)
-                {
-                    foreach (SealedSlice slice in slices)
-                    {
-                        MarkTiered(slice);
-                    }
-                }
-                for (int i = 0; i < slices.Count && services.Break != EngineBreak.CommitOutOfOrder; i++)
+                for (int i = 0; i < slices.Count; i++)
                 {
                     await slices[i].Earlier;
                 }
@@ -75,7 +67,7 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
             stopped.ThrowIfCancellationRequested();
             if (await CommitAsync(commit, slices, stopped))
             {
-                services.Stored?.Invoke(null);
+                services.Stored(null);
                 return;
             }
         }
@@ -106,9 +98,9 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
                 services.Metrics.UploadSucceeded(services.Clock.GetElapsedTime(started), segment.Bytes);
                 services.Health.Objects.WriteSucceeded();
                 Trace(slices, AppendStep.Upload, started, segment.Bytes, null);
-                if (slices[0].Partition.Durability == Durability.Object)
+                if (slices[0].Partition.Durability.WaitsForUpload)
                 {
-                    services.Stored?.Invoke(segment);
+                    services.Stored(segment);
                 }
                 return CommitOf(segment, slices);
             }
@@ -121,10 +113,6 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
                 services.Health.Objects.WriteFailed(error);
                 Trace(slices, AppendStep.Upload, started, 0, error.Message);
                 UploadLog.UploadFailed(services.Logger, attempt, slices.Count, error.Message);
-                if (services.Break == EngineBreak.DropFailedUpload)
-                {
-                    return new ObjectCommit(services.Random.NextGuid(), "", 0, slices[0].Partition.Holder, []);
-                }
             }
             await BackOffAsync(attempt, stopped);
         }
@@ -133,6 +121,7 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
     private ObjectCommit CommitOf(SegmentObject segment, IReadOnlyList<SealedSlice> slices)
     {
         ObjectCommit commit = segment.ToCommit(slices[0].Partition.Holder);
+        Invariant.Check(commit.Slices.Count == slices.Count, "An object has the slices that were sealed for it.", services.Loops.Latch);
         return commit with
         {
             Slices =
@@ -180,10 +169,6 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
                 services.Health.Metadata.WriteFailed(e);
                 Trace(openSlices, AppendStep.Commit, started, open.Bytes, e.Message);
                 UploadLog.CommitUnresolved(services.Logger, open.ObjectId, e.Message);
-                if (services.Break == EngineBreak.RetryCommitUnderNewId)
-                {
-                    return false;
-                }
             }
             await BackOffAsync(attempt, stopped);
         }
@@ -199,13 +184,13 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
     }
 
     // After a commit has fenced a partition, its later slices must not be committed.
-    private (ObjectCommit Commit, List<SealedSlice> Slices) WithoutClosed(ObjectCommit commit, IReadOnlyList<SealedSlice> slices)
+    private static (ObjectCommit Commit, List<SealedSlice> Slices) WithoutClosed(ObjectCommit commit, IReadOnlyList<SealedSlice> slices)
     {
         List<SealedSlice> open = new(slices.Count);
         List<SliceCommit> commits = new(slices.Count);
         for (int i = 0; i < commit.Slices.Count; i++)
         {
-            if (slices[i].Partition.IsOpen || services.Break == EngineBreak.CommitAfterFencedSlice)
+            if (slices[i].Partition.IsOpen)
             {
                 open.Add(slices[i]);
                 commits.Add(commit.Slices[i]);
@@ -218,7 +203,7 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
     private void Resolve(
         ObjectCommit commit, List<SealedSlice> slices, IReadOnlyList<SliceOutcome> outcomes, TimeSpan duration, CancellationToken stopped)
     {
-        Debug.Assert(outcomes.Count == slices.Count, "Each slice has an outcome.");
+        Invariant.Check(outcomes.Count == slices.Count, "Each slice has an outcome.", services.Loops.Latch);
         int committed = 0;
         List<SealedSlice>? rejected = null;
         for (int i = 0; i < slices.Count; i++)
@@ -227,9 +212,12 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
             slice.Trace(AppendStep.Commit, duration, commit.Bytes, outcomes[i] == SliceOutcome.Committed ? null : "The lease is lost.");
             if (outcomes[i] == SliceOutcome.Committed)
             {
-                services.Committed?.Invoke(RowOf(commit, commit.Slices[i]));
+                Invariant.Check(
+                    commit.Slices[i].BaseOffset == slice.BaseOffset && commit.Slices[i].EndOffset == slice.EndOffset,
+                    "The manifest lists the offsets that were sealed.", services.Loops.Latch);
+                services.Committed(RowOf(commit, commit.Slices[i]));
                 slice.Partition.OnCommitted(slice);
-                MarkTiered(slice);
+                slice.Partition.Durability.Release(services.NodeLog, slice.Partition.Group, slice.EndOffset);
                 committed++;
                 continue;
             }
@@ -263,14 +251,6 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
         for (int i = 0; i < slices.Count; i++)
         {
             slices[i].Trace(step, duration, objectBytes, failure);
-        }
-    }
-
-    private void MarkTiered(SealedSlice slice)
-    {
-        if (slice.Partition.Durability == Durability.Local)
-        {
-            services.NodeLog.MarkTiered(slice.Partition.Group, slice.EndOffset);
         }
     }
 

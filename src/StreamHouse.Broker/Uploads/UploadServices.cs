@@ -23,7 +23,6 @@ internal sealed record UploadServices(
     TimeProvider Clock,
     BrokerMetrics Metrics,
     BackgroundLoops Loops,
-    EngineBreak Break,
     ILogger Logger)
 {
     /// <summary>Takes the objects that will never be committed.</summary>
@@ -32,9 +31,9 @@ internal sealed record UploadServices(
     /// <summary>Tells whether the topic of a rejected slice was deleted. Without it, every such slice has lost its lease.</summary>
     public ILeaseStore? Leases { get; init; }
 
-    /// <summary>Called for each committed slice. Null if no other process can reach the metadata.</summary>
-    public Action<SegmentRow>? Committed { get; init; }
+    /// <summary>Called for each committed slice.</summary>
+    public required Action<SegmentRow> Committed { get; init; }
 
     /// <summary>Called for each stored object of object topics, while its content is valid. Gets null for an object of an API server.</summary>
-    public Action<SegmentObject?>? Stored { get; init; }
+    public required Action<SegmentObject?> Stored { get; init; }
 }

@@ -16,7 +16,10 @@ internal sealed class Uploaders(UploadOptions local, UploadOptions objects, Uplo
     public int InFlight => Local.InFlight + Objects.InFlight;
 
     /// <summary>The uploader of a partition.</summary>
-    public SegmentUploader Of(PartitionWriter partition) => partition.Durability == Durability.Local ? Local : Objects;
+    public SegmentUploader Of(PartitionWriter partition) => partition.Durability.WaitsForUpload ? Objects : Local;
+
+    /// <summary>Notes that a partition has bytes to upload.</summary>
+    public void NoteReady(PartitionWriter partition, int bytes) => Of(partition).NoteReady(partition, bytes);
 
     public void Start()
     {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using StreamHouse.Client.Async;
 using StreamHouse.Client.Transport;
 using StreamHouse.Records;
@@ -84,7 +83,10 @@ internal sealed class PartitionProducer
         bool any;
         lock (_gate)
         {
-            Debug.Assert(_sent.IsIdle, "Recovery begins when all answers are there.");
+            if (!_sent.IsIdle)
+            {
+                throw new InvalidOperationException("An invariant is broken: Recovery begins when all answers are there.");
+            }
             foreach (ProducerBatch batch in _sent.Take(IsExpired))
             {
                 if (batch.Sequence is not null)

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Contracts.Buffers;
 
@@ -34,6 +35,9 @@ public sealed class BufferPool
             _idle[i] = new Stack<SharedBuffer>();
         }
     }
+
+    /// <summary>Fails when a buffer is used after its last release, because its memory may have another owner by then.</summary>
+    public FailureLatch Latch { get; init; } = new();
 
     /// <summary>The size in bytes of all arrays, rented and idle.</summary>
     public long Bytes => Interlocked.Read(ref _bytes);

@@ -1,3 +1,5 @@
+using StreamHouse.Contracts.Diagnostics;
+
 namespace StreamHouse.Contracts.Buffers;
 
 /// <summary>
@@ -40,7 +42,7 @@ public sealed class SharedBuffer
     {
         if (Interlocked.Increment(ref _references) <= 1)
         {
-            throw new ObjectDisposedException(nameof(SharedBuffer), "The buffer was retained after its last release: one release too many.");
+            throw ReportMisuse("The buffer was retained after its last release: one release too many.");
         }
     }
 
@@ -55,7 +57,7 @@ public sealed class SharedBuffer
         }
         else if (left < 0)
         {
-            throw new ObjectDisposedException(nameof(SharedBuffer), "A buffer was released more often than it was retained.");
+            throw ReportMisuse("A buffer was released more often than it was retained.");
         }
     }
 
@@ -71,4 +73,10 @@ public sealed class SharedBuffer
     internal int LeaveAnswer() => Interlocked.Decrement(ref _answers) == 0 ? Capacity : 0;
 
     internal void Activate() => Volatile.Write(ref _references, 1);
+
+    private ObjectDisposedException ReportMisuse(string message)
+    {
+        _pool.Latch.Fail(new BrokenInvariantException(message));
+        return new ObjectDisposedException(nameof(SharedBuffer), message);
+    }
 }

@@ -8,7 +8,11 @@ namespace StreamHouse.Contracts.Diagnostics;
 /// <param name="logger">Logs the first broken invariant.</param>
 public sealed class FailureLatch(ILogger logger)
 {
+    /// <summary>What clients are told while <see cref="IsBroken"/>.</summary>
+    public const string BrokenMessage = "The server has found an error in its own state, and shuts down. Retry until it is back.";
+
     private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _broken = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isBroken;
 
     /// <summary>Creates a latch that logs nothing, for a part that runs without an engine.</summary>
@@ -20,6 +24,9 @@ public sealed class FailureLatch(ILogger logger)
     /// <summary>Completes with the first cause.</summary>
     public Task<Exception> Failed => _failed.Task;
 
+    /// <summary>Completes when an invariant breaks, also after another failure.</summary>
+    public Task Broken => _broken.Task;
+
     /// <summary>Whether an invariant is broken. The engine then acknowledges nothing more.</summary>
     public bool IsBroken => Volatile.Read(ref _isBroken);
 
@@ -29,7 +36,9 @@ public sealed class FailureLatch(ILogger logger)
         if (cause is BrokenInvariantException && !Interlocked.Exchange(ref _isBroken, true))
         {
             // A check reports its exception before it throws it, so the exception has no stack trace yet.
-            Log.InvariantBroken(logger, cause.StackTrace ?? new StackTrace(skipFrames: 1).ToString(), cause);
+            string place = cause.StackTrace ?? new StackTrace(skipFrames: 1).ToString();
+            Log.InvariantBroken(logger, place, cause);
+            _broken.SetResult();
         }
         _failed.TrySetResult(cause);
     }

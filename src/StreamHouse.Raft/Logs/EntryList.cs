@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace StreamHouse.Raft.Logs;
 
 /// <summary>The entries in memory: all that follow the base entry, of which only index and term are known.</summary>
@@ -45,7 +43,7 @@ internal sealed class EntryList(long baseIndex, long baseTerm)
         {
             return default;
         }
-        Debug.Assert(after >= BaseIndex && last <= LastIndex, "The entries are in memory.");
+        Invariant.Check(after >= BaseIndex && last <= LastIndex, "The entries are in memory.");
         return new ReadOnlyMemory<Entry>(_slots, _start + (int)(after - BaseIndex), (int)(last - after));
     }
 
@@ -64,7 +62,7 @@ internal sealed class EntryList(long baseIndex, long baseTerm)
 
     public void Append(in Entry entry)
     {
-        Debug.Assert(entry.Index == LastIndex + 1, "The log has no gaps.");
+        Invariant.Check(entry.Index == LastIndex + 1, "The log has no gaps.");
         if (_start + _count == _slots.Length)
         {
             Move(Math.Max(2, 2 * _count));

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace StreamHouse.Raft.Logs;
 
 /// <summary>A replica's log, with the marks that tell how far it is synced, committed and applied.</summary>
@@ -61,7 +59,7 @@ internal sealed class RaftLog
 
     public void RemoveAfter(long index)
     {
-        Debug.Assert(index >= Commit, "Committed entries stay.");
+        Invariant.Check(index >= Commit, "Committed entries stay.");
         UnappliedBytes -= EntryList.SizeOf(Entries.Slice(index, LastIndex).Span);
         Entries.RemoveAfter(index);
         Writes.ForgetAfter(index);
@@ -69,7 +67,7 @@ internal sealed class RaftLog
 
     public void CommitTo(long index)
     {
-        Debug.Assert(index <= LastIndex, "Only entries of the log are committed.");
+        Invariant.Check(index <= LastIndex, "Only entries of the log are committed.");
         Commit = Math.Max(Commit, index);
     }
 

@@ -15,18 +15,22 @@ internal static class BrokenNode
 {
     private const long ProducerId = 7;
 
-    /// <summary>Runs a test in a world of its own.</summary>
+    /// <summary>Runs a test in a world of its own. With a break, it repeats the whole test method on the mutated engine.</summary>
     /// <param name="what">The break.</param>
     /// <param name="test">The test.</param>
     /// <param name="shared">Whether the node contends for leases, as one of several.</param>
     /// <param name="options">The node's options.</param>
     public static void Run(EngineBreak what, Func<SimKernel, SimWorld, SimNode, Task> test, bool shared = false, BrokerOptions? options = null)
     {
+        if (what != EngineBreak.None && MutatedEngine.TryRunTest())
+        {
+            return;
+        }
         SimKernel kernel = new(1);
         kernel.Run(async () =>
         {
             await using SimWorld world = await SimWorld.CreateAsync(kernel);
-            world.Break = what;
+            MutatedEngine.Activate(what);
             options ??= EngineOptions.Small;
             SimNode node = shared ? world.AddNode(options, name => new ClusterMembership { AgentId = name }) : world.AddNode(options);
             await StartAsync(kernel, node);

@@ -2,7 +2,7 @@ namespace StreamHouse.Simulation.Mutations;
 
 /// <summary>
 /// Rules of the metadata store that tests break on purpose, in the store's own transactions. For the engine's rules see
-/// <see cref="Broker.EngineBreak"/>.
+/// <see cref="EngineBreak"/>.
 /// </summary>
 internal enum Mutation
 {
@@ -16,7 +16,7 @@ internal enum Mutation
 
     /// <summary>
     /// After a partition's slice has been fenced, later slices of the same holder are committed wherever they begin. This is the store's part of
-    /// <see cref="Broker.EngineBreak.CommitAfterFencedSlice"/>: without it, the store would fence them one by one.
+    /// <see cref="EngineBreak.CommitAfterFencedSlice"/>: without it, the store would fence them one by one.
     /// </summary>
     CommitAfterFencedSlice,
 

@@ -1,4 +1,3 @@
-using StreamHouse.Broker;
 using StreamHouse.Simulation.Actors;
 using StreamHouse.Simulation.Runner;
 using StreamHouse.Simulation.Scenarios;
@@ -30,10 +29,14 @@ public sealed class ProducerClientTests
     [InlineData(ProducerClient.Librdkafka23)]
     public void A_sequence_that_is_checked_before_the_space_costs_records(object client)
     {
+        if (MutatedEngine.TryRunTest())
+        {
+            return;
+        }
         Refusals scenario = new((ProducerClient)client);
         for (ulong seed = 1; seed <= Seeds; seed++)
         {
-            if (SeedRun.Run(scenario, seed, breakIt: world => world.Break = EngineBreak.CheckSequenceBeforeAdmission).Failure is { } failure)
+            if (SeedRun.Run(scenario, seed, breakIt: _ => MutatedEngine.Activate(EngineBreak.CheckSequenceBeforeAdmission)).Failure is { } failure)
             {
                 TestContext.Current.TestOutputHelper?.WriteLine($"seed {seed}: {failure.Message}");
                 return;

@@ -1,4 +1,3 @@
-using StreamHouse.Broker;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;

@@ -12,9 +12,10 @@ public sealed class SeedTests
     [MemberData(nameof(Scenarios))]
     public void Many_seeds_hold(string scenario)
     {
-        StringWriter output = new();
-        int status = SimulationRunner.Run(["--scenario", scenario, "--seeds", $"1..{TestSeeds.Count}", "--jobs", "2", "--no-shrink"], output);
-        status.ShouldBe(0, output.ToString());
+        for (ulong seed = 1; seed <= TestSeeds.Count; seed++)
+        {
+            SharedRuns.ShouldHold(scenario, seed);
+        }
     }
 
     [Theory]
@@ -24,32 +25,25 @@ public sealed class SeedTests
     public void No_process_steps_aside_in_an_outage_for_all(ulong seed, string order) =>
         SeedRun.Run(new LostStores(), seed).Failure.ShouldBeNull(order);
 
-    [Theory]
-    [MemberData(nameof(Scenarios))]
-    public async Task The_same_seed_gives_the_same_trace_in_a_fresh_process(string scenario)
+    // One process runs all scenarios, because each new process compiles the engine's hot methods again.
+    [Fact]
+    public async Task The_same_seed_gives_the_same_trace_in_a_fresh_process()
     {
-        const ulong seed = 4711;
-        StringWriter here = new();
-        SeedRun.Run(AllScenarios.Find(scenario)!, seed, null, here);
-        string file = Path.GetTempFileName();
-        try
+        const ulong seed = 5;
+        ProcessStartInfo start = new(Environment.ProcessPath!, ["simulate", "--seeds", seed.ToString(CultureInfo.InvariantCulture), "--no-shrink"])
         {
-            ProcessStartInfo start = new(Environment.ProcessPath!) { RedirectStandardOutput = true };
-            foreach (string argument in new[] { "simulate", "--scenario", scenario, "--seeds", seed.ToString(CultureInfo.InvariantCulture), "--trace", file })
-            {
-                start.ArgumentList.Add(argument);
-            }
-            using Process other = Process.Start(start)!;
-            await other.StandardOutput.ReadToEndAsync();
-            await other.WaitForExitAsync();
-            string there = await File.ReadAllTextAsync(file);
+            RedirectStandardOutput = true,
+        };
+        using Process other = Process.Start(start)!;
+        string[] there = (await other.StandardOutput.ReadToEndAsync()).Split('\n', StringSplitOptions.TrimEntries);
+        await other.WaitForExitAsync();
 
-            there.Length.ShouldBeGreaterThan(10_000);
-            there.ShouldBe(here.ToString());
-        }
-        finally
+        foreach (Scenario scenario in AllScenarios.Every)
         {
-            File.Delete(file);
+            SeedResult here = SharedRuns.Get(scenario.Name, seed);
+            here.Steps.ShouldBeGreaterThan(1000);
+            there.Where(line => line.StartsWith($"{scenario.Name} {seed}: ", StringComparison.Ordinal)).ShouldHaveSingleItem()
+                .ShouldEndWith($" {here.Steps} steps, {here.Records} records, trace {here.Hash:x16}");
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime;
+using StreamHouse.Simulation.Mutations;
 using StreamHouse.Simulation.Scenarios;
 
 namespace StreamHouse.Simulation.Runner;
@@ -24,8 +25,12 @@ internal sealed class SimulationRunner(RunnerOptions options, TextWriter output)
             output.WriteLine(RunnerOptions.Usage);
             return 2;
         }
-        return new SimulationRunner(options, output).Run();
+        return options.Break is { IsOfEngine: true } && !MutatedEngine.IsCurrent
+            ? MutatedEngine.Call<int>(RunMutated, args.ToArray(), output)
+            : new SimulationRunner(options, output).Run();
     }
+
+    private static int RunMutated(string[] args, TextWriter output) => Run(args, output);
 
     private int Run()
     {

@@ -59,14 +59,13 @@ internal sealed class SimWorld : IAsyncDisposable
     /// <summary>Whether all faults have ended for good.</summary>
     public bool IsHealed { get; set; }
 
-    /// <summary>The rule of the engine that is broken on purpose. Set this before the first process starts.</summary>
-    public EngineBreak Break { get; set; }
-
     /// <summary>Changes the engines' limits.</summary>
     public Func<BrokerOptions, BrokerOptions> Options { get; set; } = static o => o;
 
     public static async Task<SimWorld> CreateAsync(SimKernel kernel)
     {
+        // The last run of this thread may have had a break.
+        MutatedEngine.Activate(EngineBreak.None);
         SimBucket bucket = new(kernel, kernel.Random.Fork());
         return new SimWorld(kernel, await SimDatabase.OpenAsync(kernel, kernel.Random.Fork()), bucket);
     }
@@ -76,7 +75,7 @@ internal sealed class SimWorld : IAsyncDisposable
     {
         SimWorld other = new(Kernel, await SimDatabase.OpenAsync(Kernel, Kernel.Random.Fork()), Bucket)
         {
-            Name = $"copy{_others.Count}.", Break = Break,
+            Name = $"copy{_others.Count}.",
         };
         _others.Add(other);
         return other;
@@ -87,7 +86,7 @@ internal sealed class SimWorld : IAsyncDisposable
     public SimNode AddNode(BrokerOptions options, Func<string, ClusterMembership>? shared = null)
     {
         string name = $"{Name}node{_nodes.Count}";
-        SimNode node = new(this, name, Options(options).BrokenBy(Break), shared?.Invoke(name));
+        SimNode node = new(this, name, Options(options), shared?.Invoke(name));
         node.Disk.Faults = Disks;
         _nodes.Add(node);
         return node;

@@ -1,6 +1,4 @@
-using System.Reflection;
 using System.Runtime.CompilerServices;
-using StreamHouse.Broker;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -16,8 +14,8 @@ public class DeletedTopicMemoryTests
     {
         const int Topics = 60;
         await using EngineRig rig = await EngineRig.StartAsync();
-        TailMemory memory = Part<TailMemory>(rig, "_memory");
-        NodeLog log = Part<NodeLog>(rig, "_nodeLog");
+        TailMemory memory = rig.Broker.Engine.Core.Memory;
+        NodeLog log = rig.Broker.Engine.Core.NodeLog;
         List<WeakReference> writers = [];
         for (int i = 0; i < Topics; i++)
         {
@@ -44,8 +42,5 @@ public class DeletedTopicMemoryTests
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static WeakReference WriterOf(EngineRig rig, TopicDescription topic) =>
-        new(Part<LedPartitions>(rig, "_led").Find(new TopicPartition(topic.Id, 0)));
-
-    private static T Part<T>(EngineRig rig, string field) =>
-        (T)typeof(LocalBroker).GetField(field, BindingFlags.NonPublic | BindingFlags.Instance)!.GetValue(rig.Broker)!;
+        new(rig.Broker.Engine.Led.Find(new TopicPartition(topic.Id, 0)));
 }

@@ -1,5 +1,3 @@
-using System.Reflection;
-using StreamHouse.Broker;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Topics;
@@ -12,7 +10,7 @@ public class IdleMemoryTests
     public async Task Uploaded_batches_leave_memory_when_no_more_follow()
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TailMemory memory = (TailMemory)typeof(LocalBroker).GetField("_memory", BindingFlags.NonPublic | BindingFlags.Instance)!.GetValue(rig.Broker)!;
+        TailMemory memory = rig.Broker.Engine.Core.Memory;
         TopicDescription topic = await rig.CreateTopicAsync("t");
         await rig.AppendAsync(topic, "a", "b");
         await rig.TierAsync(topic);

@@ -90,7 +90,7 @@ public class LostMetadataTests
         await using SqlMetadataStore store = await SqlMetadataStore.OpenInMemoryAsync(TimeProvider.System, Ct);
         (Guid cluster, _) = await store.GetOrCreateClusterAsync(Guid.NewGuid(), Ct);
         MilestoneObjects objects = new(cluster, new MemoryObjectStore { FailDelete = _ => true }, NullLogger.Instance);
-        OwnerServices services = new(store, objects, Guid.NewGuid(), TimeSpan.FromMinutes(1), TimeProvider.System, default, NullLogger.Instance);
+        OwnerServices services = new(store, objects, Guid.NewGuid(), TimeSpan.FromMinutes(1), TimeProvider.System, NullLogger.Instance);
         Milestones milestones = new(services, new OwnerGuard(services, (await store.ReadOwnerAsync(null, Ct))!), lastSeen: null);
 
         for (int i = 1; i <= 8; i++)

@@ -53,7 +53,7 @@ public sealed class RollbackDuringOutageTests
         OwnerState state = (await database.ReadOwnerAsync(null, Ct))!;
         MilestoneObjects milestones = new(state.ClusterId, rig.Objects, NullLogger.Instance);
         OwnerGuard guard = new(
-            new OwnerServices(database, milestones, Guid.NewGuid(), TimeSpan.FromMinutes(1), TimeProvider.System, default, NullLogger.Instance),
+            new OwnerServices(database, milestones, Guid.NewGuid(), TimeSpan.FromMinutes(1), TimeProvider.System, NullLogger.Instance),
             state);
         guard.NoteCommit(lost, 1);
         await (wasChecked ? guard.CheckAsync(Ct) : Task.CompletedTask);

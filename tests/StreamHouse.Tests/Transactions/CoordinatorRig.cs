@@ -152,7 +152,7 @@ public abstract class CoordinatorRig : IAsyncLifetime
     {
         TransactionServices services = new(
             (IMetadataStore)(object)Metadata, "", options ?? new(), Clock, Metrics,
-            new BackgroundLoops(Metrics.BackgroundLoopFailed, Clock, NullLogger.Instance), EngineBreak.None, NullLogger.Instance);
+            new BackgroundLoops(Metrics.BackgroundLoopFailed, Clock, NullLogger.Instance), NullLogger.Instance);
         _coordinators.Add(new TransactionCoordinator(
             services, new TransactionShards(Groups, _ => null, cluster: null, servesAll: false), new OpenPartitions(Store, _ => null), Groups, Find,
             WriteAsync, _ => Task.FromResult(Interlocked.Increment(ref _lastProducerId))));

@@ -3,6 +3,7 @@ using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Simulation.Kernel;
 using StreamHouse.Simulation.World.Disk;
 using StreamHouse.Simulation.World.Metadata;
@@ -197,7 +198,7 @@ internal sealed class SimNode : IDisposable
     }
 }
 
-/// <summary>Writes the engine's warnings and errors to the trace.</summary>
+/// <summary>Writes the engine's warnings and errors to the trace. A broken invariant fails the run.</summary>
 internal sealed class SimLoggers(SimProcess process) : ILoggerFactory, ILogger
 {
     public ILogger CreateLogger(string categoryName) => this;
@@ -214,6 +215,12 @@ internal sealed class SimLoggers(SimProcess process) : ILoggerFactory, ILogger
         if (IsEnabled(logLevel))
         {
             process.Kernel.Trace.Add(process.Name, $"logs {formatter(state, exception)}");
+        }
+
+        // The engine logs this at once. Its own failure comes later, and a fault could kill the process first.
+        if (exception is BrokenInvariantException)
+        {
+            process.Kernel.Fail(exception);
         }
     }
 

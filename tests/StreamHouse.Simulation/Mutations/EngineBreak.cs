@@ -1,7 +1,8 @@
-namespace StreamHouse.Broker;
+namespace StreamHouse.Simulation.Mutations;
 
 /// <summary>
-/// Deliberate bugs that only the simulation can enable. Its checks must catch each of them, which proves that they work.
+/// Deliberate bugs of the engine. The simulation's checks must catch each of them, which proves that they work. <see cref="EnginePatches"/> has their
+/// code, and only <see cref="MutatedEngine"/> contains it.
 /// </summary>
 internal enum EngineBreak
 {

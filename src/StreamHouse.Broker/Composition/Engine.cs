@@ -1,0 +1,72 @@
+using StreamHouse.Broker.Monitoring;
+using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Remote;
+using StreamHouse.Broker.Requests;
+using StreamHouse.Broker.Topics;
+using StreamHouse.Broker.Transactions;
+using StreamHouse.Broker.Uploads;
+using StreamHouse.Contracts;
+
+namespace StreamHouse.Broker.Composition;
+
+/// <summary>All parts of an engine. It adds those that no role decides: transactions, the requests of peers, and the reports.</summary>
+internal sealed class Engine
+{
+    public Engine(CoreParts core, RoleParts parts)
+    {
+        (Core, Parts) = (core, parts);
+        Gauges = new EngineGauges(core.Memory, core.NodeLog, core.Cache, core.Damaged, Uploads, core.Catalog, Led, parts.Follower);
+        Peer = new PeerRequests(parts.Led.AppendForPeer, Led, core.Slices, core.Ports.Clock) { Witness = parts.Witness };
+        Coordinator = ComposeTransactions();
+        parts.Writes.TransactionCheck.Connect(Coordinator);
+        (Monitor, Server) = ComposeReports();
+    }
+
+    public CoreParts Core { get; }
+
+    public RoleParts Parts { get; }
+
+    public LedPartitions Led => Parts.Writes.Led;
+
+    public Uploaders Uploads => Parts.Writes.Uploads;
+
+    public EngineGauges Gauges { get; }
+
+    public PeerRequests Peer { get; }
+
+    public TransactionCoordinator Coordinator { get; }
+
+    public EngineMonitor Monitor { get; }
+
+    public LocalServer Server { get; }
+
+    private TransactionCoordinator ComposeTransactions()
+    {
+        BrokerPorts ports = Core.Ports;
+        TransactionServices services = new(
+            ports.Metadata, Parts.AgentGroup ?? "", Core.Options.Transactions, ports.Clock, ports.Metrics, Core.Loops,
+            Core.Logger<TransactionCoordinator>());
+        return new TransactionCoordinator(
+            services, new TransactionShards(Parts.Groups, Led.Find, Parts.Follower, Parts.ForwardsAll), new OpenPartitions(ports.Metadata, Led.Find),
+            Parts.Groups, Core.Catalog.Find, Parts.Partitions.WriteMarkerAsync, Parts.Partitions.NewProducerIdAsync);
+    }
+
+    private (EngineMonitor, LocalServer) ComposeReports()
+    {
+        (BrokerPorts ports, BrokerOptions options, TopicCatalog catalog) = (Core.Ports, Core.Options, Core.Catalog);
+        CostAccounts cost = new(ports.Metadata, ports.Metrics.Usage, catalog, options.Cost, Core.Start.Incarnation, Parts.AgentGroup, ports.Clock);
+        TopicGauges gauges = new(ports.Metadata, catalog, Led, Core.Leadership, options.Metrics);
+        gauges.Observe(ports.Metrics, Parts.Access.AgentId);
+        Parts.Access.Observe(ports.Metrics);
+        ActivityHistory activity = new(ports.Metrics.Activity, catalog, () => gauges.Groups, Parts.AgentId, ports.Clock);
+        LagSampler lag = new(Parts.GroupStore, catalog, Led, Parts.Reads.Marks, options.Metrics, ports.Clock);
+        LocalServer server = new(
+            options, Core.Leadership, ports.Metadata, Parts.GroupStore, Parts.Health, catalog, Led, Parts.Reads.Marks, Parts.Zones, cost, activity,
+            lag.History, Describe, ports.Clock, Parts.ForwardsAll);
+        return (new EngineMonitor(gauges, lag, cost, activity, Core.Memory, Uploads), server);
+    }
+
+    private BrokerStatus Describe() => new(
+        Core.Start.ClusterId, Core.Catalog.Count, Gauges.Led, Core.Memory.UntieredBytes, Core.Memory.Options.UntieredBytesMax,
+        Core.NodeLog.BytesInUse, Core.Ports.Objects.Location);
+}

@@ -1,0 +1,52 @@
+using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Reading;
+using StreamHouse.Broker.Remote;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Composition;
+
+/// <summary>The path of a read, for the partitions that a role can find.</summary>
+internal sealed class ReadParts
+{
+    private readonly CoreParts _core;
+    private readonly LedPartitions _led;
+    private readonly AbortedFinder _aborted;
+
+    /// <param name="core">The parts of every role.</param>
+    /// <param name="led">The partitions that this process leads.</param>
+    /// <param name="find">Finds the partitions that ordinary fetches read.</param>
+    /// <param name="cluster">The cluster. Null for a unified server.</param>
+    public ReadParts(CoreParts core, LedPartitions led, Func<TopicPartition, IReadablePartition?> find, ClusterFollower? cluster)
+    {
+        BrokerPorts ports = core.Ports;
+        (_core, _led, _aborted) = (core, led, new AbortedFinder(ports.Metadata, core.Barrier));
+        Marks = new PartitionMarks(ports.Metadata, cluster, ports.Clock);
+        Epochs = new EpochHistory(ports.Metadata, cluster);
+        Offsets = new OffsetFinder(core.Tiered, Epochs, ports.Clock);
+        Fetches = FetchesOf(find);
+        Linearizable = new LinearizableReads(find, core.Barrier, Fetches, ports.Clock);
+    }
+
+    public PartitionMarks Marks { get; }
+
+    public EpochHistory Epochs { get; }
+
+    public OffsetFinder Offsets { get; }
+
+    public FetchCoordinator Fetches { get; }
+
+    public LinearizableReads Linearizable { get; }
+
+    /// <summary>Builds the reads of partitions that any process may lead.</summary>
+    public FollowerReads Follow(FollowedPartitions followed) => new(followed, FetchesOf(followed.FindReadable));
+
+    /// <summary>Whether the leader epoch of a committed offset can belong to this cluster's log.</summary>
+    public Task<bool> IsOfThisLogAsync(GroupOffset offset, CancellationToken ct) => StorageFaults.TranslateAsync(
+        () => Epochs.AreOfOneLogAsync(offset.Partition, _led.Find(offset.Partition), offset.LeaderEpoch, offset.Offset, ct));
+
+    private FetchCoordinator FetchesOf(Func<TopicPartition, IReadablePartition?> find) => new(
+        find, _core.Catalog.ExplainNotLed, _core.Tiered, _aborted, _core.Barrier, _core.Ports.Clock, _core.Ports.Metrics, _core.Options.Fetch,
+        _core.Ports.Tracer);
+}
