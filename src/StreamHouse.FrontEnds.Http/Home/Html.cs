@@ -3,13 +3,13 @@ using System.Text.Unicode;
 
 namespace StreamHouse.FrontEnds.Http.Home;
 
-/// <summary>The layout of the server's HTML pages. They need no script and no other file.</summary>
+/// <summary>The layout of the server's HTML pages. They need no script.</summary>
 internal static class Html
 {
     public const string ContentType = "text/html; charset=utf-8";
 
-    /// <summary>Allows only the page's own style.</summary>
-    public const string SecurityPolicy = "default-src 'none'; style-src 'unsafe-inline'; form-action 'none'; frame-ancestors 'none'";
+    /// <summary>Allows only the page's own style, and pictures from this server.</summary>
+    public const string SecurityPolicy = "default-src 'none'; img-src 'self'; style-src 'unsafe-inline'; form-action 'none'; frame-ancestors 'none'";
 
     private const string Style =
         """
@@ -25,6 +25,7 @@ internal static class Html
         code { padding: .1em .3em; border-radius: .25em }
         pre { padding: .8rem 1rem; border-radius: .5em; overflow-x: auto }
         pre code { padding: 0; font-size: 1em }
+        img { max-width: 100% }
         .wide { overflow-x: auto }
         table { border-collapse: collapse }
         th, td { text-align: left; vertical-align: top; padding: .35rem 1.2rem .35rem 0; border-bottom: 1px solid var(--line) }

@@ -3,6 +3,8 @@ namespace StreamHouse.Server.Guides;
 /// <summary>A page of the folder <c>docs</c>, as it was when this server was built.</summary>
 internal sealed class Guide
 {
+    private const string Extension = ".md";
+
     private Guide(string text) => Text = text;
 
     /// <summary>The page in Markdown.</summary>
@@ -11,10 +13,11 @@ internal sealed class Guide
     /// <summary>The first heading.</summary>
     public string Title => Text["# ".Length..Text.IndexOf('\n', StringComparison.Ordinal)];
 
-    /// <summary>Finds a page by its path without the extension, such as <c>kafka</c> or <c>adr/0004-consumer-groups</c>.</summary>
+    /// <summary>Finds a page by its path without the extension, such as <c>use/kafka</c>, or by one of its <see cref="GuideAliases"/>.</summary>
     public static Guide? Find(string page)
     {
-        using Stream? resource = typeof(Guide).Assembly.GetManifestResourceStream($"guides/{page}.md");
+        string name = GuideAliases.Resolve(page);
+        using Stream? resource = GuideFiles.Open(name + Extension);
         if (resource is null)
         {
             return null;

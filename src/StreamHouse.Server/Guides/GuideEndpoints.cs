@@ -13,6 +13,8 @@ internal sealed record GuideRoute;
 /// <summary>Serves the manual below <c>/guides/</c>.</summary>
 internal static class GuideEndpoints
 {
+    private const string Navigation = $"""<p><a href="/">StreamHouse</a> · <a href="{GuideFiles.Route}">All guides</a></p>""";
+
     private static readonly HomeLink[] Guides =
     [
         new("Kafka clients", "/guides/kafka", "examples for kcat, Python, Java, .NET and JavaScript"),
@@ -21,11 +23,12 @@ internal static class GuideEndpoints
         new("HTTP API", "/guides/http-api", "commands to paste"),
         new("A fleet of servers", "/guides/fleet", "several servers over PostgreSQL and S3"),
         new("Security", "/guides/security", "logins, rights, quotas and the audit log"),
-        new("Operations", "/guides/operations", "symptoms and their causes, restarts and backups"),
+        new("Operations", "/guides/operations", "symptoms and their causes"),
         new(".NET client", "/guides/dotnet-client", "producers, consumers and consumer groups"),
         new("Configuration", "/guides/configuration", "all settings, files and exit codes"),
-        new("Metrics and alerts", "/guides/metrics", "all metrics, and which need an alert"),
+        new("Metrics and alerts", "/guides/metrics", "all metrics, and where to find the alerts"),
         new("Architecture", "/guides/ARCHITECTURE", "how it works"),
+        new("All guides", GuideFiles.Route, "the index of the manual"),
     ];
 
     public static ServerBuilder AddGuides(this ServerBuilder server) =>
@@ -38,8 +41,17 @@ internal static class GuideEndpoints
         .MapMethods("/guides/{**page}", [HttpMethods.Get, HttpMethods.Head], ShowGuide).NeedsLogin().WithMetadata(new GuideRoute())
         .ExcludeFromDescription();
 
-    private static IResult ShowGuide(string page, HttpContext context) => Guide.Find(page) is { } guide
-        ? HomeEndpoints.HtmlResult(context, Html.Page($"{guide.Title} - StreamHouse", $"<p><a href=\"/\">StreamHouse</a></p>\n{guide.ToHtml()}"))
-        : new ProblemResult(Problem.Of(
-            context, StatusCodes.Status404NotFound, BrokerErrorCode.InvalidRequest, $"There is no guide '{page}'. The start page / lists all."));
+    private static IResult ShowGuide(string? page, HttpContext context)
+    {
+        page ??= "README";
+        if (page.EndsWith(".png", StringComparison.Ordinal) && GuideFiles.Open(page) is { } picture)
+        {
+            return Results.Stream(picture, "image/png");
+        }
+        return Guide.Find(page) is { } guide
+            ? HomeEndpoints.HtmlResult(context, Html.Page($"{guide.Title} - StreamHouse", $"{Navigation}\n{guide.ToHtml()}"))
+            : new ProblemResult(Problem.Of(
+                context, StatusCodes.Status404NotFound, BrokerErrorCode.InvalidRequest,
+                $"There is no guide '{page}'. {GuideFiles.Route} lists all."));
+    }
 }

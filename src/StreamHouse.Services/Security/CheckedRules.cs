@@ -12,7 +12,8 @@ namespace StreamHouse.Services.Security;
 internal sealed class CheckedRules(Caller caller)
 {
     /// <summary>Why a server without logins refuses requests about ACLs.</summary>
-    public const string NoLogins = "This server has no logins, so every client may do everything. Start it with --create-admin (docs/operate/security.md).";
+    public const string NoLogins =
+        "This server has no logins, so every client may do everything. Start it with --create-admin (docs/operate/security.md).";
 
     private RuleKeeper Rules => caller.Access.Rules;
 
