@@ -48,7 +48,9 @@ public static partial class OldPrograms
                 Write(Path.GetFileName(sample), Path.GetFileName(file), File.ReadAllText(file));
             }
         }
-        IEnumerable<string> guides = Directory.EnumerateFiles(Path.Combine(source, "docs"), "*.md", SearchOption.AllDirectories);
+        // The programs of Aspire's page need code that its SDK generates.
+        IEnumerable<string> guides = Directory.EnumerateFiles(Path.Combine(source, "docs"), "*.md", SearchOption.AllDirectories)
+            .Where(page => Path.GetFileName(page) != "aspire.md");
         foreach (string page in guides.Append(Path.Combine(source, "README.md")))
         {
             foreach ((int index, Match block) in Block().Matches(File.ReadAllText(page)).Index())
