@@ -8,10 +8,7 @@ namespace StreamHouse.IntegrationTests.Guides;
 internal sealed record GuideBlock(string Page, int Line, string Language, string Text)
 {
     /// <summary>Whether <see cref="GuideShell"/> runs the block.</summary>
-    public bool IsRun => Language is "sh" or "bash" or "python" or "js" || IsRunFromFile;
-
-    /// <summary>Whether the block is a program for the project that the commands before it create.</summary>
-    public bool IsRunFromFile => Language == "csharp" && Text.StartsWith("// Program.cs\n", StringComparison.Ordinal);
+    public bool IsRun => Language is "sh" or "bash" or "python" or "js";
 
     public override string ToString() => $"{Page}:{Line}";
 }

@@ -11,7 +11,6 @@ internal static class GuidePage
     {
         ["README.md"] = ["hello", "world", "\"name\":\"orders\""],
         ["docs/operate/cost.md"] = ["USD TOTAL", "\"puts\": 1"],
-        ["docs/use/dotnet-client.md"] = ["@0"],
         ["docs/use/http-api.md"] = ["data: {\"partition\":2,\"offset\":0,\"timestamp\":1767225600000", "streamhouse_produce_requests_total"],
         ["docs/use/kafka.md"] =
             ["customer-7: first order", "customer-8: another", "b'customer-", "fourth order", "b'fifth order'", "topic \"orders\""],

@@ -26,7 +26,7 @@ internal sealed partial class GuideShell : IDisposable
     /// <summary>Runs a page.</summary>
     public async Task<GuideRun> RunAsync(IReadOnlyList<GuideBlock> blocks)
     {
-        PrepareCheckout(needsSources: blocks.Any(b => b.Text.Contains("dotnet pack", StringComparison.Ordinal)));
+        PrepareCheckout();
         string script = Path.Combine(_folder, "page.sh");
         await File.WriteAllTextAsync(script, Script(blocks));
         ToolRun run = await Tool.RunAsync("bash", [script, _folder, .. _ports.Select(p => $"{p}")], "", Checkout, Patience);
@@ -68,27 +68,14 @@ internal sealed partial class GuideShell : IDisposable
         "sh" or "bash" => RunInBackground().Replace(block.Text, "$1"),
         "python" => $"/usr/bin/python3 - <<'END_OF_BLOCK'\n{block.Text}END_OF_BLOCK\n",
         "js" => $"cat >block.mjs <<'END_OF_BLOCK'\n{block.Text}END_OF_BLOCK\nuntil_first_line node block.mjs\n",
-        "csharp" => $"cat >Program.cs <<'END_OF_BLOCK'\n{block.Text}END_OF_BLOCK\nuntil_first_line dotnet run\n",
         _ => throw new ArgumentOutOfRangeException(nameof(block), block, "Nothing runs this language."),
     };
 
     private string WithPorts(string text) =>
         DefaultPorts.Zip(_ports).Aggregate(text, static (t, port) => Regex.Replace(t, $@"\b{port.First}\b", $"{port.Second}"));
 
-    private void PrepareCheckout(bool needsSources)
+    private void PrepareCheckout()
     {
-        Directory.CreateDirectory(Checkout);
-        if (needsSources)
-        {
-            foreach (string file in Directory.EnumerateFiles(GuidePages.Root))
-            {
-                File.Copy(file, Path.Combine(Checkout, Path.GetFileName(file)));
-            }
-            foreach (string folder in (string[])["src", "proto", "docs"])
-            {
-                Copy(Path.Combine(GuidePages.Root, folder), Path.Combine(Checkout, folder));
-            }
-        }
         Copy(Path.Combine(AppContext.BaseDirectory, "Guides", "checkout"), Checkout);
         File.CreateSymbolicLink(Path.Combine(Checkout, "repository"), GuidePages.Root);
         File.CreateSymbolicLink(Path.Combine(Checkout, "artifacts", "streamhouse"), ServerProcess.Executable);
@@ -103,7 +90,7 @@ internal sealed partial class GuideShell : IDisposable
         {
             File.Copy(file, Path.Combine(to, Path.GetFileName(file)), overwrite: true);
         }
-        foreach (string folder in Directory.EnumerateDirectories(from).Where(f => Path.GetFileName(f) is not ("bin" or "obj")))
+        foreach (string folder in Directory.EnumerateDirectories(from))
         {
             Copy(folder, Path.Combine(to, Path.GetFileName(folder)));
         }

@@ -13,6 +13,14 @@ public sealed partial class GuideTests
     /// <summary>StoreProgramTests of StreamHouse.Raft.Tests runs this page.</summary>
     private const string StorePage = "samples/ReplicatedStore/README.md";
 
+    /// <summary>InstallTests run the commands of this page and of <see cref="DotnetPage"/>.</summary>
+    private const string InstallPage = "docs/use/install.md";
+
+    private const string DotnetPage = "docs/use/dotnet-client.md";
+
+    /// <summary>StreamHouse.Aspire.Tests checks this page.</summary>
+    private const string AspirePage = "docs/use/aspire.md";
+
     /// <summary>Blocks that nothing checks, by page and language, with the reason.</summary>
     private static readonly Dictionary<(string Page, string Language), string> Unchecked = new()
     {
@@ -24,10 +32,10 @@ public sealed partial class GuideTests
     public static TheoryData<string> Pages =>
     [
         .. GuidePages.All.Except(FleetGuide.Pages).Except(Deploying.Site.Pages)
-            .Where(p => p is not (DotnetGuideTests.Page or StorePage) && GuidePages.BlocksOf(p).Any(b => b.IsRun)),
+            .Where(p => p is not (InstallPage or DotnetPage or StorePage) && GuidePages.BlocksOf(p).Any(b => b.IsRun)),
     ];
 
-    public static TheoryData<string, int> CSharpBlocks => [.. BlocksIn("csharp").Select(b => (b.Page, b.Line))];
+    public static TheoryData<string, int> CSharpBlocks => [.. BlocksIn("csharp").Where(b => b.Page != AspirePage).Select(b => (b.Page, b.Line))];
 
     [Theory]
     [MemberData(nameof(Pages))]

@@ -1,12 +1,6 @@
 # Prepares the shell in which GuideShell runs a page. Arguments: a work folder, and the ports that replace Kafka's, HTTP's, gRPC's and the second Kafka port.
 export GUIDE_FOLDER=$1 GUIDE_KAFKA_PORT=$2 GUIDE_HTTP_PORT=$3 GUIDE_GRPC_PORT=$4
 export STREAMHOUSE_ADDR=http://127.0.0.1:$GUIDE_GRPC_PORT PATH=$PWD/artifacts:$PATH PYTHONDONTWRITEBYTECODE=1
-# Commands that install packages find no cache of earlier ones.
-export NUGET_PACKAGES=$GUIDE_FOLDER/nuget DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
-# Builds leave no processes behind.
-export MSBUILDDISABLENODEREUSE=1 UseSharedCompilation=false
-# The build of the tests has analyzed the same sources.
-export RunAnalyzers=false
 # The examples must not touch the contexts of the person who runs the tests.
 export XDG_CONFIG_HOME=$GUIDE_FOLDER/config
 unset STREAMHOUSE_BUCKET AWS_ENDPOINT_URL

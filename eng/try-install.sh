@@ -1,0 +1,200 @@
+#!/usr/bin/env bash
+# Follows docs/use/install.md in an empty folder, with the commands of that page.
+#   eng/try-install.sh             packs the Release build that exists. Other makers' packages come from this machine's cache
+#   eng/try-install.sh --long      builds the packages and archives in a clone of HEAD, starts with an empty cache, and tries Aspire too
+#   eng/try-install.sh --from DIR  like --long, with the files that ./pack.sh has written to DIR
+set -euo pipefail
+root=$(cd "$(dirname "$0")/.." && pwd)
+
+fail() { echo "try-install.sh: $*" >&2; exit 1; }
+step() { echo "$SECONDS s: $1"; }
+mode=${1:-}
+case $#:$mode in
+  0: | 1:--long | 2:--from) ;;
+  *) echo "usage: eng/try-install.sh [--long | --from FOLDER]" >&2; exit 2 ;;
+esac
+
+work=$(mktemp -d)
+server=
+trap '[ -z "$server" ] || { kill "$server" 2>/dev/null; wait "$server"; } || true; chmod -R u+w "$work"; rm -rf "$work"' EXIT
+export PACKAGES="$work/our packages" DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en MSBUILDDISABLENODEREUSE=1
+version=$(sed -n 's:.*<Version>\(.*\)</Version>.*:\1:p' "$root/Directory.Build.props")
+
+# block HEADING [NUMBER [PAGE]]: prints a fenced block from a section of the page.
+block() {
+  awk -v heading="## $1" -v wanted="${2:-1}" '
+    /^```/ { inside = !inside; count += inside && here; next }
+    !inside && /^## / { here = $0 == heading }
+    inside && here && count == wanted { print; found = 1 }
+    END { if (!found) print "echo \"The page has no such block: " heading "\" >&2; false" }' "$root/docs/use/${3:-install.md}"
+}
+
+make_files() {
+  case $mode in
+    --from) PACKAGES=$(cd "$1" && pwd) ;;
+    --long)
+      git clone --quiet "file://$root" "$work/src/clone"
+      (cd "$work/src/clone" && dotnet pack --output "$PACKAGES" --verbosity quiet && ./pack.sh --no-build --output "$PACKAGES" archives)
+      ;;
+    *) "$root/pack.sh" --no-build --output "$PACKAGES" packages ;;
+  esac
+}
+
+check_packages() {
+  local expected package files system
+  expected=$(for project in "$root"/src/*/*.csproj; do
+    grep -q '<IsPackable>false' "$project" || basename "$project" .csproj
+  done | sed "s/^StreamHouse.Server$/streamhouse/; s/^StreamHouse.Cli$/streamctl/; s/$/.$version.nupkg/" | sort)
+  diff <(echo "$expected") <(cd "$PACKAGES" && printf '%s\n' *.nupkg | sort) || fail "The packages are not those of the projects in src."
+
+  for package in "$PACKAGES"/*.nupkg; do
+    files=$(unzip -Z1 "$package")
+    { grep -qx README.md <<<"$files" && grep -qx LICENSE <<<"$files"; } || fail "$package has no readme or no licence."
+    [[ $(unzip -p "$package" '*.nuspec') != *'>Package Description<'* ]] || fail "$package has no description."
+    for needed in $(unzip -p "$package" '*.nuspec' | sed -n 's/.*<dependency id="\(StreamHouse[^"]*\)".*/\1/p'); do
+      [ -f "$PACKAGES/$needed.$version.nupkg" ] || fail "$package needs $needed, which is not packed."
+    done
+    if grep -q '^tools/' <<<"$files"; then
+      for system in {linux,linux-musl,osx,win}-{x64,arm64}; do
+        grep -q "/runtimes/$system/native/.*e_sqlite3" <<<"$files" || fail "$package has no SQLite for $system."
+      done
+    fi
+  done
+}
+
+check_archives() {
+  local system format archive file
+  while read -r system format; do
+    mkdir "$work/unpacked"
+    archive=$PACKAGES/streamhouse-$version-$system
+    if [[ $system = win-* ]]; then unzip -q "$archive.zip" -d "$work/unpacked"; else tar -xzf "$archive.tar.gz" -C "$work/unpacked"; fi
+    for file in "$work"/unpacked/*/{streamhouse*,streamctl*,*e_sqlite3*}; do
+      [[ $(file --brief "$file") =~ $format ]] || fail "$file is not for $system: $(file --brief "$file")"
+      [[ $system = win-* || $file = *e_sqlite3* ]] || [ -x "$file" ] || fail "$file is not executable."
+    done
+    [ -f "$work/unpacked/streamhouse-$version-$system/LICENSE" ] || fail "The archive for $system has no licence."
+    rm -r "$work/unpacked"
+  done <<'END'
+linux-x64 ELF.*x86-64
+linux-arm64 ELF.*aarch64
+osx-x64 Mach-O.*x86_64
+osx-arm64 Mach-O.*arm64
+win-x64 PE32\+.*x86-64
+win-arm64 PE32\+.*(Aarch64|ARM64)
+END
+}
+
+# Gives dotnet a new home, with the user's package sources and nothing else.
+become_new_user() {
+  local cache=${NUGET_PACKAGES:-$HOME/.nuget/packages}
+  mkdir -p "$work/home/.nuget" "$work/empty"
+  [ ! -d "$HOME/.nuget/NuGet" ] || ln -s "$HOME/.nuget/NuGet" "$work/home/.nuget/NuGet"
+  export DOTNET_CLI_HOME=$work/home NUGET_PACKAGES=$work/cache XDG_CONFIG_HOME=$work/config DOTNET_ADD_GLOBAL_TOOLS_TO_PATH=false
+  if [ -n "$mode" ]; then
+    export NUGET_HTTP_CACHE_PATH=$work/http-cache
+  else
+    mkdir "$work/others"
+    find "$cache" -mindepth 1 -maxdepth 1 ! -name 'streamhouse*' ! -name streamctl -exec ln -s -t "$work/others" {} +
+    export NUGET_FALLBACK_PACKAGES=$work/others RunAnalyzers=false
+  fi
+  unset "${!STREAMHOUSE_@}" DATABASE_URL
+  cd "$work/empty"
+}
+
+# first_stream FOLDER [COMMAND]: runs the programs that are installed there, and then the command. They must leave that folder alone.
+first_stream() {
+  local before http page
+  [[ $(command -v streamhouse) = "$1"/* && $(command -v streamctl) = "$1"/* ]] || fail "The programs in PATH are not those in $1."
+  chmod -R a-w "$1"
+  # Permissions do not stop root, so the times are compared too.
+  before=$(find "$1" -printf '%p %T@\n')
+  STREAMHOUSE_KAFKA_PORT=0 STREAMHOUSE_GRPC_PORT=0 STREAMHOUSE_HTTP_PORT=0 bash -c "exec $(block 'The first stream')" >"$work/server.log" 2>&1 &
+  server=$!
+  for _ in $(seq 1200); do
+    if [ -s data/endpoints.json ] || ! kill -0 "$server" 2>/dev/null; then break; fi
+    sleep 0.1
+  done
+  [ -s data/endpoints.json ] || fail "The server did not start: $(cat "$work/server.log")"
+
+  STREAMHOUSE_ADDR=$(jq -r .grpc data/endpoints.json) bash -e <(block 'The first stream' 2) | tee "$work/stream.txt"
+  { grep -q hello "$work/stream.txt" && grep -q world "$work/stream.txt"; } || fail "The records did not come back."
+  http=$(jq -r .http data/endpoints.json)
+  page=$(curl -fsS -H "Accept: text/html" "$http/" | grep -o '_console/[^"]*\.js' | sed -n 1p)
+  curl -fsS -o /dev/null "$http/$page" || fail "The console's script is missing."
+  [[ $(curl -fsSL "$http/guides/use/install") = *"The first stream"* ]] || fail "The guides are missing."
+  grep -q "$1/.*libe_sqlite3.so" "/proc/$server/maps" || fail "The server does not use its own SQLite."
+  "${2:-true}"
+
+  kill "$server"
+  wait "$server" || fail "The server did not stop cleanly: $(cat "$work/server.log")"
+  server=
+  [ "$before" = "$(find "$1" -printf '%p %T@\n')" ] || fail "The programs wrote to $1."
+  rm -r data
+}
+
+# The program of the client's page. It reads without an end.
+first_program() (
+  grpc=$(jq -r .grpc data/endpoints.json)
+  STREAMHOUSE_ADDR=$grpc streamctl topic delete orders
+  eval "$(block 'First steps' 1 dotnet-client.md)" >"$work/program.log" 2>&1
+  block 'First steps' 2 dotnet-client.md | sed "s|http://127.0.0.1:50051|$grpc|" >Program.cs
+  dotnet build --no-restore --verbosity quiet >>"$work/program.log" || fail "The client's program does not compile: $(cat "$work/program.log")"
+  exec 3< <(exec timeout 120 bin/Debug/net10.0/hello-streams)
+  read -r line <&3 || true
+  kill $! || true
+  [[ $line = *@0 ]] || fail "The client's program printed '$line'."
+)
+
+first_test() {
+  bash -e <(block 'The first test') >"$work/test.log" 2>&1 || fail "The first test failed: $(cat "$work/test.log")"
+  grep -E 'Passed!.*Passed: +1,' "$work/test.log" || fail "No test ran: $(cat "$work/test.log")"
+}
+
+# An AppHost gets the server from the package alone.
+first_app_host() {
+  mkdir AppHost
+  cat >AppHost/AppHost.csproj <<END
+<Project Sdk="$(grep -o 'Aspire.AppHost.Sdk/[0-9.]*' "$root/samples/Aspire/AppHost/AppHost.csproj")">
+  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
+  <ItemGroup><PackageReference Include="StreamHouse.Aspire.Hosting" Version="$version" /></ItemGroup>
+</Project>
+END
+  # The server must not take this file for its own.
+  echo '{ "Logging": { "LogLevel": { "Default": "Warning" } } }' >AppHost/appsettings.json
+  cat >AppHost/AppHost.cs <<'END'
+var builder = DistributedApplication.CreateBuilder(new DistributedApplicationOptions { DisableDashboard = true });
+builder.AddStreamHouse("events").AddTopic("orders", partitions: 3);
+await using var app = builder.Build();
+using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(3));
+await app.StartAsync(patience.Token);
+await app.ResourceNotifications.WaitForResourceHealthyAsync("orders", patience.Token);
+await app.StopAsync();
+END
+  # Aspire looks for a container engine, and must not find the one of this machine.
+  ASPIRE_VERSION_CHECK_DISABLED=true DOCKER_HOST=unix://$work/no-engine CONTAINER_HOST=unix://$work/no-engine dotnet run --project AppHost
+  [ -z "$(ls -A AppHost/obj/.aspire/streamhouse)" ] || fail "The AppHost left its data behind."
+}
+
+step "Make the packages"
+make_files "${2:-}"
+check_packages
+become_new_user
+
+step "Install the tools, and run the first stream with streamctl and with the .NET client"
+bash -e <(block 'The tools'; block 'The libraries')
+PATH=$work/home/.dotnet/tools:$PATH first_stream "$work/home/.dotnet/tools" first_program
+
+step "Run the first test"
+first_test
+
+if [ -n "$mode" ]; then
+  step "Start an AppHost"
+  first_app_host
+
+  step "Check the archives, and run the first stream without .NET"
+  check_archives
+  [ "$(uname -m)" = x86_64 ] && system=linux-x64 || system=linux-arm64
+  eval "$(block 'An archive' | sed "s/linux-x64/$system/")"
+  DOTNET_ROOT=$work/no-dotnet first_stream "$PWD/streamhouse"
+fi
+step "Everything works as the page says."
