@@ -25,6 +25,7 @@ install_packages() {
 }
 
 write_config() {
+  local part
   cat > "$dir/ceph.conf" <<CONF
 [global]
 fsid = $1
@@ -73,7 +74,14 @@ rgw enable gc threads = false
 rgw enable quota threads = false
 rgw dynamic resharding = false
 rgw run sync thread = false
+osd enable op tracker = false
+throttler perf counter = false
+ms crc data = false
 CONF
+  # The daemons format debug messages for a log in memory, even if they write none of them.
+  for part in ms osd optracker objclass objecter rados memstore rgw rgw_access rgw_notification rgw_datacache mon monc paxos auth throttle finisher; do
+    echo "debug $part = 0/0"
+  done >>"$dir/ceph.conf"
 }
 
 # Now and then a daemon fails to start. Then start over with other internal ports.

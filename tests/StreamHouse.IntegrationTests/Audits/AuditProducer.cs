@@ -53,14 +53,16 @@ internal sealed class AuditProducer : IAsyncDisposable
     /// <param name="ledger">Takes the acknowledgements.</param>
     /// <param name="seed">Seeds the random choices of records and times.</param>
     /// <param name="deliveryTimeout">When the producer gives up a record. Null for never; giving up is then a violation.</param>
+    /// <param name="pauseMsMax">The longest pause after a burst of about 20 records.</param>
     /// <param name="stop">Stops the writing.</param>
     public static async Task RunAsync(
-        int number, string address, IEnumerable<AuditPartition> partitions, AuditLedger ledger, int seed, TimeSpan? deliveryTimeout, CancellationToken stop)
+        int number, string address, IEnumerable<AuditPartition> partitions, AuditLedger ledger, int seed, TimeSpan? deliveryTimeout, int pauseMsMax,
+        CancellationToken stop)
     {
         try
         {
             await using AuditProducer producer = new(number, address, partitions, ledger, seed, deliveryTimeout);
-            await producer.WriteAsync(stop);
+            await producer.WriteAsync(pauseMsMax, stop);
         }
         catch (Exception e)
         {
@@ -75,7 +77,7 @@ internal sealed class AuditProducer : IAsyncDisposable
         _window.Dispose();
     }
 
-    private async Task WriteAsync(CancellationToken stop)
+    private async Task WriteAsync(int pauseMsMax, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
@@ -87,7 +89,7 @@ internal sealed class AuditProducer : IAsyncDisposable
             }
             // Drop completed sends, because long audits send millions.
             _sends.RemoveAll(t => t.IsCompletedSuccessfully);
-            await Task.Delay(_random.Next(0, 8), CancellationToken.None);
+            await Task.Delay(_random.Next(0, pauseMsMax), CancellationToken.None);
         }
         await Task.WhenAll(_sends);
     }

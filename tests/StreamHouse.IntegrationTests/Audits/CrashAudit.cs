@@ -52,13 +52,13 @@ internal sealed class CrashAudit(int seed, IReadOnlyDictionary<string, string> e
             reader = LogReader.FollowAsync(client, Topics.Select(t => t.Name), seen, _ledger, stopReading.Token);
             for (int i = 0; i < LastingProducers; i++)
             {
-                producers.Add(AuditProducer.RunAsync(i, Address, all, _ledger, seed, deliveryTimeout: null, stop.Token));
+                producers.Add(AuditProducer.RunAsync(i, Address, all, _ledger, seed, deliveryTimeout: null, pauseMsMax: 8, stop.Token));
             }
             for (int round = 0; round < rounds; round++)
             {
                 using CancellationTokenSource endOfRound = new();
                 producers.Add(AuditProducer.RunAsync(
-                    LastingProducers + round, Address, all, _ledger, seed, TimeSpan.FromMilliseconds(300), endOfRound.Token));
+                    LastingProducers + round, Address, all, _ledger, seed, TimeSpan.FromMilliseconds(300), pauseMsMax: 8, endOfRound.Token));
                 await Task.Delay(_random.Next(30, 900));
                 await (beforeKill?.Invoke(server) ?? Task.CompletedTask);
                 await server.DisposeAsync();

@@ -1,5 +1,6 @@
 using System.Text;
 using StreamHouse.Client;
+using StreamHouse.IntegrationTests.Audits;
 using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Kafka;
 using StreamHouse.IntegrationTests.Objects;
@@ -7,6 +8,7 @@ using StreamHouse.IntegrationTests.Objects;
 namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>Real API servers, and real load balancers in front of them.</summary>
+[Collection(AuditSuite.Name)]
 public sealed class ApiServerTests(S3Server s3, ITestOutputHelper output) : IClassFixture<S3Server>
 {
     /// <summary>Clients know only the load balancer, while an agent and an API server die. No client reports an error.</summary>

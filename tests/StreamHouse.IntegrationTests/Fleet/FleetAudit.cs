@@ -21,6 +21,9 @@ internal sealed class FleetAudit(TestFleet fleet, int seed)
     private const int Partitions = 6;
     private const int NativeProducers = 2;
 
+    /// <summary>Far shorter than an upload, so records are in flight at every fault. Only the long run has the processor time for the full load.</summary>
+    private static readonly int PauseMsMax = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 8 : 40;
+
     private readonly Random _random = new(seed);
     private readonly AuditLedger _kafka = new();
     private readonly AuditLedger _native = new();
@@ -43,7 +46,7 @@ internal sealed class FleetAudit(TestFleet fleet, int seed)
         using CancellationTokenSource stopReading = new();
         Task reading = LogReader.FollowAsync(client, [NativeTopic], seen, _native, stopReading.Token);
         Task[] native = [.. Enumerable.Range(0, NativeProducers).Select(i =>
-            AuditProducer.RunAsync(i, address, all, _native, seed, deliveryTimeout: null, stop.Token))];
+            AuditProducer.RunAsync(i, address, all, _native, seed, deliveryTimeout: null, PauseMsMax, stop.Token))];
         List<Flood> floods = [];
         try
         {
