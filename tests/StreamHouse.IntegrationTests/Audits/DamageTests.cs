@@ -1,5 +1,6 @@
 using Microsoft.Data.Sqlite;
 using StreamHouse.Client;
+using StreamHouse.Hosting;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
 using StreamHouse.Storage.Metadata.Sqlite;
@@ -59,14 +60,11 @@ public sealed class DamageTests : IDisposable
             await File.WriteAllBytesAsync(file, old);
         }
 
-        await using (ServerProcess server = ServerProcess.Launch(_folder, Ports))
-        {
-            (await server.WaitForExitAsync()).ShouldBe(ExitCode.DataRefused, server.Log);
-            server.Log.ShouldContain(Path.GetFileName(file));
-        }
+        string refusal = await RefusedAsync();
+        refusal.ShouldContain(Path.GetFileName(file));
 
         await File.WriteAllBytesAsync(file, own);
-        await using ServerProcess again = await ServerProcess.StartAsync(_folder);
+        await using EmbeddedServer again = await EmbeddedServer.StartAsync(_folder);
         (await Traffic.ReadAsync(again, "a")).ShouldBe([.. Traffic.Values("a", 10), .. Traffic.Values("later", 5), .. Traffic.Values("last", 5)]);
     }
 
@@ -85,7 +83,7 @@ public sealed class DamageTests : IDisposable
             log.Write(new byte[500]);
         }
 
-        await using ServerProcess server = await ServerProcess.StartAsync(_folder);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(_folder);
 
         (await Traffic.ReadAsync(server, "a")).ShouldBe(Traffic.Values("a", 10));
         await Traffic.ProduceAsync(server, "a", "more", 1);
@@ -108,7 +106,7 @@ public sealed class DamageTests : IDisposable
             Flip(file, Find(file, "a-0"));
         }
 
-        await using ServerProcess server = await ServerProcess.StartAsync(_folder);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(_folder);
 
         StreamHouseException error = await Should.ThrowAsync<StreamHouseException>(Traffic.ReadAsync(server, "a"));
         error.Code.ShouldBe(StreamHouseErrorCode.DataDamaged);
@@ -121,15 +119,15 @@ public sealed class DamageTests : IDisposable
     public async Task Newest_object_missing_refuses_writes_there_by_name_and_others_go_on()
     {
         await FillAsync(RecordDurability.Object, "bad", "good");
-        await using (ServerProcess filled = await ServerProcess.StartAsync(_folder))
+        await using (EmbeddedServer filled = await EmbeddedServer.StartAsync(_folder))
         {
             await Traffic.ProduceAsync(filled, "bad", "last", 1);
-            (await filled.StopAsync()).ShouldBe(ExitCode.Success, filled.Log);
+            await filled.StopAsync();
         }
         string newest = Segments().Single(f => Find(f, "last-0") >= 0);
         File.Delete(newest);
 
-        await using ServerProcess server = await ServerProcess.StartAsync(_folder);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(_folder);
 
         StreamHouseException error = await Should.ThrowAsync<StreamHouseException>(Traffic.ProduceAsync(server, "bad", "more", 1));
         error.Code.ShouldBe(StreamHouseErrorCode.DataDamaged);
@@ -148,9 +146,8 @@ public sealed class DamageTests : IDisposable
             File.Delete(file);
         }
 
-        await using ServerProcess server = ServerProcess.Launch(_folder, Ports);
+        await RefusedAsync();
 
-        (await server.WaitForExitAsync()).ShouldBe(ExitCode.DataRefused, server.Log);
         Segments().ShouldBe(before);
     }
 
@@ -162,10 +159,10 @@ public sealed class DamageTests : IDisposable
     {
         await FillAsync(RecordDurability.Local);
         Dictionary<string, byte[]> old = ReadMetadata();
-        await using (ServerProcess later = await ServerProcess.StartAsync(_folder))
+        await using (EmbeddedServer later = await EmbeddedServer.StartAsync(_folder))
         {
             await Traffic.ProduceAsync(later, "a", "later", 5);
-            (await later.StopAsync()).ShouldBe(ExitCode.Success, later.Log);
+            await later.StopAsync();
         }
         Dictionary<string, byte[]> own = ReadMetadata();
         string[] before = Segments();
@@ -175,16 +172,13 @@ public sealed class DamageTests : IDisposable
             Directory.Delete(Directory.GetDirectories(_folder, "history", SearchOption.AllDirectories).Single(), recursive: true);
         }
 
-        await using (ServerProcess server = ServerProcess.Launch(_folder, Ports))
-        {
-            (await server.WaitForExitAsync()).ShouldBe(ExitCode.DataRefused, server.Log);
-            server.Log.ShouldContain(evidence);
-            server.Log.ShouldContain("Put back the newest copy of the metadata");
-        }
+        string refusal = await RefusedAsync();
+        refusal.ShouldContain(evidence);
+        refusal.ShouldContain("Put back the newest copy of the metadata");
         Segments().ShouldBe(before);
 
         WriteMetadata(own);
-        await using ServerProcess again = await ServerProcess.StartAsync(_folder);
+        await using EmbeddedServer again = await EmbeddedServer.StartAsync(_folder);
         (await Traffic.ReadAsync(again, "a")).ShouldBe([.. Traffic.Values("a", 10), .. Traffic.Values("later", 5)]);
         await Traffic.ProduceAsync(again, "a", "more", 1);
         (await Traffic.ReadAsync(again, "a")).Count.ShouldBe(16);
@@ -195,10 +189,10 @@ public sealed class DamageTests : IDisposable
     {
         await FillAsync(RecordDurability.Object);
         Dictionary<string, byte[]> old = ReadMetadata();
-        await using (ServerProcess later = await ServerProcess.StartAsync(_folder))
+        await using (EmbeddedServer later = await EmbeddedServer.StartAsync(_folder))
         {
             await Traffic.ProduceAsync(later, "a", "later", 5);
-            (await later.StopAsync()).ShouldBe(ExitCode.Success, later.Log);
+            await later.StopAsync();
         }
         Dictionary<string, byte[]> own = ReadMetadata();
         string[] before = Segments();
@@ -206,30 +200,29 @@ public sealed class DamageTests : IDisposable
 
         for (int attempt = 0; attempt < 2; attempt++)
         {
-            await using ServerProcess server = ServerProcess.Launch(_folder, Ports);
-            (await server.WaitForExitAsync()).ShouldBe(ExitCode.DataRefused, server.Log);
-            server.Log.ShouldContain("was made by newer metadata than this");
-            server.Log.ShouldContain("Broker:AcceptOldMetadata");
+            string refusal = await RefusedAsync();
+            refusal.ShouldContain("was made by newer metadata than this");
+            refusal.ShouldContain("Broker:AcceptOldMetadata");
         }
         Segments().ShouldBe(before);
 
         WriteMetadata(own);
-        await using (ServerProcess again = await ServerProcess.StartAsync(_folder))
+        await using (EmbeddedServer again = await EmbeddedServer.StartAsync(_folder))
         {
             (await Traffic.ReadAsync(again, "a")).ShouldBe([.. Traffic.Values("a", 10), .. Traffic.Values("later", 5)]);
-            (await again.StopAsync()).ShouldBe(ExitCode.Success, again.Log);
+            await again.StopAsync();
         }
 
         WriteMetadata(old);
-        await using (ServerProcess accepting = await ServerProcess.StartAsync(_folder, ["--set", "Broker:AcceptOldMetadata=true"]))
+        await using (EmbeddedServer accepting = await EmbeddedServer.StartAsync(_folder, "Broker:AcceptOldMetadata=true"))
         {
             (await Traffic.ReadAsync(accepting, "a")).ShouldBe([.. Traffic.Values("a", 10), .. Traffic.Values("later", 5)]);
             await Traffic.ProduceAsync(accepting, "a", "more", 1);
-            (await accepting.StopAsync()).ShouldBe(ExitCode.Success, accepting.Log);
+            await accepting.StopAsync();
         }
 
         // This process's data is the newest from here on.
-        await using ServerProcess last = await ServerProcess.StartAsync(_folder);
+        await using EmbeddedServer last = await EmbeddedServer.StartAsync(_folder);
         (await Traffic.ReadAsync(last, "a")).ShouldBe([.. Traffic.Values("a", 10), .. Traffic.Values("later", 5), .. Traffic.Values("more", 1)]);
         before.ShouldBeSubsetOf(Segments());
     }
@@ -239,15 +232,12 @@ public sealed class DamageTests : IDisposable
     {
         await FillAsync(RecordDurability.Object);
         SetVersion("INSERT INTO schema_version (version, applied_at) VALUES (1000, 0)");
-        await using (ServerProcess server = ServerProcess.Launch(_folder, Ports))
-        {
-            (await server.WaitForExitAsync()).ShouldBe(ExitCode.DataRefused, server.Log);
-            server.Log.ShouldContain("1000");
-        }
+        string refusal = await RefusedAsync();
+        refusal.ShouldContain("1000");
 
         SetVersion("DELETE FROM schema_version WHERE version = 1000");
 
-        await using ServerProcess again = await ServerProcess.StartAsync(_folder);
+        await using EmbeddedServer again = await EmbeddedServer.StartAsync(_folder);
         (await Traffic.ReadAsync(again, "a")).ShouldBe(Traffic.Values("a", 10));
     }
 
@@ -260,10 +250,8 @@ public sealed class DamageTests : IDisposable
         Directory.Delete(Path.Combine(_folder, "wal"), recursive: true);
         Directory.Move(Path.Combine(other.DataFolder, "wal"), Path.Combine(_folder, "wal"));
 
-        await using ServerProcess server = ServerProcess.Launch(_folder, Ports);
-
-        (await server.WaitForExitAsync()).ShouldBe(ExitCode.DataRefused, server.Log);
-        server.Log.ShouldContain("cluster");
+        string refusal = await RefusedAsync();
+        refusal.ShouldContain("cluster");
     }
 
     [Fact]
@@ -288,9 +276,8 @@ public sealed class DamageTests : IDisposable
             }
         }
 
-        await using ServerProcess server = ServerProcess.Launch(_folder, Ports);
+        await RefusedAsync();
 
-        (await server.WaitForExitAsync()).ShouldBe(ExitCode.DataRefused, server.Log);
         Segments().ShouldBe(before);
     }
 
@@ -300,20 +287,25 @@ public sealed class DamageTests : IDisposable
     /// </summary>
     private async Task FillAsync(RecordDurability durability, params string[] topics)
     {
-        await using ServerProcess server = await ServerProcess.StartAsync(_folder);
+        await using IRunningServer server =
+            durability == RecordDurability.Object ? await EmbeddedServer.StartAsync(_folder) : await ServerProcess.StartAsync(_folder);
         foreach (string topic in topics.DefaultIfEmpty("a"))
         {
             await Traffic.CreateAsync(server, topic, durability);
             await Traffic.ProduceAsync(server, topic, topic, 10);
         }
-        if (durability == RecordDurability.Object)
+        await (server is ServerProcess process ? process.KillAsync() : ((EmbeddedServer)server).StopAsync());
+    }
+
+    /// <summary>Returns the message with which a server refuses the folder.</summary>
+    private async Task<string> RefusedAsync()
+    {
+        StreamHouseServerException refusal = await Should.ThrowAsync<StreamHouseServerException>(async () =>
         {
-            (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
-        }
-        else
-        {
-            await server.KillAsync();
-        }
+            await using EmbeddedServer server = await EmbeddedServer.StartAsync(_folder);
+        });
+        refusal.ExitCode.ShouldBe(ExitCode.DataRefused, refusal.Message);
+        return refusal.Message;
     }
 
     private void SetVersion(string sql)

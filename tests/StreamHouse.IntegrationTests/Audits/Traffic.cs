@@ -8,14 +8,14 @@ namespace StreamHouse.IntegrationTests.Audits;
 internal static class Traffic
 {
     /// <summary>Creates a topic with one partition.</summary>
-    public static async Task CreateAsync(ServerProcess server, string topic, RecordDurability durability = RecordDurability.Local)
+    public static async Task CreateAsync(IRunningServer server, string topic, RecordDurability durability = RecordDurability.Local)
     {
         await using StreamHouseClient client = new(server.Grpc.ToString());
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1, Durability = durability });
     }
 
     /// <summary>Writes <c>{prefix}-0</c>, <c>{prefix}-1</c> and so on, waiting for each acknowledgement.</summary>
-    public static async Task ProduceAsync(ServerProcess server, string topic, string prefix, int records)
+    public static async Task ProduceAsync(IRunningServer server, string topic, string prefix, int records)
     {
         await using StreamHouseClient client = new(server.Grpc.ToString());
         await using Producer producer = client.CreateProducer();
@@ -27,7 +27,7 @@ internal static class Traffic
 
     /// <summary>Reads all records of partition 0.</summary>
     /// <exception cref="StreamHouseException">The partition cannot be read.</exception>
-    public static async Task<List<string>> ReadAsync(ServerProcess server, string topic)
+    public static async Task<List<string>> ReadAsync(IRunningServer server, string topic)
     {
         await using StreamHouseClient client = new(server.Grpc.ToString());
         long end = (await client.Admin.ListOffsetsAsync(topic, OffsetSpec.Latest))[0].Offset;

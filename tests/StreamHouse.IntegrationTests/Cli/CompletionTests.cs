@@ -8,11 +8,11 @@ namespace StreamHouse.IntegrationTests.Cli;
 /// <summary>Loads the completion scripts in real shells and completes command lines there.</summary>
 public sealed class CompletionTests : IAsyncLifetime
 {
-    private ServerProcess _server = null!;
+    private EmbeddedServer _server = null!;
 
     public async ValueTask InitializeAsync()
     {
-        _server = await ServerProcess.StartAsync();
+        _server = await EmbeddedServer.StartAsync();
         (await CliRun.RunAsync(_server.Grpc, "topic", "create", "orders")).ExitCode.ShouldBe(ExitCode.Success);
     }
 

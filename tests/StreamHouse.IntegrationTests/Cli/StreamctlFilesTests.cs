@@ -15,7 +15,7 @@ public sealed class StreamctlFilesTests : IDisposable
     [Fact]
     public async Task Object_is_dumped_by_its_key_and_by_an_offset()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync(_folder);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(_folder);
         await CliRun.RunAsync(server.Grpc, "topic", "create", "t", "--durability", "object", "-p", "2");
         await CliRun.RunAsync(server.Grpc, "produce", "t", "--partition", "1", "one", "two");
         JsonElement segment = (await CliRun.RunAsync(server.Grpc, "segment", "list", "t", "--partition", "1", "-o", "json")).Json[0];
@@ -39,7 +39,7 @@ public sealed class StreamctlFilesTests : IDisposable
     [Fact]
     public async Task Segment_is_dumped_whole_and_its_damage_found()
     {
-        await using (ServerProcess server = await ServerProcess.StartAsync(_folder))
+        await using (EmbeddedServer server = await EmbeddedServer.StartAsync(_folder))
         {
             await CliRun.RunAsync(server.Grpc, "topic", "create", "t", "--durability", "object", "-p", "2");
             // One call writes one batch, and so one object.

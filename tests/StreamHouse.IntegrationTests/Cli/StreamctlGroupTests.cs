@@ -8,11 +8,11 @@ namespace StreamHouse.IntegrationTests.Cli;
 /// <summary>Runs <c>streamctl group</c> against a real server.</summary>
 public sealed class StreamctlGroupTests : IAsyncLifetime
 {
-    private ServerProcess _server = null!;
+    private EmbeddedServer _server = null!;
 
     public async ValueTask InitializeAsync()
     {
-        _server = await ServerProcess.StartAsync();
+        _server = await EmbeddedServer.StartAsync();
         (await RunAsync("topic", "create", "orders", "--partitions", "2")).ExitCode.ShouldBe(ExitCode.Success);
         for (int partition = 0; partition < 2; partition++)
         {

@@ -11,7 +11,7 @@ public sealed class StreamctlProcessTests
     [Fact]
     public async Task Following_process_ends_with_success_on_interrupt()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await CliRun.RunAsync(server.Grpc, "topic", "create", "t");
         await CliRun.RunAsync(server.Grpc, "produce", "t", "hello");
         // Restore the default handling of SIGINT. A background job of a shell, as this test may be, ignores the signal, and its child processes
@@ -29,7 +29,7 @@ public sealed class StreamctlProcessTests
     [Fact]
     public async Task Signal_that_arrives_twice_still_lets_a_member_leave_its_group()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await CliRun.RunAsync(server.Grpc, "topic", "create", "t");
         await CliRun.RunAsync(server.Grpc, "produce", "t", "hello");
         using Process process = Start(
@@ -79,7 +79,7 @@ public sealed class StreamctlProcessTests
     [InlineData(15, ExitCode.Terminated)]
     public async Task Signal_decides_the_exit_code(int signal, int expected)
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await CliRun.RunAsync(server.Grpc, "topic", "create", "t");
         using Process process = Start($"exec env --default-signal=INT '{CliRun.Executable}' --addr {server.Grpc.Authority} bench consume t");
         // The first line of progress shows that the command has installed its signal handler.
@@ -94,7 +94,7 @@ public sealed class StreamctlProcessTests
     [Fact]
     public async Task Reader_that_goes_early_ends_it_quietly()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await CliRun.RunAsync(server.Grpc, "topic", "create", "t", "-p", "1");
         await CliRun.RunAsync(server.Grpc, "bench", "produce", "t", "--count", "50000");
         using Process process = Start($"set -o pipefail; '{CliRun.Executable}' --addr {server.Grpc.Authority} consume t | head -1");

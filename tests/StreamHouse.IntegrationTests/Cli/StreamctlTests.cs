@@ -11,9 +11,9 @@ namespace StreamHouse.IntegrationTests.Cli;
 /// <summary>Runs streamctl against a real server.</summary>
 public sealed class StreamctlTests : IAsyncLifetime
 {
-    private ServerProcess _server = null!;
+    private EmbeddedServer _server = null!;
 
-    public async ValueTask InitializeAsync() => _server = await ServerProcess.StartAsync();
+    public async ValueTask InitializeAsync() => _server = await EmbeddedServer.StartAsync();
 
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
@@ -172,10 +172,11 @@ public sealed class StreamctlTests : IAsyncLifetime
     [Fact]
     public async Task A_slow_server_gets_the_whole_timeout()
     {
-        _server.Signal(19);
-        Task<CliRun> listing = RunAsync("topic", "list", "--timeout", "1m");
+        await using ServerProcess slow = await ServerProcess.StartAsync();
+        slow.Signal(19);
+        Task<CliRun> listing = CliRun.RunAsync(slow.Grpc, "topic", "list", "--timeout", "1m");
         await Task.Delay(TimeSpan.FromSeconds(6), TestContext.Current.CancellationToken);
-        _server.Signal(18);
+        slow.Signal(18);
 
         CliRun run = await listing;
         run.ExitCode.ShouldBe(ExitCode.Success, run.Error);

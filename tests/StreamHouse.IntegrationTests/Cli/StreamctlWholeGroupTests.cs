@@ -11,11 +11,11 @@ namespace StreamHouse.IntegrationTests.Cli;
 /// <summary>Runs <c>streamctl group</c> on several groups, and on groups with committed offsets in only some partitions.</summary>
 public sealed class StreamctlWholeGroupTests : IAsyncLifetime
 {
-    private ServerProcess _server = null!;
+    private EmbeddedServer _server = null!;
 
     public async ValueTask InitializeAsync()
     {
-        _server = await ServerProcess.StartAsync();
+        _server = await EmbeddedServer.StartAsync();
         (await RunAsync("topic", "create", "orders", "--partitions", "2")).ExitCode.ShouldBe(ExitCode.Success);
         for (int partition = 0; partition < 2; partition++)
         {

@@ -11,7 +11,7 @@ public sealed class ClientServerTests
     [Fact]
     public async Task Records_come_back_as_they_were_sent()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using StreamHouseClient client = new(server.Grpc.ToString());
         await client.Admin.CreateTopicAsync(new NewTopic("orders") { Partitions = 3 });
         DateTimeOffset time = DateTimeOffset.FromUnixTimeMilliseconds(1_700_000_000_123);
@@ -35,7 +35,7 @@ public sealed class ClientServerTests
     [Fact]
     public async Task Topics_offsets_and_groups_are_administered()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using StreamHouseClient client = new(server.Grpc.ToString());
         await client.Admin.CreateTopicAsync(new NewTopic("a") { Partitions = 2, Config = new Dictionary<string, string> { ["retention.ms"] = "60000" } });
         await client.Admin.CreateTopicAsync(new NewTopic("b") { Partitions = 1 });

@@ -20,7 +20,7 @@ public sealed class GroupConsumerTests
     [Fact]
     public async Task Members_share_a_topic_and_take_over_from_one_that_vanishes_where_it_left_off()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using StreamHouseClient client = new(server.Grpc.ToString());
         await client.Admin.CreateTopicAsync(new NewTopic(Topic) { Partitions = Partitions });
         ConcurrentDictionary<TopicPartition, Member> owners = [];
@@ -49,7 +49,7 @@ public sealed class GroupConsumerTests
     [InlineData(AssignmentStrategy.RoundRobin)]
     public async Task Members_that_come_and_go_under_load_read_everything_and_never_own_a_partition_twice(AssignmentStrategy strategy)
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using StreamHouseClient client = new(server.Grpc.ToString());
         await client.Admin.CreateTopicAsync(new NewTopic(Topic) { Partitions = Partitions });
         ConcurrentDictionary<TopicPartition, Member> owners = [];

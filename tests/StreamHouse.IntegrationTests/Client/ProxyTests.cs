@@ -15,7 +15,7 @@ public sealed class ProxyTests
     public async Task Records_and_errors_pass_through_a_proxy()
     {
         RequiredTools.Require(HaProxy);
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         int port = FreePorts.Next();
         string settings = Path.GetTempFileName();
         await File.WriteAllTextAsync(settings, $"""

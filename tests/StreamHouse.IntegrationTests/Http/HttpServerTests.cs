@@ -7,7 +7,7 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Http;
 
-/// <summary>The HTTP API of the real process, for behaviour that needs a real engine.</summary>
+/// <summary>The HTTP API of the real server, for behaviour that needs a real engine.</summary>
 public sealed class HttpServerTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -19,7 +19,7 @@ public sealed class HttpServerTests
     [InlineData("local", "0", 202, null)]
     public async Task Every_kind_of_body_and_acknowledgement_ends_in_the_log(string durability, string acks, int status, string? reached)
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         using HttpCalls http = new(server.Http);
         await http.CreateTopicAsync("t", partitions: 1, durability);
 
@@ -58,7 +58,7 @@ public sealed class HttpServerTests
                 await CheckAsync(http);
                 await server.KillAsync();
             }
-            await using ServerProcess next = await ServerProcess.StartAsync(folder);
+            await using EmbeddedServer next = await EmbeddedServer.StartAsync(folder);
             using HttpCalls again = new(next.Http);
             await CheckAsync(again);
         }
@@ -82,7 +82,7 @@ public sealed class HttpServerTests
     [Fact]
     public async Task Wait_ends_with_the_next_record()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         using HttpCalls http = new(server.Http);
         await http.CreateTopicAsync("t");
         Task<List<JsonNode>> waiting = http.ReadAsync("/v1/topics/t/partitions/0/records?wait=25s");
@@ -145,7 +145,7 @@ public sealed class HttpServerTests
                 status.ShouldBe(HttpStatusCode.OK);
                 await server.KillAsync();
             }
-            await using ServerProcess next = await ServerProcess.StartAsync(folder);
+            await using EmbeddedServer next = await EmbeddedServer.StartAsync(folder);
             using HttpCalls again = new(next.Http);
             (_, JsonNode? offsets) = await again.SendAsync(HttpMethod.Get, "/v1/groups/g/offsets?topic=t");
             JsonNode offset = offsets!["offsets"]!.AsArray().ShouldHaveSingleItem()!;
@@ -160,7 +160,7 @@ public sealed class HttpServerTests
     [Fact]
     public async Task Listed_segments_are_objects_that_exist_and_hold_all_records()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         using HttpCalls http = new(server.Http);
         await http.CreateTopicAsync("t", durability: "object");
         for (int i = 0; i < 3; i++)
@@ -186,7 +186,7 @@ public sealed class HttpServerTests
     [Fact]
     public async Task Without_the_object_store_the_server_is_ready_while_a_local_topic_works()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         using HttpCalls http = new(server.Http);
         string objects = Path.Combine(server.DataFolder, "objects");
         await http.CreateTopicAsync("object", durability: "object");

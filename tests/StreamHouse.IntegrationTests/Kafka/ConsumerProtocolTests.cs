@@ -119,7 +119,7 @@ public sealed class ConsumerProtocolTests(S3Server s3) : IClassFixture<S3Server>
     [Fact]
     public async Task A_share_consumer_gets_an_error_instead_of_waiting()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         string library = Path.Combine(ClientProcess.Folder, "librdkafka-2.16", "librdkafka.so.1");
 
         ToolRun run = await Tool.RunAsync(

@@ -12,7 +12,7 @@ public sealed class KafkaPortTests
     [Fact]
     public async Task Port_0_takes_a_free_one_and_clients_are_told_what_they_can_reach()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
 
         MetadataResponse response = await AskAsync(server.Kafka);
 
@@ -25,7 +25,7 @@ public sealed class KafkaPortTests
     [Fact]
     public async Task Topic_named_for_the_first_time_is_complete_in_the_answer_that_created_it()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
 
         MetadataResponse response = await AskAsync(server.Kafka, "fresh", "not a name");
 

@@ -13,7 +13,7 @@ public sealed class KafkaPythonAdminTests
     public async Task Topics_configs_offsets_and_groups_are_administered()
     {
         RequiredTools.Require(Python, "/usr/lib/python3/dist-packages/kafka/__init__.py");
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
 
         string[] told = await RunAsync(Path.Combine(AppContext.BaseDirectory, "KafkaAdmin", "admin.py"), server.Kafka);
 

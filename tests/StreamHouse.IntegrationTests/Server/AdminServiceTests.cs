@@ -235,14 +235,14 @@ public sealed class AdminServiceTests(SharedServer server) : IClassFixture<Share
         GetStatusResponse status = await CallAsync(AdminService.GetStatus, new GetStatusRequest());
 
         (status.Mode, status.ClusterId.Length).ShouldBe(("unified", 16));
-        status.DataDir.ShouldBe(server.Process.DataFolder);
-        status.ObjectStore.ShouldContain(server.Process.DataFolder);
+        status.DataDir.ShouldBe(server.Server.DataFolder);
+        status.ObjectStore.ShouldContain(server.Server.DataFolder);
         status.Topics.ShouldBeGreaterThanOrEqualTo(1);
         status.Partitions.ShouldBeGreaterThanOrEqualTo(5);
         status.NodeLogBytes.ShouldBeGreaterThan(0);
         status.UptimeMs.ShouldBeGreaterThan(0);
         status.Listeners.Select(l => l.Protocol).ShouldBe(["kafka-internal", "grpc", "http"]);
-        status.Listeners.Single(l => l.Protocol == "grpc").Address.ShouldBe(server.Process.Grpc.GetLeftPart(UriPartial.Authority));
+        status.Listeners.Single(l => l.Protocol == "grpc").Address.ShouldBe(server.Server.Grpc.GetLeftPart(UriPartial.Authority));
     }
 
     private Task<TResponse> CallAsync<TRequest, TResponse>(Method<TRequest, TResponse> method, TRequest request)

@@ -19,12 +19,12 @@ using Topics = StreamHouse.Contracts.Topics;
 namespace StreamHouse.IntegrationTests.Server;
 
 /// <summary>
-/// Linearizable reads from a real process, through every interface that offers them. It leads one partition; another process has taken the lease of
+/// Linearizable reads from a real server, through every interface that offers them. It leads one partition; another process has taken the lease of
 /// the other in the metadata, unnoticed.
 /// </summary>
 public sealed class LinearizableReadTests : IAsyncLifetime
 {
-    private ServerProcess _server = null!;
+    private EmbeddedServer _server = null!;
     private GrpcChannel _channel = null!;
     private string _led = null!;
     private string _lost = null!;
@@ -33,7 +33,7 @@ public sealed class LinearizableReadTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await ServerProcess.StartAsync();
+        _server = await EmbeddedServer.StartAsync();
         _channel = GrpcChannel.ForAddress(_server.Grpc);
         _led = await _channel.CreateTopicAsync(durability: TopicDurability.Object);
         _lost = await _channel.CreateTopicAsync(durability: TopicDurability.Object);

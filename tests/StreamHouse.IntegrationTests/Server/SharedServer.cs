@@ -3,25 +3,25 @@ using StreamHouse.IntegrationTests.Support;
 
 namespace StreamHouse.IntegrationTests.Server;
 
-/// <summary>One server process for all tests of a class. Each test creates its own topics.</summary>
+/// <summary>One server for all tests of a class. Each test creates its own topics.</summary>
 public sealed class SharedServer : IAsyncLifetime
 {
-    internal ServerProcess Process { get; private set; } = null!;
+    internal EmbeddedServer Server { get; private set; } = null!;
 
     internal GrpcChannel Channel { get; private set; } = null!;
 
     public async ValueTask InitializeAsync()
     {
-        Process = await ServerProcess.StartAsync();
-        Channel = GrpcChannel.ForAddress(Process.Grpc);
+        Server = await EmbeddedServer.StartAsync();
+        Channel = GrpcChannel.ForAddress(Server.Grpc);
     }
 
     public async ValueTask DisposeAsync()
     {
         Channel?.Dispose();
-        if (Process is not null)
+        if (Server is not null)
         {
-            await Process.DisposeAsync();
+            await Server.DisposeAsync();
         }
     }
 }

@@ -17,18 +17,18 @@ public sealed class TopicDefinitionTests(SharedServer server) : IClassFixture<Sh
     {
         Dictionary<string, string> wanted = WellKnownDefinitions.Parse(settings).ToDictionary(s => s.Name, s => s.Value);
         (string byHttp, string byStreamctl) = ($"http-{Guid.NewGuid():n}", $"streamctl-{Guid.NewGuid():n}");
-        using HttpClient http = new() { BaseAddress = server.Process.Http };
+        using HttpClient http = new() { BaseAddress = server.Server.Http };
 
         using HttpResponseMessage created = await http.PostAsJsonAsync("/v1/topics", new { name = byHttp, config = wanted }, Token);
         CliRun run = await CliRun.RunAsync(
-            server.Process.Grpc, ["topic", "create", byStreamctl, .. wanted.SelectMany(s => new[] { "--config", $"{s.Key}={s.Value}" })]);
+            server.Server.Grpc, ["topic", "create", byStreamctl, .. wanted.SelectMany(s => new[] { "--config", $"{s.Key}={s.Value}" })]);
 
         created.IsSuccessStatusCode.ShouldBeTrue(program);
         run.ExitCode.ShouldBe(ExitCode.Success, program + run.Error);
         foreach (string topic in new[] { byHttp, byStreamctl })
         {
             JsonElement fromHttp = await http.GetFromJsonAsync<JsonElement>($"/v1/topics/{topic}", Token);
-            JsonElement fromStreamctl = (await CliRun.RunAsync(server.Process.Grpc, "topic", "describe", topic, "-o", "json")).Json;
+            JsonElement fromStreamctl = (await CliRun.RunAsync(server.Server.Grpc, "topic", "describe", topic, "-o", "json")).Json;
             Settings(fromHttp, "configOverrides").ShouldBe(wanted, ignoreOrder: true);
             Settings(fromStreamctl, "config").ShouldBe(wanted, ignoreOrder: true);
         }
@@ -38,13 +38,13 @@ public sealed class TopicDefinitionTests(SharedServer server) : IClassFixture<Sh
     public async Task Record_without_a_key_is_refused_by_a_compacted_topic_with_the_reason()
     {
         string topic = $"compacted-{Guid.NewGuid():n}";
-        await CliRun.RunAsync(server.Process.Grpc, "topic", "create", topic, "--config", "cleanup.policy=compact");
-        using HttpClient http = new() { BaseAddress = server.Process.Http };
+        await CliRun.RunAsync(server.Server.Grpc, "topic", "create", topic, "--config", "cleanup.policy=compact");
+        using HttpClient http = new() { BaseAddress = server.Server.Http };
 
-        CliRun byStreamctl = await CliRun.RunAsync(server.Process.Grpc, "produce", topic, "no key");
+        CliRun byStreamctl = await CliRun.RunAsync(server.Server.Grpc, "produce", topic, "no key");
         using HttpResponseMessage byHttp = await http.PostAsJsonAsync(
             $"/v1/topics/{topic}/records", new { records = new[] { new { value = "no key" } } }, Token);
-        CliRun keyed = await CliRun.RunAsync(server.Process.Grpc, "produce", topic, "--key", "k", "value");
+        CliRun keyed = await CliRun.RunAsync(server.Server.Grpc, "produce", topic, "--key", "k", "value");
 
         byStreamctl.ExitCode.ShouldNotBe(ExitCode.Success);
         byStreamctl.Error.ShouldContain("cleanup.policy=compact");
@@ -56,9 +56,9 @@ public sealed class TopicDefinitionTests(SharedServer server) : IClassFixture<Sh
     [Fact]
     public async Task Streamctl_marks_the_settings_without_effect()
     {
-        await CliRun.RunAsync(server.Process.Grpc, "topic", "create", "marked", "--config", "segment.ms=100");
+        await CliRun.RunAsync(server.Server.Grpc, "topic", "create", "marked", "--config", "segment.ms=100");
 
-        string[] lines = (await CliRun.RunAsync(server.Process.Grpc, "topic", "describe", "marked")).Lines;
+        string[] lines = (await CliRun.RunAsync(server.Server.Grpc, "topic", "describe", "marked")).Lines;
 
         Columns(lines, "segment.ms").ShouldBe(["segment.ms", "100", "here", "none"]);
         Columns(lines, "retention.ms").ShouldBe(["retention.ms", "604800000", "default", "yes"]);

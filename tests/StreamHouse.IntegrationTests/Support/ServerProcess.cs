@@ -9,7 +9,7 @@ namespace StreamHouse.IntegrationTests.Support;
 /// A real server process on free loopback ports. By default it uses a temporary data folder that is deleted on disposal. Pass a folder to restart on
 /// the same data. Disposal kills the process, by its id, if it still runs.
 /// </summary>
-internal sealed class ServerProcess : IAsyncDisposable
+internal sealed class ServerProcess : IRunningServer
 {
     private static readonly TimeSpan StartMax = TimeSpan.FromMinutes(3);
 

@@ -1,0 +1,13 @@
+namespace StreamHouse.IntegrationTests.Support;
+
+/// <summary>A server that is ready, in a process of its own or in that of the tests.</summary>
+internal interface IRunningServer : IAsyncDisposable
+{
+    string DataFolder { get; }
+
+    Uri Grpc { get; }
+
+    Uri Http { get; }
+
+    string Kafka { get; }
+}
