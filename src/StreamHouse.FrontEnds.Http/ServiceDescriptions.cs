@@ -51,7 +51,7 @@ internal sealed class ServiceDescriptions : IOpenApiSchemaTransformer
     {
         XText text => text.Value,
         XElement { Name.LocalName: "c" } code => $"`{code.Value}`",
-        XElement link => (link.Attribute("cref") ?? link.Attribute("name"))?.Value.Split('.')[^1] ?? link.Value,
+        XElement link => (link.Attribute("cref") ?? link.Attribute("name"))?.Value.Split('(')[0].Split('.')[^1] ?? link.Value,
         _ => "",
     };
 

@@ -1,24 +1,29 @@
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Storage.Metadata;
+using StreamHouse.Storage.Metadata.Sqlite;
 
 namespace StreamHouse.Testing.Resources;
 
 /// <summary>The data of a test server, which outlives its restarts: stores in memory, or a temporary folder.</summary>
 internal sealed class TestData(bool isInMemory, TimeProvider clock) : IAsyncDisposable
 {
+    private static readonly Lazy<Task<EmptyDatabase>> Template = new(static () => Task.Run(static () => new EmptyDatabase()));
+
+    // The first server reads its settings while another thread loads SQLite.
+    private readonly Task<EmptyDatabase>? _template = isInMemory ? Template.Value : null;
     private readonly MemoryObjectStore _objects = new(clock);
     private readonly MemoryLogDevice _log = new();
-    private SqlMetadataStore? _database;
+    private ISqlExecutor? _database;
 
     /// <summary>The temporary folder. Null for data in memory.</summary>
     public string? Folder { get; } = isInMemory ? null : Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
 
     public async Task<ServerStores> OpenInMemoryAsync(CancellationToken ct)
     {
-        _database ??= await SqlMetadataStore.OpenInMemoryAsync(clock, ct);
+        _database ??= (await _template!.WaitAsync(ct)).Copy(clock);
 
         // Each run of the server measures its calls, so it gets a store of its own over the one database.
-        return new ServerStores(new SqlMetadataStore(_database.Executor), _objects, _log);
+        return new ServerStores(new SqlMetadataStore(_database), _objects, _log);
     }
 
     public async ValueTask DisposeAsync()

@@ -1,3 +1,4 @@
+using System.Runtime.Loader;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 
@@ -23,13 +24,24 @@ internal static class GuideCompiler
     ];
 
     /// <summary>Returns the compiler's errors.</summary>
-    public static IReadOnlyList<string> FindErrors(GuideBlock block)
+    public static IReadOnlyList<string> FindErrors(GuideBlock block) =>
+        [.. Compile(block.Text).GetDiagnostics().Where(d => d.Severity == DiagnosticSeverity.Error).Select(d => d.ToString())];
+
+    /// <summary>Runs a program in this process, and returns what it wrote with <c>Console.WriteLine</c>.</summary>
+    public static async Task<IReadOnlyList<string>> RunAsync(string program)
     {
-        var compilation = CSharpCompilation.Create(
-            "Guide",
-            [CSharpSyntaxTree.ParseText(ImplicitUsings), CSharpSyntaxTree.ParseText(block.Text)],
-            References,
-            new CSharpCompilationOptions(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable));
-        return [.. compilation.GetDiagnostics().Where(d => d.Severity == DiagnosticSeverity.Error).Select(d => d.ToString())];
+        const string Capture =
+            "static class Console { public static List<string> Lines = []; public static void WriteLine(object? line) => Lines.Add($\"{line}\"); }";
+        using MemoryStream image = new();
+        Compile(program, Capture).Emit(image).Diagnostics.Where(d => d.Severity == DiagnosticSeverity.Error).ShouldBeEmpty();
+        image.Position = 0;
+        System.Reflection.Assembly assembly = new AssemblyLoadContext(null).LoadFromStream(image);
+        await Task.Factory.StartNew(
+            () => assembly.EntryPoint!.Invoke(null, [Array.Empty<string>()]), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        return (List<string>)assembly.GetType("Console")!.GetField("Lines")!.GetValue(null)!;
     }
+
+    private static CSharpCompilation Compile(params string[] files) => CSharpCompilation.Create(
+        "Guide", [.. files.Prepend(ImplicitUsings).Select(file => CSharpSyntaxTree.ParseText(file))], References,
+        new CSharpCompilationOptions(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable));
 }

@@ -10,12 +10,14 @@ internal static class SqliteConnections
 {
     private const int SynchronousFull = 2;
 
-    public static SqlSession OpenInMemory(TimeProvider clock)
+    public static SqlSession OpenInMemory(TimeProvider clock) => new(ConnectInMemory(), new SqliteDialect(":memory:", clock));
+
+    public static SqliteConnection ConnectInMemory()
     {
         SqliteNative.EnsureInitialized();
         SqliteConnection connection = new("Data Source=:memory:;Pooling=False");
         connection.Open();
-        return new SqlSession(connection, new SqliteDialect(":memory:", clock));
+        return connection;
     }
 
     /// <summary>Opens a write connection. It uses a write-ahead log, which is synced before a commit returns.</summary>

@@ -1,0 +1,30 @@
+using Microsoft.Data.Sqlite;
+
+namespace StreamHouse.Storage.Metadata.Sqlite;
+
+/// <summary>A database in memory with the current schema and no rows. A copy of it is much faster than the migrations. Thread-safe.</summary>
+internal sealed class EmptyDatabase : IDisposable
+{
+    private readonly Lock _gate = new();
+    private readonly SqliteConnection _original = SqliteConnections.ConnectInMemory();
+    private readonly SqlSession _session;
+
+    public EmptyDatabase()
+    {
+        _session = new SqlSession(_original, new SqliteDialect(":memory:", TimeProvider.System));
+        new SqlTransactions(_session).Write(Migrations.Apply);
+    }
+
+    /// <summary>Returns a new database in memory, which runs on its callers' threads.</summary>
+    public ISqlExecutor Copy(TimeProvider clock)
+    {
+        SqliteConnection copy = SqliteConnections.ConnectInMemory();
+        lock (_gate)
+        {
+            _original.BackupDatabase(copy);
+        }
+        return new InlineSqlExecutor(new SqlSession(copy, new SqliteDialect(":memory:", clock)));
+    }
+
+    public void Dispose() => _session.Dispose();
+}

@@ -1,0 +1,34 @@
+using System.Text.RegularExpressions;
+
+namespace StreamHouse.IntegrationTests.Guides;
+
+/// <summary>Runs the programs of the pages whose server is in the same process. A comment after <c>WriteLine</c> says what the line prints.</summary>
+public sealed partial class EmbeddingGuideTests
+{
+    [Theory]
+    [InlineData("docs/use/testing.md")]
+    [InlineData("docs/use/embedding.md")]
+    public async Task Programs_print_what_their_comments_say(string page)
+    {
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("streamhouse-guide-");
+        try
+        {
+            GuideBlock[] programs = [.. GuidePages.BlocksOf(page).Where(block => block.Language == "csharp")];
+            programs.ShouldNotBeEmpty();
+            foreach (GuideBlock program in programs)
+            {
+                IReadOnlyList<string> printed = await GuideCompiler.RunAsync(program.Text.Replace("\"events-data\"", $"\"{folder.FullName}\""));
+
+                printed.ShouldNotBeEmpty();
+                printed.ShouldBe(Expected().Matches(program.Text).Select(match => match.Groups[1].Value), program.ToString());
+            }
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    [GeneratedRegex(@"WriteLine\(.*\); // (.*)")]
+    private static partial Regex Expected();
+}
