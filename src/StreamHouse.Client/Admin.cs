@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using StreamHouse.Client.Administration;
-using StreamHouse.Client.Retries;
 using StreamHouse.Client.Transport;
 using StreamHouse.Rpc.V1;
 

@@ -1,5 +1,4 @@
 using StreamHouse.Client.Administration;
-using StreamHouse.Client.Retries;
 using StreamHouse.Rpc.V1;
 
 namespace StreamHouse.Client;

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using StreamHouse.Client.Retries;
 using StreamHouse.Rpc.V1;
 
 namespace StreamHouse.Client;

@@ -1,4 +1,3 @@
-using StreamHouse.Client.Retries;
 using StreamHouse.Rpc.V1;
 
 namespace StreamHouse.Client;

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Client.Async;
-using StreamHouse.Client.Retries;
 using StreamHouse.Client.Routing;
 using StreamHouse.Client.Transport;
 using StreamHouse.Rpc.Tls;

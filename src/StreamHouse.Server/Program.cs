@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using StreamHouse.Hosting.Running;
 using StreamHouse.Server.CommandLine;
 using StreamHouse.Server.Lifetime;
 using StreamHouse.Server.Logs;

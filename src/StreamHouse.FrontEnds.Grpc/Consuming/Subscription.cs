@@ -8,7 +8,6 @@ using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Limits;
-using StreamHouse.Services.Security.Rights;
 using StreamHouse.Services.Security.Web;
 using FetchRequest = StreamHouse.Contracts.Partitions.FetchRequest;
 using ReadConsistency = StreamHouse.Contracts.Partitions.ReadConsistency;

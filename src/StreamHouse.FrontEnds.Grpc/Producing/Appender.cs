@@ -8,7 +8,6 @@ using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Limits;
-using StreamHouse.Services.Security.Rights;
 using Acks = StreamHouse.Contracts.Partitions.Acks;
 
 namespace StreamHouse.FrontEnds.Grpc.Producing;

@@ -1,10 +1,8 @@
 using System.Net.Mime;
 using Microsoft.AspNetCore.Http.Headers;
 using Microsoft.Net.Http.Headers;
-using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.FrontEnds.Http.Answers;
-using StreamHouse.FrontEnds.Http.Problems;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Services.Health;
 using StreamHouse.Services.Listening;

@@ -1,8 +1,6 @@
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using StreamHouse.Contracts;
 using StreamHouse.Services.Features;
 using StreamHouse.Services.Health;
-using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Settings;
 

@@ -13,7 +13,6 @@ using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Limits;
-using StreamHouse.Services.Security.Rights;
 
 namespace StreamHouse.FrontEnds.Kafka.Producing;
 

@@ -15,7 +15,6 @@ using StreamHouse.Services.Health;
 using StreamHouse.Services.Insight;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
-using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Audit;
 using StreamHouse.Services.Security.Limits;
@@ -23,9 +22,7 @@ using StreamHouse.Services.Settings;
 using StreamHouse.Services.Starting;
 using StreamHouse.Services.Tracing;
 using StreamHouse.Storage.Files;
-using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Postgres;
-using StreamHouse.Storage.Metadata.Sqlite;
 using StreamHouse.Storage.NodeLogs;
 using StreamHouse.Storage.Objects;
 
@@ -74,7 +71,7 @@ internal sealed class Engine : IAsyncDisposable
         }
         catch (Exception e)
         {
-            await undo.DisposeAsync();
+            await undo.RunAsync();
             throw Explain(e) ?? e;
         }
     }
@@ -96,7 +93,7 @@ internal sealed class Engine : IAsyncDisposable
     /// <summary>Stops the broker until <paramref name="ct"/> is cancelled. Acknowledged records are safe either way.</summary>
     public Task StopAsync(CancellationToken ct) => Broker.StopAsync(ct);
 
-    public ValueTask DisposeAsync() => _undo.DisposeAsync();
+    public ValueTask DisposeAsync() => _undo.RunAsync();
 
     private static Task<LocalBroker> StartBrokerAsync(BrokerPorts ports, GrpcPeerCalls peers, ServerSettings settings, CancellationToken ct)
     {

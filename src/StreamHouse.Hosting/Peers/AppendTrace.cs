@@ -3,7 +3,6 @@ using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Hosting.Peers;
 using StreamHouse.Services.Tracing;
 
 namespace StreamHouse.Hosting.Peers;

@@ -4,7 +4,6 @@ using Grpc.Core;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Services.Metrics;
-using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Logins;
 using StreamHouse.Services.Security.Web;

@@ -4,7 +4,6 @@ using Grpc.Core;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Rpc.Tls;
 using StreamHouse.Services.Logs;
-using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security.Web;
 using StreamHouse.Services.Tls;
 

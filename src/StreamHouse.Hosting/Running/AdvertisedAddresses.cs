@@ -1,5 +1,4 @@
 using System.Net;
-using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.Services.Features;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Settings;

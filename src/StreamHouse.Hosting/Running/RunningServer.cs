@@ -177,7 +177,7 @@ internal sealed class RunningServer
             await TryAsync(() => Task.Run(_endpointsFile.Remove));
             await TryAsync(() => _engine.StopAsync(_engine.Broker.Failed.IsCompleted ? AtOnce : CancellationToken.None));
         }
-        await TryAsync(() => _undo.DisposeAsync().AsTask());
+        await TryAsync(() => _undo.RunAsync().AsTask());
     }
 
     private async Task TryAsync(Func<Task> step)

@@ -5,14 +5,12 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Services.Features;
-using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Audit;
 using StreamHouse.Services.Security.Logins;
 using StreamHouse.Services.Security.Users;
 using StreamHouse.Services.Settings;
 using StreamHouse.Services.Starting;
-using StreamHouse.Services.Tls;
 
 namespace StreamHouse.Hosting.Running;
 

@@ -1,5 +1,4 @@
 using StreamHouse.Broker.Cluster;
-using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.FrontEnds.Http;
 using StreamHouse.FrontEnds.Kafka;
@@ -52,7 +51,7 @@ internal sealed class ServerStart(Surroundings host)
         }
         catch
         {
-            await _undo.DisposeAsync();
+            await _undo.RunAsync();
             throw;
         }
     }
@@ -61,8 +60,18 @@ internal sealed class ServerStart(Surroundings host)
     /// <returns>The program's exit code.</returns>
     public async Task<int> UploadNodeLogAsync(CancellationToken ct)
     {
-        await using Undo undo = _undo;
-        Engine engine = await StartEngineAsync(await OpenFolderAsync(ct), tls: null, ct);
+        try
+        {
+            return await UploadAsync(await StartEngineAsync(await OpenFolderAsync(ct), tls: null, ct), ct);
+        }
+        finally
+        {
+            await _undo.RunAsync();
+        }
+    }
+
+    private async Task<int> UploadAsync(Engine engine, CancellationToken ct)
+    {
         Task<int> failed = EndWhenFailedAsync();
         try
         {

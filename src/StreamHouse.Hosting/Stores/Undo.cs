@@ -2,8 +2,8 @@ using System.Runtime.ExceptionServices;
 
 namespace StreamHouse.Hosting.Stores;
 
-/// <summary>What a start has opened. Disposing closes all of it in reverse order, even if a step fails. For one caller at a time.</summary>
-internal sealed class Undo : IAsyncDisposable
+/// <summary>What a start has opened. For one caller at a time.</summary>
+internal sealed class Undo
 {
     private readonly Stack<Func<ValueTask>> _steps = new();
 
@@ -20,8 +20,8 @@ internal sealed class Undo : IAsyncDisposable
         return resource;
     }
 
-    /// <summary>Throws the first failure after the last step.</summary>
-    public async ValueTask DisposeAsync()
+    /// <summary>Closes everything in reverse order, even if a step fails. Throws the first failure after the last step.</summary>
+    public async ValueTask RunAsync()
     {
         ExceptionDispatchInfo? first = null;
         while (_steps.TryPop(out Func<ValueTask>? step))

@@ -1,5 +1,4 @@
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;

@@ -1,5 +1,3 @@
-using StreamHouse.Services.Starting;
-
 namespace StreamHouse.Services.Starting;
 
 /// <summary>The server cannot start, and the operator can fix the cause.</summary>
