@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Ownership;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Services.Starting;
 
 namespace StreamHouse.Hosting.Running;
@@ -11,19 +12,26 @@ internal static class EngineFailure
     /// <returns>The same message, with its exit code.</returns>
     public static StreamHouseServerException EngineFailed(this ILogger log, Exception cause)
     {
-        int exitCode = cause switch
+        switch (cause)
         {
-            SupersededException => ExitCode.Replaced,
-            ClusterOccupiedException => ExitCode.ClusterInUse,
-            OwnershipLostException => ExitCode.DataRefused,
-            _ => ExitCode.StorageFailed,
-        };
-        if (exitCode == ExitCode.StorageFailed)
-        {
-            log.StorageFailed(cause);
-            return new StreamHouseServerException(exitCode, $"{Log.StorageHasFailed}: {cause.Message}", cause);
+            case SupersededException:
+                return Explained(ExitCode.Replaced);
+            case ClusterOccupiedException:
+                return Explained(ExitCode.ClusterInUse);
+            case OwnershipLostException:
+                return Explained(ExitCode.DataRefused);
+            case BrokenInvariantException:
+                log.Failed(cause);
+                return new StreamHouseServerException(ExitCode.Failure, $"{Log.ServerHasFailed}: {cause.Message}", cause);
+            default:
+                log.StorageFailed(cause);
+                return new StreamHouseServerException(ExitCode.StorageFailed, $"{Log.StorageHasFailed}: {cause.Message}", cause);
         }
-        log.Replaced(cause.Message);
-        return new StreamHouseServerException(exitCode, cause.Message, cause);
+
+        StreamHouseServerException Explained(int exitCode)
+        {
+            log.Replaced(cause.Message);
+            return new StreamHouseServerException(exitCode, cause.Message, cause);
+        }
     }
 }

@@ -4,6 +4,7 @@ namespace StreamHouse.Hosting.Running;
 
 internal static partial class Log
 {
+    public const string ServerHasFailed = "The server failed with an unexpected error";
     public const string StorageHasFailed = "Storage failed. The server cannot acknowledge records and ends now. Check the disk, then start it again";
 
     [LoggerMessage(1, LogLevel.Information, "Starting StreamHouse {version} as process {pid}. Data folder: {folder}. Objects: {objects}")]
@@ -54,7 +55,7 @@ internal static partial class Log
     [LoggerMessage(9, LogLevel.Critical, "{message}")]
     public static partial void StartFailed(this ILogger logger, string message);
 
-    [LoggerMessage(10, LogLevel.Critical, "The server failed with an unexpected error")]
+    [LoggerMessage(10, LogLevel.Critical, ServerHasFailed)]
     public static partial void Failed(this ILogger logger, Exception cause);
 
     [LoggerMessage(

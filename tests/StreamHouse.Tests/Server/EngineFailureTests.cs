@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Cluster;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Hosting.Running;
 using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Support;
@@ -25,6 +26,15 @@ public sealed class EngineFailureTests : IDisposable
 
         _log.EngineFailed(cause).ExitCode.ShouldBe(ExitCode.ClusterInUse);
         _log.All.ShouldBe([$"Critical: {cause.Message}"]);
+    }
+
+    [Fact]
+    public void Broken_invariant_is_a_bug_and_not_a_fault_of_the_disk()
+    {
+        Exception cause = Should.Throw<BrokenInvariantException>(() => Invariant.Check(false, "Offsets only grow."));
+
+        _log.EngineFailed(cause).ExitCode.ShouldBe(ExitCode.Failure);
+        _log.All.ShouldHaveSingleItem().ShouldStartWith("Critical: The server failed with an unexpected error");
     }
 
     [Fact]
