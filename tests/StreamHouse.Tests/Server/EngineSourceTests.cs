@@ -48,7 +48,14 @@ public sealed partial class EngineSourceTests
         {
             Match declared = Namespace().Match(File.ReadAllText(file));
             string folder = Path.GetRelativePath(Repository.PathOf("src"), Path.GetDirectoryName(file)!).Replace('/', '.');
-            if (declared.Success && declared.Groups[1].Value != folder)
+            // Aspire's integrations put their extension methods into the namespaces that their users import already.
+            string expected = Path.GetFileName(file) switch
+            {
+                "StreamHouseBuilderExtensions.cs" => "Aspire.Hosting",
+                "StreamHouseClientExtensions.cs" => "Microsoft.Extensions.Hosting",
+                _ => folder,
+            };
+            if (declared.Success && declared.Groups[1].Value != expected)
             {
                 wrong.Add($"{Path.GetRelativePath(Repository.Root, file)} declares {declared.Groups[1].Value}");
             }
