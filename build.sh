@@ -23,12 +23,11 @@ if is_built "$stamp" "$state"; then exit 0; fi
 echo "Building the server and streamctl (about a minute the first time) ..." >&2
 rm -f "$stamp"
 for project in StreamHouse.Server StreamHouse.Cli; do
-  # The compiler's background processes must not inherit the lock.
+  # This reuses the libraries of "dotnet build --configuration Release". The compiler's background processes must not inherit the lock.
   dotnet publish "src/$project/$project.csproj" --configuration Release --runtime "$runtime" --self-contained false \
     --output artifacts --nologo --verbosity quiet \
-    -p:PublishSingleFile=true -p:PublishReadyToRun=true -p:DebugType=embedded -p:PublishReferencesDocumentationFiles=false -p:PublishDocumentationFiles=false \
-    -p:RunAnalyzers=false \
-    9>&-
+    "-p:SingleFileProject=$project" -p:PublishReadyToRun=true -p:PublishReferencesDocumentationFiles=false -p:PublishDocumentationFiles=false \
+    -p:RunAnalyzers=false 9>&-
 done
 mark_built "$stamp" "$state" artifacts/streamhouse artifacts/streamctl
 echo "Built in $SECONDS s." >&2
