@@ -14,8 +14,8 @@ cd "$(dirname "$0")/.."
 for store in "$@"; do
   case $store in minio | seaweedfs | pgbouncer) ;; *) sed -n '2,7p' "$0" >&2; exit 2 ;; esac
 done
-tests=tests/StreamHouse.IntegrationTests/bin/Debug/net10.0/StreamHouse.IntegrationTests
-[ -x "$tests" ] || { echo "The tests are not built. Run: dotnet build tests/StreamHouse.IntegrationTests" >&2; exit 3; }
+tests=tests/StreamHouse.IntegrationTests/bin/Release/net10.0/StreamHouse.IntegrationTests
+[ -x "$tests" ] || { echo "The tests are not built. Run: dotnet build tests/StreamHouse.IntegrationTests -c Release" >&2; exit 3; }
 
 work=$(mktemp -d -t streamhouse-stores-XXXXXX)
 chmod 755 "$work"
