@@ -1,143 +1,74 @@
-using System.Text;
-using System.Text.RegularExpressions;
-using StreamHouse.FrontEnds.Http.Home;
+using Markdig;
+using Markdig.Extensions.AutoIdentifiers;
+using Markdig.Extensions.Tables;
+using Markdig.Renderers;
+using Markdig.Syntax;
+using Markdig.Syntax.Inlines;
 
 namespace StreamHouse.Server.Guides;
 
-/// <summary>
-/// Converts the Markdown that our guides use to HTML: headings, paragraphs, flat lists, tables, fenced code, code spans, bold, emphasis and links.
-/// </summary>
-internal static partial class Markdown
+/// <summary>Converts the guides to HTML. Raw HTML stays text, and links lead only to anchors, guides and web pages.</summary>
+internal static class Markdown
 {
-    private const string Fence = "```";
+    // Headings get the same anchors as on GitHub, because links between guides use them.
+    private static readonly MarkdownPipeline Pipeline =
+        new MarkdownPipelineBuilder().DisableHtml().UsePipeTables().UseAutoIdentifiers(AutoIdentifierOptions.GitHub).Build();
 
-    public static string ToHtml(string markdown)
+    /// <summary>Converts a page whose links name other guides by file name.</summary>
+    public static string ToHtml(string markdown) => ToHtml(markdown, static target =>
+        !target.Contains("..", StringComparison.Ordinal) && target.Contains(".md", StringComparison.Ordinal)
+            ? target.Replace(".md", "", StringComparison.Ordinal) : null);
+
+    /// <param name="markdown">The page.</param>
+    /// <param name="resolve">Maps the target of a relative link or picture. Null keeps only the text of a link, and nothing of a picture.</param>
+    public static string ToHtml(string markdown, Func<string, string?> resolve)
     {
-        StringBuilder html = new(markdown.Length * 2);
-        string[] lines = markdown.Split('\n');
-        for (int at = 0; at < lines.Length;)
+        MarkdownDocument page = Markdig.Markdown.Parse(markdown, Pipeline);
+        foreach (LinkInline link in page.Descendants<LinkInline>().ToList())
         {
-            string line = lines[at];
-
-            // The server does not contain the pictures.
-            if (line.Length == 0 || line.StartsWith("![", StringComparison.Ordinal))
+            link.Url = TargetOf(link, resolve);
+            if (link.Url is null)
             {
-                at++;
-            }
-            else if (line.StartsWith(Fence, StringComparison.Ordinal))
-            {
-                string[] code = TakeWhile(lines, at + 1, static l => !l.StartsWith(Fence, StringComparison.Ordinal));
-                html.Append("<pre><code>").AppendJoin('\n', code.Select(Html.Encode)).Append("</code></pre>\n");
-                at += code.Length + 2;
-            }
-            else if (line[0] == '#')
-            {
-                html.Append(Heading(line));
-                at++;
-            }
-            else if (line[0] == '|')
-            {
-                string[] rows = TakeWhile(lines, at, static l => l.StartsWith('|'));
-                WriteTable(html, rows);
-                at += rows.Length;
-            }
-            else
-            {
-                string[] block = TakeWhile(lines, at, IsText);
-                html.Append(ListItem().IsMatch(line) ? List(block) : Paragraph(block));
-                at += block.Length;
+                link.ReplaceBy(new ContainerInline(), copyChildren: !link.IsImage);
             }
         }
+        foreach (AutolinkInline link in page.Descendants<AutolinkInline>().Where(static link => !IsWebPage(link.Url)).ToList())
+        {
+            link.ReplaceBy(new LiteralInline(link.Url));
+        }
+
+        // In a table, GitHub needs a backslash before a bar even inside code. Markdig would show it.
+        foreach (CodeInline code in page.Descendants<Table>().SelectMany(static table => table.Descendants<CodeInline>()))
+        {
+            code.Content = code.Content.Replace("\\|", "|", StringComparison.Ordinal);
+        }
+        using StringWriter html = new();
+        HtmlRenderer renderer = new(html);
+        Pipeline.Setup(renderer);
+        renderer.ObjectRenderers.Replace<HtmlTableRenderer>(new WideTableRenderer());
+        renderer.Render(page);
         return html.ToString();
     }
 
-    private static string[] TakeWhile(string[] lines, int from, Func<string, bool> belongs) => [.. lines.Skip(from).TakeWhile(belongs)];
+    private static bool IsWebPage(string target) =>
+        target.StartsWith("https://", StringComparison.Ordinal) || target.StartsWith("http://", StringComparison.Ordinal);
 
-    private static bool IsText(string line) => line.Length > 0 && line[0] is not ('#' or '|')
-        && !line.StartsWith(Fence, StringComparison.Ordinal) && !line.StartsWith("![", StringComparison.Ordinal);
-
-    private static string Heading(string line)
+    private static string? TargetOf(LinkInline link, Func<string, string?> resolve) => link.Url switch
     {
-        string[] parts = line.Split(' ', 2);
-        string tag = $"h{parts[0].Length}";
-        return $"<{tag} id=\"{Anchor(parts[1])}\">{Inline(parts[1])}</{tag}>\n";
-    }
+        null or "" => null,
+        string target when target[0] == '#' || IsWebPage(target) => link.IsImage ? null : target,
+        string target when target[0] == '/' || target.AsSpan().ContainsAny(':', '\\') => null,
+        string target => resolve(target),
+    };
 
-    private static void WriteTable(StringBuilder html, string[] rows)
+    // A wide table scrolls by itself, so that the page keeps its width.
+    private sealed class WideTableRenderer : HtmlTableRenderer
     {
-        html.Append("<div class=\"wide\"><table>\n");
-        for (int i = 0; i < rows.Length; i++)
+        protected override void Write(HtmlRenderer renderer, Table table)
         {
-            // The second row only separates the header from the rest.
-            if (i != 1)
-            {
-                string cell = i == 0 ? "th" : "td";
-                IEnumerable<string> cells = CellBorder().Split(rows[i].Trim().Trim('|'))
-                    .Select(c => $"<{cell}>{Inline(c.Trim().Replace("\\|", "|", StringComparison.Ordinal))}</{cell}>");
-                html.Append("<tr>").AppendJoin("", cells).Append("</tr>\n");
-            }
+            renderer.EnsureLine().WriteLine("<div class=\"wide\">");
+            base.Write(renderer, table);
+            renderer.WriteLine("</div>");
         }
-        html.Append("</table></div>\n");
     }
-
-    private static string Paragraph(string[] lines) => $"<p>{Inline(string.Join(' ', lines))}</p>\n";
-
-    private static string List(string[] lines)
-    {
-        string tag = char.IsAsciiDigit(lines[0][0]) ? "ol" : "ul";
-        List<string> items = [];
-        foreach (string line in lines)
-        {
-            if (ListItem().Match(line) is { Success: true } start)
-            {
-                items.Add(line[start.Length..]);
-            }
-            else
-            {
-                items[^1] += " " + line.Trim();
-            }
-        }
-        return $"<{tag}>\n{string.Concat(items.Select(i => $"<li>{Inline(i)}</li>\n"))}</{tag}>\n";
-    }
-
-    private static string Inline(string text)
-    {
-        StringBuilder html = new();
-        int done = 0;
-        foreach (Match span in Span().Matches(text))
-        {
-            html.Append(Html.Encode(text[done..span.Index])).Append(Convert(span));
-            done = span.Index + span.Length;
-        }
-        return html.Append(Html.Encode(text[done..])).ToString();
-    }
-
-    private static string Convert(Match span) =>
-        span.Groups["code"] is { Success: true } code ? $"<code>{Html.Encode(code.Value)}</code>"
-        : span.Groups["bold"] is { Success: true } bold ? $"<strong>{Inline(bold.Value)}</strong>"
-        : span.Groups["em"] is { Success: true } emphasis ? $"<em>{Inline(emphasis.Value)}</em>"
-        : Link(Inline(span.Groups["text"].Value), span.Groups["target"].Value);
-
-    // Guides refer to each other by file name. The server has only the folder docs, so links to other files become text.
-    private static string Link(string text, string target)
-    {
-        bool isGuide = !target.Contains("..", StringComparison.Ordinal)
-            && (target.StartsWith('#') || target.Contains(".md", StringComparison.Ordinal));
-        return isGuide || target.StartsWith("http", StringComparison.Ordinal)
-            ? $"<a href=\"{Html.Encode(target.Replace(".md", "", StringComparison.Ordinal))}\">{text}</a>"
-            : text;
-    }
-
-    // The same anchors as on GitHub, because links between guides use them.
-    private static string Anchor(string title) =>
-        string.Concat(title.ToLowerInvariant().Where(static c => char.IsLetterOrDigit(c) || c is ' ' or '-' or '_')).Replace(' ', '-');
-
-    [GeneratedRegex(@"^(?:[-*]|\d+\.) +")]
-    private static partial Regex ListItem();
-
-    [GeneratedRegex(@"(?<!\\)\|")]
-    private static partial Regex CellBorder();
-
-    [GeneratedRegex(@"`(?<code>[^`]+)`|\*\*(?<bold>.+?)\*\*|\*(?<em>[^*\s][^*]*)\*|\[(?<text>(?:`[^`]*`|[^\]])+)\]\((?<target>[^)]+)\)")]
-    private static partial Regex Span();
 }
