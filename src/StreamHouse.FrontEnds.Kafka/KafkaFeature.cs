@@ -42,7 +42,7 @@ internal static class KafkaFeature
         };
         return KafkaFrontEnd.Create(
             parts.Get<IBroker>(), parts.Get<AccessControl>(), parts.Get<FrontEndMetrics>(), parts.Get<BackgroundLoops>(), parts.Get<TimeProvider>(),
-            options, endpoints, parts.Get<ILoggerFactory>(), parts.Get<FetchMemory>());
+            options, endpoints, parts.Get<ILoggerFactory>(), parts.Get<FetchMemory>(), parts.Settings.Get<ServerOptions>().Platform);
     }
 
     private sealed class Ports(KafkaListener listener) : IListener

@@ -31,7 +31,7 @@ internal static class KafkaFrontEnd
     /// <remarks>Without <paramref name="fetchMemory"/>, the listener must be the only front end of its broker.</remarks>
     public static KafkaListener Create(
         IBroker broker, AccessControl access, FrontEndMetrics metrics, BackgroundLoops loops, TimeProvider clock, KafkaOptions options,
-        IReadOnlyList<KafkaEndpoint> endpoints, ILoggerFactory logs, FetchMemory? fetchMemory = null)
+        IReadOnlyList<KafkaEndpoint> endpoints, ILoggerFactory logs, FetchMemory? fetchMemory = null, Platform platform = Platform.Native)
     {
         ILogger log = logs.CreateLogger("StreamHouse.Kafka");
         KafkaMetrics kafkaMetrics = new(metrics, clock);
@@ -61,6 +61,7 @@ internal static class KafkaFrontEnd
         return new KafkaListener(endpoints, services, access, loops)
         {
             Dismissal = new ClientDismissal(() => broker.Cluster.HasSteppedAside, clock),
+            Platform = platform,
         };
     }
 

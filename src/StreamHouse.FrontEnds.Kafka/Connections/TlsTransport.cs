@@ -1,27 +1,26 @@
 using System.Net.Security;
-using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using StreamHouse.FrontEnds.Kafka.Replies;
 
 namespace StreamHouse.FrontEnds.Kafka.Connections;
 
 /// <summary>A TLS connection after its handshake.</summary>
-internal sealed class TlsTransport(Socket socket, SslStream stream) : Transport
+internal sealed class TlsTransport(ClientStream connection, SslStream stream) : Transport
 {
     /// <summary>The client's certificate, which the handshake has verified. Null if it has shown none.</summary>
     public X509Certificate2? Certificate => stream.RemoteCertificate as X509Certificate2;
 
     /// <summary>Performs the handshake.</summary>
-    /// <param name="socket">The connection, which the transport owns from now on.</param>
+    /// <param name="connection">The connection, which the transport owns from now on.</param>
     /// <param name="options">The server's handshake options.</param>
     /// <param name="ct">Cancels the handshake.</param>
-    public static async Task<TlsTransport> AcceptAsync(Socket socket, SslServerAuthenticationOptions options, CancellationToken ct)
+    public static async Task<TlsTransport> AcceptAsync(ClientStream connection, SslServerAuthenticationOptions options, CancellationToken ct)
     {
-        SslStream stream = new(new NetworkStream(socket, ownsSocket: true));
+        SslStream stream = new(connection);
         try
         {
             await stream.AuthenticateAsServerAsync(options, ct);
-            return new TlsTransport(socket, stream);
+            return new TlsTransport(connection, stream);
         }
         catch
         {
@@ -42,10 +41,10 @@ internal sealed class TlsTransport(Socket socket, SslStream stream) : Transport
         await stream.FlushAsync();
     }
 
-    public override void StopReceiving() => Shutdown(socket, SocketShutdown.Receive);
+    public override void StopReceiving() => connection.StopReceiving();
 
     public override async ValueTask FinishAsync() => await stream.ShutdownAsync();
 
     // Dispose the socket, not the stream. The stream must not be disposed during a read, and garbage collection suffices for it.
-    public override void Dispose() => socket.Dispose();
+    public override void Dispose() => connection.Socket.Dispose();
 }

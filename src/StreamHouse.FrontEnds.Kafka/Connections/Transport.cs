@@ -7,7 +7,7 @@ namespace StreamHouse.FrontEnds.Kafka.Connections;
 internal abstract class Transport : IDisposable
 {
     /// <summary>Shuts down a socket that the client may already have closed.</summary>
-    protected static void Shutdown(Socket socket, SocketShutdown how)
+    public static void Shutdown(Socket socket, SocketShutdown how)
     {
         try
         {

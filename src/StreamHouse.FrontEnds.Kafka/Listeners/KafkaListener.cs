@@ -1,10 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.FrontEnds.Kafka.Connections;
-using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Logs;
 using StreamHouse.Services.Security;
@@ -25,7 +25,7 @@ internal sealed class KafkaListener : IAsyncDisposable
     private readonly AccessControl _access;
     private readonly IReadOnlyList<KafkaEndpoint> _endpoints;
     private readonly List<Socket> _sockets = [];
-    private EventLoops? _eventLoops;
+    private ClientSockets? _clients;
     private readonly ConnectionTable _table;
     private readonly CancellationTokenSource _stopping = new();
     private readonly BackgroundLoops _background;
@@ -50,6 +50,9 @@ internal sealed class KafkaListener : IAsyncDisposable
     /// <summary>Sends clients away while the server has stepped aside.</summary>
     public ClientDismissal? Dismissal { get; init; }
 
+    /// <summary>Chooses how connections use their sockets.</summary>
+    public Platform Platform { get; init; }
+
     /// <summary>Number of open connections.</summary>
     public int Connections => _table.Count;
 
@@ -65,7 +68,7 @@ internal sealed class KafkaListener : IAsyncDisposable
         {
             _sockets.Add(Bind(endpoint));
         }
-        _eventLoops = StartLoops();
+        _clients = OpenClientSockets();
         for (int i = 0; i < _sockets.Count; i++)
         {
             (Socket socket, KafkaEndpoint endpoint) = (_sockets[i], _endpoints[i]);
@@ -115,7 +118,7 @@ internal sealed class KafkaListener : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await StopAsync(new CancellationToken(canceled: true));
-        _eventLoops?.Dispose();
+        _clients?.Dispose();
         _stopping.Dispose();
     }
 
@@ -136,11 +139,11 @@ internal sealed class KafkaListener : IAsyncDisposable
         }
     }
 
-    private static EventLoops StartLoops()
+    private ClientSockets OpenClientSockets()
     {
         try
         {
-            return new EventLoops();
+            return ClientSockets.ForThisSystem(Platform);
         }
         catch (IOException e)
         {
@@ -214,10 +217,7 @@ internal sealed class KafkaListener : IAsyncDisposable
             }
             else
             {
-                EventLoop loop = _eventLoops!.Next();
-                await loop.EnterAsync();
-                using PlainTransport transport = new(new PolledSocket(socket, loop));
-                await ServeAsync(new KafkaConnection(transport, client, _services));
+                await _clients!.ServeAsync(socket, transport => ServeAsync(new KafkaConnection(transport, client, _services)));
             }
         }
         catch (Exception e)
@@ -271,7 +271,7 @@ internal sealed class KafkaListener : IAsyncDisposable
         string refusal = ListenerTls.NoHandshake;
         try
         {
-            return await TlsTransport.AcceptAsync(socket, tls.ForServer(reason => refusal = reason), limit.Token);
+            return await TlsTransport.AcceptAsync(_clients!.OpenStream(socket), tls.ForServer(reason => refusal = reason), limit.Token);
         }
         catch (Exception e) when (e is AuthenticationException or IOException or SocketException or OperationCanceledException or ObjectDisposedException)
         {

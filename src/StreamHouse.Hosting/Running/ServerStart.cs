@@ -11,6 +11,7 @@ using StreamHouse.Services.Features;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Starting;
+using StreamHouse.Services.Systems;
 using StreamHouse.Storage.Metadata.Postgres;
 
 namespace StreamHouse.Hosting.Running;
@@ -104,7 +105,8 @@ internal sealed class ServerStart(Surroundings host)
             host.Log.SuspiciousSetting(warning);
         }
         DataFolder? folder = host.Options.IsDistributed || host.OpenStores is not null
-            ? null : _undo.Keep(await _patience.RunAsync(() => Task.FromResult(DataFolder.Open(host.Options.DataDir)), ct));
+            ? null
+            : _undo.Keep(await _patience.RunAsync(() => Task.FromResult(DataFolder.Open(host.Options.DataDir, host.Options.Platform)), ct));
         EndpointsFile.Of(host.Options, folder).Remove();
         string objects = Buckets.Of(host.Settings)?.ToString() ?? folder?.PathOf("objects") ?? "in memory";
         if (host.Options.IsDistributed)
@@ -164,8 +166,9 @@ internal sealed class ServerStart(Surroundings host)
     {
         int web = host.Options.ConnectionsMax;
         ConnectionLimits configured = new(web, web, host.Settings.Get<KafkaOptions>().ConnectionsMax);
-        long descriptors = ConnectionLimits.DescriptorsMax;
-        ConnectionLimits fitting = configured.Fit(descriptors, ConnectionLimits.DescriptorsOpen);
+        var files = FileLimit.ForThisSystem(host.Options.Platform);
+        long descriptors = files.Max;
+        ConnectionLimits fitting = configured.Fit(descriptors, files.Open);
         if (fitting != configured)
         {
             host.Log.ConnectionsReduced(descriptors, fitting.Kafka, fitting.Grpc, fitting.Http);

@@ -22,7 +22,8 @@ internal sealed record ServerStores(SqlMetadataStore Metadata, IObjectStore Obje
         SqlMetadataStore metadata = await OpenMetadataAsync(folder, settings, clock, logs, ct);
         undo.Add(metadata.DisposeAsync);
         IObjectStore objects = await OpenObjectsAsync(folder, settings, logs, undo, ct);
-        return new ServerStores(metadata, objects, folder is null ? new NoLogDevice() : undo.Keep(new FolderLogDevice(folder.PathOf("wal"))));
+        ILogDevice device = folder is null ? new NoLogDevice() : undo.Keep(new FolderLogDevice(folder.PathOf("wal"), platform: folder.Platform));
+        return new ServerStores(metadata, objects, device);
     }
 
     private static Task<SqlMetadataStore> OpenMetadataAsync(
@@ -31,7 +32,8 @@ internal sealed record ServerStores(SqlMetadataStore Metadata, IObjectStore Obje
         PostgresOptions postgres = settings.Get<PostgresOptions>();
         return postgres.Url.Length > 0
             ? SqlMetadataStore.OpenPostgresAsync(postgres, logs.CreateLogger<SqlMetadataStore>(), ct)
-            : SqlMetadataStore.OpenSqliteAsync(settings.Get<SqliteOptions>() with { Path = folder!.PathOf("metadata.db") }, clock, ct);
+            : SqlMetadataStore.OpenSqliteAsync(
+                settings.Get<SqliteOptions>() with { Path = folder!.PathOf("metadata.db") }, clock, folder.Platform, ct);
     }
 
     private static async Task<IObjectStore> OpenObjectsAsync(
@@ -43,7 +45,8 @@ internal sealed record ServerStores(SqlMetadataStore Metadata, IObjectStore Obje
             await Buckets.PrepareAsync(store, settings, ct);
             return store;
         }
-        FolderObjectStore objects = undo.Keep(new FolderObjectStore(settings.Get<FolderStoreOptions>() with { Path = folder!.PathOf("objects") }));
+        FolderObjectStore objects = undo.Keep(
+            new FolderObjectStore(settings.Get<FolderStoreOptions>() with { Path = folder!.PathOf("objects") }, folder.Platform));
         await objects.CheckAsync(ct);
         return objects;
     }

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
 using StreamHouse.Services.Settings;
@@ -12,12 +13,9 @@ namespace StreamHouse.Server.Lifetime;
 /// it could not load. Meanwhile its ports stay open, so clients and other servers wait for it. Libraries catch these errors and retry, so the guard
 /// looks at exceptions when they are thrown.
 /// </remarks>
-internal sealed partial class ExhaustionGuard
+internal sealed class ExhaustionGuard
 {
-    private const int StandardError = 2;
-    private const int SystemHasNoFiles = 23;
-    private const int ProcessHasNoFiles = 24;
-
+    private readonly LastResort _system = LastResort.ForThisSystem();
     private readonly byte[] _noMemory;
     private readonly byte[] _noDescriptors;
 
@@ -33,7 +31,8 @@ internal sealed partial class ExhaustionGuard
         ExhaustionGuard guard = new(format);
 
         // Binding and compiling need memory and descriptors, so do them now.
-        Marshal.PrelinkAll(typeof(ExhaustionGuard));
+        Marshal.PrelinkAll(guard._system.GetType());
+        RuntimeHelpers.PrepareMethod(guard._system.GetType().GetMethod(nameof(LastResort.Exit))!.MethodHandle);
         guard.Check(new IOException());
         AppDomain.CurrentDomain.FirstChanceException += (_, thrown) => guard.Check(thrown.Exception);
     }
@@ -45,37 +44,13 @@ internal sealed partial class ExhaustionGuard
             return;
         }
         // If a new thread cannot get a descriptor, the runtime reports that it is out of memory.
-        if ((!HasDescriptors() ? _noDescriptors : error is OutOfMemoryException ? _noMemory : null) is { } line)
+        if ((!_system.HasDescriptors() ? _noDescriptors : error is OutOfMemoryException ? _noMemory : null) is { } line)
         {
             // Logging and an orderly exit would need memory and descriptors.
-            _ = Write(StandardError, line, line.Length);
-            Exit(ExitCode.Exhausted);
+            _system.Exit(line, ExitCode.Exhausted);
         }
-    }
-
-    private static bool HasDescriptors()
-    {
-        int probe = OpenEvent(0, 0);
-        if (probe < 0)
-        {
-            return Marshal.GetLastPInvokeError() is not (SystemHasNoFiles or ProcessHasNoFiles);
-        }
-        _ = Close(probe);
-        return true;
     }
 
     private static byte[] Line(LogFormat format, string message) => Encoding.UTF8.GetBytes(
         (format == LogFormat.Json ? $$"""{"level":"Critical","category":"StreamHouse.Server","message":"{{message}}"}""" : message) + "\n");
-
-    [LibraryImport("libc", EntryPoint = "eventfd", SetLastError = true)]
-    private static partial int OpenEvent(uint value, int flags);
-
-    [LibraryImport("libc", EntryPoint = "close")]
-    private static partial int Close(int descriptor);
-
-    [LibraryImport("libc", EntryPoint = "write")]
-    private static partial nint Write(int descriptor, ReadOnlySpan<byte> bytes, nint count);
-
-    [LibraryImport("libc", EntryPoint = "_exit")]
-    private static partial void Exit(int code);
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Runtime.InteropServices;
 using StreamHouse.Services.Starting;
 
 namespace StreamHouse.Services.Listening;
@@ -8,7 +7,7 @@ namespace StreamHouse.Services.Listening;
 /// <remarks>
 /// Connections and files share the process's file descriptors. If connections could use all of them, the server could no longer open its own files.
 /// </remarks>
-internal sealed partial record ConnectionLimits(int Grpc, int Http, int Kafka)
+internal sealed record ConnectionLimits(int Grpc, int Http, int Kafka)
 {
     /// <summary>Descriptors reserved for files and connections that the server opens itself: logs, objects, the object store, libraries.</summary>
     public const int Reserve = 160;
@@ -16,16 +15,8 @@ internal sealed partial record ConnectionLimits(int Grpc, int Http, int Kafka)
     /// <summary>With fewer connections than this the server would be of no use.</summary>
     private const int ConnectionsMin = 32;
 
-    private const int OpenFilesResource = 7;
-
     /// <summary>Connections of the port for other servers.</summary>
     public int Peers { get; private init; }
-
-    /// <summary>The limit of open files. .NET has already raised it to the hard limit.</summary>
-    public static long DescriptorsMax => GetLimit(OpenFilesResource, out Limit limit) == 0 ? (long)Math.Min(limit.Current, long.MaxValue) : long.MaxValue;
-
-    /// <summary>Number of descriptors that the process has open.</summary>
-    public static int DescriptorsOpen => Directory.Exists("/proc/self/fd") ? Directory.GetFileSystemEntries("/proc/self/fd").Length : 0;
 
     /// <summary>Reduces the limits in proportion until they fit into the descriptors that are left.</summary>
     /// <param name="descriptorsMax">The limit of open files.</param>
@@ -58,14 +49,5 @@ internal sealed partial record ConnectionLimits(int Grpc, int Http, int Kafka)
     {
         int peers = Math.Max(1, Grpc / 10);
         return this with { Grpc = Grpc - peers, Peers = peers };
-    }
-
-    [LibraryImport("libc", EntryPoint = "getrlimit")]
-    private static partial int GetLimit(int resource, out Limit limit);
-
-    private struct Limit
-    {
-        public ulong Current;
-        public ulong Max;
     }
 }

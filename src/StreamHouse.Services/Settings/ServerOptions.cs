@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using System.Net;
+using StreamHouse.Contracts;
 using StreamHouse.Services.Tls;
 
 namespace StreamHouse.Services.Settings;
@@ -112,6 +113,9 @@ public sealed record ServerOptions : TlsSettings, IValidatableObject
 
     /// <summary>Format of the log.</summary>
     public LogFormat LogFormat { get; init; }
+
+    /// <summary>Portable makes a server on Linux use sockets, files and locks as on macOS and Windows.</summary>
+    public Platform Platform { get; init; }
 
     /// <summary>The parsed <see cref="Bind"/>.</summary>
     internal IPAddress BindAddress => ParseAddress(Bind) ?? throw new InvalidOperationException("The options were not validated.");

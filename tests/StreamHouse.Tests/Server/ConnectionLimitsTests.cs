@@ -26,11 +26,4 @@ public class ConnectionLimitsTests
         refused.Message.ShouldContain("256");
         refused.Message.ShouldContain("ulimit -n");
     }
-
-    [Fact]
-    public void The_limits_of_this_process_are_readable()
-    {
-        ConnectionLimits.DescriptorsMax.ShouldBeGreaterThan(ConnectionLimits.DescriptorsOpen);
-        ConnectionLimits.DescriptorsOpen.ShouldBeGreaterThan(3);
-    }
 }

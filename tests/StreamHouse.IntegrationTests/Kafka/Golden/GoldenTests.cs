@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.IO.Enumeration;
 using System.Net;
+using StreamHouse.Contracts;
 using StreamHouse.IntegrationTests.Security;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.KafkaCodec;
@@ -19,8 +20,10 @@ public sealed class GoldenTests
     private static readonly Dictionary<string, ApiSchema> Schemas =
         Generator.ReadSchemas(Path.Combine(AppContext.BaseDirectory, "Schemas")).ToDictionary(s => s.Name);
 
-    [Fact]
-    public async Task Responses_are_those_of_Apache_Kafka()
+    [Theory]
+    [InlineData(Platform.Native)]
+    [InlineData(Platform.Portable)]
+    public async Task Responses_are_those_of_Apache_Kafka(Platform platform)
     {
         string? file = Environment.GetEnvironmentVariable("STREAMHOUSE_GOLDEN");
         string? name = Environment.GetEnvironmentVariable("STREAMHOUSE_GOLDEN_SEQUENCE");
@@ -32,7 +35,7 @@ public sealed class GoldenTests
         sequences.ShouldNotBeEmpty();
         AcceptedDifferences accepted = new(Path.Combine(Folder, "accepted.json"));
 
-        List<StepDifference> differences = await PlayAsync(sequences, accepted);
+        List<StepDifference> differences = await PlayAsync(sequences, accepted, platform);
 
         if (file is not null || name is not null)
         {
@@ -47,8 +50,10 @@ public sealed class GoldenTests
     }
 
     /// <summary>ACLs and quotas belong to the whole server, so the sequences run one after the other.</summary>
-    [Fact]
-    public async Task Logins_rights_and_quotas_are_those_of_Apache_Kafka()
+    [Theory]
+    [InlineData(Platform.Native)]
+    [InlineData(Platform.Portable)]
+    public async Task Logins_rights_and_quotas_are_those_of_Apache_Kafka(Platform platform)
     {
         string? name = Environment.GetEnvironmentVariable("STREAMHOUSE_GOLDEN_SEQUENCE");
         AcceptedDifferences accepted = new(Path.Combine(Folder, "accepted-security.json"));
@@ -57,7 +62,7 @@ public sealed class GoldenTests
         foreach ((string lifetime, string[] files) in new (string, string[])[] { ("0s", ["security", "quotas"]), ("1h", ["reauthentication"]) })
         {
             await using SecuredServer server = await SecuredServer.StartAsync(
-                $"Security:SessionLifetime={lifetime}", "Limits:WrongPasswordsPerSecondMax=100");
+                $"Security:SessionLifetime={lifetime}", "Limits:WrongPasswordsPerSecondMax=100", $"Platform={platform}");
             foreach (RecordedSequence sequence in files.SelectMany(
                 f => RecordedSequence.ReadFile(Path.Combine(Folder, "RecordedSecurity", $"{f}.jsonl")))
                 .Where(s => name is null || FileSystemName.MatchesSimpleExpression(name, s.Name)))
@@ -84,7 +89,7 @@ public sealed class GoldenTests
             """;
         AcceptedDifferences accepted = new(Path.Combine(Folder, "accepted.json"));
 
-        List<StepDifference> differences = await PlayAsync([RecordedSequence.Parse(Sequence)], accepted);
+        List<StepDifference> differences = await PlayAsync([RecordedSequence.Parse(Sequence)], accepted, Platform.Native);
 
         differences.Select(d => d.ToString()).ShouldBe(["wrong, step 1, DeleteTopics v5 /responses/error_code: Kafka 41, here 3"]);
     }
@@ -100,9 +105,10 @@ public sealed class GoldenTests
 
     private static string RecordedFile(string name) => Path.Combine(Folder, "Recorded", $"{name}.jsonl");
 
-    private static async Task<List<StepDifference>> PlayAsync(RecordedSequence[] sequences, AcceptedDifferences accepted)
+    private static async Task<List<StepDifference>> PlayAsync(RecordedSequence[] sequences, AcceptedDifferences accepted, Platform platform)
     {
-        await using ServerProcess server = await ServerProcess.StartAsync(args: ["--set", "Groups:InitialRebalanceDelay=1ms"]);
+        await using ServerProcess server = await ServerProcess.StartAsync(
+            args: ["--set", "Groups:InitialRebalanceDelay=1ms", "--set", $"Platform={platform}"]);
         IPEndPoint address = IPEndPoint.Parse(server.Kafka);
         ConcurrentBag<(int Index, List<StepDifference> Differences)> played = [];
         await Parallel.ForEachAsync(sequences.Index(), new ParallelOptions { MaxDegreeOfParallelism = SequencesAtOnce }, async (sequence, _) =>
