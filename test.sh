@@ -104,6 +104,7 @@ else
   set -m
   {
     timed "programs, beside StreamHouse.Tests" build_programs
+    [ -n "$long" ] || export DOTNET_TC_CallCountThreshold=0x200
     run StreamHouse.Simulation --foreground "$seconds" nice -n 19 artifacts/simulation/StreamHouse.Simulation
   } >"$results/simulation.txt" 2>&1 &
   simulation=$!
