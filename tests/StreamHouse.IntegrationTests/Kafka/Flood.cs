@@ -112,7 +112,9 @@ internal sealed class Flood : IAsyncDisposable
                 case "stopped":
                     if ((int)line["unacknowledged"]! > 0)
                     {
-                        _ledger.Fault($"Producer {_number} to {_topic} has {line["unacknowledged"]} records that were neither acknowledged nor refused.");
+                        _ledger.Fault(
+                            $"Producer {_number} to {_topic} has {line["unacknowledged"]} records that were neither acknowledged nor refused. "
+                            + $"Its log:\n{_process.Complaints()}");
                     }
                     return;
                 default:
