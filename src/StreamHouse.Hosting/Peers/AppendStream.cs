@@ -21,7 +21,9 @@ internal sealed class AppendStream
     private readonly TimeSpan _answerTimeout;
     private readonly TimeSpan _idleMax;
     private long _correlation;
-    private long _usedAt = Environment.TickCount64;
+
+    // A stream is not idle before its first append. Otherwise it could end while its creator is about to use it.
+    private long _usedAt = long.MaxValue;
     private volatile bool _hasEnded;
     private PeerAnswer _unsent;
 

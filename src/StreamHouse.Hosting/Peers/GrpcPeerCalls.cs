@@ -43,6 +43,9 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
     /// <summary>How long an unused connection stays open. Its stream of appends ends after the first half of this time.</summary>
     public TimeSpan IdleMax { get; init; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>How long a new connection may take.</summary>
+    public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(2);
+
     /// <summary>The number of open streams of appends, to all servers.</summary>
     public int OpenStreams => _peers.Sum(static p => p.Value.OpenStreams);
 
@@ -183,7 +186,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
     private Peer? Find(ClusterNode node) =>
         _peers.TryGetValue(node.Incarnation, out Peer? known) ? known
         : node.Session.Endpoints.TryGetValue(tls is null ? BoundListener.Grpc : BoundListener.Peers, out string? address)
-            ? _peers.GetOrAdd(node.Incarnation, _ => new Peer(address, tls, Secret, log, _sender, IdleMax / 2))
+            ? _peers.GetOrAdd(node.Incarnation, _ => new Peer(address, tls, Secret, log, _sender, IdleMax / 2, ConnectTimeout))
         : null;
 
     /// <summary>The connections to one server.</summary>
@@ -195,10 +198,10 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
         private readonly ByteString _sender;
         private readonly TimeSpan _idleMax;
 
-        public Peer(string address, PeerTls? tls, string secret, ILogger log, ByteString sender, TimeSpan idleMax)
+        public Peer(string address, PeerTls? tls, string secret, ILogger log, ByteString sender, TimeSpan idleMax, TimeSpan connectTimeout)
         {
             (_sender, _idleMax) = (sender, idleMax);
-            _channels = [.. Enumerable.Range(0, ConnectionsPerServer).Select(_ => Connect(address, tls, secret, log, idleMax))];
+            _channels = [.. Enumerable.Range(0, ConnectionsPerServer).Select(_ => Connect(address, tls, secret, log, idleMax, connectTimeout))];
             // Create them now, because a closed channel would throw in the middle of an append.
             _invokers = Array.ConvertAll(_channels, static c => c.CreateCallInvoker());
             Client = new Rpc.Peer.V1.PeerService.PeerServiceClient(_channels[0]);
@@ -222,7 +225,8 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
         public void Dispose() => Array.ForEach(_channels, static c => c.Dispose());
 
         // The callback encrypts the connection, so HTTP must not do it again.
-        private static GrpcChannel Connect(string address, PeerTls? tls, string secret, ILogger log, TimeSpan idleMax) => GrpcChannel.ForAddress(
+        private static GrpcChannel Connect(
+            string address, PeerTls? tls, string secret, ILogger log, TimeSpan idleMax, TimeSpan connectTimeout) => GrpcChannel.ForAddress(
             address.Replace("https:", "http:", StringComparison.Ordinal), new GrpcChannelOptions
         {
             HttpClient = new HttpClient(new PeerRefusals(log, new GatheringHandler(Rpc.Peer.V1.PeerService.Append, new SocketsHttpHandler
@@ -234,7 +238,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
                 ConnectCallback = tls is null ? null : tls.ConnectAsync,
                 InitialHttp2StreamWindowSize = 8 * 1024 * 1024,
                 PooledConnectionIdleTimeout = idleMax,
-                ConnectTimeout = TimeSpan.FromSeconds(2),
+                ConnectTimeout = connectTimeout,
                 KeepAlivePingDelay = TimeSpan.FromSeconds(5),
                 KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
                 KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,

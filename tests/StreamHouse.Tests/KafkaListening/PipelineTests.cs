@@ -1,3 +1,4 @@
+using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
@@ -239,11 +240,11 @@ public sealed class PipelineTests
     public async Task Stopping_cuts_off_what_does_not_end_in_time()
     {
         await using ListenerRig rig = await ListenerRig.StartAsync();
-        await rig.CreateTopicAsync();
+        TopicDescription topic = await rig.CreateTopicAsync();
         RawClient producing = await rig.ConnectAsync();
         rig.Engine.Log.Close();
         await producing.SendAsync(RawClient.Produce("t", EngineRig.Batch(["a"]), 1));
-        await Task.Delay(50);
+        await EngineRig.UntilAsync(() => rig.Engine.Status(topic).LogEndOffset == 1);
 
         using CancellationTokenSource limit = new(100);
         await rig.Listener.StopAsync(limit.Token).WaitAsync(TimeSpan.FromSeconds(5));

@@ -69,7 +69,7 @@ public sealed class ReplacedSessionTests : IAsyncLifetime
         // The clock stands still now, so nothing takes the lease again.
         await Task.Delay(TimeSpan.FromMilliseconds(100), Ct);
         TopicPartition partition = new(_rig.Broker.Topics.Find("t")!.Id, 0);
-        _rig.Broker.Partitions.Describe(partition).Online.ShouldBeFalse();
+        await EngineRig.UntilAsync(() => !_rig.Broker.Partitions.Describe(partition).Online);
         await _rig.AdvanceUntilAsync(() => creating.IsCompleted && _rig.Broker.Partitions.Describe(partition).Online);
     }
 

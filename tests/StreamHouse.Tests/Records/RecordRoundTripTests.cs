@@ -1,6 +1,7 @@
 using FsCheck;
 using FsCheck.Fluent;
 using StreamHouse.Records;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Records;
 
@@ -17,7 +18,7 @@ public sealed class RecordRoundTripTests
         using var builder = new RecordBatchBuilder(initialBytes: 0);
         using var reader = new RecordBatchReader();
         Prop.ForAll(Samples().ToArbitrary(), samples => RoundTrips(builder, reader, codec, samples))
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(100));
+            .Check(PropertyCases.Config);
     }
 
     private static void RoundTrips(RecordBatchBuilder builder, RecordBatchReader reader, CompressionCodec codec, List<Sample> samples)

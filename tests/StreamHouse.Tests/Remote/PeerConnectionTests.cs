@@ -27,7 +27,10 @@ public sealed class PeerConnectionTests : IAsyncLifetime
 {
     private static readonly TopicId Topic = new(new Guid("3fa85f64-5717-4562-b3fc-2c963f66afa6"));
 
-    private readonly GrpcPeerCalls _calls = new(tls: null, NullLogger.Instance);
+    // On a busy machine a connection can take longer than a fleet allows.
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    private readonly GrpcPeerCalls _calls = new(tls: null, NullLogger.Instance) { ConnectTimeout = Patience };
     private readonly ConcurrentQueue<string> _requests = new();
     private ClusterRig _rig = null!;
     private ClusterProcess _agent = null!;
@@ -73,7 +76,7 @@ public sealed class PeerConnectionTests : IAsyncLifetime
     [Fact]
     public async Task Idle_connection_closes_and_the_next_batch_opens_another()
     {
-        await using GrpcPeerCalls calls = new(tls: null, NullLogger.Instance) { IdleMax = TimeSpan.FromMilliseconds(200) };
+        await using GrpcPeerCalls calls = new(tls: null, NullLogger.Instance) { IdleMax = TimeSpan.FromMilliseconds(200), ConnectTimeout = Patience };
         (await AppendAsync(calls, _node)).Arrival.ShouldBe(PeerArrival.Answered);
 
         await EngineRig.UntilAsync(() => Task.FromResult(_server.Connections == 0));
