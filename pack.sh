@@ -70,7 +70,7 @@ if $build; then
 fi
 if [ ${#packed[@]} -gt 0 ]; then
   echo "Packing ..." >&2
-  on pack "${packed[@]}" -- -p:ShouldUnsetParentConfigurationAndPlatform=false --no-build --output "$work/done" "-p:NuspecOutputPath=$work/"
+  on pack "${packed[@]}" -- -p:ShouldUnsetParentConfigurationAndPlatform=false --no-build -m:1 --output "$work/done" "-p:NuspecOutputPath=$work/"
 fi
 
 mkdir -p "$work/done"

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Follows docs/use/install.md in an empty folder, with the commands of that page.
 #   eng/try-install.sh             packs the Release build that exists. Other makers' packages come from this machine's cache
-#   eng/try-install.sh --long      builds the packages and archives in a clone of HEAD, starts with an empty cache, and tries Aspire too
+#   eng/try-install.sh --long      builds the packages and archives in a clone of HEAD, starts with an empty cache, and also tries Aspire
+#                                  and the first program of the client's page
 #   eng/try-install.sh --from DIR  like --long, with the files that ./pack.sh has written to DIR
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
@@ -18,6 +19,8 @@ work=$(mktemp -d)
 server=
 trap '[ -z "$server" ] || { kill "$server" 2>/dev/null; wait "$server"; } || true; chmod -R u+w "$work"; rm -rf "$work"' EXIT
 export PACKAGES="$work/our packages" DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en MSBUILDDISABLENODEREUSE=1
+# The SDK's commands are short. Compiling their code a second time would take longer than it saves.
+export DOTNET_TC_CallCountThreshold=0x2710 DOTNET_TieredPGO=0 DOTNET_gcServer=0 DOTNET_gcConcurrent=0
 version=$(sed -n 's:.*<Version>\(.*\)</Version>.*:\1:p' "$root/Directory.Build.props")
 
 # block HEADING [NUMBER [PAGE]]: prints a fenced block from a section of the page.
@@ -180,9 +183,10 @@ make_files "${2:-}"
 check_packages
 become_new_user
 
-step "Install the tools, and run the first stream with streamctl and with the .NET client"
+step "Install the tools, and run the first stream"
+PATH=$work/home/.dotnet/tools:$PATH
 bash -e <(block 'The tools'; block 'The libraries')
-PATH=$work/home/.dotnet/tools:$PATH first_stream "$work/home/.dotnet/tools" first_program
+first_stream "$work/home/.dotnet/tools" ${mode:+first_program}
 
 step "Run the first test"
 first_test

@@ -26,7 +26,11 @@ public static class StreamHouseBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        builder.Services.TryAddSingleton<TemporaryFolders>();
+        if (builder.ExecutionContext.IsRunMode)
+        {
+            builder.Services.TryAddSingleton<TemporaryFolders>();
+            builder.Services.AddHostedService(static services => services.GetRequiredService<TemporaryFolders>());
+        }
 
         // Kafka clients reconnect to the address that the server advertises, so a proxy in front of it would not see them again.
         IResourceBuilder<StreamHouseResource> server = builder.AddResource(new StreamHouseResource(name, builder.AppHostDirectory))

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using Aspire.Hosting.ApplicationModel;
+using Microsoft.Extensions.Hosting;
 
 namespace StreamHouse.Aspire.Hosting;
 
@@ -9,37 +10,58 @@ namespace StreamHouse.Aspire.Hosting;
 /// The temporary data folders of one run, below the AppHost's <c>obj</c> folder. The end of the run deletes them. If the AppHost is killed, the next
 /// run does.
 /// </summary>
-internal sealed class TemporaryFolders : IDisposable
+internal sealed class TemporaryFolders(IAspireStore store, ResourceCommandService commands) : IHostedLifecycleService
 {
     // The server's default ShutdownTimeout, and a margin.
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(15);
 
-    private readonly string _run;
+    // Tests run several AppHosts in one process.
+    private readonly string _runName = $"{Environment.ProcessId}-{Guid.NewGuid():N}";
 
-    public TemporaryFolders(IAspireStore store)
+    private string Runs => Path.Combine(store.BasePath, "streamhouse");
+
+    private string Run => Path.Combine(Runs, _runName);
+
+    /// <summary>The folder of a server. It stays the same when the server restarts during the run.</summary>
+    public string Of(StreamHouseResource server) => Path.Combine(Run, server.Name);
+
+    public Task StartingAsync(CancellationToken cancellationToken)
     {
-        DirectoryInfo runs = Directory.CreateDirectory(Path.Combine(store.BasePath, "streamhouse"));
-        foreach (DirectoryInfo run in runs.GetDirectories())
+        foreach (DirectoryInfo run in Directory.CreateDirectory(Runs).GetDirectories())
         {
             if (int.TryParse(run.Name.Split('-')[0], CultureInfo.InvariantCulture, out int appHost) && HasEnded(appHost, TimeSpan.Zero))
             {
                 Delete(run.FullName);
             }
         }
-        // Tests run several AppHosts in one process.
-        _run = Path.Combine(runs.FullName, $"{Environment.ProcessId}-{Guid.NewGuid():N}");
+        return Task.CompletedTask;
     }
 
-    /// <summary>The folder of a server. It stays the same when the server restarts during the run.</summary>
-    public string Of(StreamHouseResource server) => Path.Combine(_run, server.Name);
-
-    public void Dispose()
+    // Aspire ends its processes only after the AppHost's own, and a server writes to its folder until it ends. So the servers are stopped here.
+    public async Task StoppingAsync(CancellationToken cancellationToken)
     {
-        // Aspire does not wait for the processes that it stops, and a server writes to its folder until it ends.
-        if (Directory.Exists(_run) && Directory.GetDirectories(_run).All(folder => ServerOf(folder) is not { } id || HasEnded(id, StopPatience)))
+        if (Directory.Exists(Run) && !(await Task.WhenAll(Directory.GetDirectories(Run).Select(StopServerAsync))).Contains(false))
         {
-            Delete(_run);
+            Delete(Run);
         }
+    }
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Returns whether the server of a folder has ended.</summary>
+    private async Task<bool> StopServerAsync(string folder)
+    {
+        int? process = ServerOf(folder);
+        // The host's own token may be cancelled already.
+        using CancellationTokenSource patience = new(StopPatience);
+        await commands.ExecuteCommandAsync(Path.GetFileName(folder), KnownResourceCommands.StopCommand, patience.Token);
+        return process is not { } id || HasEnded(id, StopPatience);
     }
 
     private static int? ServerOf(string folder)

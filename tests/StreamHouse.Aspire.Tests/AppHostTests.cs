@@ -57,8 +57,11 @@ public sealed class AppHostTests : IDisposable
             (await LogLineAsync(app, "mistyped", "does not exist")).ShouldContain(Path.Combine("no", "such", "streamhouse"));
             Directory.Exists(killedRun).ShouldBeFalse();
             Directory.GetFiles(_folder, "endpoints.json", SearchOption.AllDirectories).ShouldHaveSingleItem();
+
+            // An AppHost's Run stops the application, but does not dispose of it.
+            await app.StopAsync(Ct);
+            Directory.GetFileSystemEntries(Path.GetDirectoryName(killedRun)!).ShouldBeEmpty();
         }
-        Directory.GetFileSystemEntries(Path.GetDirectoryName(killedRun)!).ShouldBeEmpty();
     }
 
     [Fact]
