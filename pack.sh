@@ -78,9 +78,11 @@ for system in ${systems[@]+"${systems[@]}"}; do
   echo "Building the archive for $system ..." >&2
   name=streamhouse-$version-$system
   for project in "${programs[@]}"; do
-    # The libraries are the same on all systems, so only the program itself is compiled again.
+    # The libraries are the same on all systems, so only the program itself is compiled again. A composite image would compile all
+    # of .NET again, which takes minutes for each program.
     dotnet publish "$project" --configuration Release --runtime "$system" --self-contained --output "$work/$name" --nologo --verbosity quiet \
-      -p:BuildProjectReferences=false -p:PublishSingleFile=true -p:PublishReadyToRun=$ready_to_run -p:RunAnalyzers=false
+      -p:BuildProjectReferences=false -p:PublishSingleFile=true -p:PublishReadyToRun=$ready_to_run -p:PublishReadyToRunComposite=false \
+      -p:RunAnalyzers=false
   done
   cp LICENSE "$work/$name"
   cp docs/use/install.md "$work/$name/README.md"
