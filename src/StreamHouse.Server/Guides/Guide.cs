@@ -5,7 +5,9 @@ internal sealed class Guide
 {
     private const string Extension = ".md";
 
-    private Guide(string text) => Text = text;
+    private readonly string _name;
+
+    private Guide(string name, string text) => (_name, Text) = (name, text);
 
     /// <summary>The page in Markdown.</summary>
     public string Text { get; }
@@ -23,9 +25,21 @@ internal sealed class Guide
             return null;
         }
         using StreamReader reader = new(resource);
-        return new Guide(reader.ReadToEnd());
+        return new Guide(name, reader.ReadToEnd());
     }
 
     /// <summary>Returns the page as HTML.</summary>
-    public string ToHtml() => Markdown.ToHtml(Text);
+    public string ToHtml() => Markdown.ToHtml(Text, ResolveLink);
+
+    // Links become absolute, because an alias shows the page in another folder. Files outside the manual have no route, so their links become text.
+    private string? ResolveLink(string target)
+    {
+        Uri link = new(new Uri($"http://server{GuideFiles.Route}{_name}"), target);
+        string path = link.AbsolutePath;
+        if (!path.StartsWith(GuideFiles.Route, StringComparison.Ordinal) || !GuideFiles.Contains(path[GuideFiles.Route.Length..]))
+        {
+            return null;
+        }
+        return (path.EndsWith(Extension, StringComparison.Ordinal) ? path[..^Extension.Length] : path) + link.Fragment;
+    }
 }

@@ -14,11 +14,6 @@ internal static class Markdown
     private static readonly MarkdownPipeline Pipeline =
         new MarkdownPipelineBuilder().DisableHtml().UsePipeTables().UseAutoIdentifiers(AutoIdentifierOptions.GitHub).Build();
 
-    /// <summary>Converts a page whose links name other guides by file name.</summary>
-    public static string ToHtml(string markdown) => ToHtml(markdown, static target =>
-        !target.Contains("..", StringComparison.Ordinal) && target.Contains(".md", StringComparison.Ordinal)
-            ? target.Replace(".md", "", StringComparison.Ordinal) : null);
-
     /// <param name="markdown">The page.</param>
     /// <param name="resolve">Maps the target of a relative link or picture. Null keeps only the text of a link, and nothing of a picture.</param>
     public static string ToHtml(string markdown, Func<string, string?> resolve)
