@@ -84,6 +84,8 @@ for system in ${systems[@]+"${systems[@]}"}; do
       -p:BuildProjectReferences=false -p:PublishSingleFile=true -p:PublishReadyToRun=$ready_to_run -p:PublishReadyToRunComposite=false \
       -p:RunAnalyzers=false
   done
+  # Only IIS loads this one.
+  rm -f "$work/$name/aspnetcorev2_inprocess.dll"
   cp LICENSE "$work/$name"
   cp docs/use/install.md "$work/$name/README.md"
   chmod 755 "$work/$name"

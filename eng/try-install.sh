@@ -66,12 +66,13 @@ check_packages() {
 }
 
 check_archives() {
-  local system format archive file
+  local system format archive file suffix
   while read -r system format; do
     mkdir "$work/unpacked"
     archive=$PACKAGES/streamhouse-$version-$system
     if [[ $system = win-* ]]; then unzip -q "$archive.zip" -d "$work/unpacked"; else tar -xzf "$archive.tar.gz" -C "$work/unpacked"; fi
-    for file in "$work"/unpacked/*/{streamhouse*,streamctl*,*e_sqlite3*}; do
+    if [[ $system = win-* ]]; then suffix=.exe; else suffix=; fi
+    for file in "$work"/unpacked/*/{"streamhouse$suffix","streamctl$suffix",*e_sqlite3*}; do
       [[ $(file --brief "$file") =~ $format ]] || fail "$file is not for $system: $(file --brief "$file")"
       [[ $system = win-* || $file = *e_sqlite3* ]] || [ -x "$file" ] || fail "$file is not executable."
     done
