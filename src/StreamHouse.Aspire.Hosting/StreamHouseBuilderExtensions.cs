@@ -117,7 +117,9 @@ public static class StreamHouseBuilderExtensions
                 state = change.Snapshot.State;
                 await start.Notifications.PublishUpdateAsync(topic, snapshot => snapshot with
                 {
-                    State = state, StartTimeStamp = change.Snapshot.StartTimeStamp, StopTimeStamp = change.Snapshot.StopTimeStamp,
+                    State = state,
+                    StartTimeStamp = change.Snapshot.StartTimeStamp,
+                    StopTimeStamp = change.Snapshot.StopTimeStamp,
                 });
             }
         }
