@@ -6,7 +6,10 @@ namespace StreamHouse.ReleaseGuard.Promises;
 public static class Assemblies
 {
     private static readonly string[] Ours =
-        ["StreamHouse.Client", "StreamHouse.Raft", "StreamHouse.Raft.Hosting", "StreamHouse.Records", "StreamHouse.Rpc"];
+    [
+        "StreamHouse.Client", "StreamHouse.Hosting", "StreamHouse.Raft", "StreamHouse.Raft.Hosting", "StreamHouse.Records", "StreamHouse.Rpc",
+        "StreamHouse.Testing",
+    ];
 
     /// <summary>Whether an assembly is one of the packages for other programs.</summary>
     public static bool IsPackage(string name) => Ours.Contains(name);

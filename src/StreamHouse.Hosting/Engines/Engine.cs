@@ -140,12 +140,13 @@ internal sealed class Engine : IAsyncDisposable
         LocalBroker broker = await StartBrokerAsync(ports, peers, settings, ct);
         tracer?.Topics = broker.Topics;
         undo.Add(broker.DisposeAsync);
+        loops = new(metrics.BackgroundLoopFailed, clock, logs.CreateLogger<BackgroundLoops>()) { Latch = broker.Latch };
         if (stores.Objects is IBucket bucket)
         {
             await Buckets.ProbeAsync(bucket, broker.Server.Status.ClusterId, host.Log, ct);
         }
         metrics.Observe(ObservedMetric.PeerStreams, () => [MetricSample.Of(peers.OpenStreams)]);
-        undo.Add(new MonitoringLoops(broker.Monitor, metrics, folder, settings, clock, logs).DisposeAsync);
+        undo.Add(new MonitoringLoops(broker.Monitor, metrics, folder, settings, clock, loops).DisposeAsync);
         undo.Add(clock.CreateTimer(static b => ((LocalBroker)b!).FreeIdleMemory(), broker, IdleInterval, IdleInterval).DisposeAsync);
         stores.Metadata.FillReserve();
         return new Engine(undo)

@@ -21,7 +21,7 @@ internal sealed class MonitoringLoops : IAsyncDisposable
     private readonly Task _running;
 
     public MonitoringLoops(
-        EngineMonitor engine, BrokerMetrics metrics, DataFolder? folder, ServerSettings settings, TimeProvider clock, ILoggerFactory logs)
+        EngineMonitor engine, BrokerMetrics metrics, DataFolder? folder, ServerSettings settings, TimeProvider clock, BackgroundLoops loops)
     {
         _engine = engine;
         _load = new LoadMeter(new ProcessorLimit("/", Environment.ProcessorCount).Read, clock);
@@ -31,7 +31,6 @@ internal sealed class MonitoringLoops : IAsyncDisposable
             metrics.Observe(ObservedMetric.DiskFree, () => MeasureDisk(folder, static d => d.AvailableFreeSpace));
             metrics.Observe(ObservedMetric.DiskSize, () => MeasureDisk(folder, static d => d.TotalSize));
         }
-        BackgroundLoops loops = new(metrics.BackgroundLoopFailed, clock, logs.CreateLogger<BackgroundLoops>());
         _running = Task.WhenAll(
             Repeat(BackgroundLoop.LoadSamples, LoadMeter.Interval, SampleLoadAsync),
             loops.RepeatAsync(BackgroundLoop.ActivitySamples, () => UntilNextSample(clock), SampleActivityAsync, _stop.Token),

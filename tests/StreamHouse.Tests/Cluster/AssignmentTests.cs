@@ -4,6 +4,7 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Cluster;
 
@@ -27,17 +28,24 @@ public sealed class AssignmentTests
         }
     });
 
+    /// <summary>The assignment hashes the topics' ids, so unlucky ids move more than usual. No bound holds for every cluster.</summary>
     [Fact]
-    public void An_agent_more_or_less_moves_few_partitions() => Check(sample =>
+    public void An_agent_more_or_less_moves_few_partitions_in_99_of_100_clusters()
     {
-        int capacity = sample.Nodes.Max(n => n.Session.Capacity);
-        ClusterNode[] equal = [.. sample.Nodes.Select(n => n with { Session = n.Session with { Capacity = capacity } })];
-        Dictionary<TopicPartition, ClusterNode> many = Assignment.Compute(ViewOf(sample.Topics, equal));
-        Dictionary<TopicPartition, ClusterNode> few = Assignment.Compute(ViewOf(sample.Topics, equal[1..]));
+        List<(int Moved, int Few)> clusters = [];
 
-        int moved = many.Count(a => few[a.Key].AgentId != a.Value.AgentId);
-        moved.ShouldBeLessThanOrEqualTo((int)(many.Count * ((1.0 / (equal.Length - 1)) + 0.1)) + Rounding);
-    });
+        Check(sample =>
+        {
+            int capacity = sample.Nodes.Max(n => n.Session.Capacity);
+            ClusterNode[] equal = [.. sample.Nodes.Select(n => n with { Session = n.Session with { Capacity = capacity } })];
+            Dictionary<TopicPartition, ClusterNode> many = Assignment.Compute(ViewOf(sample.Topics, equal));
+            Dictionary<TopicPartition, ClusterNode> few = Assignment.Compute(ViewOf(sample.Topics, equal[1..]));
+            clusters.Add((many.Count(a => few[a.Key].AgentId != a.Value.AgentId), (int)(many.Count * ((1.0 / (equal.Length - 1)) + 0.1)) + Rounding));
+        });
+
+        clusters.Count(c => c.Moved > c.Few).ShouldBeLessThanOrEqualTo(clusters.Count / 100);
+        clusters.ShouldAllBe(c => c.Moved <= 1.1 * c.Few);
+    }
 
     [Fact]
     public void The_order_of_processes_and_topics_does_not_matter() => Check(sample =>
@@ -108,14 +116,17 @@ public sealed class AssignmentTests
     }
 
     private static void Check(Action<(TopicDescription[] Topics, ClusterNode[] Nodes)> test) =>
-        Prop.ForAll(Samples().ToArbitrary(), test).Check(Config.QuickThrowOnFailure.WithMaxTest(100));
+        Prop.ForAll(Samples().ToArbitrary(), test).Check(PropertyCases.Config);
 
     private static Gen<(TopicDescription[] Topics, ClusterNode[] Nodes)> Samples() =>
         from partitions in Gen.Choose(1, 60).NonEmptyListOf()
         from nodes in Gen.Choose(2, 12)
         from capacities in Gen.Choose(1, 3).ArrayOf(nodes)
         from zones in Gen.Choose(1, 3)
-        select (partitions.Select(Topic).ToArray(), capacities.Select((c, i) => Node($"agent{i}", $"zone{i % zones}", capacity: c)).ToArray());
+        from ids in Gen.Choose(0, byte.MaxValue).Select(b => (byte)b).ArrayOf(16).ArrayOf(partitions.Count)
+        select (
+            partitions.Select((count, i) => Topic(count) with { Id = new TopicId(new Guid(ids[i])), Name = $"t{i}" }).ToArray(),
+            capacities.Select((c, i) => Node($"agent{i}", $"zone{i % zones}", capacity: c)).ToArray());
 
     private static List<(TopicPartition Partition, string Agent)> AgentsOf(Dictionary<TopicPartition, ClusterNode> assigned) =>
         [.. assigned.Select(a => (a.Key, a.Value.AgentId)).OrderBy(a => a.Key.Topic.Value).ThenBy(a => a.Key.Partition)];
