@@ -13,7 +13,6 @@ using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
-using StreamHouse.Services.Security.Rules;
 
 namespace StreamHouse.FrontEnds.Kafka.Fetching;
 

@@ -23,7 +23,6 @@ using StreamHouse.Services.Starting;
 using StreamHouse.Services.Tracing;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata.Postgres;
-using StreamHouse.Storage.NodeLogs;
 using StreamHouse.Storage.Objects;
 
 namespace StreamHouse.Hosting.Engines;

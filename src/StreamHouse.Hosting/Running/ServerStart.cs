@@ -1,5 +1,4 @@
 using StreamHouse.Broker.Cluster;
-using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.FrontEnds.Http;
 using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Hosting.Engines;

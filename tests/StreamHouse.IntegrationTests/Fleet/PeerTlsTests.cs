@@ -1,6 +1,5 @@
 using Grpc.Core;
 using Grpc.Net.Client;
-using StreamHouse.Hosting.Running;
 using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Server;

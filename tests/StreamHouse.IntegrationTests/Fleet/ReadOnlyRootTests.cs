@@ -1,5 +1,4 @@
 using Grpc.Net.Client;
-using StreamHouse.Hosting.Running;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Server;
 using StreamHouse.IntegrationTests.Support;

@@ -3,7 +3,6 @@ using System.Text.RegularExpressions;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Server.CommandLine;
-using StreamHouse.Services.Settings;
 
 namespace StreamHouse.IntegrationTests.Guides;
 

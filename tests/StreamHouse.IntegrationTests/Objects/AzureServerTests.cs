@@ -4,7 +4,6 @@ using System.Net;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using StreamHouse.Client;
-using StreamHouse.Hosting.Running;
 using StreamHouse.IntegrationTests.Audits;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Deploying;

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Grpc.Core;
 using Grpc.Net.Client;
-using StreamHouse.Hosting.Running;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.V1;

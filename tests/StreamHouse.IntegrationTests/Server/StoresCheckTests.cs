@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Npgsql;
-using StreamHouse.Hosting.Running;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;

@@ -1,6 +1,5 @@
 using System.Net;
 using StreamHouse.Client;
-using StreamHouse.Hosting.Running;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Records;

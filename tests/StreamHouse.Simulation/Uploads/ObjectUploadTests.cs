@@ -1,4 +1,3 @@
-using StreamHouse.Broker;
 using StreamHouse.Broker.Uploads;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;

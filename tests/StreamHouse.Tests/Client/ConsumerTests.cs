@@ -2,7 +2,6 @@ using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Client;
 using StreamHouse.Client.Consumers;
-using StreamHouse.Client.Retries;
 using StreamHouse.Records;
 
 namespace StreamHouse.Tests.Client;

@@ -9,7 +9,6 @@ using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Engines;
 using StreamHouse.Rpc.V1;
-using StreamHouse.Services.Routing;
 using StreamHouse.Tests.Groups;
 using BrokerMember = StreamHouse.Contracts.Groups.MemberIdentity;
 using GroupOffset = StreamHouse.Rpc.V1.GroupOffset;

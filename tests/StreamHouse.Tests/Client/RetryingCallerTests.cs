@@ -1,6 +1,5 @@
 using Grpc.Core;
 using StreamHouse.Client;
-using StreamHouse.Client.Retries;
 using StreamHouse.Client.Transport;
 using StreamHouse.Rpc.V1;
 

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Client;
 using StreamHouse.Client.Consumers;
-using StreamHouse.Client.Retries;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Client;

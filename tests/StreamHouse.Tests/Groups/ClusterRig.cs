@@ -11,7 +11,6 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Engines;
-using StreamHouse.Services.Routing;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.NodeLogs;
 using StreamHouse.Tests.Engine;

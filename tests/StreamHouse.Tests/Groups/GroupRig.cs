@@ -8,7 +8,6 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Engines;
-using StreamHouse.Services.Routing;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Groups;

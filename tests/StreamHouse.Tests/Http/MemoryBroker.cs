@@ -14,7 +14,6 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 using StreamHouse.Hosting.Engines;
-using StreamHouse.Hosting.Running;
 using StreamHouse.Records;
 using StreamHouse.Tests.Groups;
 

@@ -2,8 +2,6 @@ using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Insight;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.FrontEnds.Http;
-using StreamHouse.Hosting.Running;
 using StreamHouse.Services.Health;
 using StreamHouse.Services.Insight;
 using StreamHouse.Tests.Http;

@@ -1,6 +1,5 @@
 using StreamHouse.Hosting.Settings;
 using StreamHouse.Server.CommandLine;
-using StreamHouse.Services.Settings;
 using StreamHouse.Storage.Objects;
 
 namespace StreamHouse.Tests.Objects;

@@ -8,7 +8,6 @@ using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Engines;
-using StreamHouse.Services.Routing;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.NodeLogs;
 using StreamHouse.Tests.Engine;

@@ -20,7 +20,6 @@ using StreamHouse.Records;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Listening;
-using StreamHouse.Services.Routing;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
 using StreamHouse.Tests.Rpc;

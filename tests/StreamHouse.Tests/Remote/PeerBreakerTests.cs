@@ -1,6 +1,5 @@
 using StreamHouse.Broker.Remote;
 using StreamHouse.Hosting.Engines;
-using StreamHouse.Hosting.Running;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Remote;

@@ -13,7 +13,6 @@ using StreamHouse.Contracts.Security;
 using StreamHouse.FrontEnds.Http;
 using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.FrontEnds.Kafka.Listeners;
-using StreamHouse.Hosting.Engines;
 using StreamHouse.Kafka;
 using StreamHouse.Server.Guides;
 using StreamHouse.Services.Budgets;

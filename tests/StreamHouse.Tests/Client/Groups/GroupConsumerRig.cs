@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Client;
-using StreamHouse.Client.Retries;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Records;
 

@@ -1,7 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Client;
-using StreamHouse.Client.Retries;
 using StreamHouse.Client.Routing;
 using StreamHouse.Client.Transport;
 
