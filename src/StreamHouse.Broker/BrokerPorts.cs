@@ -25,6 +25,9 @@ public sealed record BrokerPorts(
     /// </summary>
     public Action<Memory<byte>>? FreeMemory { get; init; }
 
+    /// <summary>Whether the clock is right even if it is days away from the last run. By default, such a gap pauses expiry for an hour.</summary>
+    public bool TrustsClock { get; init; }
+
     /// <summary>Makes spans. Null if traces are off.</summary>
     public ITracer? Tracer { get; init; }
 

@@ -72,7 +72,7 @@ internal sealed record BrokerStart(
         bool hasObjects = await ports.Metadata.HasObjectsAsync(ct);
         await ClusterMarker.VerifyOrCreateAsync(ports.Objects, clusterId, hasObjects, options.AllowOtherClusters, ports.Clock.GetUtcNow(), ct);
         OwnerGuard guard = new(services, await takeOver.RunAsync(found, ct));
-        return (guard, new Milestones(services, guard, found.Newest?.StoredAt));
+        return (guard, new Milestones(services, guard, ports.TrustsClock ? null : found.Newest?.StoredAt));
     }
 
     private async Task<BrokerStart> TakeAllLeasesAsync(BrokerPorts ports, ClusterMembership? sole, CancellationToken ct)

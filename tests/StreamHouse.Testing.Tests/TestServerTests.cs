@@ -63,6 +63,22 @@ public sealed class TestServerTests
         await Clients.UntilAsync(async () => (await client.Admin.GetTopicAsync("t")).Partitions[0].LogStartOffset == 1);
     }
 
+    [Theory]
+    [InlineData(TestStorage.Memory)]
+    [InlineData(TestStorage.TemporaryFolder)]
+    public async Task Clock_that_moves_while_the_server_is_stopped_lets_records_expire(TestStorage storage)
+    {
+        await using TestServer server = await TestServer.StartAsync(new TestServerOptions { Storage = storage, Topics = { ["t"] = 1 } });
+        await Clients.SendAsync(server.GrpcAddress, "t", "old");
+        await server.StopAsync();
+
+        server.Clock.Advance(TimeSpan.FromDays(60));
+        await server.RestartAsync();
+
+        await using StreamHouseClient client = new(server.GrpcAddress);
+        await Clients.UntilAsync(async () => (await client.Admin.GetTopicAsync("t")).Partitions[0].LogStartOffset == 1);
+    }
+
     [Fact]
     public async Task Moved_clock_fires_timers_that_are_due_and_no_others()
     {

@@ -135,6 +135,9 @@ internal sealed class Engine : IAsyncDisposable
         {
             FreeMemory = MemoryPages.Release,
             Tracer = tracer,
+
+            // A host with a clock of its own moves it on purpose.
+            TrustsClock = clock != TimeProvider.System,
         };
         LocalBroker broker = await StartBrokerAsync(ports, peers, settings, ct);
         tracer?.Topics = broker.Topics;
