@@ -58,8 +58,16 @@ public sealed class StreamHouseServer : IAsyncDisposable
         StreamHouseServerOptions options, Func<Surroundings, Surroundings> change, CancellationToken ct)
     {
         ct.ThrowIfCancellationRequested();
-        Surroundings host = new(Bind(options.Settings), options.LoggerFactory ?? NullLoggerFactory.Instance) { Output = options.Output ?? Console.Out };
-        return await StartAsync(StandardFeatures.Settings.Features, change(host), ct).ConfigureAwait(false);
+        ILoggerFactory logs = options.LoggerFactory is { } given ? new HostLogs(given) : NullLoggerFactory.Instance;
+        try
+        {
+            Surroundings host = new(Bind(options.Settings), logs) { Output = options.Output ?? Console.Out };
+            return await StartAsync(StandardFeatures.Settings.Features, change(host), ct).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is not (StreamHouseServerException or OperationCanceledException))
+        {
+            throw new StreamHouseServerException(ExitCode.Failure, $"{Log.ServerHasFailed}: {e.Message}", e);
+        }
     }
 
     /// <summary>Starts a server with settings that are bound already.</summary>
@@ -91,7 +99,7 @@ public sealed class StreamHouseServer : IAsyncDisposable
         SettingValues values = new(StandardFeatures.Settings);
         foreach ((string key, string? text) in given)
         {
-            values.Add(key, new SettingValue(text ?? "", nameof(StreamHouseServerOptions.Settings)));
+            values.Add(key, new SettingValue(PathSettings.Anchor(key, text), nameof(StreamHouseServerOptions.Settings)));
         }
         try
         {

@@ -1,4 +1,5 @@
 using StreamHouse.Hosting;
+using StreamHouse.Hosting.Settings;
 
 namespace StreamHouse.Testing;
 
@@ -32,7 +33,8 @@ internal static class TestSettings
         StreamHouseServerOptions server = new() { LoggerFactory = test.LoggerFactory };
         foreach ((string name, string value) in Defaults.Concat(test.Settings))
         {
-            server.Settings[name] = value;
+            // A restart must find the same files.
+            server.Settings[name] = PathSettings.Anchor(name, value);
         }
         return server;
     }

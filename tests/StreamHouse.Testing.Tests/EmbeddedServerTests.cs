@@ -39,6 +39,7 @@ public sealed class EmbeddedServerTests : IDisposable
     [InlineData("Drain", "true", 2, "streamhouse --drain")]
     [InlineData("Kafka:AdvertisedListeners", "outer://host:1", 2, "There is no Kafka listener 'outer'")]
     [InlineData("TlsCertificatePath", "absent.pem", 2, "absent.pem")]
+    [InlineData("EndpointsFile", "absent/folder/endpoints.json", 1, "endpoints.json")]
     [InlineData("Audit:Path", "absent/folder/audit.jsonl", 2, "Audit:Path")]
     public async Task Bad_setting_throws_the_programs_message_and_leaves_the_folder_free(string key, string value, int exitCode, string message)
     {

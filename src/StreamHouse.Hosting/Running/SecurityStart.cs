@@ -20,6 +20,10 @@ internal sealed class SecurityStart(AccessControl access, ServerSettings setting
     private const string AdminName = "admin";
     private const string PasswordCharacters = "abcdefghijkmnopqrstuvwxyzABCDEFGHJKLMNPQRSTUVWXYZ23456789";
 
+    /// <summary>Chooses the audit file. A server in memory has none, because the standard output belongs to the runner of its tests.</summary>
+    public static string? AuditPathOf(AuditOptions options, DataFolder? folder, bool isInFleet) =>
+        options.Path.Length > 0 ? options.Path : isInFleet ? AuditFile.StandardOutput : folder?.PathOf("audit.jsonl");
+
     /// <summary>Refuses a start that would let anyone on the network do everything, unless the operator has asked for that.</summary>
     /// <exception cref="StartupException">A listener is unprotected.</exception>
     public void CheckProtection(IEnumerable<PlannedPort> listeners)
@@ -65,23 +69,17 @@ internal sealed class SecurityStart(AccessControl access, ServerSettings setting
         {
             return;
         }
-        AuditFile file = new(
-            options.Path.Length > 0 ? options.Path : folder?.PathOf("audit.jsonl") ?? AuditFile.StandardOutput, options.FileBytesMax);
-        try
+        List<IAuditTarget> targets = [];
+        if (AuditPathOf(options, folder, settings.Get<ServerOptions>().IsDistributed) is { } path)
         {
-            file.Check();
+            targets.Add(Checked(new AuditFile(path, options.FileBytesMax)));
         }
-        catch (Exception e) when (e is UnauthorizedAccessException or DirectoryNotFoundException or NotSupportedException)
+        if (options.ToTopic)
         {
-            throw new StartupException(ExitCode.InvalidConfiguration, $"The audit file cannot be written: {e.Message} (Audit:Path)", e);
-        }
-        catch (IOException e)
-        {
-            // A full disk must not keep the server from serving reads.
-            log.AuditFailed(file.Name, e.Message);
+            targets.Add(topic);
         }
         string agent = settings.Get<ClusterMembership>().AgentId;
-        access.Audit.Start(agent.Length > 0 ? agent : Environment.MachineName, options.ToTopic ? [file, topic] : [file], loops);
+        access.Audit.Start(agent.Length > 0 ? agent : Environment.MachineName, targets, loops);
     }
 
     /// <summary>Creates the first administrator on request, and logs who can get in.</summary>
@@ -102,6 +100,24 @@ internal sealed class SecurityStart(AccessControl access, ServerSettings setting
         {
             log.NoSuperUser();
         }
+    }
+
+    private AuditFile Checked(AuditFile file)
+    {
+        try
+        {
+            file.Check();
+        }
+        catch (Exception e) when (e is UnauthorizedAccessException or DirectoryNotFoundException or NotSupportedException)
+        {
+            throw new StartupException(ExitCode.InvalidConfiguration, $"The audit file cannot be written: {e.Message} (Audit:Path)", e);
+        }
+        catch (IOException e)
+        {
+            // A full disk must not keep the server from serving reads.
+            log.AuditFailed(file.Name, e.Message);
+        }
+        return file;
     }
 
     private async Task CreateAdminAsync(TextWriter output, CancellationToken ct)

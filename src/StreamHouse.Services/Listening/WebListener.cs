@@ -39,7 +39,9 @@ internal sealed class WebListener : IAsyncDisposable
     public WebListener(WebEndpoint endpoint, ILoggerFactory logs, Action<IServiceCollection> register, Action<WebApplication> map)
     {
         _endpoint = endpoint;
-        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "streamhouse" });
+        // The default root is the working folder, which may be gone when the first client comes.
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(
+            new WebApplicationOptions { ApplicationName = "streamhouse", ContentRootPath = AppContext.BaseDirectory });
         // First, so that the API can set the defaults of the endpoint.
         register(builder.Services);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>

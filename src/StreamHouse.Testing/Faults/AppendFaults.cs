@@ -29,21 +29,20 @@ internal sealed class AppendFaults
     /// <summary>Ends a fault, and passes on the batches that nothing else holds.</summary>
     public void Remove(FaultRule rule)
     {
-        lock (_gate)
+        // The engine runs on the test's thread here. It must not resume in the test's context, because the test may block that.
+        SynchronizationContext? context = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
+        try
         {
-            _rules.Remove(rule);
-            Held[] waiting = [.. _held];
-            _held.Clear();
-            foreach (Held held in waiting)
+            lock (_gate)
             {
-                if (_rules.Contains(held.Rule))
-                {
-                    _held.Add(held);
-                    continue;
-                }
-                _ = ForwardAsync(Apply(held.Broker, held.Request), held.Answer);
-                held.Request.Batch.Owner.Release();
+                _rules.Remove(rule);
+                PassOnHeld();
             }
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(context);
         }
     }
 
@@ -106,6 +105,22 @@ internal sealed class AppendFaults
     private static ((TopicPartition, long, short) Producer, int Sequence)? SequenceOf(in AppendRequest request) =>
         request.Batch.Length >= RecordBatchLayout.Records && new RecordBatchView(request.Batch.Span) is { ProducerId: >= 0 } batch
             ? ((request.Partition, batch.ProducerId, batch.ProducerEpoch), batch.BaseSequence) : null;
+
+    private void PassOnHeld()
+    {
+        Held[] waiting = [.. _held];
+        _held.Clear();
+        foreach (Held held in waiting)
+        {
+            if (_rules.Contains(held.Rule))
+            {
+                _held.Add(held);
+                continue;
+            }
+            _ = ForwardAsync(Apply(held.Broker, held.Request), held.Answer);
+            held.Request.Batch.Owner.Release();
+        }
+    }
 
     private Task<AppendResult> Apply(IBroker broker, in AppendRequest request)
     {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Numerics;
 using System.Text;
 using System.Text.Json;
@@ -157,7 +158,7 @@ internal sealed class AvroDecoder(Schema root) : IValueDecoder
             }
             else if (ticksPerUnit == TimeSpan.TicksPerDay)
             {
-                json.WriteStringValue($"{new DateTime((long)ticks):yyyy-MM-dd}");
+                json.WriteStringValue(new DateTime((long)ticks).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture));
             }
             else
             {

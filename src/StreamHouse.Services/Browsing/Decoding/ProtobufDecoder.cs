@@ -1,5 +1,6 @@
 extern alias ProtoParser;
 
+using System.Globalization;
 using System.Text.Json;
 using Google.Protobuf;
 using Field = ProtoParser::Google.Protobuf.Reflection.FieldDescriptorProto;
@@ -84,6 +85,9 @@ internal sealed class ProtobufDecoder(ProtoFile file, ProtoMessage? named) : IVa
         _ => (Int128)input.ReadInt64(),
     };
 
+    private static string IntegerText(Field field, CodedInputStream input) =>
+        string.Create(CultureInfo.InvariantCulture, $"{ReadInteger(field, input)}");
+
     private static string KeyOf(Field field, Part? key)
     {
         if (key is null || field.type == FieldType.TypeString)
@@ -91,7 +95,7 @@ internal sealed class ProtobufDecoder(ProtoFile file, ProtoMessage? named) : IVa
             return key is not null ? JsonValues.TextOf(key.Bytes) : field.type == FieldType.TypeString ? "" : "0";
         }
         using CodedInputStream input = Open(key.Bytes);
-        return $"{ReadInteger(field, input)}";
+        return IntegerText(field, input);
     }
 
     private void WriteMessage(ProtoMessage message, ArraySegment<byte> bytes, Utf8JsonWriter json, ref int fieldsLeft)
@@ -187,10 +191,10 @@ internal sealed class ProtobufDecoder(ProtoFile file, ProtoMessage? named) : IVa
                 break;
             case FieldType.TypeEnum:
                 int number = input.ReadEnum();
-                json.WriteStringValue(file.FindEnum(field.TypeName)?.GetValueOrDefault(number) ?? $"{number}");
+                json.WriteStringValue(file.FindEnum(field.TypeName)?.GetValueOrDefault(number) ?? number.ToString(CultureInfo.InvariantCulture));
                 break;
             default:
-                json.WriteRawValue($"{ReadInteger(field, input)}");
+                json.WriteRawValue(IntegerText(field, input));
                 break;
         }
     }
