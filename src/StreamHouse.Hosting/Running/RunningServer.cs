@@ -90,7 +90,8 @@ internal sealed class RunningServer
         {
             GiveUp();
         }
-        Task closed = CloseAsync(drain, isClean && !isLate && drain.IsCompletedSuccessfully);
+        bool isStopped = isClean && !isLate && drain.IsCompletedSuccessfully;
+        Task closed = isStopped ? Task.Run(() => _undo.RunAsync().AsTask()) : AbortAsync(drain);
 
         // A store that hangs must not keep the host waiting. The data folder stays locked until the store has answered.
         await closed.WaitAsync(isLate ? Limit * 0.05 : Limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -98,12 +99,12 @@ internal sealed class RunningServer
         {
             throw await _failed;
         }
-        if (isLate)
+        if (isLate || (isStopped && !closed.IsCompleted))
         {
             throw new StreamHouseServerException(
                 ExitCode.DrainTimedOut, $"The stop took longer than {Limit.TotalSeconds} s (ShutdownTimeout). Acknowledged records are safe.");
         }
-        if (drain.Exception?.InnerException is { } error)
+        if ((drain.Exception ?? closed.Exception)?.InnerException is { } error)
         {
             throw new StreamHouseServerException(ExitCode.Failure, $"The server failed while it stopped: {error.Message}", error);
         }
@@ -167,16 +168,14 @@ internal sealed class RunningServer
         }
     }
 
-    private async Task CloseAsync(Task drain, bool isStopped)
+    // The cause of the end is known already, so further errors are only logged.
+    private async Task AbortAsync(Task drain)
     {
-        if (!isStopped)
-        {
-            _listeners.DropConnections(forGood: true);
-            await drain.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await TryAsync(() => _listeners.StopAsync(AtOnce));
-            await TryAsync(() => Task.Run(_endpointsFile.Remove));
-            await TryAsync(() => _engine.StopAsync(_engine.Broker.Failed.IsCompleted ? AtOnce : CancellationToken.None));
-        }
+        _listeners.DropConnections(forGood: true);
+        await drain.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await TryAsync(() => _listeners.StopAsync(AtOnce));
+        await TryAsync(() => Task.Run(_endpointsFile.Remove));
+        await TryAsync(() => _engine.StopAsync(_engine.Broker.Failed.IsCompleted ? AtOnce : CancellationToken.None));
         await TryAsync(() => _undo.RunAsync().AsTask());
     }
 

@@ -70,8 +70,16 @@ internal sealed class ProcessLifetime
         {
             server.Running.Stop((await signals.First).ToString());
         }
-        await server.Completion;
-        return ExitCode.Success;
+        try
+        {
+            await server.Completion;
+            return ExitCode.Success;
+        }
+        catch (StreamHouseServerException e) when (e is { ExitCode: ExitCode.Failure, InnerException: { } cause })
+        {
+            _host.Log.Failed(cause);
+            return ExitCode.Failure;
+        }
     }
 
     private int Refuse(string message, int exitCode)

@@ -96,8 +96,15 @@ internal sealed class WebPort(PlannedPort port, int connectionsMax, WebModule[] 
             }
             catch (Exception e)
             {
-                // The process may lack memory or file descriptors for now.
                 parts.Get<ILoggerFactory>().CreateLogger("StreamHouse.Server").PortNotServed(e, port.Kind);
+                if (_listener is not null)
+                {
+                    // Kestrel starts only once. Its clients are refused from now on, so that they do not wait.
+                    socket.Dispose();
+                    return;
+                }
+
+                // The process may lack memory or file descriptors for now.
                 await Task.Delay(RetryDelay);
             }
         }
@@ -113,7 +120,7 @@ internal sealed class WebPort(PlannedPort port, int connectionsMax, WebModule[] 
             }
             _isClaimed = true;
         }
-        WebListener listener = _listener ?? new(_endpoint with { Socket = socket.Socket }, parts.Get<ILoggerFactory>(), Register, Map);
+        WebListener listener = new(_endpoint with { Socket = socket.Socket }, parts.Get<ILoggerFactory>(), Register, Map);
         lock (_gate)
         {
             Volatile.Write(ref _listener, listener);
