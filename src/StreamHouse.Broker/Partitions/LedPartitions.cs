@@ -53,7 +53,7 @@ internal sealed class LedPartitions(
     {
         foreach (Lease lease in leases.Where(l => l.Partition.Partition < topic.Partitions && Find(l.Partition) is null))
         {
-            _writers[lease.Partition] = Create(topic, lease, recovered?.GetValueOrDefault(lease.GroupId) ?? []);
+            _writers[lease.Partition] = Create(topic, lease, DropCommitted(lease, recovered?.GetValueOrDefault(lease.GroupId) ?? []));
         }
         foreach (TopicPartition partition in PartitionsOf(topic).Where(p => Find(p) is null))
         {
@@ -133,6 +133,22 @@ internal sealed class LedPartitions(
 
     private RefusedSequences RefusedOf(TopicPartition partition) => _refused.GetOrAdd(
         partition, static (_, s) => new RefusedSequences(s.Memory.Options.ProducersPerPartitionMax, s.Clock), services);
+
+    // The recovery reads the metadata before the leases are taken. The last commit of a killed process can take effect in between.
+    private IReadOnlyList<RecoveredBatch> DropCommitted(Lease lease, IReadOnlyList<RecoveredBatch> recovered)
+    {
+        int committed = 0;
+        while (committed < recovered.Count && recovered[committed].BaseOffset + recovered[committed].Count <= lease.EndOffset)
+        {
+            recovered[committed++].Batch.Owner.Release();
+        }
+        if (committed == 0)
+        {
+            return recovered;
+        }
+        services.NodeLog.MarkTiered(lease.GroupId, lease.EndOffset);
+        return [.. recovered.Skip(committed)];
+    }
 
     private PartitionWriter Create(TopicDescription topic, Lease lease, IReadOnlyList<RecoveredBatch> recovered)
     {
