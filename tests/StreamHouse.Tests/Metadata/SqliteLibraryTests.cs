@@ -1,4 +1,5 @@
 using SQLitePCL;
+using StreamHouse.Contracts;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Sqlite;
 
@@ -12,6 +13,14 @@ public sealed class SqliteLibraryTests
         using SqlSession session = SqliteConnections.OpenInMemory(TimeProvider.System);
 
         session.Query("SELECT sqlite_version()", row => row.Text(0)).ShouldBe(["3.53.4"]);
+    }
+
+    [Fact]
+    public void A_library_without_RETURNING_is_refused_with_its_version()
+    {
+        Should.NotThrow(() => SqliteNative.ThrowIfTooOld(3_035_000));
+
+        Should.Throw<BrokerException>(() => SqliteNative.ThrowIfTooOld(3_034_001)).Message.ShouldStartWith("The system's SQLite is 3.34, but");
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.InteropServices;
 using SQLitePCL;
+using StreamHouse.Contracts;
 
 namespace StreamHouse.Storage.Metadata.Sqlite;
 
@@ -15,12 +16,29 @@ internal static class SqliteNative
     private const string BundledLibrary = "e_sqlite3";
     private const string SystemLibrary = "libsqlite3.so.0";
 
+    // The first version with RETURNING.
+    private const int VersionMin = 3_035_000;
+
     // SQLITE_CONFIG_MEMSTATUS, https://www.sqlite.org/c3ref/c_config_covering_index_scan.html
     private const int MemoryStatistics = 9;
 
     private static readonly Lazy<bool> Initialized = new(Initialize);
 
     public static void EnsureInitialized() => _ = Initialized.Value;
+
+    /// <summary>Refuses a library that cannot run our statements. Its own errors would only say that their syntax is wrong.</summary>
+    /// <param name="version">The number of <c>sqlite3_libversion_number</c>.</param>
+    /// <exception cref="BrokerException">The library is too old.</exception>
+    public static void ThrowIfTooOld(int version)
+    {
+        if (version < VersionMin)
+        {
+            throw new BrokerException(
+                BrokerErrorCode.StorageFailed,
+                $"The system's SQLite is {version / 1_000_000}.{version / 1000 % 1000}, but StreamHouse needs 3.35 or later. "
+                + $"Put libe_sqlite3.so beside the program; it needs glibc 2.34. With an older glibc, install a newer {SystemLibrary}.");
+        }
+    }
 
     private static bool Initialize()
     {
@@ -37,6 +55,7 @@ internal static class SqliteNative
             NativeLibrary.SetDllImportResolver(provider, (name, _, _) => name == BundledLibrary ? system : IntPtr.Zero);
         }
         Batteries_V2.Init();
+        ThrowIfTooOld(raw.sqlite3_libversion_number());
 
         // Turn off memory statistics. They are not used, and they take a global lock at every allocation.
         raw.sqlite3_config(MemoryStatistics, 0);
