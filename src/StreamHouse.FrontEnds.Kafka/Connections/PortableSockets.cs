@@ -52,8 +52,15 @@ internal sealed class PortableSockets : ClientSockets
         private const int CallPiecesMax = 256;
 
         private readonly List<ArraySegment<byte>> _sending = [];
+        private volatile bool _isClosed;
 
-        public override ValueTask<int> ReceiveAsync(Memory<byte> buffer, bool isRest) => stream.ReadAsync(buffer, CancellationToken.None);
+        // Closing the socket can end a pending receive with 0, which would look like the client's own end.
+        public override async ValueTask<int> ReceiveAsync(Memory<byte> buffer, bool isRest)
+        {
+            int received = await stream.ReadAsync(buffer, CancellationToken.None).ConfigureAwait(false);
+            ObjectDisposedException.ThrowIf(_isClosed, this);
+            return received;
+        }
 
         public override async ValueTask SendAsync(ReplyBuffer pieces)
         {
@@ -80,7 +87,11 @@ internal sealed class PortableSockets : ClientSockets
             return ValueTask.CompletedTask;
         }
 
-        public override void Dispose() => stream.Socket.Dispose();
+        public override void Dispose()
+        {
+            _isClosed = true;
+            stream.Socket.Dispose();
+        }
 
         private ValueTask<int> SendSomeAsync(IReadOnlyList<ArraySegment<byte>> pieces, int next, int offset)
         {

@@ -11,7 +11,7 @@ internal static class GuideFiles
     // A build on Windows writes backslashes into the names.
     private static readonly Dictionary<string, string> Resources = typeof(GuideFiles).Assembly.GetManifestResourceNames()
         .Where(static name => name.StartsWith(ResourcePrefix, StringComparison.Ordinal))
-        .ToDictionary(static name => name[ResourcePrefix.Length..].Replace('\\', '/'), StringComparer.Ordinal);
+        .ToDictionary(static name => name[ResourcePrefix.Length..], StringComparer.Ordinal);
 
     public static bool Contains(string path) => Resources.ContainsKey(path);
 

@@ -55,7 +55,7 @@ public sealed partial class StoreProgramTests : IDisposable
                 },
                 "the process ends");
             (await store.ExitCodeAsync()).ShouldBe(1, store.Output);
-            store.Output.ShouldContain("failed: Input/output error");
+            store.Output.ShouldContain("the last writes may not be on disk: Input/output error");
             acknowledged.ShouldBeInRange(1, 11);
         }
 

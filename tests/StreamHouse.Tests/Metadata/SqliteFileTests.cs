@@ -260,6 +260,21 @@ public sealed class SqliteFileTests : IDisposable
     }
 
     [Fact]
+    public void Deleted_rows_leave_nothing_in_the_file()
+    {
+        using (SqlSession session = SqliteConnections.OpenWriter(_file.Options, TimeProvider.System))
+        {
+            session.ExecuteOnce("CREATE TABLE secrets (text TEXT)");
+            session.ExecuteOnce("INSERT INTO secrets VALUES ('kept-credential'), ('removed-credential')");
+            session.ExecuteOnce("DELETE FROM secrets WHERE text LIKE 'removed%'");
+        }
+
+        string bytes = File.ReadAllText(_file.Options.Path, System.Text.Encoding.Latin1);
+
+        (bytes.Contains("kept-credential"), bytes.Contains("removed-credential")).ShouldBe((true, false));
+    }
+
+    [Fact]
     public async Task Queue_is_bounded_and_closing_refuses_who_waits_for_a_place()
     {
         SqlMetadataStore store = await SqlMetadataStore.OpenSqliteAsync(_file.Options with { QueueRequestsMax = 2 }, TimeProvider.System, Ct);

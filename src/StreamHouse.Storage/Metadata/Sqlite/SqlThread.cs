@@ -10,9 +10,12 @@ internal sealed class SqlThread
     private readonly ChannelReader<SqlWork> _queue;
     private readonly Action<SqlSession, List<SqlWork>> _run;
     private readonly int _batchMax;
+    private readonly Task _mayClose;
 
-    public SqlThread(string name, SqlSession session, ChannelReader<SqlWork> queue, int batchMax, Action<SqlSession, List<SqlWork>> run)
+    /// <summary>Starts the thread. It closes its connection only after <paramref name="mayClose"/> has completed.</summary>
+    public SqlThread(string name, SqlSession session, ChannelReader<SqlWork> queue, int batchMax, Action<SqlSession, List<SqlWork>> run, Task mayClose)
     {
+        _mayClose = mayClose;
         _session = session;
         _queue = queue;
         _batchMax = batchMax;
@@ -41,6 +44,7 @@ internal sealed class SqlThread
                 batch.Clear();
             }
         }
+        _mayClose.GetAwaiter().GetResult();
         _session.Dispose();
         _ended.SetResult();
     }

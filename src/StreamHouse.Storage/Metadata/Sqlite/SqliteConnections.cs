@@ -28,6 +28,9 @@ internal static class SqliteConnections
         {
             Require(session, "PRAGMA journal_mode = WAL", "wal");
 
+            // The credentials of a removed user must not stay in a free page.
+            session.ExecuteOnce("PRAGMA secure_delete = ON");
+
             // With NORMAL, a power failure could lose committed manifest rows after the node log was trimmed.
             session.ExecuteOnce("PRAGMA synchronous = FULL");
             Require(session, "PRAGMA synchronous", SynchronousFull.ToString(CultureInfo.InvariantCulture));

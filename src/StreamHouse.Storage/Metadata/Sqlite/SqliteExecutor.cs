@@ -23,12 +23,17 @@ internal sealed class SqliteExecutor : ISqlExecutor
         _reads = Channel.CreateBounded<SqlWork>(options.QueueRequestsMax);
         SqliteWriter batches = new(writer);
         Failed = batches.Failed;
-        _writer = new SqlThread("metadata-writer", writer, _writes.Reader, options.CommitBatchMax, (_, batch) => batches.Run(batch));
         foreach (SqlSession reader in readers)
         {
             SqlTransactions transactions = new(reader);
-            _readers.Add(new SqlThread("metadata-reader", reader, _reads.Reader, batchMax: 1, (_, batch) => Read(transactions, batch[0])));
+            _readers.Add(new SqlThread(
+                "metadata-reader", reader, _reads.Reader, batchMax: 1, (_, batch) => Read(transactions, batch[0]), mayClose: Task.CompletedTask));
         }
+
+        // The last connection moves the write-ahead log into the database when it closes. Of two that close at once, neither may be the last.
+        _writer = new SqlThread(
+            "metadata-writer", writer, _writes.Reader, options.CommitBatchMax, (_, batch) => batches.Run(batch),
+            mayClose: Task.WhenAll(_readers.Select(static reader => reader.Ended)));
     }
 
     public Task<Exception> Failed { get; }
@@ -80,14 +85,9 @@ internal sealed class SqliteExecutor : ISqlExecutor
 
     public Task<T> ReadAsync<T>(Func<SqlSession, T> work, CancellationToken ct) => EnqueueAsync(_reads.Writer, work, ct);
 
-    // The last connection moves the write-ahead log into the database when it closes. Of two that close at once, neither may be the last.
     public async ValueTask DisposeAsync()
     {
         _reads.Writer.TryComplete();
-        foreach (SqlThread reader in _readers)
-        {
-            await reader.Ended;
-        }
         _writes.Writer.TryComplete();
         await _writer.Ended;
     }
