@@ -48,7 +48,9 @@ internal sealed partial class SyscallTrace : IAsyncDisposable
     public static async Task<SyscallTrace> AttachAsync(ServerProcess server)
     {
         string file = Path.GetTempFileName();
-        string[] arguments = ["-f", "-ttt", "-T", "-y", "-s", "600000", "-e", $"trace={Calls}", "-e", "signal=none", "-o", file, "-p", $"{server.Id}"];
+
+        // strace cuts longer strings. On a busy machine objects grow, and the store writes up to 1 MiB at once.
+        string[] arguments = ["-f", "-ttt", "-T", "-y", "-s", "1100000", "-e", $"trace={Calls}", "-e", "signal=none", "-o", file, "-p", $"{server.Id}"];
         Process strace = Process.Start(new ProcessStartInfo("strace", arguments) { RedirectStandardError = true })!;
         string? line = await strace.StandardError.ReadLineAsync();
         if (line is null || !line.Contains("attached", StringComparison.Ordinal))
