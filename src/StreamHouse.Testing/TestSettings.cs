@@ -17,6 +17,9 @@ internal static class TestSettings
         ["Groups:InitialRebalanceDelay"] = "0s",
         ["Lifecycle:RetentionInterval"] = "500ms",
 
+        // Only records in objects expire.
+        ["LocalUploads:FlushInterval"] = "1s",
+
         // Many servers share the process.
         ["NodeLog:FrameBytesMax"] = "1048576",
     };
