@@ -40,7 +40,18 @@ public sealed class FleetStorage(string databaseUrl, string endpoint, string buc
 
     public async Task LoadAsync(Baseline baseline, string dataFolder)
     {
-        (await Command.RunAsync("psql", ["--no-psqlrc", "--quiet", "--set=ON_ERROR_STOP=1", $"--file={DumpIn(baseline)}", databaseUrl])).Succeeded();
+        // An upgrade keeps its database. So this one gets the place of the recorded one as the bucket's owner, if the release knew of owners.
+        const string BecomeOwner =
+            """
+            DO $$ BEGIN
+                UPDATE public.cluster SET identity = concat_ws(
+                    '/', (SELECT system_identifier FROM pg_control_system()), (SELECT oid FROM pg_database WHERE datname = current_database()),
+                    CAST(to_regclass('public.cluster') AS oid));
+            EXCEPTION WHEN undefined_column THEN NULL;
+            END $$
+            """;
+        string[] load = ["--no-psqlrc", "--quiet", "--set=ON_ERROR_STOP=1", $"--file={DumpIn(baseline)}", $"--command={BecomeOwner}", databaseUrl];
+        (await Command.RunAsync("psql", load)).Succeeded();
         using AmazonS3Client client = Connect();
         foreach ((string key, byte[] bytes) in TextArchive.Read(ArchiveIn(baseline)))
         {

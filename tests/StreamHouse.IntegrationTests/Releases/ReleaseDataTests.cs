@@ -27,12 +27,10 @@ public sealed class ReleaseDataTests(S3Gateway gateway)
         NpgsqlConnectionStringBuilder database = new(await PostgresServer.CreateDatabaseAsync());
         string url = $"postgres://{database.Username}@{database.Host}:{database.Port}/{database.Database}";
 
-        // The dump goes into a new database. From 0.4.0 on the bucket knows its owner, so the operator has to confirm the move.
-        bool knowsOwner = Version.Parse(release.Split('-')[0]) >= new Version(0, 4, 0);
-        await CheckAsync(release, new FleetStorage(url, s3.Endpoint, s3.Bucket), knowsOwner ? ["Broker:DatabaseMoved=true"] : []);
+        await CheckAsync(release, new FleetStorage(url, s3.Endpoint, s3.Bucket));
     }
 
-    private static async Task CheckAsync(string release, IStorage storage, params string[] firstSettings)
+    private static async Task CheckAsync(string release, IStorage storage)
     {
         Baseline baseline = Versions.BaselineOf(release);
         string contents = $"{storage.Name}.contents";
@@ -42,8 +40,8 @@ public sealed class ReleaseDataTests(S3Gateway gateway)
         // The second start opens what the first has migrated and written.
         for (int start = 1; start <= 2; start++)
         {
-            await using RunningServer server = await RunningServer.StartAsync(
-                Versions.Today, baseline.Features, folder.Path, [.. storage.Settings, .. DataReader.Settings, .. start == 1 ? firstSettings : []]);
+            await using RunningServer server =
+                await RunningServer.StartAsync(Versions.Today, baseline.Features, folder.Path, [.. storage.Settings, .. DataReader.Settings]);
             baseline.FindBreaks(contents, await DataReader.ReadAsync(server))
                 .ShouldBeKept($"tests/releases/{release}/{contents}.txt at start {start}");
             await DataReader.AppendEverywhereAsync(server);
