@@ -4,7 +4,7 @@ using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Broker.Composition;
 
-/// <summary>The lock on the data folder keeps other processes out. So no session expires, and nobody can replace the database.</summary>
+/// <summary>The lock on the data folder keeps other processes out. So no session expires, and no other server replaces the database.</summary>
 internal sealed class LockedMetadata(IMetadataStore metadata) : IMetadataAccess
 {
     public TimeSpan? CheckInterval => null;

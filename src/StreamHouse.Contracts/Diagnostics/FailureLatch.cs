@@ -8,7 +8,7 @@ namespace StreamHouse.Contracts.Diagnostics;
 /// <param name="logger">Logs the first broken invariant.</param>
 public sealed class FailureLatch(ILogger logger)
 {
-    /// <summary>What clients are told while <see cref="IsBroken"/>.</summary>
+    /// <summary>The error message for clients while <see cref="IsBroken"/>.</summary>
     public const string BrokenMessage = "The server has found an error in its own state, and shuts down. Retry until it is back.";
 
     private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);

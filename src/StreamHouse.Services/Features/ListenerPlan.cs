@@ -24,12 +24,12 @@ internal sealed record PlannedPort(string Protocol, string Kind, string Setting,
     /// <summary>The certificates. Null for clear text.</summary>
     public ListenerTls? Tls { get; init; }
 
-    /// <summary>Whether the port serves only health checks. Such a port needs no login, and is announced to nobody.</summary>
+    /// <summary>Whether the port serves only health checks. Such a port needs no login, and the server does not announce it.</summary>
     public bool IsForProbes { get; init; }
 
-    /// <summary>The host that clients are told, if this port has one of its own.</summary>
+    /// <summary>The advertised host. Null for the server's own.</summary>
     public string? AdvertisedHost { get; init; }
 
-    /// <summary>The port that clients are told, if it is not the bound one.</summary>
+    /// <summary>The advertised port. Null for the bound one.</summary>
     public int? AdvertisedPort { get; init; }
 }

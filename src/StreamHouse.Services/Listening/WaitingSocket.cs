@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace StreamHouse.Services.Listening;
 
-/// <summary>A listening socket that nobody accepts from yet. The system completes the handshakes of its clients, and queues them.</summary>
+/// <summary>A socket that listens, but does not accept yet. The system completes the handshakes of its clients, and queues them.</summary>
 internal sealed class WaitingSocket : IDisposable
 {
     private const int Backlog = 512;

@@ -103,7 +103,7 @@ internal abstract class DurableFiles
     {
         SafeFileHandle? held = TryOpenAlone(path);
 
-        // On Unix, .NET goes on without a lock if the file system has none, or if a switch disables it.
+        // On Unix, .NET opens the file unlocked if the file system has no locks, or if a switch disables them.
         using SafeFileHandle? second = held is null ? null : TryOpenAlone(path);
         if (second is not null)
         {
