@@ -31,7 +31,7 @@ internal sealed class SelfDrain(ISessionStore store, StoreHealth health, Cluster
 
     private volatile bool _gaveUp;
     private bool _hasMarked;
-    private bool _wasOutageForAll;
+    private long? _outageSeenAt;
     private (bool Succeed, long Since)? _others;
 
     /// <summary>Asks whether another process can use the store now. The result is null if none answers.</summary>
@@ -48,7 +48,7 @@ internal sealed class SelfDrain(ISessionStore store, StoreHealth health, Cluster
     {
         if (health.OldestFault is not { } fault)
         {
-            (_others, _wasOutageForAll) = (null, false);
+            _others = null;
             await ReturnAsync(ct);
             return;
         }
@@ -85,8 +85,11 @@ internal sealed class SelfDrain(ISessionStore store, StoreHealth health, Cluster
         long since = _others is { } before && before.Succeed == succeed ? before.Since : asked;
         _others = (succeed, since);
         TimeSpan unchanged = clock.GetElapsedTime(since, asked);
-        _wasOutageForAll |= !succeed && unchanged >= SucceedingMin;
-        TimeSpan needed = !_wasOutageForAll ? SucceedingMin : health.ReadFault is null ? Recovery.Writes : Recovery.Reads;
+        _outageSeenAt = !succeed && unchanged >= SucceedingMin ? asked : _outageSeenAt;
+
+        // A request from the last moments of an outage may still hang, and show as a new fault after other requests have succeeded.
+        bool beganInOutage = _outageSeenAt is { } seen && clock.GetElapsedTime(seen, fault.Since) < Spread;
+        TimeSpan needed = !beganInOutage ? SucceedingMin : health.ReadFault is null ? Recovery.Writes : Recovery.Reads;
         return succeed && failing >= FailingMin && unchanged >= needed;
     }
 

@@ -22,6 +22,8 @@ public sealed class SeedTests
     [InlineData(27123407UL, "commits fail before the other processes miss a renewal")]
     [InlineData(27123414UL, "a renewal loses its response just before the store returns")]
     [InlineData(27123490UL, "a renewal hangs just before the store returns")]
+    [InlineData(28000172UL, "an upload begins just before the bucket accepts writes again")]
+    [InlineData(28000371UL, "an upload begins just before the bucket returns")]
     public void No_process_steps_aside_in_an_outage_for_all(ulong seed, string order) =>
         SeedRun.Run(new LostStores(), seed).Failure.ShouldBeNull(order);
 
