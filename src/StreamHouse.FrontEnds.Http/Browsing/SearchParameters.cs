@@ -5,14 +5,51 @@ using StreamHouse.Rpc.V1;
 
 namespace StreamHouse.FrontEnds.Http.Browsing;
 
-/// <summary>The query parameters of a search.</summary>
-internal sealed record SearchParameters(
-    [FromQuery(Name = "partitions")] string? Partitions, [FromQuery(Name = "order")] string? Order, [FromQuery(Name = "offset")] long? Offset,
-    [FromQuery(Name = "since")] string? Since, [FromQuery(Name = "until")] string? Until, [FromQuery(Name = "key")] string? Key,
-    [FromQuery(Name = "header")] string? Header, [FromQuery(Name = "text")] string? Text, [FromQuery(Name = "path")] string? Path,
-    [FromQuery(Name = "regex")] string? Regex, [FromQuery(Name = "decoding")] string? Decoding, [FromQuery(Name = "limit")] int? Limit,
-    [FromQuery(Name = "bytesMax")] int? BytesMax, [FromQuery(Name = "cursor")] string? Cursor)
+/// <summary>The query parameters of a search. The generator of the routes cannot pass nullable strings to a constructor.</summary>
+internal sealed class SearchParameters
 {
+    [FromQuery(Name = "partitions")]
+    public string? Partitions { get; init; }
+
+    [FromQuery(Name = "order")]
+    public string? Order { get; init; }
+
+    [FromQuery(Name = "offset")]
+    public long? Offset { get; init; }
+
+    [FromQuery(Name = "since")]
+    public string? Since { get; init; }
+
+    [FromQuery(Name = "until")]
+    public string? Until { get; init; }
+
+    [FromQuery(Name = "key")]
+    public string? Key { get; init; }
+
+    [FromQuery(Name = "header")]
+    public string? Header { get; init; }
+
+    [FromQuery(Name = "text")]
+    public string? Text { get; init; }
+
+    [FromQuery(Name = "path")]
+    public string? Path { get; init; }
+
+    [FromQuery(Name = "regex")]
+    public string? Regex { get; init; }
+
+    [FromQuery(Name = "decoding")]
+    public string? Decoding { get; init; }
+
+    [FromQuery(Name = "limit")]
+    public int? Limit { get; init; }
+
+    [FromQuery(Name = "bytesMax")]
+    public int? BytesMax { get; init; }
+
+    [FromQuery(Name = "cursor")]
+    public string? Cursor { get; init; }
+
     public static ShownDecoding ParseDecoding(string? decoding) => decoding switch
     {
         null or "auto" => ShownDecoding.Unspecified,

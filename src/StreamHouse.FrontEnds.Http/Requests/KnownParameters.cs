@@ -1,14 +1,18 @@
+using System.Globalization;
 using System.Reflection;
 using Microsoft.AspNetCore.Mvc;
 
 namespace StreamHouse.FrontEnds.Http.Requests;
 
-/// <summary>Rejects unknown query parameters. Otherwise a misspelt one would be ignored silently.</summary>
+/// <summary>
+/// Rejects unknown query parameters, and values of the wrong type. Otherwise a misspelt name or an empty number would be ignored silently, and
+/// another bad number would get a response without an explanation.
+/// </summary>
 internal static class KnownParameters
 {
     public static EndpointFilterDelegate Require(EndpointFilterFactoryContext context, EndpointFilterDelegate next)
     {
-        string[] known = [.. context.MethodInfo.GetParameters().SelectMany(Expand).Where(IsFromText).Select(NameOf)];
+        Parameter[] known = [.. context.MethodInfo.GetParameters().SelectMany(Expand).Where(p => p.IsFromText)];
         return invocation =>
         {
             HttpRequest request = invocation.HttpContext.Request;
@@ -18,25 +22,38 @@ internal static class KnownParameters
                 {
                     continue;
                 }
-                if (!known.Contains(given, StringComparer.OrdinalIgnoreCase) || request.RouteValues.ContainsKey(given))
+                Parameter? parameter = Array.Find(known, k => k.Name.Equals(given, StringComparison.OrdinalIgnoreCase));
+                if (parameter is null || request.RouteValues.ContainsKey(given))
                 {
-                    string[] others = [.. known.Where(k => !request.RouteValues.ContainsKey(k))];
+                    string[] others = [.. known.Select(k => k.Name).Where(k => !request.RouteValues.ContainsKey(k))];
                     string hint = others.Length > 0 ? $"Known here: {string.Join(", ", others)}." : "This path has none.";
                     throw Arguments.Invalid($"The query parameter '{given}' is unknown. {hint}");
+                }
+                string value = request.Query[given].ToString();
+                if (!parameter.Accepts(value))
+                {
+                    throw Arguments.Invalid($"'{value}' is not a valid value for '{parameter.Name}'. See /openapi/v1.json.");
                 }
             }
             return next(invocation);
         };
     }
 
-    private static string NameOf(ParameterInfo parameter) => parameter.GetCustomAttribute<FromQueryAttribute>()?.Name ?? parameter.Name!;
+    private static IEnumerable<Parameter> Expand(ParameterInfo parameter) => parameter.IsDefined(typeof(AsParametersAttribute))
+        ? parameter.ParameterType.GetProperties().Select(p => new Parameter(p.GetCustomAttribute<FromQueryAttribute>()?.Name ?? p.Name, p.PropertyType))
+        : [new Parameter(parameter.GetCustomAttribute<FromQueryAttribute>()?.Name ?? parameter.Name!, parameter.ParameterType)];
 
-    private static ParameterInfo[] Expand(ParameterInfo parameter) =>
-        parameter.IsDefined(typeof(AsParametersAttribute)) ? parameter.ParameterType.GetConstructors().Single().GetParameters() : [parameter];
-
-    private static bool IsFromText(ParameterInfo parameter)
+    private sealed class Parameter(string name, Type type)
     {
-        Type type = Nullable.GetUnderlyingType(parameter.ParameterType) ?? parameter.ParameterType;
-        return type == typeof(string) || type == typeof(int) || type == typeof(long) || type == typeof(bool);
+        private readonly Type _type = Nullable.GetUnderlyingType(type) ?? type;
+
+        public string Name => name;
+
+        public bool IsFromText => _type == typeof(string) || _type == typeof(int) || _type == typeof(long) || _type == typeof(bool);
+
+        public bool Accepts(string value) =>
+            _type == typeof(int) ? int.TryParse(value, CultureInfo.InvariantCulture, out _)
+            : _type == typeof(long) ? long.TryParse(value, CultureInfo.InvariantCulture, out _)
+            : _type != typeof(bool) || bool.TryParse(value, out _);
     }
 }
