@@ -6,4 +6,6 @@ from xml.etree import ElementTree
 for report in sys.argv[1:]:
     for test in ElementTree.parse(report).iterfind(".//failure/.."):
         print("FAILED", test.get("name"))
-        print("  " + test.findtext("failure/message", "")[:1000])
+        # librdkafka reports each broken connection. These lines would crowd out the cause.
+        lines = [line for line in test.findtext("failure/message", "").splitlines() if "|FAIL|rdkafka" not in line]
+        print("  " + "\n".join(lines)[:1500])

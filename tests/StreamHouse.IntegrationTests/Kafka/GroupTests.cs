@@ -138,7 +138,11 @@ public sealed class GroupTests
         () => members.All(m => m.Owned.Count > 0)
             && members.Sum(m => m.Owned.Count) == Partitions
             && members.SelectMany(m => m.Owned).Distinct().Count() == Partitions,
-        () => $"The group does not settle: {string.Join("; ", members.Select(m => $"{m.Name} owns {string.Join(',', m.Owned.Select(o => o.Partition).Order())} {m.Trouble}"))}");
+        () => $"The group does not settle: {string.Join("; ", members.Select(Ownership))}{string.Concat(members.Select(Trouble))}");
+
+    private static string Ownership(IGroupMember member) => $"{member.Name} owns [{string.Join(',', member.Owned.Select(o => o.Partition).Order())}]";
+
+    private static string Trouble(IGroupMember member) => $"\n--- {member.Name}: {member.Trouble}";
 
     /// <summary>Waits until every acknowledged record was delivered, and checks the bytes.</summary>
     private async Task AllIsDeliveredAsync()

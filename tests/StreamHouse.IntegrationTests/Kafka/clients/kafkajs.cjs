@@ -115,6 +115,23 @@ async function consume({ topics }) {
 
 let leave = () => {};
 
+// kafkajs does not retry a subscription whose connection breaks.
+async function subscribe(consumer, topics) {
+  for (;;) {
+    try {
+      await consumer.connect();
+      await consumer.subscribe({ topics, fromBeginning: true });
+      return;
+    } catch (e) {
+      let cause = e;
+      while (cause.cause) cause = cause.cause;
+      if (!cause.retriable) throw e;
+      process.stderr.write(`kafkajs subscribes again: ${cause.message}\n`);
+      await new Promise((done) => { setTimeout(done, 100); });
+    }
+  }
+}
+
 // Consumes as a member until the consumer leaves or fails for good. For example, kafkajs gives up if the server restarts between the two
 // requests of a join. The program must then create a new consumer.
 async function serve({ group, topics, session }, left) {
@@ -134,8 +151,7 @@ async function serve({ group, topics, session }, left) {
     event('assigned', { partitions: owned });
   });
   consumer.on(consumer.events.REBALANCING, () => event('revoked', { partitions: owned }));
-  await consumer.connect();
-  await consumer.subscribe({ topics, fromBeginning: true });
+  await subscribe(consumer, topics);
   await consumer.run({
     autoCommit: false,
     eachBatch: async ({ batch, heartbeat, isRunning, isStale, resolveOffset }) => {
@@ -151,6 +167,8 @@ async function serve({ group, topics, session }, left) {
         event('uncommitted', { why: e.message });
         // If a restart interrupts a join, kafkajs keeps reading without a membership and without heartbeats. Only this error reveals it.
         if ((e.cause ?? e).type === 'UNKNOWN_MEMBER_ID') throw e;
+        // If it only misses its new assignment, its heartbeats succeed, but it commits with the old generation. This makes it join again.
+        if ((e.cause ?? e).type === 'ILLEGAL_GENERATION') throw e.cause ?? e;
       }
       await heartbeat();
     },
