@@ -1,7 +1,11 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using Confluent.Kafka;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Hosting;
@@ -63,6 +67,37 @@ public sealed class EmbeddedServerTests : IDisposable
         (await Should.ThrowAsync<StreamHouseServerException>(() => StreamHouseServer.StartAsync(Options()))).ExitCode.ShouldBe(4);
         (await Should.ThrowAsync<StreamHouseServerException>(() => StreamHouseServer.StartAsync(samePort))).ExitCode.ShouldBe(5);
         File.Exists(Path.Combine(_folder.FullName, "endpoints.json")).ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task Generated_password_goes_to_the_output_of_the_options()
+    {
+        using StringWriter output = new();
+        StreamHouseServerOptions options = Options();
+        (options.Output, options.Settings["Security:CreateAdmin"]) = (output, "true");
+
+        await using StreamHouseServer server = await StreamHouseServer.StartAsync(options);
+
+        string password = output.ToString().Trim().Split(' ')[^1];
+        using HttpClient client = new() { BaseAddress = new Uri(server.Endpoints.Http) };
+        (await client.GetAsync("/v1/topics")).StatusCode.ShouldBe(HttpStatusCode.Unauthorized);
+        client.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"admin:{password}")));
+        (await client.GetAsync("/v1/topics")).StatusCode.ShouldBe(HttpStatusCode.OK, output.ToString());
+    }
+
+    [Fact]
+    public async Task Next_connection_gets_the_reloaded_certificate()
+    {
+        StreamHouseServerOptions options = Options();
+        string path = options.Settings["TlsCertificatePath"] = Path.Combine(_folder.FullName, "server.pem");
+        string first = WriteCertificate(path);
+        await using StreamHouseServer server = await StreamHouseServer.StartAsync(options);
+        await HandshakeAsync(server, first);
+        string second = WriteCertificate(path);
+
+        server.ReloadCertificates();
+
+        await Should.NotThrowAsync(HandshakeAsync(server, second));
     }
 
     [Fact]
@@ -154,6 +189,24 @@ public sealed class EmbeddedServerTests : IDisposable
                where member.Parent.Kind == HandleKind.TypeReference
                select $"{metadata.GetString(metadata.GetTypeReference((TypeReferenceHandle)member.Parent).Name)}.{metadata.GetString(member.Name)}",
         ];
+    }
+
+    // Returns the thumbprint.
+    private static string WriteCertificate(string path)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using X509Certificate2 certificate = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(90));
+        File.WriteAllText(path, $"{certificate.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}\n");
+        return certificate.Thumbprint;
+    }
+
+    private static async Task HandshakeAsync(StreamHouseServer server, string thumbprint)
+    {
+        using TcpClient connection = new();
+        await connection.ConnectAsync(IPEndPoint.Parse(server.Endpoints.Kafka));
+        await using SslStream tls = new(connection.GetStream(), false, (_, shown, _, _) => shown?.GetCertHashString() == thumbprint);
+        await tls.AuthenticateAsClientAsync("localhost");
     }
 
     private Task<StreamHouseServer> StartOnAsync(TestData data, Func<ILogDevice, ILogDevice> wrap, string shutdownTimeout = "1m")

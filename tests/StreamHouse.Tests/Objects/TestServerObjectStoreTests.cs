@@ -1,0 +1,9 @@
+using StreamHouse.Broker.Segments;
+
+namespace StreamHouse.Tests.Objects;
+
+/// <summary>The store of a test server in memory keeps the contract of the real ones.</summary>
+public sealed class TestServerObjectStoreTests : ObjectStoreContract
+{
+    protected override IObjectStore Store { get; } = new Testing.Resources.MemoryObjectStore(TimeProvider.System);
+}
