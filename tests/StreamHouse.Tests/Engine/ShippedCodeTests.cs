@@ -28,7 +28,9 @@ public sealed partial class ShippedCodeTests
     [Fact]
     public void The_scan_finds_switches()
     {
-        NamesIn(typeof(ShippedCodeTests).Assembly.Location).Where(name => Switches().IsMatch(name))
+        Regex switches = Switches();
+
+        NamesIn(typeof(ShippedCodeTests).Assembly.Location).Where(name => switches.IsMatch(name))
             .ShouldBe([nameof(PlantedBreak), nameof(PlantedBreak.TrimBeforeCommit)], ignoreOrder: true);
     }
 
