@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
@@ -29,12 +30,14 @@ public sealed class CrashAuditTests(ITestOutputHelper output)
         ["STREAMHOUSE_SEGMENT_CACHE__BLOCK_BYTES"] = "65536",
     });
 
-    /// <summary>A stop that takes longer than <c>ShutdownTimeout</c> has another exit code.</summary>
     [Fact]
     public async Task Server_asked_to_stop_under_load_drains_within_ten_seconds_and_loses_nothing() => output.WriteLine(
-        await new CrashAudit(
-            AuditSeed.Next(), new Dictionary<string, string> { ["STREAMHOUSE_SHUTDOWN_TIMEOUT"] = "10s" },
-            async server => (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log)).RunAsync(rounds: 4));
+        await new CrashAudit(AuditSeed.Next(), new Dictionary<string, string>(), async server =>
+        {
+            long began = Stopwatch.GetTimestamp();
+            (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
+            Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromSeconds(10));
+        }).RunAsync(rounds: 4));
 
     [Fact]
     public async Task Server_paused_under_load_goes_on_where_it_was() => output.WriteLine(

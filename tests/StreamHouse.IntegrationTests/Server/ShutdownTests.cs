@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -31,9 +32,10 @@ public sealed class ShutdownTests
                 Task[] producers = [.. Enumerable.Range(0, 8).Select(i => ProduceUntilRefusedAsync(channel, topic, i, acknowledged, refusals))];
                 await UntilAsync(() => Count(acknowledged) > 200);
 
-                // A stop that takes longer than ShutdownTimeout has another exit code.
+                long began = Stopwatch.GetTimestamp();
                 (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
 
+                Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromSeconds(10));
                 await Task.WhenAll(producers).WaitAsync(TimeSpan.FromSeconds(10), Token);
             }
             refusals.ShouldAllBe(code => code == ErrorCode.ShuttingDown || code == ErrorCode.None);
@@ -140,10 +142,12 @@ public sealed class ShutdownTests
         server.Signal(Terminate);
         await UntilAsync(() => server.Log.Contains("SIGTERM", StringComparison.Ordinal));
         await Task.Delay(300, Token);
+        long began = Stopwatch.GetTimestamp();
 
         server.Signal(Terminate);
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.Interrupted, server.Log);
+        Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromSeconds(5));
     }
 
     [Fact]
