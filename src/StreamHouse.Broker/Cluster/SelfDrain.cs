@@ -31,6 +31,7 @@ internal sealed class SelfDrain(ISessionStore store, StoreHealth health, Cluster
 
     private volatile bool _gaveUp;
     private bool _hasMarked;
+    private bool _wasOutageForAll;
     private long? _outageSeenAt;
     private (bool Succeed, long Since)? _others;
 
@@ -48,7 +49,7 @@ internal sealed class SelfDrain(ISessionStore store, StoreHealth health, Cluster
     {
         if (health.OldestFault is not { } fault)
         {
-            _others = null;
+            (_others, _wasOutageForAll) = (null, false);
             await ReturnAsync(ct);
             return;
         }
@@ -88,8 +89,8 @@ internal sealed class SelfDrain(ISessionStore store, StoreHealth health, Cluster
         _outageSeenAt = !succeed && unchanged >= SucceedingMin ? asked : _outageSeenAt;
 
         // A request from the last moments of an outage may still hang, and show as a new fault after other requests have succeeded.
-        bool beganInOutage = _outageSeenAt is { } seen && clock.GetElapsedTime(seen, fault.Since) < Spread;
-        TimeSpan needed = !beganInOutage ? SucceedingMin : health.ReadFault is null ? Recovery.Writes : Recovery.Reads;
+        _wasOutageForAll |= _outageSeenAt is { } seen && clock.GetElapsedTime(seen, fault.Since) < Spread;
+        TimeSpan needed = !_wasOutageForAll ? SucceedingMin : health.ReadFault is null ? Recovery.Writes : Recovery.Reads;
         return succeed && failing >= FailingMin && unchanged >= needed;
     }
 

@@ -18,6 +18,7 @@ public sealed class SelfDrainTests : IAsyncLifetime
     private SqlMetadataStore _store = null!;
     private FaultyMetadata _metadata = null!;
     private SelfDrain _drain = null!;
+    private bool? _othersSucceed;
 
     public SelfDrainTests() => _health = new StoreHealth("The object store", "uploads", _time, NullLogger.Instance);
 
@@ -27,7 +28,10 @@ public sealed class SelfDrainTests : IAsyncLifetime
     {
         _store = await SqlMetadataStore.OpenInMemoryAsync(_time, Ct);
         _metadata = FaultyMetadata.Over(_store);
-        _drain = new SelfDrain((IMetadataStore)(object)_metadata, _health, new ClusterMembership { AgentId = "me" }, _time, NullLogger.Instance);
+        _drain = new SelfDrain((IMetadataStore)(object)_metadata, _health, new ClusterMembership { AgentId = "me" }, _time, NullLogger.Instance)
+        {
+            AskOthers = _ => Task.FromResult(_othersSucceed),
+        };
         foreach (string agent in new[] { "me", "other" })
         {
             await RegisterAsync(agent);
@@ -144,6 +148,43 @@ public sealed class SelfDrainTests : IAsyncLifetime
         await _drain.CheckAsync(Ct);
 
         (await IsDrainingAsync()).ShouldBe(drains);
+    }
+
+    /// <param name="stallsAfter">When an upload begins to stand still, in seconds since the end of the outage.</param>
+    /// <param name="hasRecovered">Whether this process has had no fault for a moment before that upload is noticed.</param>
+    /// <param name="drainsAfter">The expected result: how many seconds after the notice the process drains.</param>
+    [Theory]
+    [InlineData(-1, true, 31)]
+    [InlineData(6, false, 21)]
+    [InlineData(6, true, 4)]
+    public async Task Uploads_get_time_to_recover_from_an_outage_for_all_but_later_faults_do_not(int stallsAfter, bool hasRecovered, int drainsAfter)
+    {
+        TimeoutException stall = new("no progress");
+        _othersSucceed = false;
+        _health.UploadStalls(stall, _time.GetTimestamp());
+        await CheckForAsync(10);
+        _othersSucceed = true;
+        if (hasRecovered)
+        {
+            _health.NoUploadStalls();
+        }
+        await CheckForAsync(stallsAfter + 4);
+
+        _health.UploadStalls(stall, _time.GetTimestamp() - (4 * _time.TimestampFrequency));
+
+        await CheckForAsync(drainsAfter - 1);
+        (await IsDrainingAsync()).ShouldBeFalse();
+        await CheckForAsync(1);
+        (await IsDrainingAsync()).ShouldBeTrue();
+    }
+
+    private async Task CheckForAsync(int seconds)
+    {
+        for (int i = 0; i < seconds; i++)
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            await _drain.CheckAsync(Ct);
+        }
     }
 
     private async Task FailAloneAsync()
