@@ -125,7 +125,7 @@ internal sealed class ServerCommand
     {
         SettingValues values = new(ProgramFeatures.Settings);
         values.Failures.AddRange(parsed.Errors.Select(e => e.Message));
-        string? file = ValueOf(parsed, _config) ?? FindDefaultFile();
+        string? file = ValueOf(parsed, _config) ?? DefaultSettingsFile.Find(values);
         if (file is not null)
         {
             values.AddFile(file);
@@ -158,13 +158,6 @@ internal sealed class ServerCommand
     // The errors of an option are reported already. Its value cannot be read.
     private static T? ValueOf<T>(ParseResult parsed, Option<T> option) =>
         parsed.GetResult(option) is { } result && !result.Errors.Any() ? parsed.GetValue(option) : default;
-
-    private static string? FindDefaultFile()
-    {
-        const string Name = "appsettings.json";
-        string beside = Path.Combine(AppContext.BaseDirectory, Name);
-        return File.Exists(Name) ? Name : File.Exists(beside) ? beside : null;
-    }
 
     private static void PrintSettings(TextWriter output)
     {

@@ -1,0 +1,38 @@
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Services.Starting;
+
+namespace StreamHouse.IntegrationTests.Server;
+
+/// <summary>The program starts in a folder that has an <c>appsettings.json</c>.</summary>
+public sealed class DefaultSettingsFileTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task File_of_a_web_project_is_left_out_with_a_warning()
+    {
+        Write("""{ "Logging": { "LogLevel": { "Default": "Information" } }, "AllowedHosts": "*" }""");
+
+        await using ServerProcess server = await ServerProcess.StartAsync(shell: $"cd '{_folder}'");
+
+        server.Log.ShouldContain("appsettings.json: it has the settings of another .NET program");
+    }
+
+    [Theory]
+    [InlineData("""{ "AllowedHosts": "*", "Security": { "Logins": true } }""", "AllowedHosts")]
+    [InlineData("""{ "Secruity": { "Logins": true } }""", "Secruity:Logins")]
+    public async Task File_that_is_meant_for_the_server_must_have_no_unknown_key(string json, string key)
+    {
+        Write(json);
+
+        await using ServerProcess server =
+            ServerProcess.Launch(null, ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0"], shell: $"cd '{_folder}'");
+
+        (await server.WaitForExitAsync()).ShouldBe(ExitCode.InvalidConfiguration, server.Log);
+        server.Log.ShouldContain($"{key}: there is no such setting");
+    }
+
+    private void Write(string json) => File.WriteAllText(Path.Combine(_folder, "appsettings.json"), json);
+}
