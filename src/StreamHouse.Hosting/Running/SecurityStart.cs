@@ -100,6 +100,10 @@ internal sealed class SecurityStart(AccessControl access, ServerSettings setting
         {
             log.NoSuperUser();
         }
+        if (access.Options is { AdminPassword.Length: > 0, Logins: null } && !access.HasLogins)
+        {
+            log.PasswordIsUnused();
+        }
     }
 
     private AuditFile Checked(AuditFile file)

@@ -104,7 +104,7 @@ public sealed record ServerOptions : TlsSettings, IValidatableObject
     [Range(typeof(TimeSpan), "00:00:00", "01:00:00")]
     public TimeSpan StartTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>Maximum time between the first stop signal and the end of the process.</summary>
+    /// <summary>Maximum time from the first stop signal until the server has drained.</summary>
     [Range(typeof(TimeSpan), "00:00:01", "00:05:00")]
     public TimeSpan ShutdownTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
