@@ -17,6 +17,7 @@ internal sealed partial class ProblemMiddleware(RequestDelegate next, ILoggerFac
 
     private const int ClientClosedRequest = 499;
     private const string Unbound = "'${value}' is not a valid value for '${name}'. See /openapi/v1.json.";
+    private const string Missing = "The parameter '${name}' is missing.";
 
     public async Task InvokeAsync(HttpContext context)
     {
@@ -59,7 +60,8 @@ internal sealed partial class ProblemMiddleware(RequestDelegate next, ILoggerFac
                 return Problem.Of(
                     context, bad.StatusCode, BrokerErrorCode.InvalidRequest, "The request body is larger than Http:BodyBytesMax allows.");
             case BadHttpRequestException bad:
-                return Problem.Of(context, bad.StatusCode, BrokerErrorCode.InvalidRequest, UnboundParameter().Replace(bad.Message, Unbound));
+                string detail = MissingParameter().Replace(UnboundParameter().Replace(bad.Message, Unbound), Missing);
+                return Problem.Of(context, bad.StatusCode, BrokerErrorCode.InvalidRequest, detail);
             default:
                 _log.RequestFailed(context.Request.Method, context.Request.Path, BrokerErrorCode.Internal, exception);
                 return Problem.Of(context, BrokerErrorCode.Internal, "The server failed unexpectedly. See its log for the cause.");
@@ -69,6 +71,9 @@ internal sealed partial class ProblemMiddleware(RequestDelegate next, ILoggerFac
     // The framework's message names a .NET type.
     [GeneratedRegex("""^Failed to bind parameter "\S+ (?<name>\w+)" from "(?<value>.*)"\.$""", RegexOptions.Singleline)]
     private static partial Regex UnboundParameter();
+
+    [GeneratedRegex("""^Required parameter "\S+ (?<name>\w+)" was not provided .*$""")]
+    private static partial Regex MissingParameter();
 
     private static Problem? OfStatus(HttpContext context)
     {

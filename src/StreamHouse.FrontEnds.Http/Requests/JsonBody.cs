@@ -1,13 +1,14 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using System.Text.RegularExpressions;
 using StreamHouse.Contracts;
 using StreamHouse.FrontEnds.Http.Problems;
 
 namespace StreamHouse.FrontEnds.Http.Requests;
 
 /// <summary>Reads JSON bodies of administrative requests.</summary>
-internal static class JsonBody
+internal static partial class JsonBody
 {
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidRequest"/>: a field is invalid, unknown or missing.</exception>
     /// <exception cref="BadHttpRequestException">The body is not JSON (415) or too large (413).</exception>
@@ -23,6 +24,10 @@ internal static class JsonBody
         RequestBody body = await context.RequestServices.GetRequiredService<RequestBodies>().ReadAsync(context);
         context.Response.RegisterForDispose(body);
         ReadOnlyMemory<byte> json = body.Bytes.Span.StartsWith(Encoding.UTF8.Preamble) ? body.Bytes[Encoding.UTF8.Preamble.Length..] : body.Bytes;
+        if (json.Span.Trim(" \t\r\n"u8).IsEmpty)
+        {
+            throw new BrokerException(BrokerErrorCode.InvalidRequest, "The body is empty. It must be a JSON object.");
+        }
         try
         {
             return JsonSerializer.Deserialize(json.Span, type)
@@ -38,7 +43,11 @@ internal static class JsonBody
     private static string Explain(JsonException error) =>
         error.Message.Contains("nullability annotation", StringComparison.Ordinal) ? $"{error.Path} must not be null."
         : error.Message.Contains("could not be converted", StringComparison.Ordinal) ? $"{error.Path} has the wrong type, or is out of range."
-        : error.Message;
+        : error.Message.Split("missing required properties including: ") is [_, string names] ? $"{error.Path} lacks {names}"
+        : TypeName().Replace(error.Message, "");
+
+    [GeneratedRegex(@" (contained in|for|of|on|in) type '[^']*'")]
+    private static partial Regex TypeName();
 
     private static string? UnknownField(JsonException error, JsonTypeInfo type)
     {

@@ -64,9 +64,13 @@ internal sealed class RecordSearch(IBroker broker, BrowsingTurns turns, Response
         {
             throw Invalid($"A live tail or a list of partitions covers at most {SearchCursor.PartitionsMax} partitions. Name fewer partitions.");
         }
-        if (!Enum.IsDefined(request.Order) || !Enum.IsDefined(request.Decoding) || request.Offset < 0 || request.SinceMs < 0 || request.UntilMs < 0)
+        if (!Enum.IsDefined(request.Order) || !Enum.IsDefined(request.Decoding))
         {
-            throw Invalid("The order and the decoding must be known ones. Offsets and times must not be negative.");
+            throw Invalid("The order and the decoding must be known ones.");
+        }
+        if (request.Offset < 0 || request.SinceMs < 0 || request.UntilMs < 0)
+        {
+            throw Invalid("Offsets and times must not be negative.");
         }
         if (request.HasUntilMs && (request.Order == SearchOrder.Live || request.UntilMs <= request.SinceMs))
         {

@@ -128,5 +128,6 @@ internal sealed record Answer(HttpStatusCode Status, string? Type, string Text, 
         ((string?)Json["title"]).ShouldNotBeNullOrEmpty();
         ((string?)Json["instance"]).ShouldNotBeNull().ShouldStartWith("/");
         ((string?)Json["detail"]).ShouldNotBeNull().ShouldContain(words);
+        ((string)Json["detail"]!).ShouldNotContain("StreamHouse.FrontEnds", customMessage: "Users do not know the server's types.");
     }
 }

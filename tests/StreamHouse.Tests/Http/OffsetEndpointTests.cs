@@ -55,7 +55,7 @@ public sealed class OffsetEndpointTests : HttpApiTest
     {
         await Server.CreateTopicAsync("t");
         (await Server.SendAsync(HttpMethod.Delete, "/v1/topics/t/partitions/0/records"))
-            .ShouldBeProblem(HttpStatusCode.BadRequest, BrokerErrorCode.InvalidRequest, "before");
+            .ShouldBeProblem(HttpStatusCode.BadRequest, BrokerErrorCode.InvalidRequest, "The parameter 'before' is missing.");
     }
 
     [Fact]
