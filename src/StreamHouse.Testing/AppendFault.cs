@@ -30,7 +30,7 @@ public sealed class AppendFault : IDisposable
     /// <summary>The number of batches that have failed or had to wait.</summary>
     public int Hits => _rule.Hits;
 
-    /// <summary>Completes when the first batch has failed, or waits.</summary>
+    /// <summary>Completes when the first batch has failed, or waits. It is cancelled if the fault or the server is disposed before that.</summary>
     public Task Reached => _rule.Reached;
 
     /// <summary>Ends the fault. Waiting batches go on.</summary>

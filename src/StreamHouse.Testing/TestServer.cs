@@ -81,6 +81,7 @@ public sealed class TestServer : IAsyncDisposable
     public async Task CreateTopicAsync(string name, int partitions = 1, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
+        ObjectDisposedException.ThrowIf(Volatile.Read(ref _isDisposed), this);
         IBroker broker = _broker ?? throw new InvalidOperationException("The server is stopped.");
         try
         {
@@ -133,6 +134,7 @@ public sealed class TestServer : IAsyncDisposable
             {
                 DropConnections();
                 await StopServerAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                _faults.End();
                 _ports.Dispose();
                 await _data.DisposeAsync().ConfigureAwait(false);
             }

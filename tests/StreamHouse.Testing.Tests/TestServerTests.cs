@@ -230,6 +230,22 @@ public sealed class TestServerTests
         await server.DisposeAsync();
         await server.DisposeAsync();
         await Should.ThrowAsync<ObjectDisposedException>(() => server.RestartAsync());
+        await Should.ThrowAsync<ObjectDisposedException>(() => server.CreateTopicAsync("u"));
+        Should.Throw<ObjectDisposedException>(() => server.HoldAppends());
+    }
+
+    [Fact]
+    public async Task Nobody_keeps_waiting_for_a_fault_that_has_ended()
+    {
+        await using TestServer server = await StartAsync();
+        AppendFault disposed = server.HoldAppends("typo"), forgotten = server.FailAppends(topic: "typo");
+
+        disposed.Dispose();
+        await server.RestartAsync();
+        (disposed.Reached.IsCanceled, forgotten.Reached.IsCompleted).ShouldBe((true, false));
+
+        await server.DisposeAsync();
+        forgotten.Reached.IsCanceled.ShouldBeTrue();
     }
 
     private static Task<TestServer> StartAsync() => TestServer.StartAsync(new TestServerOptions { Topics = { ["t"] = 1 } });

@@ -17,12 +17,13 @@ internal sealed class AppendFaults
     // The sequence number that a refused producer must send again. Its later batches must not overtake that one.
     private readonly Dictionary<(TopicPartition Partition, long Producer, short Epoch), int> _awaited = [];
     private bool _isClosed;
+    private bool _hasEnded;
 
     public void Add(FaultRule rule)
     {
         lock (_gate)
         {
-            _rules.Add(rule);
+            _rules.Add(_hasEnded ? throw new ObjectDisposedException("TestServer") : rule);
         }
     }
 
@@ -37,6 +38,7 @@ internal sealed class AppendFaults
             lock (_gate)
             {
                 _rules.Remove(rule);
+                rule.End();
                 PassOnHeld();
             }
         }
@@ -63,6 +65,16 @@ internal sealed class AppendFaults
             _isClosed = true;
             _held.ForEach(held => Refuse(held, BrokerErrorCode.ShuttingDown));
             _held.Clear();
+        }
+    }
+
+    /// <summary>The server is disposed.</summary>
+    public void End()
+    {
+        lock (_gate)
+        {
+            _hasEnded = true;
+            _rules.ForEach(static rule => rule.End());
         }
     }
 

@@ -17,6 +17,9 @@ internal sealed class FaultRule(string? topic, AppendFailure? failure, int? time
 
     public bool Matches(string? name) => (topic is null || topic == name) && _hits < (times ?? int.MaxValue);
 
+    /// <summary>No further batch will reach the fault, so nobody may keep waiting for one.</summary>
+    public void End() => _reached.TrySetCanceled();
+
     public void Hit()
     {
         Interlocked.Increment(ref _hits);
