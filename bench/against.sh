@@ -35,8 +35,8 @@ measure_side() {
   side_note tail recordsPerSecond "$("$programs/streamctl" bench consume tail --count 200000 --output json 2>/dev/null)"
 
   kafka_produce "$kafka_address" kafka 500000 100 >/dev/null
-  note "${side}_kafka_produce" "$(kafka_produce "$kafka_address" kafka 3000000 100)"
-  note "${side}_kafka_kib" "$(kafka_produce "$kafka_address" kib 1000000 1024)"
+  out=$(kafka_produce "$kafka_address" kafka 3000000 100); note "${side}_kafka_produce" "$out"
+  out=$(kafka_produce "$kafka_address" kib 1000000 1024); note "${side}_kafka_kib" "$out"
   side_note kafka_steady_p99 ackP99 "$(timeout 60 "$work/client" steady "$kafka_address" steady 50000 3)"
   side_note kafka_one_p50 p50 "$(timeout 60 "$work/client" one "$kafka_address" one 2000)"
   note "${side}_kafka_tail" "$(for _ in 1 2 3; do kafka_consume tail -c 200000; done | kafka_median)"

@@ -14,7 +14,11 @@ prepare_kafka() {
 # kafka_produce ADDRESS TOPIC COUNT SIZE: prints records per second. Fails unless all are acknowledged.
 kafka_produce() {
   timeout 120 "$performance" -P -b "$1" -t "$2" -c "$3" -s "$4" -a -1 -X linger.ms=5 -X queue.buffering.max.messages=1000000 -X batch.num.messages=10000 2>&1 \
-    | sed -nE "s/.* $3 delivered .* 0 failed.*: ([0-9]+) msgs\/s and .*/\1/p" | grep . || { echo "rdkafka_performance: not all of $3 records were delivered" >&2; exit 1; }
+    | tee "$work/produce.log" | sed -nE "s/.* $3 delivered .* 0 failed.*: ([0-9]+) msgs\/s and .*/\1/p" | grep . || {
+    echo "rdkafka_performance: not all of $3 records were delivered (exit code ${PIPESTATUS[0]}, server in $programs)" >&2
+    tail "$work/produce.log" "$work/server.log" >&2
+    exit 1
+  }
 }
 
 # kafka_consume TOPIC OPTIONS...: prints records per second of partition 0, counted from the first record. Uses the last summary of the client.
