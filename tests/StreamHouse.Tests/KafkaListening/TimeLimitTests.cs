@@ -53,7 +53,7 @@ public sealed class TimeLimitTests : IAsyncLifetime
     [Fact]
     public async Task Each_step_of_a_login_has_its_own_time()
     {
-        RawClient slow = await ConnectAsync(), silent = await ConnectAsync();
+        RawClient slow = await ConnectAsync(), silent = await ConnectSilentlyAsync();
 
         _clock.Advance(Pause);
         (await slow.CallAsync<SaslHandshakeRequest, SaslHandshakeResponse>(Handshake, 1)).ErrorCode.ShouldBe(KafkaErrorCode.None);
@@ -61,6 +61,22 @@ public sealed class TimeLimitTests : IAsyncLifetime
         await silent.ShouldBeClosedAsync();
 
         (await slow.CallAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(Password, 1)).ErrorCode.ShouldBe(KafkaErrorCode.None);
+        _log.All.ShouldHaveSingleItem().ShouldContain("Security:LoginTimeout");
+    }
+
+    [Fact]
+    public async Task Client_that_stops_in_the_middle_of_its_login_is_closed()
+    {
+        RawClient client = await ConnectAsync();
+        (await client.CallAsync<SaslHandshakeRequest, SaslHandshakeResponse>(Handshake, 1)).ErrorCode.ShouldBe(KafkaErrorCode.None);
+
+        await EngineRig.UntilAsync(() =>
+        {
+            _clock.Advance(TimeSpan.FromSeconds(1));
+            return _log.All.Length > 0;
+        });
+
+        await client.ShouldBeClosedAsync();
         _log.All.ShouldHaveSingleItem().ShouldContain("Security:LoginTimeout");
     }
 
@@ -83,7 +99,7 @@ public sealed class TimeLimitTests : IAsyncLifetime
     [Fact]
     public async Task Login_that_is_repeated_behind_a_waiting_request_is_not_late()
     {
-        RawClient client = await LogInAsync(), silent = await ConnectAsync();
+        RawClient client = await LogInAsync(), silent = await ConnectSilentlyAsync();
         _engine.Log.Close();
         await client.BeginAsync([.. Produce(timeoutMs: 60_000), .. RawClient.Frame(Handshake, 1, 2)]);
 
@@ -136,6 +152,15 @@ public sealed class TimeLimitTests : IAsyncLifetime
         RawClient client = await RawClient.ConnectAsync(_endpoint);
         _clients.Add(client);
         await client.CallAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
+        return client;
+    }
+
+    // This client's time has begun when the method returns. That of a client with a response begins a moment after the response has left.
+    private async Task<RawClient> ConnectSilentlyAsync()
+    {
+        RawClient client = await RawClient.ConnectAsync(_endpoint);
+        _clients.Add(client);
+        await EngineRig.UntilAsync(() => _listener.ConnectionsOf("internal") == _clients.Count);
         return client;
     }
 
