@@ -73,6 +73,13 @@ public sealed class ConsoleTab
         await Assertions.Expect(Page.Locator(".loading")).ToHaveCountAsync(0);
     }
 
+    /// <summary>Gives a file to a field. Blazor listens to such a field only a round trip after it has shown it.</summary>
+    public async Task ChooseFileAsync(string label, FilePayload file)
+    {
+        await Assertions.Expect(Field(label)).ToHaveJSPropertyAsync("_blazorInputFileNextFileId", 0);
+        await Field(label).SetInputFilesAsync(file);
+    }
+
     /// <summary>Types what a confirmation dialog demands, and presses its button.</summary>
     public async Task ConfirmAsync(string verb, string? typed = null)
     {

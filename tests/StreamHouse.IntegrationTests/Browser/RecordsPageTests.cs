@@ -109,7 +109,7 @@ public sealed class RecordsPageTests(ConsoleFixture fixture) : BrowserTest(fixtu
         await Fixture.AddUserAsync("rita", (AccessOperation.Read, AccessResource.Topic, Topic));
         ConsoleTab tab = await OpenAsync($"/topics/{Topic}/records");
         await tab.Button("Schema").ClickAsync();
-        await tab.Field("Schema file").SetInputFilesAsync(new FilePayload
+        await tab.ChooseFileAsync("Schema file", new FilePayload
         {
             Name = "user.proto", MimeType = "text/plain",
             Buffer = "syntax = \"proto3\";\n\nmessage User {\n  string name = 1;\n  string email = 2;\n}\n"u8.ToArray(),
