@@ -49,6 +49,13 @@ lines.serve({
   async leave() {
     await stream.close();
     await consumer.close(true);
+
+    // The client sends no LeaveGroup if it has no connection to the coordinator, as after a restart. Its member then stays until its session ends.
+    const { groupId } = consumer;
+    for (const end = Date.now() + 30000; (await admin.describeGroups({ groups: [groupId] })).get(groupId).members.size > 0;) {
+      if (Date.now() > end) throw new Error(`the group ${groupId} still has a member`);
+      await new Promise((done) => { setTimeout(done, 100); });
+    }
   },
 
   async reset({ group, topic, time }) {

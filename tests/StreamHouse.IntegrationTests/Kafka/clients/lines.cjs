@@ -3,6 +3,7 @@
 const readline = require('node:readline');
 
 const say = (answer) => process.stdout.write(`${JSON.stringify(answer)}\n`);
+const explain = (e) => `${e.message}${e.errors ? ` (${e.errors.map(explain).join('; ')})` : ''}`;
 
 // Runs commands one after the other until the input ends. The result of an operation is its response.
 function serve(operations) {
@@ -11,7 +12,7 @@ function serve(operations) {
     try {
       say((await operations[command.op](command)) ?? {});
     } catch (e) {
-      say({ error: `${e.name}: ${e.message}${e.errors ? ` (${e.errors.map((inner) => inner.message).join('; ')})` : ''}` });
+      say({ error: `${e.name}: ${explain(e)}` });
     }
   };
   readline.createInterface({ input: process.stdin })
