@@ -19,6 +19,7 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
     private readonly Lock _lock = new();
     private readonly Dictionary<TopicPartition, LinkedListNode<Page>> _pages = [];
     private readonly LinkedList<Page> _recent = [];
+    private readonly LinkedList<Listing> _listings = [];
 
     /// <summary>Returns the slice that contains <paramref name="offset"/>, otherwise the first one after it; null if there is none.</summary>
     public async ValueTask<SegmentRow?> FindAsync(TopicPartition partition, long offset, CancellationToken ct)
@@ -28,16 +29,28 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
             return cached;
         }
         long readAt = clock.GetTimestamp();
-        IReadOnlyList<SegmentRow> rows = await store.ListSegmentsAsync(partition, offset, options.RowsPerPage, ct);
-        if (rows.Count == 0)
-        {
-            return null;
-        }
+        LinkedListNode<Listing> listing = new(new Listing(partition));
         lock (_lock)
         {
-            Put(new Page(partition, rows, readAt));
+            _listings.AddLast(listing);
         }
-        return rows[0];
+        IReadOnlyList<SegmentRow> rows = [];
+        try
+        {
+            rows = await store.ListSegmentsAsync(partition, offset, options.RowsPerPage, ct);
+            return rows.Count == 0 ? null : rows[0];
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                _listings.Remove(listing);
+                if (rows.Count > 0 && !listing.Value.IsStale)
+                {
+                    Put(new Page(partition, rows, readAt));
+                }
+            }
+        }
     }
 
     /// <summary>Caches consecutive slices. They replace the partition's cached slices, unless they begin where those end.</summary>
@@ -76,12 +89,16 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
         }
     }
 
-    /// <summary>Drops a partition's cached rows.</summary>
+    /// <summary>Drops a partition's cached rows. Rows that are being listed now are not cached, because they may be as old.</summary>
     public void Forget(TopicPartition partition)
     {
         lock (_lock)
         {
             Remove(partition);
+            foreach (Listing listing in _listings)
+            {
+                listing.IsStale |= listing.Partition == partition;
+            }
         }
     }
 
@@ -106,6 +123,13 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
         {
             _recent.Remove(node);
         }
+    }
+
+    private sealed class Listing(TopicPartition partition)
+    {
+        public TopicPartition Partition => partition;
+
+        public bool IsStale { get; set; }
     }
 
     private sealed record Page(TopicPartition Partition, IReadOnlyList<SegmentRow> Rows, long ReadAt)

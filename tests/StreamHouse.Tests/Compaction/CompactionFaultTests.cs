@@ -79,6 +79,20 @@ public sealed class CompactionFaultTests
     }
 
     [Fact]
+    public async Task A_reader_that_has_listed_the_old_slices_does_not_pass_them_on_to_later_readers()
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(ByHand);
+        TopicDescription topic = await FillAsync(rig);
+        await rig.RestartAsync();
+        rig.Metadata.AfterList = rig.CompactAsync;
+
+        await FetchAsync(rig.Broker, new(topic.Id, 0), 0, bytesMax: 1);
+
+        rig.Metadata.AfterList.ShouldBeNull();
+        (await rig.LogAsync(topic)).ShouldBe(Compacted);
+    }
+
+    [Fact]
     public async Task A_missing_object_stops_only_its_partition_and_no_tombstone_after_it_goes()
     {
         using LifecycleRig.LogLines log = new();
