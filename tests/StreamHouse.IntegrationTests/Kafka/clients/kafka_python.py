@@ -2,7 +2,7 @@
 import logging
 import sys
 
-from kafka import ConsumerRebalanceListener, KafkaConsumer, KafkaProducer, TopicPartition
+from kafka import ConsumerRebalanceListener, KafkaClient, KafkaConsumer, KafkaProducer, TopicPartition
 from kafka.coordinator.assignors.range import RangePartitionAssignor
 from kafka.coordinator.assignors.roundrobin import RoundRobinPartitionAssignor
 from kafka.errors import KafkaError
@@ -14,6 +14,18 @@ BOOTSTRAP = sys.argv[1]
 ASSIGNORS = {"range": RangePartitionAssignor, "roundrobin": RoundRobinPartitionAssignor}
 
 logging.basicConfig(level=logging.ERROR)
+
+
+def without_closed_connections(register):
+    """Version 2.0.2 raises ValueError if a connection closes while a request waits to be sent. Later versions skip that connection."""
+    def register_open(client):
+        client._sending = {connection for connection in client._sending if not connection.disconnected()}
+        register(client)
+
+    return register_open
+
+
+KafkaClient._register_send_sockets = without_closed_connections(KafkaClient._register_send_sockets)
 
 
 def produce(command):
