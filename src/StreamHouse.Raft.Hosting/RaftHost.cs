@@ -1,12 +1,12 @@
 using System.Net;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Logging;
 using StreamHouse.Raft.Hosting.Groups;
 using StreamHouse.Raft.Hosting.Identity;
 using StreamHouse.Raft.Hosting.Liveness;
 using StreamHouse.Raft.Hosting.Logs;
+using StreamHouse.Raft.Hosting.Loops;
 using StreamHouse.Raft.Hosting.Peers;
-using StreamHouse.Raft.Hosting.Transport;
+using StreamHouse.Raft.Hosting.Ports;
 
 namespace StreamHouse.Raft.Hosting;
 
@@ -14,30 +14,31 @@ namespace StreamHouse.Raft.Hosting;
 public sealed class RaftHost : IAsyncDisposable
 {
     private readonly TaskCompletionSource<Exception?> _stop = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Clock _clock = new();
+    private readonly IHostPorts _ports;
+    private readonly IHostLoop _clock;
     private readonly RaftHostOptions _options;
     private readonly Pacemaker _pacemaker;
     private readonly LogWriter _writer;
     private readonly NodeIdentity _identity;
     private readonly GroupTable _groups;
     private readonly PeerNetwork _network;
-    private readonly WebApplication _listener;
+    private IAsyncDisposable? _listener;
+    private long _advancedAt;
 
-    private RaftHost(RaftHostOptions options, IRaftLog log)
+    private RaftHost(RaftHostOptions options, IRaftLog log, IHostPorts ports)
     {
         options.Validate();
         ILogger logger = options.Loggers.CreateLogger<RaftHost>();
         var stored = log.Recover().ToDictionary(g => g.Id);
-        (_options, _pacemaker, _writer) = (options, new(options.Tick), new(log, Fail));
-        _identity = new(options.ClusterId, options.Node, stored.GetValueOrDefault(NodeIdentity.Group), _writer.WriteAsync);
+        (_options, _ports, _pacemaker, _writer) = (options, ports, new(options.Tick), new(log, ports, Fail));
+        _clock = ports.CreateLoop(HostLoopKind.Clock, Advance);
+        Span<byte> disk = stackalloc byte[16];
+        ports.FillRandom(disk);
+        _identity = new(options.ClusterId, options.Node, stored.GetValueOrDefault(NodeIdentity.Group), new Guid(disk), _writer.WriteAsync);
         _groups = new(stored);
-        _network = new(options, _identity, _groups, logger, Fail);
-
-        // A queue takes one more message while it is below its limit. An append has at most 1 MiB, unless it has a single entry.
-        int frameBytesMax = PeerProtocol.QueueBytesMax + Math.Max(options.EntryBytesMax, options.SnapshotBytesMax) + (2 << 20);
-        _listener = PeerListener.Create(options.Listen, frameBytesMax, _network);
+        _network = new(options, ports, _identity, _groups, logger, Fail);
         _writer.Start();
-        _groups.Start(new(options, _network, _writer, logger, _clock.Interrupt, Fail));
+        _groups.Start(new(options, _network, _writer, logger, _clock.Wake, Fail));
         Completion = RunAsync(log);
     }
 
@@ -60,29 +61,8 @@ public sealed class RaftHost : IAsyncDisposable
     /// <exception cref="IOException">The log or the port is in use.</exception>
     /// <exception cref="InvalidDataException">The log is damaged, or belongs to another node.</exception>
     /// <exception cref="ReplicaException">The first write to the log has failed.</exception>
-    public static async Task<RaftHost> StartAsync(RaftHostOptions options, IRaftLog log, CancellationToken ct)
-    {
-        RaftHost? host = null;
-        try
-        {
-            host = new(options, log);
-            await await Task.WhenAny(host._identity.Stored, host.Completion).WaitAsync(ct);
-            await host._listener.StartAsync(ct);
-            host._network.Start();
-            host._clock.Start(host.Advance);
-            return host;
-        }
-        catch when (host is null)
-        {
-            log.Dispose();
-            throw;
-        }
-        catch
-        {
-            await host!.DisposeAsync();
-            throw;
-        }
-    }
+    public static Task<RaftHost> StartAsync(RaftHostOptions options, IRaftLog log, CancellationToken ct) =>
+        StartAsync(options, log, new SystemPorts(), ct);
 
     /// <summary>Runs a group on this node. Call it for each group at every start.</summary>
     /// <param name="id">The id of the group in the cluster, from 1.</param>
@@ -109,13 +89,54 @@ public sealed class RaftHost : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _stop.TrySetResult(null);
-        await Completion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Completion.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | (_ports.KeepsContext ? ConfigureAwaitOptions.ContinueOnCapturedContext : 0));
+    }
+
+    internal static async Task<RaftHost> StartAsync(RaftHostOptions options, IRaftLog log, IHostPorts ports, CancellationToken ct)
+    {
+        RaftHost? host = null;
+        try
+        {
+            host = new(options, log, ports);
+            await host.AwaitIdentityAsync(ct);
+            host._listener = await ports.ListenAsync(options, host._network, ct);
+            host._network.Start();
+            host._advancedAt = ports.Clock.GetTimestamp();
+            host._clock.Start();
+            return host;
+        }
+        catch when (host is null)
+        {
+            log.Dispose();
+            throw;
+        }
+        catch
+        {
+            await host!.DisposeAsync();
+            throw;
+        }
     }
 
     private void Fail(Exception failure) => _stop.TrySetResult(failure);
 
-    private TimeSpan Advance(TimeSpan elapsed)
+    // Task.WhenAny would resume on the thread pool, which a simulation does not control.
+    private async Task AwaitIdentityAsync(CancellationToken ct)
     {
+        TaskCompletionSource<Task> first = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        foreach (Task task in (Task[])[_identity.Stored, Completion])
+        {
+            task.ConfigureAwait(_ports.KeepsContext).GetAwaiter().UnsafeOnCompleted(() => first.TrySetResult(task));
+        }
+        await using CancellationTokenRegistration cancellation = ct.Register(() => first.TrySetCanceled(ct));
+        await await first.Task;
+    }
+
+    private TimeSpan Advance()
+    {
+        long now = _ports.Clock.GetTimestamp();
+        TimeSpan elapsed = _ports.Clock.GetElapsedTime(_advancedAt, now);
+        _advancedAt = now;
         (TimeSpan counted, TimeSpan? heartbeat) = _pacemaker.Advance(elapsed, isIdle: AwakeGroups == 0);
         _network.Advance(counted, heartbeat, isDiskStalled: _writer.WriteDuration > _options.DiskStallTimeout);
         _groups.Tick();
@@ -124,14 +145,11 @@ public sealed class RaftHost : IAsyncDisposable
 
     private async Task RunAsync(IRaftLog log)
     {
-        Exception? failure = await _stop.Task.ConfigureAwait(false);
+        Exception? failure = await _stop.Task.ConfigureAwait(_ports.KeepsContext);
         _groups.Stop();
         _clock.Stop();
         await _network.DisposeAsync();
-
-        // The streams of the peers never end by themselves, so the server must not wait for them.
-        await _listener.StopAsync(new CancellationToken(canceled: true));
-        await _listener.DisposeAsync();
+        await (_listener?.DisposeAsync() ?? ValueTask.CompletedTask);
         _writer.Stop();
         log.Dispose();
         if (failure is not null)

@@ -27,7 +27,7 @@ internal sealed class CoreParts
         Leadership = new Leadership(Start.Incarnation);
         Storage = new StorageHealth(Ports.Clock, Logger<StorageHealth>());
         Cache = new SegmentCache(reads, Buffers, Ports.Metrics, Options.SegmentCache);
-        Damaged = new DamagedObjects(id => Catalog.Find(id)?.Name, Ports.Clock, Logger<DamagedObjects>());
+        Damaged = new DamagedObjects(id => Catalog.Find(id)?.Name, Ports.Clock, Logger<DamagedObjects>()) { Reported = reads.ReportDamage };
         Segments = new SegmentReader(Cache, Buffers, Options.SegmentCache, Options.DecompressedBatchBytesMax);
         Barrier = new ReadBarrier(Ports.Metadata, Ports.Clock, Options.Fetch);
         Manifest = new ManifestCache(Ports.Metadata, Options.Manifest, Ports.Clock, id => Catalog.Find(id)?.Config);

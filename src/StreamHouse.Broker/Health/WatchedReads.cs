@@ -87,6 +87,8 @@ internal sealed class WatchedReads(IObjectStore inner, TimeProvider clock) : IOb
 
     public Task DeleteAsync(string key, CancellationToken ct) => inner.DeleteAsync(key, ct);
 
+    public void ReportDamage(string key) => inner.ReportDamage(key);
+
     public Task CheckAsync(CancellationToken ct) => inner.CheckAsync(ct);
 
     private void NoteAnswer()

@@ -40,11 +40,15 @@ internal sealed class DamagedObjects(Func<TopicId, string?> nameOf, TimeProvider
         }
     }
 
+    /// <summary>Gets the key of each reported object.</summary>
+    public Action<string>? Reported { get; init; }
+
     /// <summary>Notes that a slice could not be read.</summary>
     /// <param name="row">The slice.</param>
     /// <param name="reason">What is wrong with its object.</param>
     public void Report(SegmentRow row, string reason)
     {
+        Reported?.Invoke(row.Key);
         lock (_lock)
         {
             long now = clock.GetTimestamp();

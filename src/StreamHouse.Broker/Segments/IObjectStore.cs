@@ -48,6 +48,11 @@ public interface IObjectStore
     /// <summary>Deletes an object. Does nothing if it does not exist.</summary>
     Task DeleteAsync(string key, CancellationToken ct);
 
+    /// <summary>Reports that an object's bytes were wrong. A store with several copies checks them before its next read. It never blocks.</summary>
+    void ReportDamage(string key)
+    {
+    }
+
     /// <summary>Checks that the store responds and accepts our credentials.</summary>
     /// <exception cref="ObjectStoreException">It does not. The message says what to check.</exception>
     Task CheckAsync(CancellationToken ct);

@@ -45,6 +45,9 @@ public sealed class MeteredObjectStore(IObjectStore inner, BrokerMetrics metrics
     public Task DeleteAsync(string key, CancellationToken ct) => MeasureAsync(ObjectStoreOperation.Delete, inner.DeleteAsync(key, ct));
 
     /// <inheritdoc/>
+    public void ReportDamage(string key) => inner.ReportDamage(key);
+
+    /// <inheritdoc/>
     public Task CheckAsync(CancellationToken ct) => MeasureAsync(ObjectStoreOperation.Check, inner.CheckAsync(ct));
 
     private async Task MeasureAsync(ObjectStoreOperation operation, Task call)

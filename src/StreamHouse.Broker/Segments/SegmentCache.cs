@@ -192,6 +192,7 @@ public sealed class SegmentCache : IDisposable
     /// <summary>Drops the blocks between two positions because their bytes are damaged. The next read loads them from the store again.</summary>
     internal void Drop(in SegmentSource source, long from, long to)
     {
+        _store.ReportDamage(source.Key);
         for (long start = StartOf(from); start < to; start += _options.BlockBytes)
         {
             lock (_lock)

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using StreamHouse.Raft.Hosting.Logs;
 using StreamHouse.Raft.Hosting.Peers;
+using StreamHouse.Raft.Hosting.Ports;
 
 namespace StreamHouse.Raft.Hosting.Groups;
 
@@ -10,6 +11,8 @@ namespace StreamHouse.Raft.Hosting.Groups;
 internal sealed record GroupContext(
     RaftHostOptions Options, PeerNetwork Network, LogWriter Log, ILogger Logger, Action OnWake, Action<Exception> Fail)
 {
+    public IHostPorts Ports => Network.Ports;
+
     public RequestBudget Budget { get; } = new(Options.PendingBytesMax);
 
     public RaftOptions Core { get; } = new() { ClusterId = PeerNetwork.CoreClusterId, EntryBytesMax = Options.EntryBytesMax };

@@ -6,4 +6,16 @@ namespace StreamHouse.Raft.Hosting.Groups;
 /// <param name="AppliedIndex">The last entry in the state machine. A learner has caught up when this is near the leader's.</param>
 /// <param name="Voters">The voters. During a joint change, those that remain after it.</param>
 /// <param name="Learners">The nodes that receive the log and do not vote.</param>
-public sealed record GroupStatus(Role Role, long Term, long AppliedIndex, IReadOnlyList<NodeId> Voters, IReadOnlyList<NodeId> Learners);
+public sealed record GroupStatus(Role Role, long Term, long AppliedIndex, IReadOnlyList<NodeId> Voters, IReadOnlyList<NodeId> Learners)
+{
+    internal long LastIndex { get; init; }
+
+    /// <summary>The term of the last entry.</summary>
+    internal long LastTerm { get; init; }
+
+    /// <summary>On a leader, the last entry that each other member has synced.</summary>
+    internal IReadOnlyDictionary<NodeId, long> Matches { get; init; } = System.Collections.Immutable.ImmutableDictionary<NodeId, long>.Empty;
+
+    /// <summary>Whether a change of several voters is under way.</summary>
+    internal bool IsJoint { get; init; }
+}

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Security.Cryptography;
 using StreamHouse.Raft.Hosting.Logs;
 using StreamHouse.Raft.Hosting.Peers;
 
@@ -38,8 +37,9 @@ internal sealed class GroupTable(Dictionary<long, StoredGroup> stored) : IGroupI
             {
                 throw new ArgumentException($"Founder {strangers[0]} of group {id} is not a peer. Add it to Peers.");
             }
-            ulong seed = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
-            RaftNode node = new(context.Options.Node.Replica, context.Core, state, seed);
+            Span<byte> seed = stackalloc byte[sizeof(ulong)];
+            context.Ports.FillRandom(seed);
+            RaftNode node = new(context.Options.Node.Replica, context.Core, state, BitConverter.ToUInt64(seed));
             if (state.Snapshot!.Index > 0)
             {
                 machine.Restore(state.Snapshot.Data);

@@ -51,6 +51,10 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
         {
             return;
         }
+        if (message.Snapshot is { IsIntact: true } && !HasStateOf(message))
+        {
+            return;
+        }
         StepResult result = node.Step(message);
         if (result == StepResult.LogLost)
         {
@@ -106,9 +110,7 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
     {
         if (request.Kind == RequestKind.Status)
         {
-            Membership members = node.Membership;
-            Context.Budget.Complete(request, new GroupStatus(
-                node.Role, node.Term, node.AppliedIndex, [.. members.Voters.Select(NodeId.Of)], [.. members.Learners.Select(NodeId.Of)]));
+            Context.Budget.Complete(request, Describe());
             return;
         }
         _pace.OnRequest(needsLeader: request.Kind == RequestKind.Read && _requests is not { IsEmpty: false });
@@ -153,11 +155,30 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
         _requests?.Stop();
     }
 
+    private GroupStatus Describe()
+    {
+        Membership members = node.Membership;
+        GroupStatus status = new(node.Role, node.Term, node.AppliedIndex, [.. members.Voters.Select(NodeId.Of)], [.. members.Learners.Select(NodeId.Of)])
+        {
+            LastIndex = node.LastIndex,
+            LastTerm = node.Entries.Span is [.., Entry last] ? last.Term : node.Snapshot.Term,
+            IsJoint = members.IsJoint,
+        };
+        return node.Role != Role.Leader ? status : status with
+        {
+            Matches = members.Members.ToArray().Where(m => m != node.Id).ToDictionary(NodeId.Of, m => node.ProgressOf(m)?.Match ?? 0),
+        };
+    }
+
+    private bool HasStateOf(Message snapshot) => machine is not IStoredStateMachine stored
+        || stored.TryReach(snapshot.Snapshot!.Data, NodeId.Of(snapshot.From), () => worker.OnMessage(this, snapshot, bytes: 1));
+
     private void OnLeadershipChanged()
     {
         (int before, long termBefore) = (_leader, _term);
         (_leader, _term) = ((int)node.Leader.Node, node.Term);
         _pace.OnLeadershipChanged(before != _leader, hasResigned: before == node.Id.Node && node.Leader.IsNone && termBefore == _term);
+        (machine as IStoredStateMachine)?.OnLeadershipChanged(Leader, _term);
         if (node.Role == Role.Leader)
         {
             Context.Logger.Leading(group, _term);
@@ -235,7 +256,8 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
 
     private void CompactIfDue()
     {
-        if (_sinceSnapshot.Bytes < Math.Max(worker.SnapshotAfterBytes, node.Snapshot.Data.Length))
+        if (_sinceSnapshot.Bytes < Math.Max(worker.SnapshotAfterBytes, node.Snapshot.Data.Length)
+            || machine is IStoredStateMachine { MayCompact: false })
         {
             return;
         }

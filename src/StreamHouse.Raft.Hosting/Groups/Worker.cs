@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using StreamHouse.Raft.Hosting.Loops;
 
 namespace StreamHouse.Raft.Hosting.Groups;
 
@@ -24,8 +25,8 @@ internal sealed class Worker
     /// <summary>An idle worker frees the lists that a burst has grown beyond this capacity.</summary>
     private const int KeptCapacityMax = 256;
 
-    private readonly object _lock = new();
-    private readonly Thread _thread;
+    private readonly Lock _lock = new();
+    private readonly IHostLoop _loop;
     private readonly Ready _ready = new();
     private readonly List<Replica> _replicas = [];
     private readonly List<Replica> _dirty = [];
@@ -33,6 +34,7 @@ internal sealed class Worker
     private readonly Stack<WriteBatch> _spareBatches = [];
     private readonly HashSet<NodeId?> _changedPeers = [];
     private List<Work> _inbox = [];
+    private List<Work> _round = [];
     private long _inboxBytes;
     private volatile int _awakeCount;
     private bool _isTickDue;
@@ -42,8 +44,8 @@ internal sealed class Worker
     public Worker(GroupContext context)
     {
         (Context, Batch) = (context, new(this));
-        _thread = new(Run) { Name = "raft groups", IsBackground = true };
-        _thread.Start();
+        _loop = context.Ports.CreateLoop(HostLoopKind.Groups, RunRound);
+        _loop.Start();
     }
 
     private enum WorkKind : byte
@@ -111,12 +113,8 @@ internal sealed class Worker
     /// <summary>Fails all open requests, and waits for the end of the thread.</summary>
     public void Stop()
     {
-        lock (_lock)
-        {
-            _isStopped = true;
-            Signal();
-        }
-        _thread.Join();
+        _loop.Stop();
+        Close();
     }
 
     /// <param name="bytes">The size of work from the network, which may be dropped. Other work has bounds of its own.</param>
@@ -140,64 +138,75 @@ internal sealed class Worker
         if (_isWaiting)
         {
             _isWaiting = false;
-            Monitor.Pulse(_lock);
+            _loop.Wake();
         }
     }
 
-    private void Run()
+    private TimeSpan RunRound()
     {
-        List<Work> round = [];
         try
         {
-            while (Take(ref round, out NodeId?[] changedPeers, out bool isTickDue))
+            if (!TryTake(out NodeId?[] changedPeers, out bool isTickDue))
             {
-                foreach (ref Work work in CollectionsMarshal.AsSpan(round))
-                {
-                    Do(work);
-                    work = default;
-                }
-                round.Clear();
-                Array.ForEach(changedPeers, Announce);
-                if (isTickDue)
-                {
-                    TickAwakeReplicas();
-                }
-                FinishRound();
-                if (_awakeCount == 0 && round.Capacity > KeptCapacityMax)
-                {
-                    round = [];
-                    _spareBatches.Clear();
-                }
+                return Timeout.InfiniteTimeSpan;
+            }
+            foreach (ref Work work in CollectionsMarshal.AsSpan(_round))
+            {
+                Do(work);
+                work = default;
+            }
+            _round.Clear();
+            Array.ForEach(changedPeers, Announce);
+            if (isTickDue)
+            {
+                TickAwakeReplicas();
+            }
+            FinishRound();
+            if (_awakeCount == 0 && _round.Capacity > KeptCapacityMax)
+            {
+                _round = [];
+                _spareBatches.Clear();
             }
         }
         catch (Exception e)
         {
             Context.Fail(e);
+            Close();
         }
+        return TimeSpan.Zero;
+    }
+
+    private void Close()
+    {
         lock (_lock)
         {
+            if (_isStopped)
+            {
+                return;
+            }
             _isStopped = true;
         }
         _replicas.ForEach(r => r.Stop());
-        foreach (Request request in round.Concat(_inbox).Select(w => w.Item).OfType<Request>())
+        foreach (Request request in _round.Concat(_inbox).Select(w => w.Item).OfType<Request>())
         {
             Context.Budget.Fail(request, ReplicaError.Stopped, StoppedMessage);
         }
     }
 
-    private bool Take(ref List<Work> round, out NodeId?[] changedPeers, out bool isTickDue)
+    private bool TryTake(out NodeId?[] changedPeers, out bool isTickDue)
     {
         lock (_lock)
         {
-            while (_inbox.Count == 0 && _changedPeers.Count == 0 && !_isTickDue && !_isStopped)
+            _isWaiting = _isStopped || (_inbox.Count == 0 && _changedPeers.Count == 0 && !_isTickDue);
+            if (_isWaiting)
             {
-                _isWaiting = true;
-                Monitor.Wait(_lock);
+                (changedPeers, isTickDue) = ([], false);
+                return false;
             }
-            (round, _inbox, _inboxBytes) = (_inbox, round, 0);
+            (_round, _inbox, _inboxBytes) = (_inbox, _round, 0);
             (changedPeers, isTickDue, _isTickDue) = (_changedPeers.Count == 0 ? [] : [.. _changedPeers], _isTickDue, false);
             _changedPeers.Clear();
-            return !_isStopped;
+            return true;
         }
     }
 

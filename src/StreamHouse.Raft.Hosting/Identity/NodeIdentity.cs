@@ -22,12 +22,12 @@ internal sealed class NodeIdentity
 
     /// <param name="stored">The group that holds the identity, or null if the log is empty.</param>
     /// <param name="store">Writes a record, in the order of the calls.</param>
-    public NodeIdentity(string cluster, NodeId self, StoredGroup? stored, Func<LogRecord, Task> store)
+    public NodeIdentity(string cluster, NodeId self, StoredGroup? stored, Guid newDisk, Func<LogRecord, Task> store)
     {
         (_cluster, _self, _store) = (cluster, self, store);
         if (stored is null)
         {
-            _disks.Add(self, Guid.NewGuid());
+            _disks.Add(self, newDisk);
             Stored = Store();
             return;
         }

@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using System.Runtime.InteropServices;
+using StreamHouse.Raft.Hosting.Loops;
 
 namespace StreamHouse.Raft.Hosting.Logs;
 
@@ -18,26 +18,29 @@ internal sealed class LogWriter
 
     private readonly IRaftLog _log;
     private readonly Action<Exception> _fail;
-    private readonly Thread _thread;
+    private readonly TimeProvider _clock;
+    private readonly IHostLoop _loop;
+    private readonly List<LogRecord> _records = [];
+    private readonly List<IWriteWaiter> _waiters = [];
     private readonly Queue<(List<LogRecord> Records, long Bytes, IWriteWaiter Waiter)> _queue = [];
     private long _queuedBytes;
     private long _writeBegan;
-    private bool _isStopping;
+    private bool _hasFailed;
 
     /// <param name="fail">Called for the first failed write. The writer stops then, and calls no further waiter.</param>
-    public LogWriter(IRaftLog log, Action<Exception> fail)
+    public LogWriter(IRaftLog log, IHostLoops loops, Action<Exception> fail)
     {
-        (_log, _fail) = (log, fail);
-        _thread = new(Run) { Name = "raft log", IsBackground = true };
+        (_log, _clock, _fail) = (log, loops.Clock, fail);
+        _loop = loops.CreateLoop(HostLoopKind.Log, WriteNext);
     }
 
     /// <summary>How long the present write has taken so far. Zero between writes.</summary>
-    public TimeSpan WriteDuration => Volatile.Read(ref _writeBegan) is var began and not 0 ? Stopwatch.GetElapsedTime(began) : TimeSpan.Zero;
+    public TimeSpan WriteDuration => Volatile.Read(ref _writeBegan) is var began and not 0 ? _clock.GetElapsedTime(began) : TimeSpan.Zero;
 
     /// <summary>The size of the records that wait behind the present write.</summary>
     public long QueuedBytes => Volatile.Read(ref _queuedBytes);
 
-    public void Start() => _thread.Start();
+    public void Start() => _loop.Start();
 
     /// <summary>Queues records. The caller must not change the list until the waiter is called.</summary>
     public void Write(List<LogRecord> records, IWriteWaiter waiter)
@@ -51,8 +54,8 @@ internal sealed class LogWriter
         {
             _queue.Enqueue((records, bytes, waiter));
             _queuedBytes += bytes;
-            Monitor.Pulse(_queue);
         }
+        _loop.Wake();
     }
 
     /// <summary>Queues one record. The task never completes if the write fails.</summary>
@@ -64,57 +67,49 @@ internal sealed class LogWriter
     }
 
     /// <summary>Waits for the present write, and drops the queued ones.</summary>
-    public void Stop()
-    {
-        lock (_queue)
-        {
-            _isStopping = true;
-            Monitor.Pulse(_queue);
-        }
-        _thread.Join();
-    }
+    public void Stop() => _loop.Stop();
 
-    private void Run()
+    private TimeSpan WriteNext()
     {
-        List<LogRecord> records = [];
-        List<IWriteWaiter> waiters = [];
+        if (_hasFailed)
+        {
+            return Timeout.InfiniteTimeSpan;
+        }
         try
         {
-            while (Take(records, waiters))
+            bool hasMore = Take();
+            if (_records.Count > 0)
             {
-                if (records.Count > 0)
-                {
-                    Volatile.Write(ref _writeBegan, Stopwatch.GetTimestamp());
-                    _log.Write(CollectionsMarshal.AsSpan(records));
-                    Volatile.Write(ref _writeBegan, 0);
-                }
-                waiters.ForEach(static waiter => waiter.OnDurable());
-                records.Clear();
-                waiters.Clear();
+                Volatile.Write(ref _writeBegan, _clock.GetTimestamp());
+                _log.Write(CollectionsMarshal.AsSpan(_records));
+                Volatile.Write(ref _writeBegan, 0);
             }
+            _waiters.ForEach(static waiter => waiter.OnDurable());
+            _records.Clear();
+            _waiters.Clear();
+            return hasMore ? TimeSpan.Zero : Timeout.InfiniteTimeSpan;
         }
         catch (Exception e)
         {
+            _hasFailed = true;
             _fail(e);
+            return Timeout.InfiniteTimeSpan;
         }
     }
 
-    private bool Take(List<LogRecord> records, List<IWriteWaiter> waiters)
+    /// <summary>Returns whether further batches wait.</summary>
+    private bool Take()
     {
         lock (_queue)
         {
-            while (_queue.Count == 0 && !_isStopping)
-            {
-                Monitor.Wait(_queue);
-            }
             for (long bytes = 0; bytes < WriteBytesMax && _queue.TryDequeue(out (List<LogRecord> Records, long Bytes, IWriteWaiter Waiter) next);)
             {
                 bytes += next.Bytes;
                 _queuedBytes -= next.Bytes;
-                records.AddRange(next.Records);
-                waiters.Add(next.Waiter);
+                _records.AddRange(next.Records);
+                _waiters.Add(next.Waiter);
             }
-            return !_isStopping;
+            return _queue.Count > 0;
         }
     }
 

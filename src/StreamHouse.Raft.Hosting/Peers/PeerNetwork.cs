@@ -3,13 +3,15 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using StreamHouse.Raft.Hosting.Identity;
 using StreamHouse.Raft.Hosting.Liveness;
+using StreamHouse.Raft.Hosting.Ports;
 using StreamHouse.Raft.Hosting.Transport;
 
 namespace StreamHouse.Raft.Hosting.Peers;
 
 /// <summary>All peers of a node. It passes their frames to the groups, and tells the groups which peers are alive.</summary>
 /// <param name="fail">Stops the host.</param>
-internal sealed class PeerNetwork(RaftHostOptions options, NodeIdentity identity, IGroupInbox groups, ILogger logger, Action<Exception> fail)
+internal sealed class PeerNetwork(
+    RaftHostOptions options, IHostPorts ports, NodeIdentity identity, IGroupInbox groups, ILogger logger, Action<Exception> fail)
     : ITransportEvents, IAsyncDisposable
 {
     /// <summary>A constant for the core, because the greeting has already checked the real cluster id.</summary>
@@ -22,6 +24,8 @@ internal sealed class PeerNetwork(RaftHostOptions options, NodeIdentity identity
     private volatile int _heartbeatMilliseconds = (int)(options.Tick * Pacemaker.IdleHeartbeatTicks).TotalMilliseconds;
     private volatile bool _isStalled;
     private bool _isDisposed;
+
+    public IHostPorts Ports => ports;
 
     public bool IsAdmitted => identity.IsAdmitted;
 
@@ -46,7 +50,7 @@ internal sealed class PeerNetwork(RaftHostOptions options, NodeIdentity identity
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             Peer[] added =
-                [.. addresses.Select(a => new Peer(a.Value, identity.GreetingFor(a.Key), this, new(options.Tick, () => OnLivenessChanged(a.Key))))];
+                [.. addresses.Select(a => new Peer(a.Value, identity.GreetingFor(a.Key), ports, this, new(options.Tick, () => OnLivenessChanged(a.Key))))];
             if (added.Any(p => p.Id.Value <= 0 || p.Id == options.Node || Find(p.Id) is not null))
             {
                 throw new ArgumentException("The id of a new peer must be at least 1, and differ from the ids of this node and its other peers.");

@@ -10,7 +10,7 @@ using StreamHouse.Raft.Hosting.Identity;
 namespace StreamHouse.Raft.Hosting.Transport;
 
 /// <summary>The outgoing stream of one lane to one peer. It sends all waiting messages as one frame, and reconnects when the stream breaks.</summary>
-internal sealed class PeerLink : IAsyncDisposable
+internal sealed class PeerLink : IPeerLink
 {
     private static readonly TimeSpan RetryDelayMax = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
@@ -34,11 +34,12 @@ internal sealed class PeerLink : IAsyncDisposable
     public PeerLink(EndPoint address, Lane lane, Greeting greeting, ITransportEvents events) =>
         (_address, _lane, _greeting, _events) = (address, lane, greeting, events);
 
+    public PeerAccess? Access { get; init; }
+
     public bool IsOpen => _isOpen;
 
     public void Start() => _running = Task.Run(RunAsync);
 
-    /// <summary>Queues a message until the next <see cref="Flush"/>. Returns false if the stream is closed or its queue is full.</summary>
     public bool TrySend<T>(in T message)
         where T : struct, IOutgoing
     {
@@ -61,7 +62,6 @@ internal sealed class PeerLink : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends the delay before the next attempt to connect.</summary>
     public void RetryNow()
     {
         if (_retry.CurrentCount == 0)
@@ -119,9 +119,14 @@ internal sealed class PeerLink : IAsyncDisposable
         {
             return;
         }
-        using GrpcChannel channel = ChannelOver(connection);
+        using GrpcChannel channel = ChannelOver(Access?.Encrypt is { } encrypt ? await encrypt(connection, _address, session.Token) : connection);
+        Metadata headers = PeerProtocol.ToHeaders(_greeting);
+        if (Access is not null)
+        {
+            headers.Add(Access.Header, Access.Secret);
+        }
         using AsyncDuplexStreamingCall<Frame, Frame> call = channel.CreateCallInvoker().AsyncDuplexStreamingCall(
-            PeerProtocol.MethodOf(_lane), null, new CallOptions(PeerProtocol.ToHeaders(_greeting), cancellationToken: session.Token));
+            PeerProtocol.MethodOf(_lane), null, new CallOptions(headers, cancellationToken: session.Token));
         if (!await call.ResponseStream.MoveNext(CancellationToken.None))
         {
             return;

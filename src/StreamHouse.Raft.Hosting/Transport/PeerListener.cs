@@ -26,7 +26,7 @@ internal static class PeerListener
 
         // A frame is only decoded and queued, so it needs no thread of its own.
         builder.WebHost.UseSockets(sockets => sockets.UnsafePreferInlineScheduling = true);
-        PeerService service = new(events);
+        PeerService service = new(() => events);
         builder.Services.AddSingleton(service).AddSingleton<IServiceMethodProvider<PeerService>>(service).AddSingleton<IHostLifetime, NoSignals>();
         builder.Services.AddRoutingCore().AddGrpc(grpc => (grpc.MaxReceiveMessageSize, grpc.CompressionProviders) = (frameBytesMax, []));
         WebApplication server = builder.Build();

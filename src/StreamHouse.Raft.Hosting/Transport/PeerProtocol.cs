@@ -38,6 +38,9 @@ internal static class PeerProtocol
     private static readonly Method<Frame, Frame>[] Methods =
         [.. Enum.GetNames<Lane>().Select(lane => new Method<Frame, Frame>(MethodType.DuplexStreaming, Service, lane, Frames, Frames))];
 
+    /// <summary>A queue takes one more message while it is below its limit. An append has at most 1 MiB, unless it has a single entry.</summary>
+    public static int FrameBytesMax(int itemBytesMax) => QueueBytesMax + itemBytesMax + (2 << 20);
+
     public static Method<Frame, Frame> MethodOf(Lane lane) => Methods[(int)lane];
 
     public static Metadata ToHeaders(Greeting greeting) => new()

@@ -7,7 +7,8 @@ using StreamHouse.Raft.Hosting.Identity;
 namespace StreamHouse.Raft.Hosting.Transport;
 
 /// <summary>Receives the streams of the peers. It reads no frame before it has accepted the greeting.</summary>
-internal sealed class PeerService(ITransportEvents events) : IServiceMethodProvider<PeerService>
+/// <param name="host">Returns the host for a new stream. Null while none runs.</param>
+internal sealed class PeerService(Func<ITransportEvents?> host) : IServiceMethodProvider<PeerService>
 {
     private readonly Dictionary<(NodeId, Lane), HttpContext> _streams = [];
 
@@ -24,6 +25,11 @@ internal sealed class PeerService(ITransportEvents events) : IServiceMethodProvi
     {
         Greeting greeting = PeerProtocol.FromHeaders(call.RequestHeaders)
             ?? throw new RpcException(new(StatusCode.InvalidArgument, "The headers contain no greeting of a Raft node."));
+        if (host() is not { } events)
+        {
+            call.Status = new(StatusCode.Unavailable, "This node does not take part yet.");
+            return;
+        }
         if (await events.OnGreetingAsync(greeting) is { } refusal)
         {
             call.Status = PeerProtocol.ToStatus(refusal);

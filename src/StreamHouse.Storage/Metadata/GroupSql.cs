@@ -108,9 +108,12 @@ internal static class GroupSql
         return groups;
     }
 
+    public static List<string> ListGroupsWithMembers(SqlSession session) =>
+        session.Query("SELECT group_id FROM consumer_groups WHERE membership IS NOT NULL", row => row.Text(0));
+
     public static List<StoredMembers> ListMembers(SqlSession session, Func<string, bool>? isWanted)
     {
-        List<string> groups = session.Query("SELECT group_id FROM consumer_groups WHERE membership IS NOT NULL", row => row.Text(0));
+        List<string> groups = ListGroupsWithMembers(session);
         return session.Query(
             $"""
             SELECT group_id, generation, protocol_type, membership, partition_epochs FROM consumer_groups

@@ -13,7 +13,7 @@ internal static class Migrations
     [
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
         DeletedObjects, Merging, SessionFaults, Usage, References, Access, PartitionTransactions,
-        TransactionalIds, Compaction, OffsetTurns, Owner, Repairs, ImplicitTransactions, BrokerIds,
+        TransactionalIds, Compaction, OffsetTurns, Owner, Repairs, ImplicitTransactions, BrokerIds, RaftClusters,
     ];
 
     /// <summary>The schema version of this program.</summary>
@@ -392,5 +392,49 @@ internal static class Migrations
     [
         "CREATE TABLE broker_ids (listener text NOT NULL, address text NOT NULL, broker_id integer NOT NULL, PRIMARY KEY (listener, address))",
         "ALTER TABLE sessions ADD COLUMN broker_ids text",
+    ];
+
+    // The nodes of a Raft cluster and the objects in their folders. Other servers leave these tables empty.
+    private static string[] RaftClusters(SqlDialect d) =>
+    [
+        """
+        CREATE TABLE raft_cluster (
+          only_row       integer PRIMARY KEY CHECK (only_row = 1),
+          roster_version bigint NOT NULL,
+          next_node_id   integer NOT NULL,
+          voters         integer NOT NULL,
+          copies         integer NOT NULL,
+          phase          integer NOT NULL,
+          leaderships    bigint NOT NULL)
+        """,
+        $"""
+        CREATE TABLE raft_nodes (
+          id              integer PRIMARY KEY,
+          folder          {d.UuidType} NOT NULL UNIQUE,
+          name            text NOT NULL,
+          address         text NOT NULL,
+          zone            text NOT NULL,
+          program_version text NOT NULL,
+          schema_version  integer NOT NULL,
+          starts          bigint NOT NULL,
+          run             {d.UuidType} NOT NULL,
+          state           integer NOT NULL,
+          seated          integer NOT NULL DEFAULT 0,
+          successor       integer NOT NULL DEFAULT 0,
+          forced          integer NOT NULL DEFAULT 0)
+        """,
+        $"""
+        CREATE TABLE object_copies (
+          key       {d.NameType} NOT NULL,
+          node_id   integer NOT NULL,
+          state     integer NOT NULL,
+          put       bigint NOT NULL,
+          checksum  bigint,
+          bytes     bigint NOT NULL,
+          stored_at bigint NOT NULL,
+          PRIMARY KEY (key, node_id))
+        """,
+        "CREATE INDEX object_copies_unsound ON object_copies (node_id, key) WHERE state <> 0",
+        $"CREATE TABLE control_objects (key {d.NameType} PRIMARY KEY, content {d.BytesType} NOT NULL, stored_at bigint NOT NULL)",
     ];
 }

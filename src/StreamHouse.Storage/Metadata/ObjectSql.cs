@@ -14,23 +14,21 @@ internal static class ObjectSql
 
     private const int UnsharedMax = 20_000;
 
-    // SQLite only uses the keys if CROSS JOIN fixes the order of the tables and the UNION is not itself the operand of IN. Otherwise it reads
-    // the whole table several times, even if there is nothing to remove.
+    // SQLite only uses the keys if CROSS JOIN fixes the order of the tables. Otherwise it reads the whole table several times, even if there is
+    // nothing to remove.
     // UNION ALL stops at the limit. A plain UNION would first read all rows of a deleted topic. NOT IN keeps the two halves disjoint.
-    private const string PruneSegments =
+    private const string UnneededSegments =
         """
-        DELETE FROM segments WHERE (topic_id, partition, base_offset) IN (SELECT topic_id, partition, base_offset FROM (
-            SELECT s.topic_id, s.partition, s.base_offset
-              FROM partition_leases l CROSS JOIN segments s
-             WHERE s.topic_id = l.topic_id AND s.partition = l.partition AND s.base_offset < l.log_start_offset
-               AND l.log_start_offset > 0 AND s.end_offset <= l.log_start_offset AND s.end_offset < l.end_offset
-               AND (l.state_slices IS NULL OR l.state_slices NOT LIKE '%,' || s.base_offset || ',%')
-               AND l.topic_id NOT IN (SELECT id FROM topics WHERE deleted_at IS NOT NULL)
-            UNION ALL
-            SELECT s.topic_id, s.partition, s.base_offset
-              FROM topics t CROSS JOIN segments s WHERE s.topic_id = t.id AND t.deleted_at IS NOT NULL
-             LIMIT @limit) AS unneeded)
-        RETURNING object_id
+        SELECT s.object_id, s.topic_id, s.partition
+          FROM partition_leases l CROSS JOIN segments s
+         WHERE s.topic_id = l.topic_id AND s.partition = l.partition AND s.base_offset < l.log_start_offset
+           AND l.log_start_offset > 0 AND s.end_offset <= l.log_start_offset AND s.end_offset < l.end_offset
+           AND (l.state_slices IS NULL OR l.state_slices NOT LIKE '%,' || s.base_offset || ',%')
+           AND l.topic_id NOT IN (SELECT id FROM topics WHERE deleted_at IS NOT NULL)
+        UNION ALL
+        SELECT s.object_id, s.topic_id, s.partition
+          FROM topics t CROSS JOIN segments s WHERE s.topic_id = t.id AND t.deleted_at IS NOT NULL
+         LIMIT @limit
         """;
 
     private const string FinishedTopics =
@@ -42,7 +40,7 @@ internal static class ObjectSql
 
     public static int Prune(SqlSession session, int limit)
     {
-        Guid[] removed = [.. session.Query(PruneSegments, row => row.Guid(0), ("@limit", limit))];
+        Guid[] removed = PruneSegments(session, limit);
         Guid[] unshared = [.. session.Query(
             "SELECT id FROM objects WHERE shared_until < @now LIMIT @limit", row => row.Guid(0), ("@now", Now(session)), ("@limit", UnsharedMax))];
         ReleaseUnused(session, [.. removed, .. unshared]);
@@ -183,6 +181,17 @@ internal static class ObjectSql
 
     public static int Forget(SqlSession session, TimeSpan age) => session.Execute(
         "DELETE FROM objects WHERE state = 'pending_delete' AND deleted_at < @before", ("@before", Now(session) - (long)age.TotalMilliseconds));
+
+    // The voters of a cluster replay each change. A deletion with a limit could remove other rows there, so each row is named.
+    private static Guid[] PruneSegments(SqlSession session, int limit)
+    {
+        List<(Guid Object, Guid Topic, int Partition)> rows = session.Query(
+            UnneededSegments, row => (row.Guid(0), row.Guid(1), row.Int(2)), ("@limit", limit));
+        int[] removed = session.ExecuteMany(
+            "DELETE FROM segments WHERE object_id = @object AND topic_id = @topic AND partition = @partition",
+            rows, ["@object", "@topic", "@partition"], static (row, values) => (values[0], values[1], values[2]) = row);
+        return [.. rows.Where((_, i) => removed[i] > 0).Select(row => row.Object)];
+    }
 
     // PostgreSQL cannot use an index to compare with its clock, because the clock moves during the statement.
     private static long Now(SqlSession session) => session.Scalar($"SELECT {session.Dialect.Now}")!.Value;

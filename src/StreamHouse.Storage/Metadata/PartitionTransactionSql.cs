@@ -53,12 +53,14 @@ internal static class PartitionTransactionSql
         ("@topic", partition.Topic.Value), ("@partition", partition.Partition), ("@from", fromOffset), ("@to", toOffset));
 
     /// <summary>Removes aborted transactions that end below their partition's log start.</summary>
-    public static void Prune(SqlSession session, int limit) => session.Execute(
-        """
-        DELETE FROM aborted_transactions WHERE (topic_id, partition, last_offset) IN (SELECT topic_id, partition, last_offset FROM (
+    public static void Prune(SqlSession session, int limit) => session.ExecuteMany(
+        $"DELETE FROM aborted_transactions WHERE {OnePartition} AND last_offset = @last",
+        session.Query(
+            """
             SELECT a.topic_id, a.partition, a.last_offset FROM partition_leases l CROSS JOIN aborted_transactions a
              WHERE l.aborted_end_offset > 0 AND a.topic_id = l.topic_id AND a.partition = l.partition AND a.last_offset < l.log_start_offset
-             LIMIT @limit) AS unneeded)
-        """,
-        ("@limit", limit));
+             LIMIT @limit
+            """,
+            static row => (row.Guid(0), row.Int(1), row.Long(2)), ("@limit", limit)),
+        ["@topic", "@partition", "@last"], static (row, values) => (values[0], values[1], values[2]) = row);
 }

@@ -14,10 +14,15 @@ internal sealed class SqlSession(DbConnection connection, SqlDialect dialect) : 
     /// <summary>Whether even a single statement runs in a transaction, as behind a pooler.</summary>
     public bool IsAlwaysInTransaction { get; set; }
 
+    /// <summary>The connection, for code that needs the driver.</summary>
+    public DbConnection Connection => connection;
+
+    /// <summary>Gets each statement that has ended, with its parameters. Only sessions of SQLite support it.</summary>
+    public Action<DbCommand>? Executed { get; set; }
+
     /// <summary>Runs a statement.</summary>
     /// <returns>The number of affected rows.</returns>
-    public int Execute(string sql, params ReadOnlySpan<(string Name, object? Value)> parameters) =>
-        Prepare(sql, parameters).ExecuteNonQuery();
+    public int Execute(string sql, params ReadOnlySpan<(string Name, object? Value)> parameters) => Execute(Prepare(sql, parameters));
 
     /// <summary>
     /// Locks the rows that a query finds until the transaction ends. This waits for other transactions that have changed them. Only later statements see these
@@ -51,7 +56,7 @@ internal sealed class SqlSession(DbConnection connection, SqlDialect dialect) : 
         using DbCommand command = connection.CreateCommand();
         command.CommandText = sql;
         command.CommandTimeout = 0;
-        command.ExecuteNonQuery();
+        Execute(command);
     }
 
     /// <summary>Runs a statement for each row, in order.</summary>
@@ -78,7 +83,7 @@ internal sealed class SqlSession(DbConnection connection, SqlDialect dialect) : 
             {
                 Dialect.Bind(command.Parameters[i], values[i]);
             }
-            affected[row] = command.ExecuteNonQuery();
+            affected[row] = Execute(command);
         }
         return affected;
     }
@@ -86,13 +91,17 @@ internal sealed class SqlSession(DbConnection connection, SqlDialect dialect) : 
     /// <summary>Reads all rows of a statement.</summary>
     public List<T> Query<T>(string sql, Func<SqlRow, T> map, params ReadOnlySpan<(string Name, object? Value)> parameters)
     {
-        using DbDataReader reader = Prepare(sql, parameters).ExecuteReader();
+        DbCommand command = Prepare(sql, parameters);
         List<T> rows = [];
-        SqlRow row = new(reader, Dialect);
-        while (reader.Read())
+        using (DbDataReader reader = command.ExecuteReader())
         {
-            rows.Add(map(row));
+            SqlRow row = new(reader, Dialect);
+            while (reader.Read())
+            {
+                rows.Add(map(row));
+            }
         }
+        Executed?.Invoke(command);
         return rows;
     }
 
@@ -114,8 +123,14 @@ internal sealed class SqlSession(DbConnection connection, SqlDialect dialect) : 
     /// <summary>Reads the first column of the first row. Returns null if there is no row or the column is null.</summary>
     public long? Scalar(string sql, params ReadOnlySpan<(string Name, object? Value)> parameters)
     {
-        using DbDataReader reader = Prepare(sql, parameters).ExecuteReader();
-        return reader.Read() && !reader.IsDBNull(0) ? reader.GetInt64(0) : null;
+        DbCommand command = Prepare(sql, parameters);
+        long? value;
+        using (DbDataReader reader = command.ExecuteReader())
+        {
+            value = reader.Read() && !reader.IsDBNull(0) ? reader.GetInt64(0) : null;
+        }
+        Executed?.Invoke(command);
+        return value;
     }
 
     public void Dispose()
@@ -125,6 +140,13 @@ internal sealed class SqlSession(DbConnection connection, SqlDialect dialect) : 
             command.Dispose();
         }
         connection.Dispose();
+    }
+
+    private int Execute(DbCommand command)
+    {
+        int affected = command.ExecuteNonQuery();
+        Executed?.Invoke(command);
+        return affected;
     }
 
     // Sends many executions in one round trip. Otherwise each would wait for the response to the previous one.

@@ -162,7 +162,7 @@ internal static class TopicSql
         _ => throw new BrokerException(BrokerErrorCode.DataDamaged, $"The metadata contains an unknown durability '{name}'."),
     };
 
-    private static BrokerException Unknown(TopicId topic) => new(BrokerErrorCode.UnknownTopic, $"There is no live topic with id {topic}.");
+    public static BrokerException Unknown(TopicId topic) => new(BrokerErrorCode.UnknownTopic, $"There is no live topic with id {topic}.");
 }
 
 /// <summary>Converts values from and to JSON columns and parameters.</summary>

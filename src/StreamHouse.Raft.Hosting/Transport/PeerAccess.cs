@@ -1,0 +1,12 @@
+using System.Net;
+
+namespace StreamHouse.Raft.Hosting.Transport;
+
+/// <summary>How a node proves itself to a port that its application guards.</summary>
+/// <param name="Header">The name of a request header.</param>
+/// <param name="Secret">Its value.</param>
+internal sealed record PeerAccess(string Header, string Secret)
+{
+    /// <summary>Encrypts a new connection, or throws <see cref="IOException"/>. Null for clear text.</summary>
+    public Func<Stream, EndPoint, CancellationToken, Task<Stream>>? Encrypt { get; init; }
+}

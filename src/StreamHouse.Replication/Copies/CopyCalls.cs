@@ -1,0 +1,137 @@
+using StreamHouse.Broker.Segments;
+using StreamHouse.Records;
+using StreamHouse.Replication.Calls;
+using StreamHouse.Replication.Ports;
+using StreamHouse.Replication.Rosters;
+
+namespace StreamHouse.Replication.Copies;
+
+/// <summary>A range of one node's file. The reply has its bytes.</summary>
+internal sealed record CopyRange(string Key, long Position, int Bytes);
+
+/// <summary>Both ends of the calls about copies. A call to this node goes straight to its holder. Thread-safe.</summary>
+/// <param name="calls">Reaches the other nodes.</param>
+/// <param name="rows">The metadata.</param>
+/// <param name="holder">This node's copies. Null for an API server.</param>
+/// <param name="book">Names this node.</param>
+internal sealed class CopyCalls(NodeCalls calls, ICopyStore rows, CopyHolder? holder, RosterBook book)
+{
+    /// <summary>The largest range of one call.</summary>
+    private const int RangeBytesMax = 4 << 20;
+
+    /// <summary>A transfer has this time, and a second for each MiB.</summary>
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(15);
+
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(2);
+
+    public CopyHolder? Holder => holder;
+
+    /// <summary>See <see cref="CopyHolder.StoreAsync"/>.</summary>
+    public async Task<bool> StoreAsync(int node, CopyRow copy, ReadOnlyMemory<byte> content, CancellationToken ct)
+    {
+        if (IsHere(node))
+        {
+            return await holder!.StoreAsync(copy, content, ct);
+        }
+        using PooledBytes reply = await calls.SendAsync(calls.Find(node), CallNames.StoreCopy, copy, content, TimeFor(copy.Bytes, WriteTimeout), ct);
+        return reply.Memory.Span.SequenceEqual("true"u8);
+    }
+
+    /// <summary>See <see cref="IObjectStore.ReadAsync"/>.</summary>
+    public async Task<int> ReadAsync(int node, string key, long position, Memory<byte> destination, CancellationToken ct)
+    {
+        if (IsHere(node))
+        {
+            return await holder!.Files.ReadAsync(key, position, destination, ct);
+        }
+        int done = 0;
+        while (true)
+        {
+            CopyRange range = new(key, position + done, Math.Min(RangeBytesMax, destination.Length - done));
+            using PooledBytes reply = await calls.SendAsync(calls.Find(node), CallNames.ReadCopy, range, default, TimeFor(range.Bytes, ReadTimeout), ct);
+            reply.Memory.CopyTo(destination[done..]);
+            done += reply.Length;
+            if (reply.Length < range.Bytes || done == destination.Length)
+            {
+                return done;
+            }
+        }
+    }
+
+    /// <summary>Makes a node read its file, and correct its row.</summary>
+    public Task CheckAsync(CopyRow copy, CancellationToken ct) =>
+        calls.AskAsync<bool>(calls.Find(copy.Node), CallNames.CheckCopy, copy.Key, TimeFor(copy.Bytes, ReadTimeout), ct);
+
+    /// <summary>Makes a node fetch an object. Returns false if the object is gone, or has no sound copy.</summary>
+    public Task<bool> FetchAsync(int node, CopyRow source, CancellationToken ct) =>
+        calls.AskAsync<bool>(calls.Find(node), CallNames.FetchCopy, source.Key, TimeFor(source.Bytes, WriteTimeout), ct);
+
+    /// <summary>Answers a call of another node. Null if it is not about copies.</summary>
+    public Task<PooledBytes>? Answer(string call, Envelope request, CancellationToken ct) => holder is null ? null : call switch
+    {
+        CallNames.StoreCopy => AnswerStoreAsync(holder, request.Read<CopyRow>(), request.Body, ct),
+        CallNames.ReadCopy => AnswerReadAsync(holder, request.Read<CopyRange>(), ct),
+        CallNames.CheckCopy => AnswerCheckAsync(holder, request.Read<string>(), ct),
+        CallNames.FetchCopy => AnswerFetchAsync(holder, request.Read<string>(), ct),
+        _ => null,
+    };
+
+    private static TimeSpan TimeFor(long bytes, TimeSpan least) => least + TimeSpan.FromSeconds(bytes >> 20);
+
+    private static async Task<PooledBytes> AnswerStoreAsync(CopyHolder holder, CopyRow copy, ReadOnlyMemory<byte> content, CancellationToken ct) =>
+        content.Length == copy.Bytes && Crc32C.Compute(content.Span) == copy.Checksum
+            ? Replies.Of(await holder.StoreAsync(copy, content, ct))
+            : throw new IOException($"'{copy.Key}' has arrived with a wrong checksum.");
+
+    private static Task<PooledBytes> AnswerReadAsync(CopyHolder holder, CopyRange range, CancellationToken ct) =>
+        Replies.FillAsync(Math.Clamp(range.Bytes, 0, RangeBytesMax), reply => holder.Files.ReadAsync(range.Key, range.Position, reply, ct));
+
+    private static async Task<PooledBytes> AnswerCheckAsync(CopyHolder holder, string key, CancellationToken ct) =>
+        Replies.Of(await holder.ReconcileAsync(key, ct) is { State: CopyState.Sound });
+
+    private bool IsHere(int node) => holder is not null && node == book.Id;
+
+    private async Task<PooledBytes> AnswerFetchAsync(CopyHolder holder, string key, CancellationToken ct) =>
+        Replies.Of(await holder.RepairAsync(key, () => ReadSoundAsync(key, ct), ct));
+
+    // Without the checksum, repair would spread a flipped bit.
+    private async Task<PooledBytes?> ReadSoundAsync(string key, CancellationToken ct)
+    {
+        IOException? fault = null;
+        foreach (CopyRow source in Placement.OrderForReading(await rows.FindCopiesAsync(key, ct), book).Where(c => c.State == CopyState.Sound))
+        {
+            PooledBytes? content = new(checked((int)source.Bytes));
+            try
+            {
+                if (await TryReadWholeAsync(source, content, ct))
+                {
+                    (PooledBytes sound, content) = (content, null);
+                    return sound;
+                }
+                await CheckAsync(source, ct);
+            }
+            catch (IOException e)
+            {
+                fault = e;
+            }
+            finally
+            {
+                content?.Dispose();
+            }
+        }
+        return fault is null ? null : throw fault;
+    }
+
+    private async Task<bool> TryReadWholeAsync(CopyRow source, PooledBytes content, CancellationToken ct)
+    {
+        try
+        {
+            int read = await ReadAsync(source.Node, source.Key, 0, content.Memory, ct);
+            return source.Matches(source with { Bytes = read, Checksum = Crc32C.Compute(content.Memory.Span[..read]) });
+        }
+        catch (ObjectNotFoundException)
+        {
+            return false;
+        }
+    }
+}

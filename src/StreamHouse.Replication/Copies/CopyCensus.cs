@@ -1,0 +1,57 @@
+using StreamHouse.Replication.Rosters;
+
+namespace StreamHouse.Replication.Copies;
+
+/// <summary>The counts of one walk through all copies. One thread fills it, and others read it afterwards.</summary>
+internal sealed class CopyCensus(IReadOnlyDictionary<int, NodeStatus> nodes)
+{
+    private readonly Dictionary<int, NodeCounts> _counts = nodes.Keys.ToDictionary(id => id, _ => new NodeCounts());
+
+    public long Objects { get; private set; }
+
+    public long Missing { get; private set; }
+
+    public long Lost { get; set; }
+
+    /// <summary>The objects for which repair can do something now.</summary>
+    public long Work { get; private set; }
+
+    /// <summary>Returns null for a node that has joined or changed its state since.</summary>
+    public NodeCounts? Of(RosterEntry node) => nodes.GetValueOrDefault(node.Id)?.Entry.State == node.State ? _counts[node.Id] : null;
+
+    public void Add(IReadOnlyList<CopyRow> copies, CopyPlan plan)
+    {
+        CopyRow[] sound = [.. copies.Where(c => c.State == CopyState.Sound && _counts.ContainsKey(c.Node))];
+        Objects += copies.Any(c => c.State != CopyState.Marked) ? 1 : 0;
+        Missing += plan.Missing;
+        Work += plan.Target != 0 || plan.Surplus != 0 ? 1 : 0;
+        if (plan.Target != 0)
+        {
+            _counts[plan.Target].Incoming++;
+        }
+        foreach (CopyRow copy in sound)
+        {
+            NodeCounts counts = _counts[copy.Node];
+            (counts.Copies, counts.Bytes) = (counts.Copies + 1, counts.Bytes + copy.Bytes);
+            counts.Lacking += plan.Missing > 0 ? 1 : 0;
+            counts.Sole += sound.Length == 1 ? 1 : 0;
+        }
+    }
+}
+
+/// <summary>The copies of one node.</summary>
+internal sealed class NodeCounts
+{
+    public long Copies { get; set; }
+
+    public long Bytes { get; set; }
+
+    /// <summary>The objects that it should fetch.</summary>
+    public long Incoming { get; set; }
+
+    /// <summary>Its objects that lack copies on the nodes that stay.</summary>
+    public long Lacking { get; set; }
+
+    /// <summary>Its objects that no other node has.</summary>
+    public long Sole { get; set; }
+}

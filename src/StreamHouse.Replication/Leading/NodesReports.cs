@@ -1,0 +1,62 @@
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Raft.Hosting;
+using StreamHouse.Raft.Hosting.Groups;
+using StreamHouse.Replication.Copies;
+using StreamHouse.Replication.Rosters;
+
+namespace StreamHouse.Replication.Leading;
+
+/// <summary>Writes the leader's report for operators.</summary>
+/// <param name="roster">The nodes.</param>
+/// <param name="raft">The leader's view of its group.</param>
+/// <param name="plan">The seats that it works towards.</param>
+/// <param name="census">The last count of the copies. Null with a bucket, and before the first.</param>
+internal sealed class NodesReports(Roster roster, GroupStatus raft, SeatPlan? plan, CopyCensus? census)
+{
+    public NodesReport Describe(string leader, Func<RosterEntry, NodeStatus> statusOf) => new(leader, [.. roster.Nodes.Select(statusOf).Select(Describe)])
+    {
+        Term = raft.Term,
+        VotersWanted = roster.Shape.Voters,
+        CopiesWanted = roster.Shape.Copies,
+        Objects = census?.Objects ?? 0,
+        MissingCopies = census?.Missing ?? 0,
+        LostObjects = census?.Lost ?? 0,
+    };
+
+    private NodeReport Describe(NodeStatus status)
+    {
+        RosterEntry node = status.Entry;
+        NodeId id = new(node.Id);
+        NodeSeat seat = raft.Voters.Contains(id) ? NodeSeat.Voter : raft.Learners.Contains(id) ? NodeSeat.Learner : NodeSeat.None;
+        NodeCounts? counts = census?.Of(node);
+        return new(node.Id, node.Name, node.Address, node.State)
+        {
+            Zone = node.Zone,
+            Version = node.Version,
+            Seat = seat,
+            IsLive = status.IsLive,
+            EntriesBehind = raft.Matches.TryGetValue(id, out long match) ? Math.Max(0, raft.LastIndex - Math.Max(match, status.Signal?.AppliedIndex ?? 0)) : 0,
+            Copies = counts?.Copies ?? 0,
+            CopyBytes = counts?.Bytes ?? 0,
+            FreeBytes = status.Signal?.FreeBytes,
+            IsFull = status.Signal?.IsFull ?? false,
+            Progress = node.State == NodeState.Member ? DescribeJoin(status, seat, counts) : DescribeLeave(status, seat, counts),
+        };
+    }
+
+    private string DescribeJoin(NodeStatus node, NodeSeat seat, NodeCounts? counts) =>
+        seat != NodeSeat.Voter && plan?.Voters.Contains(node.Id) == true ? "It copies the metadata, and then becomes a voter."
+        : counts is null && !roster.Shape.HasBucket ? "The leader counts its copies."
+        : counts is { Incoming: > 0 } ? $"It fetches {counts.Incoming} objects."
+        : "";
+
+    private string DescribeLeave(NodeStatus node, NodeSeat seat, NodeCounts? counts) =>
+        seat == NodeSeat.Voter && plan?.Voters.Contains(node.Id) == true ? "Its seat waits for a live node that does not vote yet."
+        : seat != NodeSeat.None ? "Its seat moves to another node."
+        : node.Entry.State == NodeState.Left ? ""
+        : counts is { Sole: > 0 } && !node.IsLive && !node.Entry.IsForced
+            ? $"It is down, and has the only copy of {counts.Sole} objects. Start it, or give those up with --force."
+        : counts is { Lacking: > 0 } ? $"{counts.Lacking} of its objects need copies on live nodes with room."
+        : node.Entry.IsSeated ? "It waits until all voters know that it has no seat."
+        : "The leader checks that nothing depends on it.";
+}

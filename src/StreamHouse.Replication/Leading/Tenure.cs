@@ -1,0 +1,97 @@
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Raft.Hosting.Groups;
+using StreamHouse.Replication.Calls;
+using StreamHouse.Replication.Copies;
+using StreamHouse.Replication.Ports;
+using StreamHouse.Replication.Recordings;
+using StreamHouse.Replication.Rosters;
+using StreamHouse.Replication.Routing;
+using StreamHouse.Storage.Metadata;
+
+namespace StreamHouse.Replication.Leading;
+
+/// <summary>What a leader needs of its node.</summary>
+internal sealed record LeaderParts(RaftGroup Group, ReplicatedTables Tables, RosterBook Book, Greeter Greeter, CopyCalls Copies);
+
+/// <summary>One leadership of this node. It answers the calls to the leader, and runs the leader's loops until its tasks stop. Thread-safe.</summary>
+internal sealed class Tenure
+{
+    private readonly MetadataDesk _metadata;
+    private readonly RollCall _rollCall;
+    private readonly NodeDesk _nodes;
+    private readonly Newsroom _news;
+    private readonly CopyRepair? _repair;
+    private readonly Steward _steward;
+
+    private Tenure(long term, RaftSqlExecutor sql, LeaderParts parts, NodeTasks tasks)
+    {
+        (Term, Sql, Tasks) = (term, sql, tasks);
+        _metadata = new(sql, term, tasks.Clock);
+        _rollCall = new(parts.Book, tasks.Clock);
+        _nodes = new(sql, parts.Greeter, _rollCall, tasks);
+        _news = new(term, tasks);
+        _repair = parts.Book.Roster!.Shape.HasBucket ? null : new(parts.Tables.File, sql, parts.Copies, parts.Book, _rollCall.List, tasks);
+        _steward = new(parts.Group, parts.Tables.File, sql, parts.Book, _rollCall, _repair, _news, tasks);
+        _steward.Start();
+        _repair?.Start();
+    }
+
+    public long Term { get; }
+
+    public ISqlExecutor Sql { get; }
+
+    public NodeTasks Tasks { get; }
+
+    /// <summary>Waits for the entries of earlier leaders, and commits this leader's first recording. Only then may it take calls.</summary>
+    public static async Task<Tenure> BeginAsync(long term, LeaderParts parts, NodeTasks tasks)
+    {
+        await parts.Group.ReadBarrierAsync(CancellationToken.None);
+        RaftSqlExecutor sql = new(parts.Tables, parts.Group, tasks);
+        await sql.WriteAsync(session => NewLeaderSql.Run(session, parts.Book.Options), CancellationToken.None);
+        parts.Book.Adopt(await parts.Tables.File.ReadAsync(RosterSql.Read, CancellationToken.None));
+        return new(term, sql, parts, tasks);
+    }
+
+    public static bool Answers(string call) => call
+        is CallNames.Read or CallNames.Write or CallNames.Report or CallNames.Enter or CallNames.List or CallNames.Leave or CallNames.Keep;
+
+    public async Task<PooledBytes> AnswerAsync(string call, Envelope request, CancellationToken ct) => call switch
+    {
+        CallNames.Read => await _metadata.ReadAsync(request),
+        CallNames.Write => await _metadata.WriteAsync(request),
+        CallNames.Report => Replies.Of(await HearAsync(request.Read<NodeSignal>(), ct)),
+        CallNames.Enter => await ChangeAsync(_nodes.EnterAsync(request.Read<RosterEntry>(), ct), ct),
+        CallNames.Leave => await ChangeAsync(_nodes.LeaveAsync(request.Read<LeaveRequest>(), ct), ct),
+        CallNames.Keep => await ChangeAsync(_nodes.KeepAsync(request.Read<string>(), ct), ct),
+        _ => Replies.Of(await ListAsync(ct)),
+    };
+
+    private Task<ClusterNews> HearAsync(NodeSignal signal, CancellationToken ct)
+    {
+        if (_rollCall.Hear(signal))
+        {
+            _steward.Wake();
+        }
+        return _news.WaitAsync(signal, ct);
+    }
+
+    private async Task<PooledBytes> ChangeAsync<T>(Task<T> change, CancellationToken ct)
+    {
+        T result = await change;
+        await _steward.PublishAsync(ct);
+        _steward.Wake();
+        return Replies.Of(result);
+    }
+
+    // The read shows that this node still leads. A large census continues in the background.
+    private async Task<NodesReport> ListAsync(CancellationToken ct)
+    {
+        await Sql.ReadAsync(static _ => true, ct);
+        if (_repair is not null)
+        {
+            using CancellationTokenSource patience = new(Newsroom.WaitMax, Tasks.Clock);
+            await Broker.Async.TaskWaits.EndsAsync(Tasks.Run("census", token => _repair.CountAsync(TimeSpan.Zero, token)), patience.Token);
+        }
+        return (await _steward.PublishAsync(ct)).Report;
+    }
+}

@@ -1,0 +1,234 @@
+using System.Net;
+using StreamHouse.Broker.Async;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Raft;
+using StreamHouse.Raft.Hosting;
+using StreamHouse.Raft.Hosting.Groups;
+using StreamHouse.Replication.Calls;
+using StreamHouse.Replication.Leading;
+using StreamHouse.Replication.Ports;
+using StreamHouse.Replication.Recordings;
+using StreamHouse.Replication.Rosters;
+
+namespace StreamHouse.Replication.Nodes;
+
+/// <summary>This node's Raft host with the metadata's group. Every node runs one, but only seated nodes have peers. Thread-safe.</summary>
+internal sealed class MetadataReplica : IAsyncDisposable
+{
+    private readonly Lock _lock = new();
+    private readonly Dictionary<int, string> _peers = [];
+    private readonly NodeParts _node;
+    private readonly RosterBook _book;
+    private readonly RaftHost _host;
+    private readonly NodeTasks _tasks;
+    private readonly ImageServer _images;
+    private readonly AsyncSignal _changed;
+    private RaftGroup _group = null!;
+    private NodeTasks? _leading;
+    private long _leadsTerm;
+    private long _begunTerm;
+    private bool _isClosed;
+    private volatile Tenure? _tenure;
+
+    private MetadataReplica(NodeParts node, RaftHost host, ReplicatedTables tables)
+    {
+        (_node, _book, _host, Tables, _tasks) = (node, node.Book, host, tables, node.Tasks.CreateInner());
+        (_images, _changed) = (new(tables, _book.Run, _tasks), new(_tasks.Clock));
+    }
+
+    public ReplicatedTables Tables { get; }
+
+    /// <summary>The present leadership of this node. Null while it takes no calls as the leader.</summary>
+    public Tenure? Tenure => _tenure is { Tasks.Stopping.IsCancellationRequested: false } tenure && tenure.Term == Volatile.Read(ref _leadsTerm) ? tenure : null;
+
+    /// <exception cref="NodeRefusedException">The log or the file is damaged or missing.</exception>
+    public static async Task<MetadataReplica> OpenAsync(NodeParts node, INodeFolder folder, CancellationToken ct)
+    {
+        RosterBook book = node.Book;
+        if (book.Record.HasLog && !folder.HasLog)
+        {
+            throw book.Condemn($"The Raft log in {folder.Path} was deleted. This node has forgotten its votes, so it must not vote again.");
+        }
+        ReplicatedTables? tables = null;
+        MetadataReplica? replica = null;
+        try
+        {
+            tables = OpenTables(folder);
+            replica = new(node, await RaftHost.StartAsync(OptionsOf(node), folder.OpenLog(), node.Ports.Raft!, ct), tables);
+            book.Change(record => record.HasLog ? record : record with { HasLog = true });
+            replica.Start();
+            return replica;
+        }
+        catch (Exception e)
+        {
+            await (replica?.DisposeAsync() ?? tables?.DisposeAsync() ?? ValueTask.CompletedTask);
+            throw IsDamage(e) ? new NodeRefusedException(NodeRefusal.Folder, $"{Explain(e)} {NodeRefusedException.StartAnew}", e)
+                : e is ReplicaException ? new IOException(e.Message, e)
+                : e;
+        }
+    }
+
+    public static ReplicatedTables OpenTables(INodeFolder folder)
+    {
+        IMetadataFile file = folder.OpenMetadata();
+        try
+        {
+            return new(file);
+        }
+        catch
+        {
+            file.DisposeAsync().AsTask().GetAwaiter().GetResult();
+            throw;
+        }
+    }
+
+    public Task<GroupStatus> GetStatusAsync() => _group.GetStatusAsync(CancellationToken.None);
+
+    /// <summary>Answers a call of another node. Null if it is not about the metadata's file.</summary>
+    public Task<PooledBytes>? Answer(string call, Envelope request) => call switch
+    {
+        CallNames.OpenImage => OpenImageAsync(request.Read<ImageRequest>()),
+        CallNames.ReadImage => _images.ReadAsync(request.Read<ImagePiece>()),
+        _ => null,
+    };
+
+    /// <summary>Lets another voter lead, so that a planned stop needs no election.</summary>
+    public async Task HandOverAsync()
+    {
+        GroupStatus raft = await GetStatusAsync();
+        NodeId[] able = [.. raft.Voters.Where(v => SeatKeeper.IsCurrent(raft, v.Value) && _host.Peers.Any(p => p.Node == v && p.IsAlive))];
+        if (raft.Role == Role.Leader && able.Length > 0)
+        {
+            await _group.TransferLeadershipAsync(able.MaxBy(v => raft.Matches[v]), CancellationToken.None);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _book.Changed -= FollowRoster;
+        lock (_lock)
+        {
+            _isClosed = true;
+        }
+
+        // The stop of the host fails the open requests, for which the loops wait.
+        _tasks.Cancel();
+        await _host.DisposeAsync();
+        await _tasks.StopAsync();
+        await (_leading?.StopAsync() ?? Task.CompletedTask);
+        _images.Dispose();
+        await Tables.DisposeAsync();
+    }
+
+    private static bool IsDamage(Exception e) =>
+        e is InvalidDataException or DamagedStateException or BrokerException { Code: BrokerErrorCode.DataDamaged or BrokerErrorCode.Internal };
+
+    // The library's own advice names ids and groups, which an operator of a cluster does not choose.
+    private static string Explain(Exception e) =>
+        e.Message.Split([" Start a node with", " Start the node with", " Empty this replica's", " Restore it from"], StringSplitOptions.None)[0];
+
+    private static RaftHostOptions OptionsOf(NodeParts node) => new()
+    {
+        ClusterId = $"{node.Book.Cluster.Id:N}.{node.Book.Cluster.Generation}.{node.Book.Cluster.Recoverer}",
+        Node = new(node.Book.Id),
+        Listen = new(IPAddress.None, 0),
+        Peers = new Dictionary<NodeId, EndPoint>(),
+        Tick = node.Book.Options.Tick,
+        Workers = 1,
+        EntryBytesMax = Recorder.EntryBytesMax,
+        PendingBytesMax = 2L * Recorder.EntryBytesMax,
+        SnapshotAfterBytes = node.Book.Options.SnapshotAfterBytes,
+        DiskStallTimeout = TimeSpan.FromSeconds(3),
+        Loggers = node.Ports.Loggers,
+    };
+
+    private static DnsEndPoint EndPointOf(string address) =>
+        new(address[..address.LastIndexOf(':')].Trim('[', ']'), int.Parse(address.AsSpan(address.LastIndexOf(':') + 1), provider: null));
+
+    private void Start()
+    {
+        MetadataMachine machine = new(Tables, _images, new ImageFetcher(Tables, _node.Calls, _book.Id, _tasks), OnLeadershipChanged);
+        _group = _host.AddGroup(MetadataMachine.Group, [], machine);
+        _book.Changed += FollowRoster;
+        FollowRoster();
+        _tasks.Repeat("leadership", _changed, FollowLeadershipAsync);
+        _tasks.Run("Raft host", _ => WatchHostAsync());
+    }
+
+    private async Task<PooledBytes> OpenImageAsync(ImageRequest request) => Replies.Of(await _images.OpenAsync(request));
+
+    private void OnLeadershipChanged(NodeId? leader, long term)
+    {
+        Volatile.Write(ref _leadsTerm, leader?.Value == _book.Id ? term : 0);
+        _changed.Set();
+        _node.Finder.Doubt();
+    }
+
+    // A term has one tenure, because only that one knows which batches are late.
+    private async Task<TimeSpan> FollowLeadershipAsync(CancellationToken ct)
+    {
+        long term = Volatile.Read(ref _leadsTerm);
+        if (term != 0 && term == _begunTerm)
+        {
+            return Timeout.InfiniteTimeSpan;
+        }
+        _tenure = null;
+        await (_leading?.StopAsync() ?? Task.CompletedTask);
+        if (term != 0 && !ct.IsCancellationRequested)
+        {
+            _leading = _tasks.CreateInner();
+            _tenure = await Tenure.BeginAsync(term, new(_group, Tables, _book, _node.Greeter, _node.Copies), _leading);
+            _begunTerm = term;
+            _node.Finder.Hear(_book.Describe() with { LeadsTerm = term }, _book.Options.Address);
+        }
+        return Timeout.InfiniteTimeSpan;
+    }
+
+    private void FollowRoster()
+    {
+        lock (_lock)
+        {
+            if (_isClosed || _host.Completion.IsCompleted)
+            {
+                return;
+            }
+            RosterEntry[] seated = [.. (_book.Roster?.Nodes ?? []).Where(n => n.IsSeated && n.State != NodeState.Left)];
+            Dictionary<int, string> wanted = seated.Any(n => n.Id == _book.Id) ? seated.Where(n => n.Id != _book.Id).ToDictionary(n => n.Id, _book.AddressOf) : [];
+            try
+            {
+                foreach ((int id, _) in _peers.Except(wanted).ToArray())
+                {
+                    _peers.Remove(id);
+                    _host.RemovePeer(new(id));
+                }
+                foreach ((int id, string address) in wanted.Except(_peers).ToArray())
+                {
+                    _host.AddPeer(new(id), EndPointOf(address));
+                    _peers.Add(id, address);
+                }
+            }
+            catch (Exception e) when (e is ObjectDisposedException or ArgumentException && _host.Peers.Count == 0)
+            {
+                // The host has failed and dropped its peers. The watch reports why.
+            }
+        }
+    }
+
+    // A restart would vote without the entries that this node has acknowledged. So damage marks the folder first.
+    private async Task WatchHostAsync()
+    {
+        try
+        {
+            await _host.Completion;
+        }
+        catch (ReplicaException e) when (e.InnerException is { } cause && IsDamage(cause))
+        {
+            _book.Condemn(Explain(cause));
+        }
+        catch (ReplicaException e)
+        {
+            _tasks.Fail(e);
+        }
+    }
+}

@@ -1,0 +1,43 @@
+using StreamHouse.Broker;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Replication.Calls;
+using StreamHouse.Replication.Leading;
+using StreamHouse.Replication.Routing;
+
+namespace StreamHouse.Replication.Nodes;
+
+/// <summary>Sends the requests of operators to the leader.</summary>
+internal sealed class NodeAdmin(NodeParts node) : INodeAdmin
+{
+    /// <summary>An election takes less. The report keeps its leader for this long, so that it does not flicker.</summary>
+    private static readonly TimeSpan ElectionMax = TimeSpan.FromSeconds(1);
+
+    private static readonly LeaderCall List = new(CallNames.List, MayRepeat: true) { Limit = TimeSpan.FromSeconds(3) };
+
+    public NodesReport Current => node.Finder.LostFor < ElectionMax ? node.Book.News : WithoutLeader();
+
+    public async Task<NodesReport> ListAsync(CancellationToken ct)
+    {
+        try
+        {
+            return await node.Leader.AskAsync<NodesReport>(List, "", ct);
+        }
+        catch (MetadataUnavailableException)
+        {
+            return WithoutLeader();
+        }
+    }
+
+    public Task JoinAsync(string name, CancellationToken ct) =>
+        StorageFaults.TranslateAsync(() => node.Leader.AskAsync<bool>(new(CallNames.Keep, MayRepeat: true), name, ct));
+
+    public Task LeaveAsync(string name, string? successor, bool force, CancellationToken ct) => StorageFaults.TranslateAsync(
+        () => node.Leader.AskAsync<bool>(new(CallNames.Leave, MayRepeat: true), new LeaveRequest(name, successor, force), ct));
+
+    private NodesReport WithoutLeader() => node.Book.News with
+    {
+        Leader = null,
+        Nodes = [.. node.Book.News.Nodes.Select(n => n with { IsLive = node.Finder.HasHeard(n.Id) })],
+    };
+}

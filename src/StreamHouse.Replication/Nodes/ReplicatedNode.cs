@@ -1,0 +1,153 @@
+using Microsoft.Extensions.Logging;
+using StreamHouse.Broker;
+using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Raft.Hosting.Groups;
+using StreamHouse.Replication.Calls;
+using StreamHouse.Replication.Leading;
+using StreamHouse.Replication.Ports;
+using StreamHouse.Replication.Rosters;
+using StreamHouse.Replication.Routing;
+
+namespace StreamHouse.Replication.Nodes;
+
+/// <summary>One process of a Raft cluster. It gives an engine its metadata and its objects, and answers the other nodes. Thread-safe.</summary>
+internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
+{
+    private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly NodeParts _parts;
+    private readonly NodeStart _start;
+    private readonly RosterBook _book;
+    private volatile MetadataReplica? _replica;
+
+    /// <summary>Reads the folder. The node can answer greetings from now on.</summary>
+    /// <exception cref="NodeRefusedException">The folder is another node's, or has lost its record.</exception>
+    public ReplicatedNode(NodeOptions options, NodePorts ports)
+    {
+        NodeTasks tasks = new(ports.Clock, ports.Loggers.CreateLogger<ReplicatedNode>(), Fail);
+        _book = new(options, ports.Folder, ReadRecord(options, ports), ports.Random.NextGuid(), Fail);
+        _parts = new(ports, _book, this, tasks, Failed);
+        _start = new(_parts, replica => _replica = replica);
+        Admin = new NodeAdmin(_parts);
+    }
+
+    public RemoteMetadataStore Metadata => _parts.Metadata;
+
+    /// <summary>The objects in the nodes' folders. A cluster with a bucket must not use them.</summary>
+    public IObjectStore Objects => _parts.Objects;
+
+    public INodeAdmin Admin { get; }
+
+    /// <summary>Completes with the cause when the node cannot continue. The process must then end.</summary>
+    public Task<Exception> Failed => _failed.Task;
+
+    /// <summary>Completes when the node has left its cluster. The process should then stop cleanly.</summary>
+    public Task Left => _book.Left;
+
+    /// <summary>Whether the engine must start with <see cref="BrokerOptions.AcceptOldMetadata"/>, because the cluster was recovered.</summary>
+    public bool NeedsRepair => _book.Roster?.Phase == ClusterPhase.Repairing;
+
+    /// <summary>What <see cref="StartAsync"/> waits for, as a sentence.</summary>
+    public string WaitsFor => _start.WaitsFor;
+
+    /// <summary>For tests that inspect the node.</summary>
+    internal (RosterBook Book, MetadataReplica? Replica) Inside => (_book, _replica);
+
+    /// <summary>Founds, joins or returns to the cluster, and waits until it serves. The peer port must be open.</summary>
+    /// <exception cref="NodeRefusedException">The settings or the folder do not fit the cluster.</exception>
+    public async Task StartAsync(CancellationToken ct)
+    {
+        if (_book.Record.Verdict is { } verdict)
+        {
+            throw new NodeRefusedException(NodeRefusal.Folder, verdict);
+        }
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, _parts.Tasks.Stopping);
+        try
+        {
+            await _start.RunAsync(either.Token);
+        }
+        catch when (Failed.IsCompleted)
+        {
+            // The failure has ended the start, and explains it.
+        }
+        if (Failed.IsCompleted)
+        {
+            throw await Failed;
+        }
+    }
+
+    /// <summary>See <see cref="Recovery"/>. Call it instead of <see cref="StartAsync"/>.</summary>
+    public Task<RecoveryReport> RecoverAsync(CancellationToken ct) => new Recovery(_parts, _parts.Ports.Folder!).RunAsync(ct);
+
+    public async Task<PooledBytes> AnswerAsync(string call, ReadOnlyMemory<byte> request, CancellationToken ct)
+    {
+        try
+        {
+            var envelope = Envelope.Decode(request);
+            return await (call == CallNames.Hello ? GreetAsync(envelope.Read<NodeCard>()) : Dispatch(call, envelope, ct));
+        }
+        catch (Exception e)
+        {
+            return Replies.OfFailure(CallFailure.Of(e));
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_replica is { Tenure: not null } leader && !Failed.IsCompleted)
+        {
+            await _parts.Tasks.Run("hand-over", _ => leader.HandOverAsync());
+        }
+        _parts.Tasks.Cancel();
+        await (_replica?.DisposeAsync() ?? ValueTask.CompletedTask);
+        await _parts.Tasks.StopAsync();
+    }
+
+    private static NodeRecord ReadRecord(NodeOptions options, NodePorts ports)
+    {
+        if (ports.Folder?.ReadRecord() is not { } bytes)
+        {
+            return ports.Folder is { HasLog: true }
+                ? throw new NodeRefusedException(NodeRefusal.Folder, $"{ports.Folder.Path} has a Raft log, but no node.json. {NodeRefusedException.StartAnew}")
+                : new(ports.Random.NextGuid(), options.Name, FolderStage.Ready) { Starts = 1 };
+        }
+        var record = NodeRecord.Decode(bytes, ports.Folder.Path);
+        return record.Id == 0 || record.Name == options.Name ? record : throw new NodeRefusedException(
+            NodeRefusal.Folder,
+            $"The folder {ports.Folder.Path} belongs to node '{record.Name}', not to '{options.Name}'. Correct DataDir or Cluster:AgentId. "
+            + "A new node needs an empty folder, never a copy.");
+    }
+
+    // A failed node answers nothing more, so that it neither leads nor counts as a holder until its process ends.
+    private void Fail(Exception cause)
+    {
+        if (_failed.TrySetResult(cause))
+        {
+            _parts.Tasks.Cancel();
+        }
+    }
+
+    private async Task<PooledBytes> GreetAsync(NodeCard other)
+    {
+        _book.Hear(other);
+        NodeCard card = _book.Describe();
+        if (_replica is { } replica && !Failed.IsCompleted)
+        {
+            GroupStatus raft = await replica.GetStatusAsync();
+            card = card with { LeadsTerm = replica.Tenure?.Term ?? 0, LastTerm = raft.LastTerm, LastIndex = raft.LastIndex };
+        }
+        return Replies.Of(card);
+    }
+
+    private Task<PooledBytes> Dispatch(string call, Envelope request, CancellationToken ct)
+    {
+        if (request.Cluster != _book.Cluster || request.To != _book.Id || _replica is not { } replica || _parts.Tasks.Stopping.IsCancellationRequested)
+        {
+            throw new NodeUnavailableException($"Node {request.To} of this cluster does not run at this address now.") { HadNoEffect = true };
+        }
+        return Tenure.Answers(call)
+            ? (replica.Tenure ?? throw NodeUnavailableException.NotLeader()).AnswerAsync(call, request, ct)
+            : replica.Answer(call, request) ?? _parts.Copies.Answer(call, request, ct)
+                ?? throw new System.Text.Json.JsonException($"It does not know the call '{call}'.");
+    }
+}

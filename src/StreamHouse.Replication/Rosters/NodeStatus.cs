@@ -1,0 +1,41 @@
+using StreamHouse.Contracts.Cluster;
+
+namespace StreamHouse.Replication.Rosters;
+
+/// <summary>What a node tells the leader once a second. The reply is <see cref="ClusterNews"/>.</summary>
+internal sealed record NodeSignal(int Id, Guid Run, ClusterShape Shape)
+{
+    /// <summary>The last entry of the Raft log that it has applied.</summary>
+    public long AppliedIndex { get; init; }
+
+    public long? FreeBytes { get; init; }
+
+    public bool IsFull { get; init; }
+
+    /// <summary>Whether this process has compared its whole folder with the metadata.</summary>
+    public bool HasRegisteredFiles { get; init; }
+
+    /// <summary>The news that it has. The leader waits a moment for newer ones.</summary>
+    public long KnownTerm { get; init; }
+
+    public long KnownNumber { get; init; }
+}
+
+/// <summary>What the leader tells all processes. Roster and report are null if the process has them already.</summary>
+internal sealed record ClusterNews(long Term, long Number, Roster? Roster, NodesReport? Report);
+
+/// <summary>A node as the leader sees it.</summary>
+/// <param name="Entry">Its row.</param>
+/// <param name="Signal">Its last signal to this leader. Null if there was none.</param>
+/// <param name="IsLive">Whether that signal is recent.</param>
+/// <param name="IsGone">Whether it has been silent for <see cref="NodeOptions.ReplaceAfter"/>.</param>
+internal sealed record NodeStatus(RosterEntry Entry, NodeSignal? Signal, bool IsLive, bool IsGone)
+{
+    public int Id => Entry.Id;
+
+    /// <summary>Whether the cluster counts on it.</summary>
+    public bool Stays => Entry.State == NodeState.Member && !IsGone;
+
+    /// <summary>Whether it can take a seat or a copy now.</summary>
+    public bool IsReady => Entry.State == NodeState.Member && IsLive;
+}

@@ -1,0 +1,193 @@
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Replication.Ports;
+
+namespace StreamHouse.Replication.Rosters;
+
+/// <summary>What one process knows of itself and of its cluster. It stores each change in the folder before it shows it. Thread-safe.</summary>
+/// <param name="options">The settings.</param>
+/// <param name="folder">Null for an API server.</param>
+/// <param name="record">What the folder holds, or what a new one begins with.</param>
+/// <param name="run">The random id of this process.</param>
+/// <param name="fail">Ends the node.</param>
+internal sealed class RosterBook(NodeOptions options, INodeFolder? folder, NodeRecord record, Guid run, Action<Exception> fail)
+{
+    private readonly Lock _lock = new();
+    private readonly IReadOnlyDictionary<string, string> _settings = options.DescribeShared();
+    private readonly Dictionary<int, (long Starts, string Address)> _moved = [];
+    private readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile NodeRecord _record = record;
+
+    /// <summary>The roster or an address has changed. Handlers run outside the lock, on any thread.</summary>
+    public event Action? Changed;
+
+    public NodeOptions Options => options;
+
+    public Guid Run => run;
+
+    public NodeRecord Record => _record;
+
+    public ClusterStamp Cluster => _record.Cluster;
+
+    public int Id => _record.Id;
+
+    public Roster? Roster => _record.Roster;
+
+    /// <summary>Whether the folder has passed the check for copies. Only then does its card name its id.</summary>
+    public bool IsChecked { get; set; }
+
+    /// <summary>Whether the leader has accepted this process.</summary>
+    public bool HasEntered { get; set; }
+
+    /// <summary>The leader's last report.</summary>
+    public NodesReport News { get; set; } = new(null, []);
+
+    /// <summary>Completes when this node has left the cluster while it ran.</summary>
+    public Task Left => _left.Task;
+
+    public NodeCard Describe() => new(options.Name, run)
+    {
+        Cluster = Cluster,
+        Id = IsChecked ? Id : 0,
+        Address = options.Address,
+        Starts = _record.Starts,
+        Settings = _settings,
+        Roster = Roster,
+    };
+
+    /// <summary>The address of a node. A node that has moved tells its new one before the metadata can.</summary>
+    public string AddressOf(RosterEntry node)
+    {
+        lock (_lock)
+        {
+            return _moved.TryGetValue(node.Id, out (long Starts, string Address) moved) && moved.Starts > node.Starts ? moved.Address : node.Address;
+        }
+    }
+
+    public void Change(Func<NodeRecord, NodeRecord> change)
+    {
+        lock (_lock)
+        {
+            NodeRecord next = change(_record);
+            if (!ReferenceEquals(next, _record))
+            {
+                folder?.WriteRecord(next.Encode());
+                _record = next;
+            }
+        }
+    }
+
+    /// <summary>Marks the folder, so that no later start can take part either, and ends the node.</summary>
+    public NodeRefusedException Condemn(string problem)
+    {
+        NodeRefusedException refusal = new(NodeRefusal.Folder, $"{problem} {NodeRefusedException.StartAnew}");
+        try
+        {
+            Change(r => r with { Verdict = r.Verdict ?? refusal.Message });
+        }
+        finally
+        {
+            fail(refusal);
+        }
+        return refusal;
+    }
+
+    /// <summary>Learns from the card of another process.</summary>
+    public void Hear(NodeCard card)
+    {
+        if (!Cluster.IsKnown || card.Cluster.Id != Cluster.Id || card.Run == run || _record.Stage != FolderStage.Ready)
+        {
+            return;
+        }
+        if (card.Cluster != Cluster)
+        {
+            CompareGenerations(card);
+            return;
+        }
+        bool hasMoved = NoteAddress(card);
+        if (!(card.Roster is { } roster && Adopt(roster)) && hasMoved)
+        {
+            Changed?.Invoke();
+        }
+    }
+
+    /// <summary>Takes over a roster of this generation if it is newer.</summary>
+    public bool Adopt(Roster roster)
+    {
+        if (roster.Version <= Roster?.Version)
+        {
+            return false;
+        }
+        Change(r => roster.Version <= r.Roster?.Version || r.Stage != FolderStage.Ready ? r : r with { Roster = roster });
+        CheckOwnEntry();
+        Changed?.Invoke();
+        return true;
+    }
+
+    /// <summary>Ends the node if the roster shows that its folder was removed, or is a copy.</summary>
+    public void CheckOwnEntry()
+    {
+        if (Roster?.Find(Id) is not { } me)
+        {
+            return;
+        }
+        if (me.State == NodeState.Left && HasEntered)
+        {
+            Change(r => r with { Verdict = r.Verdict ?? $"{Verdicts.Removed(me)} {NodeRefusedException.StartAnew}" });
+            _left.TrySetResult();
+        }
+        else if (me.State == NodeState.Left)
+        {
+            Condemn(Verdicts.Removed(me));
+        }
+        else if (me.Starts >= _record.Starts && me.Run != run)
+        {
+            Condemn(Verdicts.Outrun(me));
+        }
+    }
+
+    private bool NoteAddress(NodeCard card)
+    {
+        lock (_lock)
+        {
+            if (card.Id == 0 || card.Id == Id || card.Starts <= _moved.GetValueOrDefault(card.Id).Starts)
+            {
+                return false;
+            }
+            _moved[card.Id] = (card.Starts, card.Address);
+            return true;
+        }
+    }
+
+    // An old voter may have a longer log than the recovered one. It must never use that log again.
+    private void CompareGenerations(NodeCard card)
+    {
+        if (card.Cluster.Generation > Cluster.Generation)
+        {
+            Change(r => r.Cluster.Generation >= card.Cluster.Generation
+                ? r
+                : r with { Cluster = card.Cluster, Stage = FolderStage.Outdated, Roster = card.Roster });
+            fail(new NodeRefusedException(
+                NodeRefusal.Recovered, $"Node {card.Cluster.Recoverer} has recovered the cluster. This server must start again to follow it."));
+        }
+        else if (card.Cluster.Generation == Cluster.Generation && card.Cluster.Recoverer < Cluster.Recoverer)
+        {
+            fail(new NodeRefusedException(
+                NodeRefusal.Folder,
+                $"Both node {Cluster.Recoverer} and node {card.Cluster.Recoverer} have recovered the cluster, so their metadata differs. "
+                + "Stop all nodes, and run --recover again on the one that has served clients since. The others then follow it."));
+        }
+    }
+}
+
+/// <summary>The reasons why a folder must not take part again.</summary>
+internal static class Verdicts
+{
+    public static string Removed(RosterEntry node) =>
+        $"This folder was node {node.Id} ('{node.Name}'), which has left the cluster or was replaced by an empty folder.";
+
+    public static string Outrun(RosterEntry node) =>
+        $"This folder is a copy or an old backup of node {node.Id} ('{node.Name}'): another folder has run as that node since, at {node.Address}.";
+
+    public static string Twin(RosterEntry node) =>
+        $"This folder is a copy of node {node.Id} ('{node.Name}'), which is running at {node.Address}. Two folders must never share an id.";
+}
