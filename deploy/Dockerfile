@@ -30,6 +30,6 @@ FROM runtime AS streamhouse-agent
 ENV STREAMHOUSE_MODE=Distributed
 ENV STREAMHOUSE_ROLE=Agent
 
-# A unified server, which needs a volume at /data. STREAMHOUSE_MODE and STREAMHOUSE_ROLE make it an API server.
+# A unified server, which needs a volume at /data. STREAMHOUSE_MODE and STREAMHOUSE_ROLE make it an API server or a node of a cluster.
 FROM runtime AS streamhouse
 ENV STREAMHOUSE_DATA_DIR=/data

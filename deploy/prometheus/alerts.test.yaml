@@ -58,7 +58,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: bad }
             exp_annotations:
-              summary: bad cannot renew its session in PostgreSQL.
+              summary: bad cannot renew its session in the metadata.
               runbook: docs/operate/monitoring.md#streamhousemetadataunreachable
 
   - interval: 1m
@@ -260,3 +260,84 @@ tests:
             exp_annotations:
               summary: The group stays is behind in t, and does not catch up.
               runbook: docs/operate/monitoring.md#streamhouselagnotshrinking
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_raft_has_leader{job="bad",instance="a"}', values: 1x4 0x25 }
+      - { series: 'streamhouse_raft_has_leader{job="bad",instance="b"}', values: 1x4 0x25 }
+      - { series: 'streamhouse_raft_has_leader{job="gone",instance="a"}', values: 1x4 stale }
+      - { series: 'streamhouse_raft_has_leader{job="good",instance="a"}', values: 1x4 0 1x25 }
+      - { series: 'streamhouse_raft_has_leader{job="good",instance="cut-off"}', values: 0x30 }
+    alert_rule_test:
+      - { alertname: StreamHouseQuorumLost, eval_time: 5m, exp_alerts: [] }
+      - alertname: StreamHouseQuorumLost
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: bad }
+            exp_annotations:
+              summary: The cluster has no leader, so it serves no clients.
+              runbook: docs/operate/monitoring.md#streamhousequorumlost
+          - exp_labels: { severity: critical, job: gone }
+            exp_annotations:
+              summary: The cluster has no leader, so it serves no clients.
+              runbook: docs/operate/monitoring.md#streamhousequorumlost
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_raft_voters_live{job="bad",instance="a"}', values: 3x4 2x25 }
+      - { series: 'streamhouse_raft_voters_wanted{job="bad",instance="a"}', values: 3x30 }
+      - { series: 'streamhouse_raft_voters_live{job="good",instance="a"}', values: 3x4 2 3x25 }
+      - { series: 'streamhouse_raft_voters_wanted{job="good",instance="a"}', values: 3x30 }
+      - { series: 'streamhouse_raft_voters_wanted{job="leaderless",instance="a"}', values: 3x30 }
+    alert_rule_test:
+      - { alertname: StreamHouseVoterLost, eval_time: 6m, exp_alerts: [] }
+      - alertname: StreamHouseVoterLost
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: bad }
+            exp_annotations:
+              summary: The cluster has fewer live voters than it should have.
+              runbook: docs/operate/monitoring.md#streamhousevoterlost
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_missing_copies{job="bad",instance="a"}', values: 0x4 40x25 }
+      - { series: 'streamhouse_missing_copies{job="good",instance="a"}', values: 0x4 900-100x9 0x15 }
+    alert_rule_test:
+      - { alertname: StreamHouseCopiesMissing, eval_time: 19m, exp_alerts: [] }
+      - alertname: StreamHouseCopiesMissing
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: bad }
+            exp_annotations:
+              summary: Some objects have too few copies, and repair has not caught up.
+              runbook: docs/operate/monitoring.md#streamhousecopiesmissing
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_lost_objects{job="bad",instance="a"}', values: 0x4 2x25 }
+      - { series: 'streamhouse_lost_objects{job="bad",instance="b"}', values: 0x4 2x25 }
+      - { series: 'streamhouse_lost_objects{job="good",instance="a"}', values: 0x30 }
+    alert_rule_test:
+      - { alertname: StreamHouseObjectsLost, eval_time: 4m, exp_alerts: [] }
+      - alertname: StreamHouseObjectsLost
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: bad }
+            exp_annotations:
+              summary: Some objects have no sound copy on any node.
+              runbook: docs/operate/monitoring.md#streamhouseobjectslost
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_full_nodes{job="bad",instance="a"}', values: 0x4 1x25 }
+      - { series: 'streamhouse_full_nodes{job="good",instance="a"}', values: 0x4 1 0x25 }
+    alert_rule_test:
+      - { alertname: StreamHouseNodeFull, eval_time: 5m, exp_alerts: [] }
+      - alertname: StreamHouseNodeFull
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: bad }
+            exp_annotations:
+              summary: A node refuses copies, because its disk is full.
+              runbook: docs/operate/monitoring.md#streamhousenodefull

@@ -37,7 +37,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} cannot renew its session in PostgreSQL."
+          summary: "{{ $labels.instance }} cannot renew its session in the metadata."
           runbook: docs/operate/monitoring.md#streamhousemetadataunreachable
 
       - alert: StreamHouseObjectStoreFailing
@@ -143,3 +143,44 @@ groups:
         annotations:
           summary: "The group {{ $labels.group }} is behind in {{ $labels.topic }}, and does not catch up."
           runbook: docs/operate/monitoring.md#streamhouselagnotshrinking
+
+      # Only servers of a Raft cluster have the metrics below. A node that starts without a leader has no metrics, so the first rule looks back.
+      - alert: StreamHouseQuorumLost
+        expr: |
+          count by (job) (last_over_time(streamhouse_raft_has_leader[60m])) unless max by (job) (streamhouse_raft_has_leader) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The cluster has no leader, so it serves no clients."
+          runbook: docs/operate/monitoring.md#streamhousequorumlost
+
+      - alert: StreamHouseVoterLost
+        expr: max by (job) (streamhouse_raft_voters_live) < max by (job) (streamhouse_raft_voters_wanted)
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The cluster has fewer live voters than it should have."
+          runbook: docs/operate/monitoring.md#streamhousevoterlost
+
+      - alert: StreamHouseCopiesMissing
+        expr: max by (job) (streamhouse_missing_copies) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Some objects have too few copies, and repair has not caught up."
+          runbook: docs/operate/monitoring.md#streamhousecopiesmissing
+
+      - alert: StreamHouseObjectsLost
+        expr: max by (job) (streamhouse_lost_objects) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "Some objects have no sound copy on any node."
+          runbook: docs/operate/monitoring.md#streamhouseobjectslost
+
+      - alert: StreamHouseNodeFull
+        expr: max by (job) (streamhouse_full_nodes) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "A node refuses copies, because its disk is full."
+          runbook: docs/operate/monitoring.md#streamhousenodefull

@@ -7,6 +7,7 @@ using StreamHouse.Cli.Consuming;
 using StreamHouse.Cli.Cost;
 using StreamHouse.Cli.Groups;
 using StreamHouse.Cli.NodeLogs;
+using StreamHouse.Cli.Nodes;
 using StreamHouse.Cli.Offsets;
 using StreamHouse.Cli.Producing;
 using StreamHouse.Cli.Security;
@@ -130,6 +131,7 @@ internal static class Streamctl
             CostCommand.Build(globals, terminal),
             ClusterCommands.Build(globals, terminal),
             AgentCommands.Build(globals, terminal),
+            NodeCommands.Build(globals, terminal),
             PartitionCommands.Build(globals, terminal),
             UserCommands.Build(globals, terminal),
             AclCommands.Build(globals, terminal),

@@ -63,6 +63,11 @@ internal sealed class RetryingCaller(IClientTransport transport, RetryOptions op
         }
     }
 
+    /// <summary>Calls a method without retries, for a caller that polls.</summary>
+    public Task<TResponse> CallOnceAsync<TRequest, TResponse>(Method<TRequest, TResponse> method, TRequest request, CancellationToken ct)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new() => transport.CallAsync(method, request, timeout, ct);
+
     /// <summary>Follows the events of the cluster. A stream has no timeout, so its retries never end.</summary>
     public IAsyncEnumerable<ClusterEvent> WatchClusterAsync(CancellationToken ct) =>
         new ClusterWatcher(transport, options, clock, random).WatchAsync(ct);

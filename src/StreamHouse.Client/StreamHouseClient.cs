@@ -55,6 +55,7 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
         Topics = new TopicBrowser(caller);
         Groups = new GroupBrowser(caller);
         Security = new SecurityAdmin(caller);
+        Nodes = new NodeAdmin(caller);
     }
 
     /// <summary>Manages topics, groups and offsets.</summary>
@@ -74,6 +75,9 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
 
     /// <summary>Manages users, ACLs and quotas.</summary>
     public SecurityAdmin Security { get; }
+
+    /// <summary>Lists, removes and replaces the nodes of a Raft cluster.</summary>
+    public NodeAdmin Nodes { get; }
 
     /// <summary>Creates a producer. Disposing of it delivers the records it still buffers.</summary>
     /// <param name="options">The producer's options; null uses <see cref="StreamHouseClientOptions.Producer"/>.</param>

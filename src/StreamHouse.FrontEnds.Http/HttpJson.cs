@@ -46,6 +46,7 @@ namespace StreamHouse.FrontEnds.Http;
 [JsonSerializable(typeof(LagReport))]
 [JsonSerializable(typeof(MemberList))]
 [JsonSerializable(typeof(MovePartition))]
+[JsonSerializable(typeof(NodeList))]
 [JsonSerializable(typeof(ObjectMap))]
 [JsonSerializable(typeof(PartitionList))]
 [JsonSerializable(typeof(PreviewReset))]

@@ -135,6 +135,7 @@ internal sealed class Completer(RootCommand root, Terminal terminal)
         null => [],
         "TOPIC" or "TOPIC[:N,N]" => ToCandidates(await ServerNames.TopicsAsync(Connection, terminal, prefix, ct)),
         "GROUP" => ToCandidates(await ServerNames.GroupsAsync(Connection, terminal, prefix, ct)),
+        "NODE" or "OLD" or "NEW" => ToCandidates(await ServerNames.NodesAsync(Connection, terminal, prefix, ct)),
         "PATH" or "DIR" or "OBJECT" => [Candidate.File],
         _ when kind.Contains('|', StringComparison.Ordinal) => ToCandidates(kind.Split('|').Where(value => Matches(value, prefix))),
         _ => [],

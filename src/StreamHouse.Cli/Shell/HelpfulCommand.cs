@@ -51,7 +51,7 @@ internal sealed class HelpWithExamples(HelpAction usual) : SynchronousCommandLin
           0    success
           1    failure; the message names the cause
           2    the command line is wrong, or a name or setting in it is invalid
-          3    the topic, partition, offset, group or file does not exist
+          3    the topic, partition, offset, group, node or file does not exist
           4    the server cannot be reached, or is shutting down
           5    stored data is damaged
           6    the thing to create already exists

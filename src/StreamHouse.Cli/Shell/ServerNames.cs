@@ -3,7 +3,7 @@ using StreamHouse.Client;
 
 namespace StreamHouse.Cli.Shell;
 
-/// <summary>Asks a server for the names of its topics and groups, to suggest them. Gives up soon, and never fails.</summary>
+/// <summary>Asks a server for the names of its topics, groups and nodes, to suggest them. Gives up soon, and never fails.</summary>
 internal static class ServerNames
 {
     private const int NamesMax = 1000;
@@ -11,10 +11,10 @@ internal static class ServerNames
 
     /// <summary>Returns topics whose names start with a text, at most 1,000.</summary>
     public static Task<List<string>> TopicsAsync(
-        ParseResult parse, Terminal terminal, string prefix, CancellationToken ct) => AskAsync(parse, terminal, async (admin, limit) =>
+        ParseResult parse, Terminal terminal, string prefix, CancellationToken ct) => AskAsync(parse, terminal, async (client, limit) =>
     {
         List<string> names = [];
-        await foreach (TopicInfo topic in admin.ListTopicsAsync(prefix, limit))
+        await foreach (TopicInfo topic in client.Admin.ListTopicsAsync(prefix, limit))
         {
             names.Add(topic.Name);
             if (names.Count == NamesMax)
@@ -27,12 +27,18 @@ internal static class ServerNames
 
     /// <summary>Returns groups whose names start with a text, at most 1,000.</summary>
     public static Task<List<string>> GroupsAsync(
-        ParseResult parse, Terminal terminal, string prefix, CancellationToken ct) => AskAsync(parse, terminal, async (admin, limit) =>
-        (await admin.ListConsumerGroupsAsync(limit)).Select(group => group.Group)
+        ParseResult parse, Terminal terminal, string prefix, CancellationToken ct) => AskAsync(parse, terminal, async (client, limit) =>
+        (await client.Admin.ListConsumerGroupsAsync(limit)).Select(group => group.Group)
             .Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Take(NamesMax).ToList(), ct);
 
+    /// <summary>Returns the nodes whose names start with a text, without those that have left.</summary>
+    public static Task<List<string>> NodesAsync(
+        ParseResult parse, Terminal terminal, string prefix, CancellationToken ct) => AskAsync(parse, terminal, async (client, limit) =>
+        (await client.Nodes.ListAsync(limit)).Nodes.Where(node => node.State != NodeState.Left).Select(node => node.Name)
+            .Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && ForeignText.Printable(name) == name).ToList(), ct);
+
     private static async Task<List<string>> AskAsync(
-        ParseResult parse, Terminal terminal, Func<Admin, CancellationToken, Task<List<string>>> ask, CancellationToken ct)
+        ParseResult parse, Terminal terminal, Func<StreamHouseClient, CancellationToken, Task<List<string>>> ask, CancellationToken ct)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
         limit.CancelAfter(TimeLimit);
@@ -46,7 +52,7 @@ internal static class ServerNames
                 return [];
             }
             await using StreamHouseClient client = new(options with { CallTimeout = TimeLimit });
-            return await ask(client.Admin, limit.Token);
+            return await ask(client, limit.Token);
         }
         catch (Exception e) when (e is StreamHouseException or CommandException or InvalidOperationException or OperationCanceledException)
         {

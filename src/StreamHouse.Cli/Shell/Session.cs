@@ -14,7 +14,11 @@ internal static class Session
     /// Connects to the server. Checks the address first, because the client alone would retry until its timeout before reporting an error.
     /// </summary>
     /// <exception cref="CommandException">No gRPC server answers at the address. The message names the likely cause.</exception>
-    public static async Task<StreamHouseClient> OpenAsync(ParseResult parse, GlobalOptions globals, CancellationToken ct, int connections = 1)
+    public static async Task<StreamHouseClient> OpenAsync(ParseResult parse, GlobalOptions globals, CancellationToken ct, int connections = 1) =>
+        new(await ProbeAsync(parse, globals, ct) with { ConnectionsPerAddress = connections }, new OutageLog(parse.InvocationConfiguration.Error));
+
+    /// <summary>Checks the address like <see cref="OpenAsync"/>, and returns the options for a client.</summary>
+    public static async Task<StreamHouseClientOptions> ProbeAsync(ParseResult parse, GlobalOptions globals, CancellationToken ct)
     {
         StreamHouseClientOptions options = ConnectionArguments.Resolve(parse, globals.Terminal);
         Uri server = new(options.Addresses[0]);
@@ -31,11 +35,7 @@ internal static class Session
             }
             throw new CommandException(ExitCode.Unreachable, Describe(server, found), await AdviseAsync(server, tls, found, ct));
         }
-        return new StreamHouseClient(options with
-        {
-            ConnectionsPerAddress = connections,
-            CallTimeout = timeout,
-        }, new OutageLog(parse.InvocationConfiguration.Error));
+        return options with { CallTimeout = timeout };
     }
 
     private static string Describe(Uri server, ProbeResult found) => found switch

@@ -3,6 +3,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Services.Nodes;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
 using StreamHouse.Services.Security.Web;
@@ -11,7 +12,8 @@ using ClusterEvent = StreamHouse.Contracts.Cluster.ClusterEvent;
 namespace StreamHouse.FrontEnds.Grpc.Cluster;
 
 /// <summary>Serves <c>streamhouse.v1.ClusterService</c>.</summary>
-internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime lifetime) : Rpc.V1.ClusterService.ClusterServiceBase
+internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime lifetime, INodeAdmin? nodes = null)
+    : Rpc.V1.ClusterService.ClusterServiceBase
 {
     public override async Task<DescribeClusterResponse> Describe(DescribeClusterRequest request, ServerCallContext context)
     {
@@ -110,6 +112,21 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
             ],
             context.CancellationToken);
         return new ChangeSettingsResponse();
+    }
+
+    public override async Task<ListNodesResponse> ListNodes(ListNodesRequest request, ServerCallContext context) =>
+        NodeMessages.Of(await RaftNodes.Require(nodes).ListAsync(context.CancellationToken));
+
+    public override async Task<JoinNodeResponse> JoinNode(JoinNodeRequest request, ServerCallContext context)
+    {
+        await Changes(context).JoinNodeAsync(nodes, request.Name, context.CancellationToken);
+        return new JoinNodeResponse();
+    }
+
+    public override async Task<LeaveNodeResponse> LeaveNode(LeaveNodeRequest request, ServerCallContext context)
+    {
+        await Changes(context).LeaveNodeAsync(nodes, request.Name, NullIfEmpty(request.Successor), request.Force, context.CancellationToken);
+        return new LeaveNodeResponse();
     }
 
     private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;

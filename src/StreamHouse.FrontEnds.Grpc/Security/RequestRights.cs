@@ -82,6 +82,8 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         GetStatusRequest or GetCostRequest or DescribeClusterRequest or ListAssignmentsRequest or WatchClusterRequest => [new(Right.DescribeCluster)],
         GetOverviewRequest or GetHealthRequest or GetLatencyRequest or GetTimelineRequest => [new(Right.DescribeCluster)],
         DrainAgentRequest or MovePartitionRequest or RebalanceRequest => [new(Right.AlterCluster)],
+        ListNodesRequest => [new(Right.DescribeCluster)],
+        JoinNodeRequest or LeaveNodeRequest => [new(Right.AlterCluster)],
         ListSettingsRequest or ListQuotasRequest => [new(Right.DescribeClusterSettings)],
         ChangeSettingsRequest or ChangeQuotasRequest => [new(Right.AlterClusterSettings)],
         ListUsersRequest or ListAclsRequest => [new(Right.DescribeCluster)],

@@ -41,6 +41,7 @@ internal static class ClusterEndpoints
             .WithSummary("Changes settings of the whole cluster. Null removes a setting.")
             .Accepts<SharedSettings>(Json).Produces(StatusCodes.Status204NoContent);
         ClusterEventsEndpoint.Map(api);
+        NodeEndpoints.Map(api);
     }
 
     private static async Task<IResult> DescribeAsync(IBroker broker, CancellationToken ct)

@@ -1,4 +1,5 @@
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Services.Settings;
 
@@ -25,6 +26,9 @@ internal sealed record Surroundings(ServerSettings Settings, ILoggerFactory Logs
 
     /// <summary>Puts something between the front ends and the broker.</summary>
     public Func<IBroker, IBroker>? WrapBroker { get; init; }
+
+    /// <summary>The nodes of the server's Raft cluster. Null in the other modes.</summary>
+    public INodeAdmin? Nodes { get; init; }
 
     /// <summary>Ends the process with an exit code, after a failure of the engine or a stop that hangs. Null for a server in another program.</summary>
     public Action<int>? EndProcess { get; init; }

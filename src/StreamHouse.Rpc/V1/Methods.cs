@@ -45,6 +45,9 @@ public static partial class ClusterService
     internal static Method<RebalanceRequest, RebalanceResponse> Rebalance => __Method_Rebalance;
     internal static Method<ListSettingsRequest, ListSettingsResponse> ListSettings => __Method_ListSettings;
     internal static Method<ChangeSettingsRequest, ChangeSettingsResponse> ChangeSettings => __Method_ChangeSettings;
+    internal static Method<ListNodesRequest, ListNodesResponse> ListNodes => __Method_ListNodes;
+    internal static Method<JoinNodeRequest, JoinNodeResponse> JoinNode => __Method_JoinNode;
+    internal static Method<LeaveNodeRequest, LeaveNodeResponse> LeaveNode => __Method_LeaveNode;
 }
 
 public static partial class ConsumerService

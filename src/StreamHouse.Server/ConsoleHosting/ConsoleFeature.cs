@@ -1,5 +1,6 @@
 using System.Net;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Hosting.Peers;
 using StreamHouse.Services.Features;
 using StreamHouse.Services.Listening;
@@ -24,7 +25,7 @@ internal static class ConsoleFeature
         if (console.Enabled ?? (IPAddress.IsLoopback(parts.Settings.Get<ServerOptions>().BindAddress) || access.HasLogins))
         {
             ConsoleConnections connections = new(parts.Get<ServerIdentity>(), parts.Get<IBroker>().Cluster, parts.Find<PeerTls>());
-            ConsoleHost host = new(access, console, connections, parts.Get<AuditTopic>().Name);
+            ConsoleHost host = new(access, console, connections, parts.Get<AuditTopic>().Name) { HasNodes = parts.Find<INodeAdmin>() is not null };
             services.AddSingleton(listener => new ConsoleMount(host, console, listener));
         }
     }

@@ -20,6 +20,8 @@ internal sealed class ConsoleHost(AccessControl access, ConsoleOptions options, 
 
     public bool AcceptsTokens => access.Authenticator.Keys is not null;
 
+    public bool HasNodes { get; init; }
+
     public string AuditTopic => auditTopic;
 
     public ReadOnlyMemory<byte> SharedKey => access.Passes.Secret.Derive("console data protection");

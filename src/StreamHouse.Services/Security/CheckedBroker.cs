@@ -4,6 +4,7 @@ using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
+using StreamHouse.Services.Nodes;
 using StreamHouse.Services.Security.Audit;
 using StreamHouse.Services.Security.Limits;
 using StreamHouse.Services.Security.Rights;
@@ -106,6 +107,22 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
         return caller.AuditAsync(
             caller.Describe(AuditAction.DrainAgent, agentId, draining ? "" : "undo"),
             () => broker.Cluster.Admin.SetDrainingAsync(agentId, draining, ct));
+    }
+
+    public Task JoinNodeAsync(INodeAdmin? nodes, string name, CancellationToken ct)
+    {
+        caller.Demand(Right.AlterCluster);
+        return caller.AuditAsync(caller.Describe(AuditAction.JoinNode, name), () => RaftNodes.Require(nodes).JoinAsync(name, ct));
+    }
+
+    public Task LeaveNodeAsync(INodeAdmin? nodes, string name, string? successor, bool force, CancellationToken ct)
+    {
+        caller.Demand(Right.AlterCluster);
+
+        // The flag comes first, because the audit log cuts long details.
+        string details = List([force ? "force=true" : "force=false", $"successor={successor ?? "any node"}"]);
+        return caller.AuditAsync(
+            caller.Describe(AuditAction.LeaveNode, name, details), () => RaftNodes.Require(nodes).LeaveAsync(name, successor, force, ct));
     }
 
     public Task<IReadOnlyList<PartitionMove>> RebalanceAsync(bool dryRun, CancellationToken ct)

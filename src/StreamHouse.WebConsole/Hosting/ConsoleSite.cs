@@ -22,7 +22,10 @@ namespace StreamHouse.WebConsole.Hosting;
 public sealed class ConsoleSite : IAsyncDisposable
 {
     private static readonly string[] Roots =
-        ["/topics", "/groups", "/cluster", "/latency", "/audit", LoginEndpoints.LoginPath, LoginEndpoints.LogoutPath, Gate.Circuits, Assets.Root];
+    [
+        "/topics", "/groups", "/cluster", "/nodes", "/latency", "/audit", LoginEndpoints.LoginPath, LoginEndpoints.LogoutPath, Gate.Circuits,
+        Assets.Root,
+    ];
 
     private readonly ServiceProvider _services;
     private readonly RequestDelegate _pipeline;

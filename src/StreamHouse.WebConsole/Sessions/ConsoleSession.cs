@@ -33,6 +33,9 @@ public sealed class ConsoleSession(AuthenticationStateProvider authentication, I
     /// <summary>Whether the user may read the audit log.</summary>
     public bool MayReadAudit => May(AccessOperation.Read, AccessResource.Topic, host.AuditTopic);
 
+    /// <summary>Whether the server is part of a Raft cluster, and the user may see its nodes.</summary>
+    public bool MaySeeNodes => host.HasNodes && May(AccessOperation.Describe, AccessResource.Cluster);
+
     /// <summary>Completes when the tab is visible. Pages wait for it, so a tab in the background costs nothing.</summary>
     public Task WhenVisible => _shown?.Task ?? Task.CompletedTask;
 

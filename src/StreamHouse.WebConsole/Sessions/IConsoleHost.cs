@@ -15,6 +15,9 @@ public interface IConsoleHost
     /// <summary>Whether a token is accepted instead of a password.</summary>
     bool AcceptsTokens { get; }
 
+    /// <summary>Whether the server is part of a Raft cluster.</summary>
+    bool HasNodes { get; }
+
     /// <summary>The topic that holds this server's audit log.</summary>
     string AuditTopic { get; }
 

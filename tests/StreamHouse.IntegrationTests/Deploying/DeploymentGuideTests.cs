@@ -70,8 +70,10 @@ public sealed class DeploymentGuideTests(S3Gateway gateway)
         (await Tool.RunAsync("bash", ["-n"], commands)).ShouldBe(new ToolRun(0, "", ""));
         Find(@"(?<=\bdeploy/)[\w./-]+").ShouldAllBe(path => Path.Exists(PathOf(path)));
         Find(@"(?<=--target )\S+").ShouldAllBe(image => Instructions(image, "ENTRYPOINT").Length == 1);
-        Find(@"(?<=compose\.yaml (exec|kill|start|logs) )\S+")
-            .ShouldBeSubsetOf(Yaml(Read("compose.yaml"))["services"]!.AsObject().Select(s => s.Key));
+        foreach (string file in (string[])["compose.yaml", "cluster/compose.yaml"])
+        {
+            Find($@"(?<=deploy/{file} (exec|kill|start|logs) )\S+").ShouldBeSubsetOf(Yaml(Read(file))["services"]!.AsObject().Select(s => s.Key));
+        }
         Find(@"(?<=push \$REGISTRY/)\S+")
             .ShouldBe(Yaml(Read("kubernetes/kustomization.yaml"))["images"]!.AsArray().Select(image => $"{image!["name"]}:{image["newTag"]}"));
         Find("(?<= streamctl ).+").SelectMany(line => Streamctl.Build(terminal).Parse(line).Errors).ShouldBeEmpty();

@@ -3,6 +3,7 @@ using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Security;
+using StreamHouse.Tests.Nodes;
 using StreamHouse.Tests.Server;
 
 namespace StreamHouse.Tests.Metrics;
@@ -25,6 +26,7 @@ public sealed class MetricsDocumentationTests
         metrics.ObserveGroups(_ => 1);
         _ = new KafkaMetrics(new FrontEndMetrics(metrics.Meter), TimeProvider.System);
         _ = new SecurityMetrics(metrics.Meter);
+        _ = new NodeMetrics(metrics.Meter, new ScriptedNodes());
         ServerTls.ObserveExpiry(metrics.Meter, []);
         using MetricsCollector collector = new(metrics);
         IEnumerable<string> rows = collector.Collect().Where(f => !f.Name.StartsWith("streamhouse_dotnet_", StringComparison.Ordinal))

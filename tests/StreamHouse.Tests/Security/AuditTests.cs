@@ -41,6 +41,7 @@ public sealed class AuditTests
         lines.ShouldContain("http admin create_topic t succeeded partitions=2, retention.ms=-1");
         lines.ShouldContain("http admin set_offsets g succeeded t:1=0");
         lines.ShouldContain("http admin replay_records u succeeded 1 of 1 records from t");
+        lines.ShouldContain("http admin leave_node a failed InvalidRequest: force=true, successor=b");
         lines.ShouldContain("grpc admin add_acl t succeeded Allow User:carol from * to Read on Topic 't'");
         lines.ShouldContain("grpc admin change_quotas user 'carol' succeeded producer_byte_rate=5");
         rig.Audit.ShouldAllBe(
@@ -177,6 +178,7 @@ public sealed class AuditTests
             "DELETE /v1/groups/g/offsets", "DELETE /v1/groups/g", "DELETE /v1/topics/t/partitions/0/records?before=-1",
             "DELETE /v1/cluster/assignments/t/0/pin", "PUT /v1/cluster/agents/a/drain", """POST /v1/cluster/rebalance {"dryRun":false}""",
             """PATCH /v1/cluster/settings {"settings":{"num.partitions":"2"}}""", "DELETE /v1/topics/t",
+            "PUT /v1/cluster/nodes/a/leave?successor=b&force=true", "DELETE /v1/cluster/nodes/a/leave",
         ];
         foreach (string request in requests)
         {

@@ -34,6 +34,8 @@ internal enum AuditAction
     ChangeMasks,
     ReplayRecords,
     AbortTransaction,
+    JoinNode,
+    LeaveNode,
 }
 
 /// <summary>How an action ended.</summary>

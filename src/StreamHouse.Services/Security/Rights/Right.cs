@@ -59,7 +59,7 @@ internal sealed record Right(ResourceType Type, AclOperation Operation, AclOpera
     /// <summary>Seeing servers, metrics, costs, users and ACLs.</summary>
     public static Right DescribeCluster { get; } = new(ResourceType.Cluster, AclOperation.Describe);
 
-    /// <summary>Moving partitions, draining servers, and changing users and ACLs.</summary>
+    /// <summary>Moving partitions, draining servers, removing nodes, and changing users and ACLs.</summary>
     public static Right AlterCluster { get; } = new(ResourceType.Cluster, AclOperation.Alter);
 
     /// <summary>Seeing settings and quotas.</summary>

@@ -71,6 +71,9 @@ internal static class GrpcRows
         Row("Cluster/DrainAgent", new DrainAgentRequest(), OnCluster(Alter)),
         Row("Cluster/MovePartition", new MovePartitionRequest(), OnCluster(Alter)),
         Row("Cluster/Rebalance", new RebalanceRequest(), OnCluster(Alter)),
+        Row("Cluster/ListNodes", new ListNodesRequest(), OnCluster(Describe)),
+        Row("Cluster/JoinNode", new JoinNodeRequest(), OnCluster(Alter)),
+        Row("Cluster/LeaveNode", new LeaveNodeRequest(), OnCluster(Alter)),
         Row("Cluster/ListSettings", new ListSettingsRequest(), OnCluster(DescribeConfigs)),
         Row("Cluster/ChangeSettings", new ChangeSettingsRequest(), OnCluster(AlterConfigs)),
 

@@ -78,7 +78,8 @@ public sealed class RightsTableTests
         Regex direct = new(
             @"TopicAdmin\.\w+Async|Partitions\.DeleteRecordsAsync|Groups\.(Commit|Delete|Swap)\w+Async|Cluster\.ChangeSettingsAsync"
             + @"|Cluster\.Admin\.(Move|SetDraining|Rebalance)Async|Rules\.ChangeAsync|\.Acls\.Of\("
-            + @"|Groups\.StageOffsetsAsync|\.Transactions\.(Init|AddPartitions|CommitOffsets|End)Async");
+            + @"|Groups\.StageOffsetsAsync|\.Transactions\.(Init|AddPartitions|CommitOffsets|End)Async"
+            + @"|(\bnodes[!?]?|(Require|NodesOf)\(.*\)[!?]?)\.(Join|Leave)Async");
 
         Directory.GetFiles(Repository.PathOf($"src/StreamHouse.FrontEnds.{folder}"), "*.cs", SearchOption.AllDirectories)
             .Where(file => direct.IsMatch(File.ReadAllText(file))).ShouldBeEmpty("Use CheckedBroker or CheckedRules.");

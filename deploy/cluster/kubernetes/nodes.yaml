@@ -1,0 +1,113 @@
+# The nodes of a Raft cluster. Before you lower the replicas, let the last pods leave: streamctl node leave streamhouse-node-3
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: streamhouse-node
+spec:
+  serviceName: streamhouse-node
+  # The first pod cannot become ready without the others.
+  podManagementPolicy: Parallel
+  replicas: 3
+  minReadySeconds: 10
+  selector:
+    matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: node }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: node }
+    spec:
+      automountServiceAccountToken: false
+      # Kubernetes would add variables such as STREAMHOUSE_PORT, which look like settings.
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 40
+      securityContext:
+        runAsNonRoot: true
+        # The image's user must be able to write the volume and to read the secret.
+        fsGroup: 1654
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      # Two voters on one machine would fail together.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: node }
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: node }
+      containers:
+        - name: streamhouse
+          image: streamhouse
+          envFrom:
+            - configMapRef: { name: streamhouse-node }
+          env:
+            - name: AGENT_ID
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            - { name: PODS, value: "streamhouse-node.$(NAMESPACE).svc" }
+            - { name: STREAMHOUSE_ADVERTISED_HOST, value: "$(AGENT_ID).$(PODS)" }
+            - { name: STREAMHOUSE_CLUSTER__SEEDS, value: "streamhouse-node-0.$(PODS),streamhouse-node-1.$(PODS),streamhouse-node-2.$(PODS)" }
+            - { name: STREAMHOUSE_CLUSTER__DNS, value: "$(PODS)" }
+            - name: STREAMHOUSE_CLUSTER__ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+            - name: STREAMHOUSE_SECURITY__ADMIN_PASSWORD
+              valueFrom: { secretKeyRef: { name: streamhouse-node, key: admin-password } }
+          ports:
+            - { name: kafka, containerPort: 9092 }
+            - { name: grpc, containerPort: 50051 }
+            - { name: http, containerPort: 8080 }
+            - { name: peers, containerPort: 50052 }
+            # The image opens this port for the probes. It never has TLS.
+            - { name: health, containerPort: 8079 }
+          # The port opens when the cluster has a leader, so this probe must outlast STREAMHOUSE_START_TIMEOUT.
+          startupProbe:
+            httpGet: { path: /health/live, port: health }
+            periodSeconds: 2
+            failureThreshold: 330
+          livenessProbe:
+            httpGet: { path: /health/live, port: health }
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: { path: /health/ready, port: health }
+            periodSeconds: 5
+            timeoutSeconds: 5
+          # No limit on processor time, because a throttled leader misses its heartbeats.
+          resources:
+            requests: { cpu: "1", memory: 1536Mi }
+            limits: { memory: 1536Mi }
+          securityContext:
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: secret, mountPath: /etc/streamhouse, readOnly: true }
+            - { name: tmp, mountPath: /tmp }
+      volumes:
+        - name: secret
+          secret:
+            secretName: streamhouse-node
+            # Owner and group may read: 0440.
+            defaultMode: 288
+            items: [{ key: peer-secret, path: peer-secret }]
+        - { name: tmp, emptyDir: {} }
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 50Gi }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: streamhouse-node
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: node }

@@ -1,0 +1,119 @@
+using System.Globalization;
+using System.Text.Json;
+using StreamHouse.Cli.Shell;
+using StreamHouse.Client;
+
+namespace StreamHouse.Cli.Nodes;
+
+/// <summary>Writes the nodes of a Raft cluster as text or JSON.</summary>
+internal static class NodeOutput
+{
+    private static readonly string[] Columns =
+        [">ID", "NODE", "STATE", "SEAT", "LIVE", ">BEHIND", ">COPIES", ">SIZE", ">FREE", "ZONE", "VERSION", "ADDRESS"];
+
+    public static void WriteList(Terminal terminal, OutputFormat format, NodesInfo cluster)
+    {
+        if (format == OutputFormat.Json)
+        {
+            Output.Json(terminal, json => Write(json, cluster));
+            return;
+        }
+        Output.Table(terminal, Columns, cluster.Nodes.Select(node => Array.ConvertAll(RowOf(cluster, node), ForeignText.Printable)));
+        Output.Text(terminal, $"\n{string.Concat(NotesOn(cluster).Select(line => $"{ForeignText.Printable(line)}\n"))}");
+    }
+
+    public static void WriteOutcome(Terminal terminal, OutputFormat format, NodeOutcome outcome)
+    {
+        if (format == OutputFormat.Json)
+        {
+            Output.Json(terminal, json => Write(json, outcome.Node));
+            return;
+        }
+        Output.Text(terminal, $"{ForeignText.Printable(outcome.Text)}\n");
+    }
+
+    public static string NameOf(Enum value) => value.ToString().ToLowerInvariant();
+
+    private static string[] RowOf(NodesInfo cluster, NodeInfo node) => node.State == NodeState.Left
+        ? [Text(node.Id), node.Name, NameOf(node.State), "", "", "", "", "", "", node.Zone, node.Version, node.Address]
+        :
+        [
+            Text(node.Id), node.Name, NameOf(node.State), node.Name == cluster.Leader ? "leader" : NameOf(node.Seat),
+            cluster.Leader is null ? "unknown" : node.IsLive ? "yes" : "no", Text(node.EntriesBehind), Text(node.Copies),
+            ByteText.Format(node.CopyBytes), node.FreeBytes is { } free ? ByteText.Format(free) : "unknown", node.Zone, node.Version, node.Address,
+        ];
+
+    private static IEnumerable<string> NotesOn(NodesInfo cluster)
+    {
+        yield return cluster.Leader is null
+            ? "NO LEADER: this server reaches no majority of the voters. The figures are the last that it has heard."
+            : $"{cluster.Leader} leads in term {cluster.Term}. Live voters: {cluster.VotersLive} of {cluster.VotersWanted}.";
+        yield return cluster.CopiesWanted == 0
+            ? "The objects are in a bucket."
+            : $"{Plural.Of(cluster.Objects, "object")}, {Plural.Of(cluster.CopiesWanted, "copy", "copies")} each: "
+                + $"{Plural.Of(cluster.MissingCopies, "copy", "copies")} missing, {Plural.Of(cluster.LostObjects, "object")} lost.";
+        if (cluster.LostObjects > 0)
+        {
+            yield return "LOST OBJECTS have no sound copy on any node, so their records cannot be read. Start the nodes that are down.";
+        }
+        foreach (NodeInfo node in cluster.Nodes.Where(n => n.State != NodeState.Left))
+        {
+            if (node.IsFull)
+            {
+                yield return $"{node.Name}: Its disk is full, so it refuses copies.";
+            }
+            if (node.Progress.Length > 0)
+            {
+                yield return $"{node.Name}: {node.Progress}";
+            }
+        }
+    }
+
+    private static void Write(Utf8JsonWriter json, NodesInfo cluster)
+    {
+        json.WriteStartObject();
+        json.WriteString("leader", cluster.Leader);
+        json.WriteNumber("term", cluster.Term);
+        json.WriteNumber("votersWanted", cluster.VotersWanted);
+        json.WriteNumber("copiesWanted", cluster.CopiesWanted);
+        json.WriteNumber("objects", cluster.Objects);
+        json.WriteNumber("missingCopies", cluster.MissingCopies);
+        json.WriteNumber("lostObjects", cluster.LostObjects);
+        json.WriteStartArray("nodes");
+        foreach (NodeInfo node in cluster.Nodes)
+        {
+            Write(json, node);
+        }
+        json.WriteEndArray();
+        json.WriteEndObject();
+    }
+
+    private static void Write(Utf8JsonWriter json, NodeInfo node)
+    {
+        json.WriteStartObject();
+        json.WriteNumber("id", node.Id);
+        json.WriteString("name", node.Name);
+        json.WriteString("address", node.Address);
+        json.WriteString("state", NameOf(node.State));
+        json.WriteString("seat", NameOf(node.Seat));
+        json.WriteBoolean("live", node.IsLive);
+        json.WriteString("zone", node.Zone);
+        json.WriteString("version", node.Version);
+        json.WriteNumber("entriesBehind", node.EntriesBehind);
+        json.WriteNumber("copies", node.Copies);
+        json.WriteNumber("copyBytes", node.CopyBytes);
+        if (node.FreeBytes is { } free)
+        {
+            json.WriteNumber("freeBytes", free);
+        }
+        else
+        {
+            json.WriteNull("freeBytes");
+        }
+        json.WriteBoolean("full", node.IsFull);
+        json.WriteString("progress", node.Progress);
+        json.WriteEndObject();
+    }
+
+    private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
+}
