@@ -8,6 +8,7 @@ using StreamHouse.ReleaseGuard.Running;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Security;
+using StreamHouse.Tests.Nodes;
 
 namespace StreamHouse.IntegrationTests.Releases;
 
@@ -28,7 +29,7 @@ public sealed class TodaysFacts
     public static IEnumerable<string> OfMetrics(string page, IReadOnlyList<(string Name, string Type)> declared) =>
         MetricNames.Read(page, declared).Concat(MetricNames.UnknownLabels(page, declared));
 
-    /// <summary>Returns the server's instruments, including those that only a fleet or TLS uses.</summary>
+    /// <summary>Returns the server's instruments, including those that only a fleet, a cluster or TLS uses.</summary>
     public static IReadOnlyList<(string Name, string Type)> DeclareMetrics()
     {
         using BrokerMetrics metrics = new();
@@ -37,6 +38,7 @@ public sealed class TodaysFacts
         metrics.ObserveGroups(_ => 1);
         _ = new KafkaMetrics(new FrontEndMetrics(metrics.Meter), TimeProvider.System);
         _ = new SecurityMetrics(metrics.Meter);
+        _ = new NodeMetrics(metrics.Meter, new ScriptedNodes());
         ServerTls.ObserveExpiry(metrics.Meter, []);
         using MetricsCollector collector = new(metrics);
         return
