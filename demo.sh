@@ -2,12 +2,13 @@
 # Shows StreamHouse at work, and checks the result. The exit status is 0 only if all acknowledged records are there.
 #   ./demo.sh complete               one server: three topics, 90 records, and the objects that hold them
 #   ./demo.sh distributed [--keep]   three agents and two API servers over PostgreSQL and S3. One of each is killed. --keep leaves them running
+#   ./demo.sh cluster [--keep]       three nodes and nothing else. They are killed, wiped and replaced under load. --keep leaves them running
 set -euo pipefail
 cd "$(dirname "$0")"
 
 case ${1:-} in
-  complete | distributed) ;;
-  *) sed -n '2,4p' "$0" >&2; exit 2 ;;
+  complete | distributed | cluster) ;;
+  *) sed -n '2,5p' "$0" >&2; exit 2 ;;
 esac
 eng/test-tools.sh
 ./build.sh

@@ -106,6 +106,8 @@ public sealed class StreamHouseServer : IAsyncDisposable
             ServerSettings settings = values.Bind();
             return settings.Get<ServerOptions>().Drain
                 ? throw new InvalidSettingsException(["Drain: an embedded server always serves. Run 'streamhouse --drain' on its data folder."])
+                : settings.Get<ServerOptions>().Recover
+                ? throw new InvalidSettingsException(["Recover: an embedded server always serves. Run 'streamhouse --recover' on its data folder."])
                 : settings;
         }
         catch (InvalidSettingsException e)

@@ -65,13 +65,16 @@ internal sealed class Engine : IAsyncDisposable
         Undo undo = new();
         try
         {
-            ServerStores stores = await (host.OpenStores?.Invoke(ct) ?? ServerStores.OpenAsync(folder, host.Settings, host.Clock, host.Logs, undo, ct));
+            ServerStores stores = await (host.OpenStores?.Invoke(ct) ?? (host.Node is { } node
+                ? ServerStores.OpenAsync(node, host.Settings, host.Logs, undo, ct)
+                : ServerStores.OpenAsync(folder, host.Settings, host.Clock, host.Logs, undo, ct)));
             return await OpenAsync(stores, folder, host, tls, undo, ct);
         }
         catch (Exception e)
         {
             await undo.RunAsync();
-            throw Explain(e) ?? e;
+            Exception cause = host.Node is { Failed.IsCompleted: true } failed ? await failed.Failed : e;
+            throw Explain(cause) ?? cause;
         }
     }
 
@@ -94,9 +97,11 @@ internal sealed class Engine : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _undo.RunAsync();
 
-    private static Task<LocalBroker> StartBrokerAsync(BrokerPorts ports, GrpcPeerCalls peers, ServerSettings settings, CancellationToken ct)
+    private static Task<LocalBroker> StartBrokerAsync(BrokerPorts ports, GrpcPeerCalls peers, Surroundings host, CancellationToken ct)
     {
+        ServerSettings settings = host.Settings;
         BrokerOptions options = EngineOptions.From(settings);
+        options = host.Node is { NeedsRepair: true } ? options with { AcceptOldMetadata = true } : options;
         ClusterMembership membership = settings.Get<ClusterMembership>() with
         {
             Version = ServerIdentity.Version,
@@ -119,10 +124,10 @@ internal sealed class Engine : IAsyncDisposable
         bool isInFleet = host.Options.IsDistributed;
         BrokerMetrics metrics = undo.Keep(new BrokerMetrics());
         MetricsCollector collector = undo.Keep(new MetricsCollector(metrics));
-        stores.Metadata.Observe(metrics);
+        stores.Observe?.Invoke(metrics);
         BackgroundLoops loops = new(metrics.BackgroundLoopFailed, clock, logs.CreateLogger<BackgroundLoops>());
         AccessControl access = new(
-            stores.Metadata, settings.Get<SecurityOptions>(), settings.Get<LimitOptions>(), metrics.Meter, clock,
+            stores.Access, settings.Get<SecurityOptions>(), settings.Get<LimitOptions>(), metrics.Meter, clock,
             logs.CreateLogger("StreamHouse.Security"));
         undo.Add(access.DisposeAsync);
         await access.StartAsync(isInFleet, loops, ct);
@@ -139,7 +144,7 @@ internal sealed class Engine : IAsyncDisposable
             // A host with a clock of its own moves it on purpose.
             TrustsClock = clock != TimeProvider.System,
         };
-        LocalBroker broker = await StartBrokerAsync(ports, peers, settings, ct);
+        LocalBroker broker = await StartBrokerAsync(ports, peers, host, ct);
         tracer?.Topics = broker.Topics;
         undo.Add(broker.DisposeAsync);
         loops = new(metrics.BackgroundLoopFailed, clock, logs.CreateLogger<BackgroundLoops>()) { Latch = broker.Latch };
@@ -150,7 +155,7 @@ internal sealed class Engine : IAsyncDisposable
         metrics.Observe(ObservedMetric.PeerStreams, () => [MetricSample.Of(peers.OpenStreams)]);
         undo.Add(new MonitoringLoops(broker.Monitor, metrics, folder, settings, clock, loops).DisposeAsync);
         undo.Add(clock.CreateTimer(static b => ((LocalBroker)b!).FreeIdleMemory(), broker, IdleInterval, IdleInterval).DisposeAsync);
-        stores.Metadata.FillReserve();
+        stores.FillReserve?.Invoke();
         return new Engine(undo)
         {
             Broker = broker,
@@ -165,6 +170,7 @@ internal sealed class Engine : IAsyncDisposable
 
     private static StartupException? Explain(Exception e) => e switch
     {
+        _ when NodeFailures.ExitCodeOf(e) is { } exitCode => new StartupException(exitCode, e.Message, e),
         ObjectStoreException store => new StartupException(ExitCode.ObjectStoreUnusable, $"The object store cannot be used: {e.Message}", e)
         {
             Retry = store.IsTransient ? StartRetry.WhileStorageRecovers : StartRetry.Never,

@@ -1,6 +1,7 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Hosting.Stores;
+using StreamHouse.Replication.Nodes;
 using StreamHouse.Services.Settings;
 
 namespace StreamHouse.Hosting.Engines;
@@ -26,6 +27,9 @@ internal sealed record Surroundings(ServerSettings Settings, ILoggerFactory Logs
 
     /// <summary>Puts something between the front ends and the broker.</summary>
     public Func<IBroker, IBroker>? WrapBroker { get; init; }
+
+    /// <summary>This process's part in a Raft cluster, once the cluster serves. Null in the other modes.</summary>
+    public ReplicatedNode? Node { get; init; }
 
     /// <summary>The nodes of the server's Raft cluster. Null in the other modes.</summary>
     public INodeAdmin? Nodes { get; init; }

@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Ownership;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Hosting.Engines;
 using StreamHouse.Services.Starting;
 
 namespace StreamHouse.Hosting.Running;
@@ -12,6 +13,10 @@ internal static class EngineFailure
     /// <returns>The same message, with its exit code.</returns>
     public static StreamHouseServerException EngineFailed(this ILogger log, Exception cause)
     {
+        if (NodeFailures.ExitCodeOf(cause) is { } refused)
+        {
+            return Explained(refused);
+        }
         switch (cause)
         {
             case SupersededException:

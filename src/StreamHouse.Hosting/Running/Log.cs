@@ -13,6 +13,9 @@ internal static partial class Log
     [LoggerMessage(16, LogLevel.Information, "Starting StreamHouse {version} as process {pid}, agent {agent}. Metadata: {metadata}. Objects: {objects}")]
     public static partial void StartingAgent(this ILogger logger, string version, int pid, string agent, string metadata, string objects);
 
+    [LoggerMessage(74, LogLevel.Information, "This folder has the data of a single server. Its node log is written to objects first")]
+    public static partial void DrainsForGrowth(this ILogger logger);
+
     [LoggerMessage(17, LogLevel.Warning, "Some partitions could not move to other servers in time. They move after this server has stopped: {reason}")]
     public static partial void PartitionsStay(this ILogger logger, string reason);
 

@@ -70,7 +70,7 @@ internal sealed class SecurityStart(AccessControl access, ServerSettings setting
             return;
         }
         List<IAuditTarget> targets = [];
-        if (AuditPathOf(options, folder, settings.Get<ServerOptions>().IsDistributed) is { } path)
+        if (AuditPathOf(options, folder, settings.Get<ServerOptions>().IsDistributed && folder is null) is { } path)
         {
             targets.Add(Checked(new AuditFile(path, options.FileBytesMax)));
         }

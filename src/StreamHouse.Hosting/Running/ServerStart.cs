@@ -1,16 +1,20 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.FrontEnds.Http;
 using StreamHouse.FrontEnds.Kafka;
+using StreamHouse.Hosting.Clusters;
 using StreamHouse.Hosting.Engines;
 using StreamHouse.Hosting.Peers;
 using StreamHouse.Hosting.Stores;
+using StreamHouse.Replication.Nodes;
 using StreamHouse.Services.Browsing;
 using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Features;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Settings;
 using StreamHouse.Services.Starting;
 using StreamHouse.Services.Systems;
+using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata.Postgres;
 
 namespace StreamHouse.Hosting.Running;
@@ -18,8 +22,9 @@ namespace StreamHouse.Hosting.Running;
 /// <summary>The steps of one start, in their order.</summary>
 internal sealed class ServerStart(Surroundings host)
 {
-    private readonly StartPatience _patience = new(host.Options, TimeProvider.System, host.Log);
     private readonly Undo _undo = new();
+    private StartPatience _patience = new(host.Options, TimeProvider.System, host.Log);
+    private ClusterHost? _cluster;
 
     /// <summary>Starts a server. If that fails, it closes what it has opened.</summary>
     /// <exception cref="StartupException">The operator can fix the cause. With <see cref="ExitCode.Success"/>: the start was cancelled.</exception>
@@ -33,8 +38,10 @@ internal sealed class ServerStart(Surroundings host)
             ServerTls tls = _undo.Keep(new ServerTls(host.Settings, host.Clock, host.Log));
             Listeners listeners = new(features.Plan(host.Settings, tls));
             PeerTls? peerTls = tls.Peers is null ? null : new PeerTls(tls.Peers, host.Log);
+            _cluster = host.Options.IsCluster ? CreateCluster(tls) : null;
             DataFolder? folder = await OpenFolderAsync(ct);
             await _patience.RunAsync(listeners.CheckPortsAsync, ct);
+            await JoinClusterAsync(folder, ct);
             Engine engine = await StartEngineAsync(folder, peerTls, ct);
             _undo.Add(listeners.DisposeAsync);
             server = new RunningServer(host, engine, listeners, tls, EndpointsFile.Of(host.Options, folder), _undo);
@@ -42,6 +49,7 @@ internal sealed class ServerStart(Surroundings host)
             IReadOnlyList<BoundListener> bound = await ListenAsync(engine, folder, listeners, peerTls, ct);
             await security.FinishAsync(host.Output, CancellationToken.None);
             server.Announce(bound);
+            _ = StopAfterLeaveAsync(server);
             return server;
         }
         catch when (server is not null)
@@ -67,6 +75,66 @@ internal sealed class ServerStart(Surroundings host)
         finally
         {
             await _undo.RunAsync();
+        }
+    }
+
+    /// <summary>Makes a stopped voter the only one of its cluster, and opens no port.</summary>
+    /// <returns>The program's exit code.</returns>
+    public async Task<int> RecoverAsync(CancellationToken ct)
+    {
+        try
+        {
+            await CreateCluster(_undo.Keep(new ServerTls(host.Settings, host.Clock, host.Log))).RecoverAsync((await OpenFolderAsync(ct))!, ct);
+            return ExitCode.Success;
+        }
+        finally
+        {
+            await _undo.RunAsync();
+        }
+    }
+
+    private ClusterHost CreateCluster(ServerTls tls) => new(host, ClusterSecret.Read(host.Settings.Get<PeerOptions>().SecretPath), tls.Peers, _undo);
+
+    // The engine needs metadata and objects, so the node runs first. Its wait for the others does not shorten the engine's.
+    private async Task JoinClusterAsync(DataFolder? folder, CancellationToken ct)
+    {
+        if (_cluster is null)
+        {
+            return;
+        }
+        if (folder is not null)
+        {
+            await _patience.RunAsync(_cluster.CheckPortAsync, ct);
+            await DrainSingleServerAsync(folder, ct);
+        }
+        ReplicatedNode node = await _cluster.StartAsync(folder, ct);
+        (host, _patience) = (host with { Node = node, Nodes = node.Admin }, new(host.Options, TimeProvider.System, host.Log));
+    }
+
+    // A cluster has no node log. So a single server that grows into one must first write all its records to objects.
+    private async Task DrainSingleServerAsync(DataFolder folder, CancellationToken ct)
+    {
+        if (!NodeFolder.IsOfSingleServer(folder))
+        {
+            return;
+        }
+        host.Log.DrainsForGrowth();
+        Surroundings single = new(host.Settings.With(host.Options with { Mode = ServerMode.Unified, Role = ServerRole.All }), host.Logs);
+        await using Engine engine = await _patience.RunAsync(() => Engine.StartAsync(folder, single, tls: null, ct), ct);
+        await engine.Broker.StopAsync(uploadNodeLog: true, ct);
+        ct.ThrowIfCancellationRequested();
+        if (engine.Broker.Failed.IsCompleted)
+        {
+            throw host.Log.EngineFailed(await engine.Broker.Failed);
+        }
+    }
+
+    private async Task StopAfterLeaveAsync(RunningServer server)
+    {
+        if (host.Node is { } node)
+        {
+            await node.Left;
+            server.Stop("it has left the cluster");
         }
     }
 
@@ -103,14 +171,22 @@ internal sealed class ServerStart(Surroundings host)
         {
             host.Log.SuspiciousSetting(warning);
         }
-        DataFolder? folder = host.Options.IsDistributed || host.OpenStores is not null
+        DataFolder? folder = !host.Options.HasFolder || host.OpenStores is not null
             ? null
             : _undo.Keep(await _patience.RunAsync(() => Task.FromResult(DataFolder.Open(host.Options.DataDir, host.Options.Platform)), ct));
+        if (folder is not null && !host.Options.IsCluster && ClusterFolder.Is(folder.Path))
+        {
+            throw new StartupException(
+                ExitCode.DataRefused,
+                $"The data folder '{folder.Path}' belongs to a node of a Raft cluster, so a single server cannot use it. "
+                + "Start it with Mode=Cluster and the cluster's settings, or choose another folder with --data-dir.");
+        }
         EndpointsFile.Of(host.Options, folder).Remove();
-        string objects = Buckets.Of(host.Settings)?.ToString() ?? folder?.PathOf("objects") ?? "in memory";
+        string objects = Buckets.Of(host.Settings)?.ToString() ?? folder?.PathOf("objects") ?? (host.Options.IsCluster ? "on the nodes" : "in memory");
         if (host.Options.IsDistributed)
         {
-            (string agent, string metadata) = (host.Settings.Get<ClusterMembership>().AgentId, host.Settings.Get<PostgresOptions>().ToString());
+            string agent = host.Settings.Get<ClusterMembership>().AgentId;
+            string metadata = host.Options.IsCluster ? "replicated by Raft" : host.Settings.Get<PostgresOptions>().ToString();
             host.Log.StartingAgent(ServerIdentity.Version, Environment.ProcessId, agent, metadata, objects);
         }
         else
@@ -143,7 +219,7 @@ internal sealed class ServerStart(Surroundings host)
         ServerIdentity identity = new(folder?.Path) { Warnings = host.Settings.Warnings, NodeId = engine.Broker.NodeId };
         ConnectionLimits connections = FitConnections();
         identity.Listeners = await listeners.StartAsync(
-            PartsOf(engine).Add(identity).Add(peerTls).Add(peerTls is null ? connections : connections.WithPeers()));
+            PartsOf(engine).Add(identity).Add(_cluster?.EnginePort).Add(peerTls).Add(peerTls is null ? connections : connections.WithPeers()));
         ServerTls.ObserveExpiry(engine.Metrics.Meter, identity.Listeners);
         if (host.Options.IsDistributed)
         {

@@ -33,6 +33,7 @@ internal static class CoreSettings
     [
         OptionSection.Of<ServerOptions>(""),
         new("Cluster", static () => new ClusterMembership { AgentId = "" }) { Hidden = [nameof(ClusterMembership.Version)] },
+        OptionSection.Of<ClusterOptions>("Cluster"),
         OptionSection.Of<SecurityOptions>("Security"),
         OptionSection.Of<LimitOptions>("Limits"),
         OptionSection.Of<AuditOptions>("Audit"),
@@ -61,6 +62,7 @@ internal static class CoreSettings
             Hidden = [nameof(FolderStoreOptions.Path)],
             Problems = static o => ((FolderStoreOptions)o).Validate(),
         },
+        OptionSection.Of<CopyOptions>("Objects"),
         new("S3", static () => new S3StoreOptions { Bucket = "" })
         {
             // Without a bucket the S3 settings are unused, and the AWS variables may belong to another tool.
@@ -76,6 +78,7 @@ internal static class CoreSettings
     public static ServerBuilder AddCore(this ServerBuilder server) => server.AddSettings(Sections)
         .AddCheck(static settings => EngineOptions.From(settings).FindContradictions())
         .AddCheck(FleetSettings.FindProblems)
+        .AddCheck(ClusterSettings.FindProblems)
         .AddCheck(ServerTls.FindProblems);
 
     private static IEnumerable<string> ProblemOf(Action validate)

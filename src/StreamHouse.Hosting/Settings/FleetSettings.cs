@@ -33,6 +33,10 @@ internal static class FleetSettings
         {
             yield return "Cluster:AgentId: a distributed server needs a permanent name of its own, such as agent-1 (AGENT_ID).";
         }
+        if (settings.Get<ServerOptions>().IsCluster)
+        {
+            yield break;
+        }
         if (settings.Get<PostgresOptions>().Url.Length == 0)
         {
             yield return "Postgres:Url: a distributed server needs a PostgreSQL database that all servers of its cluster share (DATABASE_URL).";

@@ -37,7 +37,8 @@ internal static class SettingBinder
                 failures.AddRange(validatable.Validate(new ValidationContext(record))
                     .Select(r => $"{string.Join(", ", r.MemberNames.Select(m => prefix + m))}: {r.ErrorMessage}"));
             }
-            options.Add(section.Name, record);
+            // Several records can share a section. Only the first is found by its name.
+            options.Add(options.ContainsKey(section.Name) ? prefix + record.GetType().Name : section.Name, record);
             memoryBytes = (record as ServerOptions)?.MemoryBytesMax ?? memoryBytes;
         }
         ServerSettings settings = new(options, [.. values.Warnings, .. values.FindLeftovers()]);

@@ -1,5 +1,9 @@
+using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Security;
+using StreamHouse.Replication.Nodes;
 using StreamHouse.Services.Settings;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Postgres;
@@ -10,11 +14,28 @@ using StreamHouse.Storage.Objects;
 namespace StreamHouse.Hosting.Stores;
 
 /// <summary>Where a server keeps its data.</summary>
-/// <param name="Metadata">SQLite or PostgreSQL.</param>
+/// <param name="Metadata">SQLite, PostgreSQL, or the leader of a Raft cluster.</param>
+/// <param name="Access">The users and rights in the same place.</param>
 /// <param name="Objects">A folder or a bucket.</param>
 /// <param name="LogDevice">Holds the node log.</param>
-internal sealed record ServerStores(SqlMetadataStore Metadata, IObjectStore Objects, ILogDevice LogDevice)
+internal sealed record ServerStores(IMetadataStore Metadata, IAccessStore Access, IObjectStore Objects, ILogDevice LogDevice)
 {
+    public ServerStores(SqlMetadataStore metadata, IObjectStore objects, ILogDevice device)
+        : this(metadata, metadata, objects, device) => (Observe, FillReserve) = (metadata.Observe, metadata.FillReserve);
+
+    /// <summary>See <see cref="SqlMetadataStore.Observe"/>.</summary>
+    public Action<BrokerMetrics>? Observe { get; private init; }
+
+    /// <summary>See <see cref="SqlMetadataStore.FillReserve"/>.</summary>
+    public Action? FillReserve { get; private init; }
+
+    /// <summary>Opens the stores of a process of a Raft cluster.</summary>
+    public static async Task<ServerStores> OpenAsync(ReplicatedNode node, ServerSettings settings, ILoggerFactory logs, Undo undo, CancellationToken ct)
+    {
+        IObjectStore objects = Buckets.Of(settings) is null ? node.Objects : await OpenObjectsAsync(null, settings, logs, undo, ct);
+        return new(node.Metadata.Store, node.Metadata.Store, objects, new NoLogDevice()) { Observe = metrics => node.Metadata.Metrics = metrics };
+    }
+
     /// <summary>Opens the stores that the settings name. <paramref name="folder"/> is null for a distributed server.</summary>
     public static async Task<ServerStores> OpenAsync(
         DataFolder? folder, ServerSettings settings, TimeProvider clock, ILoggerFactory logs, Undo undo, CancellationToken ct)

@@ -41,6 +41,8 @@ internal sealed class ServerCommand
             $"Security:{nameof(SecurityOptions.ResetAdmin)}"),
         (Flag("--drain", "Write all records of the node log to objects, then exit. Opens no port. Prepares 'streamctl cluster migrate'."),
             nameof(ServerOptions.Drain)),
+        (Flag("--recover", "After a Raft cluster has lost its majority for good: make this stopped node its only voter, say what may be lost, then exit."),
+            nameof(ServerOptions.Recover)),
     ];
 
     private readonly (Option<string?> Option, string Key)[] _direct =

@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker;
+using StreamHouse.Hosting.Clusters;
+using StreamHouse.Hosting.Peers;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Services.Settings;
@@ -28,6 +30,41 @@ internal sealed class StoresCheck(ServerSettings settings, TextWriter output)
     {
         Print("Settings", settings.Warnings.Select(warning => new StoreFinding("spelling", StoreVerdict.Warning, warning)), _ => ExitCode.Success);
 
+        await (settings.Get<ServerOptions>().IsCluster ? CheckNodeAsync(ct) : CheckStoresAsync(ct));
+        output.WriteLine(
+            _failures == 0 ? $"No requirement fails. Warnings: {_warnings}." : $"Failed requirements: {_failures}. Warnings: {_warnings}.");
+        return _exitCode;
+    }
+
+    // The metadata of a Raft cluster is checked by its start, because only the other nodes know whether it is current.
+    private async Task CheckNodeAsync(CancellationToken ct)
+    {
+        StoreFinding secret = new("secret", StoreVerdict.Holds, "The file can be read, and is long enough.");
+        try
+        {
+            ClusterSecret.Read(settings.Get<PeerOptions>().SecretPath);
+        }
+        catch (StartupException e)
+        {
+            secret = new("secret", StoreVerdict.Fails, e.Message);
+        }
+        Print("Cluster", [secret], _ => ExitCode.InvalidConfiguration);
+        if (Buckets.Of(settings) is { } bucket)
+        {
+            IReadOnlyList<StoreFinding> store = await StoreCheck.RunAsync(bucket, null, TimeProvider.System, ct);
+            Print($"Object store: {bucket}", IsCreatedLater(store) ? store.Select(Excuse) : store, _ => ExitCode.ObjectStoreUnusable);
+        }
+        else if (settings.Get<ServerOptions>().HasFolder)
+        {
+            Print($"Object store: {Folder.Path}", await StoreCheck.RunAsync(Folder, ct), _ => ExitCode.DataFolderUnusable);
+        }
+    }
+
+    private bool IsCreatedLater(IReadOnlyList<StoreFinding> store) => Buckets.MayCreate(settings)
+        && store.Any(finding => finding is { Requirement: StoreRequirement.Exists, Verdict: StoreVerdict.Fails, IsTransient: false });
+
+    private async Task CheckStoresAsync(CancellationToken ct)
+    {
         PostgresOptions postgres = settings.Get<PostgresOptions>();
         await using DatabaseCheck database = postgres.Url.Length > 0
             ? await DatabaseCheck.RunAsync(postgres, ct)
@@ -39,8 +76,7 @@ internal sealed class StoresCheck(ServerSettings settings, TextWriter output)
         IBucketSettings? bucket = Buckets.Of(settings);
         IReadOnlyList<StoreFinding> store = bucket is null
             ? await StoreCheck.RunAsync(Folder, ct) : await StoreCheck.RunAsync(bucket, database.ClusterId, TimeProvider.System, ct);
-        bool isCreatedLater = Buckets.MayCreate(settings) && database.ClusterId is null
-            && store.Any(finding => finding is { Requirement: StoreRequirement.Exists, Verdict: StoreVerdict.Fails, IsTransient: false });
+        bool isCreatedLater = database.ClusterId is null && IsCreatedLater(store);
         Print(
             $"Object store: {bucket?.ToString() ?? Folder.Path}", isCreatedLater ? store.Select(Excuse) : store,
             _ => bucket is null ? ExitCode.DataFolderUnusable : ExitCode.ObjectStoreUnusable);
@@ -49,9 +85,6 @@ internal sealed class StoresCheck(ServerSettings settings, TextWriter output)
         {
             Print("Both together", [await CheckOwnerAsync(database, bucket, ct)], _ => ExitCode.DataRefused);
         }
-        output.WriteLine(
-            _failures == 0 ? $"No requirement fails. Warnings: {_warnings}." : $"Failed requirements: {_failures}. Warnings: {_warnings}.");
-        return _exitCode;
     }
 
     private static StoreFinding Excuse(StoreFinding finding) => finding.Verdict == StoreVerdict.Fails

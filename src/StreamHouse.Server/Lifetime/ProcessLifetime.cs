@@ -25,7 +25,9 @@ internal sealed class ProcessLifetime
         using StopSignals signals = new();
         try
         {
-            return _host.Options.Drain ? await new ServerStart(_host).UploadNodeLogAsync(signals.Received) : await ServeAsync(features, signals);
+            return _host.Options.Drain ? await new ServerStart(_host).UploadNodeLogAsync(signals.Received)
+                : _host.Options.Recover ? await new ServerStart(_host).RecoverAsync(signals.Received)
+                : await ServeAsync(features, signals);
         }
         catch (Exception e) when (e is StartupException { ExitCode: ExitCode.Success } || (e is OperationCanceledException && signals.First.IsCompleted))
         {

@@ -24,10 +24,14 @@ internal sealed class WebPort(PlannedPort port, int connectionsMax, WebModule[] 
 
     public async Task<IReadOnlyList<IPEndPoint>> StartAsync()
     {
+        if (parts.Find<SharedPort>() is { } shared && shared.Protocol == port.Protocol)
+        {
+            return [await ServeAsync(_endpoint with { Connections = shared.Connections }) ?? port.Address];
+        }
         _socket = new WaitingSocket(_endpoint);
         if (parts.Settings.Get<ServerOptions>().IsDistributed)
         {
-            await ServeAsync(_socket);
+            await ServeAsync(_endpoint with { Socket = _socket.Socket });
         }
         else
         {
@@ -91,7 +95,7 @@ internal sealed class WebPort(PlannedPort port, int connectionsMax, WebModule[] 
         {
             try
             {
-                await ServeAsync(socket);
+                await ServeAsync(_endpoint with { Socket = socket.Socket });
                 return;
             }
             catch (Exception e)
@@ -110,17 +114,17 @@ internal sealed class WebPort(PlannedPort port, int connectionsMax, WebModule[] 
         }
     }
 
-    private async Task ServeAsync(WaitingSocket socket)
+    private async Task<IPEndPoint?> ServeAsync(WebEndpoint endpoint)
     {
         lock (_gate)
         {
             if (_isClosed)
             {
-                return;
+                return null;
             }
             _isClaimed = true;
         }
-        WebListener listener = new(_endpoint with { Socket = socket.Socket }, parts.Get<ILoggerFactory>(), Register, Map);
+        WebListener listener = new(endpoint, parts.Get<ILoggerFactory>(), Register, Map);
         lock (_gate)
         {
             Volatile.Write(ref _listener, listener);
@@ -130,7 +134,7 @@ internal sealed class WebPort(PlannedPort port, int connectionsMax, WebModule[] 
             }
             TellModulesIfStopping();
         }
-        await listener.StartAsync(CancellationToken.None);
+        return await listener.StartAsync(CancellationToken.None);
     }
 
     private void Register(IServiceCollection services)

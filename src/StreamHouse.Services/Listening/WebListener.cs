@@ -23,6 +23,9 @@ internal sealed record WebEndpoint(string Name, string Setting, IPEndPoint Addre
 
     /// <summary>A socket that is bound to the address already. The listener takes it over.</summary>
     public Socket? Socket { get; init; }
+
+    /// <summary>Hands over the connections of a port that is shared. Null if the listener has the port to itself.</summary>
+    public IConnectionListenerFactory? Connections { get; init; }
 }
 
 /// <summary>A port that ASP.NET Core serves.</summary>
@@ -63,7 +66,8 @@ internal sealed class WebListener : IAsyncDisposable
             builder.Services.Configure<SocketTransportOptions>(transport => transport.CreateBoundListenSocket = _ => socket);
         }
         builder.Services.Replace(ServiceDescriptor.Singleton<IConnectionListenerFactory>(
-            services => new BoundedTransport(endpoint.Name, endpoint.ConnectionsMax, services.GetRequiredService<SocketTransportFactory>(), logs)));
+            services => new BoundedTransport(
+                endpoint.Name, endpoint.ConnectionsMax, endpoint.Connections ?? services.GetRequiredService<SocketTransportFactory>(), logs)));
         builder.Services.AddRoutingCore();
         // The server has one log and handles signals itself, so replace those of the web application.
         builder.Services.Replace(ServiceDescriptor.Singleton(logs));

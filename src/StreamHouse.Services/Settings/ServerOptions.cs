@@ -13,6 +13,9 @@ public enum ServerMode
 
     /// <summary>The server is one of several equal processes that share a PostgreSQL database and a bucket.</summary>
     Distributed,
+
+    /// <summary>The server is one of several processes that replicate their metadata with Raft. They need no database, and no bucket.</summary>
+    Cluster,
 }
 
 /// <summary>What a server does in a fleet.</summary>
@@ -53,6 +56,9 @@ public sealed record ServerOptions : TlsSettings, IValidatableObject
 
     /// <summary>A unified server writes all records of its node log to objects, and exits. It opens no port.</summary>
     public bool Drain { get; init; }
+
+    /// <summary>A stopped voter of a Raft cluster that has lost its majority becomes the only voter, and exits. It opens no port.</summary>
+    public bool Recover { get; init; }
 
     /// <summary>Address of all listeners: an IP address, <c>localhost</c>, or <c>*</c> for all interfaces.</summary>
     [Required]
@@ -121,14 +127,19 @@ public sealed record ServerOptions : TlsSettings, IValidatableObject
     internal IPAddress BindAddress => ParseAddress(Bind) ?? throw new InvalidOperationException("The options were not validated.");
 
     /// <summary>Whether this is one of several processes.</summary>
-    internal bool IsDistributed => Mode == ServerMode.Distributed;
+    internal bool IsDistributed => Mode != ServerMode.Unified;
+
+    internal bool IsCluster => Mode == ServerMode.Cluster;
+
+    /// <summary>Whether the server uses <see cref="DataDir"/>.</summary>
+    internal bool HasFolder => !IsDistributed || (IsCluster && Role != ServerRole.Api);
 
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
-        if (Role != ServerRole.All && Mode != ServerMode.Distributed)
+        if (Role != ServerRole.All && !IsDistributed)
         {
-            yield return new ValidationResult($"{Role} is a role in a fleet. Set Mode=Distributed too.", [nameof(Role)]);
+            yield return new ValidationResult($"{Role} is a role in a fleet or a cluster. Set Mode=Distributed or Mode=Cluster too.", [nameof(Role)]);
         }
         IPAddress? address = ParseAddress(Bind);
         if (address is null)

@@ -19,6 +19,10 @@ internal sealed class ServerSettings
 
     /// <summary>The options record of a section. Needed for a type that several sections share.</summary>
     public T Get<T>(string section) where T : class => (T)_options[section];
+
+    /// <summary>Returns the same settings with another record in place of that of its type.</summary>
+    public ServerSettings With<T>(T record)
+        where T : class => new(_options.ToDictionary(o => o.Key, o => o.Value is T ? record : o.Value), Warnings);
 }
 
 /// <summary>Some settings are invalid.</summary>

@@ -46,4 +46,7 @@ internal static class ExitCode
 
     /// <summary>A server of a fleet ran out of memory, threads or file descriptors.</summary>
     public const int Exhausted = 13;
+
+    /// <summary>Another node has recovered the Raft cluster. The next start follows it.</summary>
+    public const int Recovered = 14;
 }

@@ -28,6 +28,10 @@ public sealed class UnifiedSource : IDisposable
     public static UnifiedSource Open(string folder, string? database)
     {
         string file = Path.Combine(folder, "metadata.db");
+        if (ClusterFolder.Is(folder))
+        {
+            throw new MigrationRefusedException($"{folder} belongs to a node of a Raft cluster.", "Only a single server can migrate to a fleet.");
+        }
         if (!Directory.Exists(Path.Combine(folder, "wal")))
         {
             throw new DirectoryNotFoundException($"{folder} is not the data folder of a server: it has no folder wal that this user can see.");

@@ -1,0 +1,164 @@
+using System.Diagnostics;
+using System.Net;
+using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts;
+using StreamHouse.Hosting.Engines;
+using StreamHouse.Hosting.Peers;
+using StreamHouse.Hosting.Settings;
+using StreamHouse.Hosting.Stores;
+using StreamHouse.Replication;
+using StreamHouse.Replication.Nodes;
+using StreamHouse.Replication.Ports;
+using StreamHouse.Services.Features;
+using StreamHouse.Services.Listening;
+using StreamHouse.Services.Starting;
+using StreamHouse.Services.Tls;
+using StreamHouse.Storage.Metadata.Sqlite;
+using StreamHouse.Storage.Objects;
+
+namespace StreamHouse.Hosting.Clusters;
+
+/// <summary>Runs the node of a Raft cluster on this machine: its folder, its peer port and its links. For one caller at a time.</summary>
+/// <param name="host">The settings, the clock and the log.</param>
+/// <param name="secret">The cluster's secret.</param>
+/// <param name="tls">TLS between servers, or null.</param>
+/// <param name="undo">Closes what the start opens.</param>
+internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secret, ListenerTls? tls, Undo undo)
+{
+    /// <summary>Nodes that start together need this long to find each other, whatever StartTimeout says.</summary>
+    private static readonly TimeSpan WaitMin = TimeSpan.FromSeconds(5);
+
+    /// <summary>The engine's share of the peer port. Null without TLS, because the engines then use their gRPC ports.</summary>
+    public SharedPort? EnginePort { get; private set; }
+
+    private WebEndpoint Endpoint => new(
+        "peer", "--set Peers:Port", new(host.Options.BindAddress, host.Settings.Get<PeerOptions>().Port), NodePort.ConnectionsMax) { Tls = tls };
+
+    /// <exception cref="StartupException">The peer port cannot be bound.</exception>
+    public Task CheckPortAsync()
+    {
+        BindFailures.Check(Endpoint.Name, Endpoint.Setting, Endpoint.Address);
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Returns a node whose cluster serves.</summary>
+    /// <param name="data">The data folder. Null for an API server, which has no peer port either.</param>
+    /// <param name="ct">Cancels the start.</param>
+    /// <exception cref="StartupException">The operator can fix the cause.</exception>
+    public Task<ReplicatedNode> StartAsync(DataFolder? data, CancellationToken ct) => ExplainAsync(async () =>
+    {
+        NodeFolder? folder = data is null ? null : OpenFolder(data);
+        NodeLinks links = undo.Keep(new NodeLinks(secret, tls));
+        (NodePort? port, int number) = folder is null ? (null, 0) : await OpenPortAsync(ct);
+        NodeOptions options = ClusterSettings.OptionsOf(host.Settings, number);
+        NodePorts ports = PortsOf(links, folder) with { Raft = port?.CreateRaftPorts(links.Access) };
+        long began = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            ReplicatedNode node = new(options, ports);
+            port?.Service = node;
+            try
+            {
+                await AwaitClusterAsync(node, Stopwatch.GetElapsedTime(began), ct);
+                undo.Add(node.DisposeAsync);
+                folder?.RemoveSingleServer();
+                return node;
+            }
+            catch (Exception e)
+            {
+                await node.DisposeAsync();
+                if (e is not NodeRefusedException { Reason: NodeRefusal.Recovered })
+                {
+                    throw;
+                }
+                FollowsRecovery(host.Log);
+            }
+        }
+    });
+
+    /// <summary>Makes this stopped node the only voter, and tells the operator what may be lost.</summary>
+    /// <exception cref="StartupException">The recovery is refused.</exception>
+    public async Task RecoverAsync(DataFolder data, CancellationToken ct)
+    {
+        RecoveryReport report = await ExplainAsync(async () =>
+        {
+            NodeOptions options = ClusterSettings.OptionsOf(host.Settings, Math.Max(1, Endpoint.Address.Port));
+            await using ReplicatedNode node = new(options, PortsOf(undo.Keep(new NodeLinks(secret, tls)), OpenFolder(data)));
+            return await node.RecoverAsync(ct);
+        });
+        string others = report.OtherVoters.Count == 0 ? "" : $" that only {string.Join(" and ", report.OtherVoters)} had";
+        string?[] lines =
+        [
+            $"This node is now the only voter. Its metadata ends at entry {report.LastIndex}.",
+            "What may be lost:",
+            $"  - Later changes of the metadata{others}: topics, settings, users, committed offsets, and the records that they acknowledged.",
+            report.LogDamage is null ? null : $"  - The entries of this node's log that its metadata file lacks, because {report.LogDamage}.",
+            report.ObjectsElsewhere == 0 ? null
+                : $"  - The records of {report.ObjectsElsewhere} objects that this node has no copy of, unless a node with a copy returns.",
+            "  - Open transactions. The next start aborts them, and takes back the records that it finds in newer objects.",
+            "Start this node and all other survivors together, without --recover. Then start new nodes with empty folders in place of the lost ones.",
+        ];
+        await host.Output.WriteLineAsync(string.Join(Environment.NewLine, lines.OfType<string>()));
+    }
+
+    private static async Task<T> ExplainAsync<T>(Func<Task<T>> step)
+    {
+        try
+        {
+            return await step();
+        }
+        catch (Exception e) when (e is NodeRefusedException or IOException or UnauthorizedAccessException or BrokerException
+            or Raft.Hosting.Groups.ReplicaException)
+        {
+            throw new StartupException(NodeFailures.ExitCodeOf(e) ?? ExitCode.DataFolderUnusable, e is ObjectStoreException or NodeRefusedException
+                ? e.Message
+                : $"The node cannot start: {e.Message}", e);
+        }
+    }
+
+    [LoggerMessage(LogLevel.Information, "The peer port listens on {address}{protection}")]
+    private static partial void Listening(ILogger logger, IPEndPoint address, string protection);
+
+    [LoggerMessage(LogLevel.Warning, "Another node has recovered the cluster. This one gives up its own metadata, and follows that node")]
+    private static partial void FollowsRecovery(ILogger logger);
+
+    private NodePorts PortsOf(NodeLinks links, NodeFolder? folder) => new(links, TimeProvider.System, new SystemRandomSource(), host.Logs) { Folder = folder };
+
+    private NodeFolder OpenFolder(DataFolder data) =>
+        undo.Keep(new NodeFolder(data, host.Settings.Get<FolderStoreOptions>(), host.Settings.Get<SqliteOptions>(), host.Clock));
+
+    private async Task<(NodePort, int)> OpenPortAsync(CancellationToken ct)
+    {
+        WebEndpoint endpoint = Endpoint;
+        if (tls is not null)
+        {
+            PortSplitter splitter = await PortSplitter.OpenAsync(endpoint with { ConnectionsMax = 2 * NodePort.ConnectionsMax }, host.Logs);
+            undo.Add(splitter.DisposeAsync);
+            (endpoint, EnginePort) = (endpoint with { Connections = splitter.Node }, new(BoundListener.Peers, splitter.Engine));
+        }
+        NodePort port = new(endpoint, secret, host.Logs);
+        undo.Add(port.DisposeAsync);
+        IPEndPoint address = await port.StartAsync(ct);
+        Listening(
+            host.Log, address,
+            tls is not null ? " with TLS" : IPAddress.IsLoopback(address.Address) ? "" : " in clear text. On a network that others can read, set Peers:TlsCertificatePath");
+        return (port, address.Port);
+    }
+
+    private async Task AwaitClusterAsync(ReplicatedNode node, TimeSpan used, CancellationToken ct)
+    {
+        TimeSpan limit = host.Options.StartTimeout;
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        patience.CancelAfter(limit - used > WaitMin ? limit - used : WaitMin);
+        try
+        {
+            await node.StartAsync(patience.Token);
+        }
+        catch (OperationCanceledException e) when (patience.IsCancellationRequested)
+        {
+            throw ct.IsCancellationRequested
+                ? new StartupException(ExitCode.Success, "The server was told to stop before it had started.", e)
+                : new StartupException(ExitCode.DataFolderUnusable, $"The cluster is not ready after {limit.TotalSeconds} s (StartTimeout). {node.WaitsFor}", e);
+        }
+    }
+}

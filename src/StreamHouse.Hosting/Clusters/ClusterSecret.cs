@@ -1,0 +1,42 @@
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using System.Text;
+using StreamHouse.Services.Starting;
+
+namespace StreamHouse.Hosting.Clusters;
+
+/// <summary>Proves at the peer port that a process belongs to the cluster. It comes from a file, because the metadata needs it first.</summary>
+internal sealed class ClusterSecret
+{
+    public const string Header = "streamhouse-cluster-secret";
+
+    private const int LengthMin = 16;
+    private const int FileBytesMax = 64 << 10;
+
+    private ClusterSecret(string text) => Value = Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(text), "cluster"u8));
+
+    /// <summary>The value of the header. It does not reveal the file.</summary>
+    public string Value { get; }
+
+    /// <summary>Reads the file. Its encoding and the white space around the secret do not count.</summary>
+    /// <exception cref="StartupException">The file cannot be used.</exception>
+    public static ClusterSecret Read(string path)
+    {
+        const string Advice = "Make one with 'openssl rand -hex 32 > secret', and give every server a copy (Peers:SecretPath).";
+        try
+        {
+            using StreamReader file = new(path);
+            char[] buffer = new char[FileBytesMax];
+            string text = new string(buffer, 0, file.ReadBlock(buffer)).Trim();
+            return text.Length >= LengthMin && file.Peek() < 0 ? new(text) : throw new StartupException(
+                ExitCode.InvalidConfiguration, $"The secret in '{path}' must have {LengthMin} to {FileBytesMax} characters. {Advice}");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new StartupException(ExitCode.InvalidConfiguration, $"The secret '{path}' cannot be read: {e.Message} {Advice}", e);
+        }
+    }
+
+    public bool IsIn(HttpRequest request) => CryptographicOperations.FixedTimeEquals(
+        MemoryMarshal.AsBytes(request.Headers[Header].ToString().AsSpan()), MemoryMarshal.AsBytes(Value.AsSpan()));
+}

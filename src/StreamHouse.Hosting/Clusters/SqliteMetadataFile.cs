@@ -1,0 +1,170 @@
+using System.Collections.Concurrent;
+using System.Data.Common;
+using Microsoft.Data.Sqlite;
+using Microsoft.Win32.SafeHandles;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Replication.Ports;
+using StreamHouse.Storage.Metadata;
+using StreamHouse.Storage.Metadata.Sqlite;
+
+namespace StreamHouse.Hosting.Clusters;
+
+/// <summary>A voter's SQLite file. Commits are not synced, because the Raft log has them. Reads run on their callers' threads.</summary>
+internal sealed class SqliteMetadataFile : IMetadataFile
+{
+    private const string ImageInfix = "-image-";
+
+    private readonly SqliteOptions _options;
+    private readonly TimeProvider _clock;
+    private readonly SemaphoreSlim _places;
+    private readonly ConcurrentStack<SqlSession> _readers = [];
+    private bool _isClosed;
+
+    public SqliteMetadataFile(SqliteOptions options, TimeProvider clock)
+    {
+        (_options, _clock, _places) = (options, clock, new(options.Readers));
+        Array.ForEach(Directory.GetFiles(Path.GetDirectoryName(options.Path)!, $"{Path.GetFileName(options.Path)}{ImageInfix}*"), File.Delete);
+        Writer = SqliteConnections.OpenWriter(options, clock);
+        Writer.ExecuteOnce("PRAGMA synchronous = NORMAL");
+    }
+
+    public SqlSession Writer { get; }
+
+    public void WriteDurably(Action<SqlSession> work) => Durably(() => new SqlTransactions(Writer).Write(session =>
+    {
+        work(session);
+        return true;
+    }));
+
+    public async Task<T> ReadAsync<T>(Func<SqlSession, T> work, CancellationToken ct)
+    {
+        await _places.WaitAsync(ct);
+        SqlSession? reader = null;
+        try
+        {
+            reader = _isClosed ? throw new MetadataUnavailableException("The metadata file is closed.")
+                : _readers.TryPop(out SqlSession? idle) ? idle
+                : SqliteConnections.OpenReader(_options, _clock);
+            return new SqlTransactions(reader).Read(work);
+        }
+        finally
+        {
+            if (reader is not null)
+            {
+                _readers.Push(reader);
+            }
+            _places.Release();
+        }
+    }
+
+    public Task<IMetadataImage> CopyAsync() => Task.Factory.StartNew(Copy, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    public IMetadataImage CreateImage() => NewImage();
+
+    public void Install(IMetadataImage image) => Durably(() =>
+    {
+        using SqliteConnection source = ((FileImage)image).Connect();
+        using SqliteCommand check = source.CreateCommand();
+        check.CommandText = "PRAGMA quick_check(1)";
+        if (check.ExecuteScalar() is var verdict and not "ok")
+        {
+            throw new IOException($"The other node's metadata file is damaged: {verdict}. Replace that node.");
+        }
+        source.BackupDatabase((SqliteConnection)Writer.Connection);
+    });
+
+    public async ValueTask DisposeAsync()
+    {
+        for (int i = 0; i < _options.Readers; i++)
+        {
+            await _places.WaitAsync();
+        }
+        _isClosed = true;
+        _places.Release(_options.Readers);
+        while (_readers.TryPop(out SqlSession? reader))
+        {
+            reader.Dispose();
+        }
+        Writer.Dispose();
+    }
+
+    private FileImage NewImage() => new($"{_options.Path}{ImageInfix}{Guid.NewGuid():N}");
+
+    private IMetadataImage Copy()
+    {
+        FileImage image = NewImage();
+        try
+        {
+            using SqlSession source = SqliteConnections.OpenReader(_options, _clock);
+            using SqliteConnection target = image.Connect();
+            ((SqliteConnection)source.Connection).BackupDatabase(target);
+            return image;
+        }
+        catch (Exception e)
+        {
+            image.Dispose();
+            throw e is DbException error ? Writer.Dialect.Translate(error, committing: false) : e;
+        }
+    }
+
+    // The sync of the write-ahead log also covers all earlier commits in it.
+    private void Durably(Action write)
+    {
+        try
+        {
+            Writer.ExecuteOnce("PRAGMA synchronous = FULL");
+            try
+            {
+                write();
+            }
+            finally
+            {
+                Writer.ExecuteOnce("PRAGMA synchronous = NORMAL");
+            }
+        }
+        catch (DbException e)
+        {
+            throw Writer.Dialect.Translate(e, committing: true);
+        }
+    }
+
+    /// <summary>A database in a temporary file. SQLite and this class never have it open at the same time.</summary>
+    private sealed class FileImage(string path) : IMetadataImage
+    {
+        private SafeFileHandle? _file;
+
+        public long Bytes => RandomAccess.GetLength(Handle);
+
+        private SafeFileHandle Handle => _file ??= File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite);
+
+        public void Read(long position, Span<byte> destination)
+        {
+            for (int done = 0; done < destination.Length;)
+            {
+                done += RandomAccess.Read(Handle, destination[done..], position + done) is > 0 and var read ? read : throw new EndOfStreamException();
+            }
+        }
+
+        public void Append(ReadOnlySpan<byte> bytes) => RandomAccess.Write(Handle, bytes, Bytes);
+
+        public SqliteConnection Connect()
+        {
+            Close();
+            SqliteConnection connection = new(new SqliteConnectionStringBuilder { DataSource = path, Pooling = false }.ToString());
+            connection.Open();
+            return connection;
+        }
+
+        public void Dispose()
+        {
+            Close();
+            File.Delete(path);
+        }
+
+        private void Close()
+        {
+            _file?.Dispose();
+            _file = null;
+        }
+    }
+}

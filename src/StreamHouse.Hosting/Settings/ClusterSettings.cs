@@ -1,0 +1,93 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using StreamHouse.Broker;
+using StreamHouse.Broker.Cluster;
+using StreamHouse.Hosting.Peers;
+using StreamHouse.Hosting.Stores;
+using StreamHouse.Replication;
+using StreamHouse.Services.Listening;
+using StreamHouse.Services.Settings;
+using StreamHouse.Storage.Metadata.Postgres;
+
+namespace StreamHouse.Hosting.Settings;
+
+/// <summary>Checks the settings of a Raft cluster, and assembles the options of its node.</summary>
+internal static class ClusterSettings
+{
+    private static readonly int DefaultPort = new PeerOptions().Port;
+
+    /// <summary>Returns all problems, each with the key of its setting.</summary>
+    public static IEnumerable<string> FindProblems(ServerSettings settings)
+    {
+        (ServerOptions server, ClusterOptions cluster) = (settings.Get<ServerOptions>(), settings.Get<ClusterOptions>());
+        if (!server.IsCluster)
+        {
+            return cluster.Seeds.Length + cluster.Dns.Length > 0 || server.Recover
+                ? [$"Mode: {(server.Recover ? "--recover" : "Cluster:Seeds and Cluster:Dns")} can only be used in a Raft cluster. Set Mode=Cluster too."]
+                : [];
+        }
+        string[] seeds = Split(cluster.Seeds);
+        int port = settings.Get<PeerOptions>().Port;
+        (bool IsWrong, string Problem)[] rules =
+        [
+            (seeds.Length == 0 && cluster.Dns.Length == 0,
+                "Cluster:Seeds: a cluster needs the peer ports of its first nodes, such as a:50052,b:50052,c:50052. All nodes get the same list."),
+            .. seeds.Select(seed => (Normalize(seed) is null, $"Cluster:Seeds: '{seed}' is not a host and a port, such as node-1:50052.")),
+            (seeds.Select(Normalize).OfType<string>().CountBy(seed => seed).Any(seed => seed.Value > 1), "Cluster:Seeds: a seed is listed twice."),
+            (cluster.Dns.Length > 0 && Normalize(cluster.Dns) is null, $"Cluster:Dns: '{cluster.Dns}' is not a name and a port, such as nodes:50052."),
+            (cluster.Voters is not (1 or 3 or 5),
+                $"Cluster:Voters: it is {cluster.Voters}, but must be 1, 3 or 5. An even number survives no more losses than the odd one below it."),
+            (settings.Get<PeerOptions>().SecretPath.Length == 0,
+                "Peers:SecretPath: the servers of a cluster need a file with the same secret. Make one with 'openssl rand -hex 32 > secret'."),
+            (port != 0 && server.Role != ServerRole.Api && (port == server.GrpcPort || port == server.HttpPort || port == server.KafkaPort),
+                $"Peers:Port: {port} is also the port of another listener. Choose another."),
+            (settings.Get<PostgresOptions>().Url.Length > 0,
+                "Postgres:Url: a Raft cluster holds its metadata itself. Remove DATABASE_URL, or set Mode=Distributed for a fleet."),
+            (settings.Get<BrokerOptions>() is { AcceptOldMetadata: true } or { DatabaseMoved: true },
+                "Broker:AcceptOldMetadata, Broker:DatabaseMoved: a Raft cluster does not use them. After a lost majority, run --recover."),
+            (server.Recover && server.Role == ServerRole.Api, "Recover: an API server holds no metadata. Run --recover on a voter."),
+        ];
+        return rules.Where(rule => rule.IsWrong).Select(rule => rule.Problem);
+    }
+
+    /// <param name="settings">Checked settings.</param>
+    /// <param name="port">The bound peer port. 0 for a server without one.</param>
+    public static NodeOptions OptionsOf(ServerSettings settings, int port)
+    {
+        (ServerOptions server, ClusterOptions cluster, CopyOptions copies) =
+            (settings.Get<ServerOptions>(), settings.Get<ClusterOptions>(), settings.Get<CopyOptions>());
+        return new()
+        {
+            Name = settings.Get<ClusterMembership>().AgentId,
+            Zone = settings.Get<ClusterMembership>().Zone,
+            Address = port == 0 ? "" : Join(server.AdvertisedHost.Length > 0 ? server.AdvertisedHost : server.BindAddress.ToString(), port),
+            Seeds = [.. Split(cluster.Seeds).Select(seed => Normalize(seed)!)],
+            Dns = Normalize(cluster.Dns) ?? "",
+            Shape = new(cluster.Voters, Buckets.Of(settings) is null ? copies.Copies ?? cluster.Voters : 0),
+            Tick = cluster.Tick,
+            ReplaceAfter = cluster.ReplaceAfter,
+            ReservedBytes = cluster.ReservedBytes,
+            RepairBytesPerSecond = copies.RepairBytesPerSecond,
+            Version = ServerIdentity.Version,
+        };
+    }
+
+    public static string Join(string host, int port) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"{(IPAddress.TryParse(host, out IPAddress? ip) && ip.AddressFamily == AddressFamily.InterNetworkV6 ? $"[{ip}]" : host.ToLowerInvariant())}:{port}");
+
+    private static string[] Split(string list) => list.Split([',', ';', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
+
+    /// <summary>Returns host and port in one spelling, or null if the text is none.</summary>
+    private static string? Normalize(string address)
+    {
+        int colon = IPAddress.TryParse(address, out _) && !address.StartsWith('[') || address.EndsWith(']') ? -1 : address.LastIndexOf(':');
+        string host = (colon < 0 ? address : address[..colon]).Trim('[', ']');
+        int port = DefaultPort;
+        return Uri.CheckHostName(host) != UriHostNameType.Unknown && host is not ("0.0.0.0" or "::") && !host.All(char.IsAsciiDigit)
+            && (colon < 0 || (int.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out port) && port is > 0 and <= 65535))
+            ? Join(host, port)
+            : null;
+    }
+}
