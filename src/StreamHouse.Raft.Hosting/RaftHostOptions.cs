@@ -45,6 +45,9 @@ public sealed record RaftHostOptions
     /// <summary>Where the node reports peers that come and go, and refusals.</summary>
     public ILoggerFactory Loggers { get; init; } = NullLoggerFactory.Instance;
 
+    /// <summary>False if the application adds peers by itself. A refusal then only means that one node knows it sooner than the other.</summary>
+    internal bool LogsRefusals { get; init; } = true;
+
     internal void Validate()
     {
         Require(ClusterId is { Length: > 0 and <= 100 } && ClusterId.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_'),

@@ -200,7 +200,10 @@ internal sealed class PeerNetwork(
         else if (Find(peer) is { } known && known.Refusal != refusal.Reason)
         {
             known.Refusal = refusal.Reason;
-            logger.Refused(peer.Value, refusal.Reason);
+            if (options.LogsRefusals)
+            {
+                logger.Refused(peer.Value, refusal.Reason);
+            }
         }
     }
 

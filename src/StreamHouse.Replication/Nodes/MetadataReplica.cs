@@ -141,6 +141,7 @@ internal sealed class MetadataReplica : IAsyncDisposable
         SnapshotAfterBytes = node.Book.Options.SnapshotAfterBytes,
         DiskStallTimeout = TimeSpan.FromSeconds(3),
         Loggers = node.Ports.Loggers,
+        LogsRefusals = false,
     };
 
     private static DnsEndPoint EndPointOf(string address) =>
