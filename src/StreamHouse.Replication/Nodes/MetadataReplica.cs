@@ -24,7 +24,6 @@ internal sealed class MetadataReplica : IAsyncDisposable
     private readonly NodeTasks _tasks;
     private readonly ImageServer _images;
     private readonly AsyncSignal _changed;
-    private RaftGroup _group = null!;
     private NodeTasks? _leading;
     private long _leadsTerm;
     private long _begunTerm;
@@ -38,6 +37,8 @@ internal sealed class MetadataReplica : IAsyncDisposable
     }
 
     public ReplicatedTables Tables { get; }
+
+    public RaftGroup Group { get; private set; } = null!;
 
     /// <summary>The present leadership of this node. Null while it takes no calls as the leader.</summary>
     public Tenure? Tenure => _tenure is { Tasks.Stopping.IsCancellationRequested: false } tenure && tenure.Term == Volatile.Read(ref _leadsTerm) ? tenure : null;
@@ -83,7 +84,7 @@ internal sealed class MetadataReplica : IAsyncDisposable
         }
     }
 
-    public Task<GroupStatus> GetStatusAsync() => _group.GetStatusAsync(CancellationToken.None);
+    public Task<GroupStatus> GetStatusAsync() => Group.GetStatusAsync(CancellationToken.None);
 
     /// <summary>Answers a call of another node. Null if it is not about the metadata's file.</summary>
     public Task<PooledBytes>? Answer(string call, Envelope request) => call switch
@@ -100,7 +101,7 @@ internal sealed class MetadataReplica : IAsyncDisposable
         NodeId[] able = [.. raft.Voters.Where(v => SeatKeeper.IsCurrent(raft, v.Value) && _host.Peers.Any(p => p.Node == v && p.IsAlive))];
         if (raft.Role == Role.Leader && able.Length > 0)
         {
-            await _group.TransferLeadershipAsync(able.MaxBy(v => raft.Matches[v]), CancellationToken.None);
+            await Group.TransferLeadershipAsync(able.MaxBy(v => raft.Matches[v]), CancellationToken.None);
         }
     }
 
@@ -150,7 +151,7 @@ internal sealed class MetadataReplica : IAsyncDisposable
     private void Start()
     {
         MetadataMachine machine = new(Tables, _images, new ImageFetcher(Tables, _node.Calls, _book.Id, _tasks), OnLeadershipChanged);
-        _group = _host.AddGroup(MetadataMachine.Group, [], machine);
+        Group = _host.AddGroup(MetadataMachine.Group, [], machine);
         _book.Changed += FollowRoster;
         FollowRoster();
         _tasks.Repeat("leadership", _changed, FollowLeadershipAsync);
@@ -179,7 +180,7 @@ internal sealed class MetadataReplica : IAsyncDisposable
         if (term != 0 && !ct.IsCancellationRequested)
         {
             _leading = _tasks.CreateInner();
-            _tenure = await Tenure.BeginAsync(term, new(_group, Tables, _book, _node.Greeter, _node.Copies), _leading);
+            _tenure = await Tenure.BeginAsync(term, new(Group, Tables, _book, _node.Greeter, _node.Copies), _leading);
             _begunTerm = term;
             _node.Finder.Hear(_book.Describe() with { LeadsTerm = term }, _book.Options.Address);
         }

@@ -9,6 +9,7 @@ namespace StreamHouse.IntegrationTests.Fleet;
 public sealed class DemoTests(ITestOutputHelper output)
 {
     [Theory]
+    [InlineData("cluster")]
     [InlineData("complete")]
     [InlineData("distributed")]
     public async Task Demo_succeeds(string name)

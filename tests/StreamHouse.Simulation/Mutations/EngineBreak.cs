@@ -227,4 +227,76 @@ internal enum EngineBreak
 
     /// <summary>Applies the verdict of a transaction to a later one of its producer.</summary>
     MatchByProducerOnly,
+
+    /// <summary>Applies a recording that was made on other tables.</summary>
+    ApplyStaleRecording,
+
+    /// <summary>Lets a leader read without asking a majority.</summary>
+    ReadWithoutRaftBarrier,
+
+    /// <summary>Answers writes that change nothing without proposing them.</summary>
+    SkipEmptyRecordings,
+
+    /// <summary>Records a deletion whose rows depend on their order.</summary>
+    RecordUnorderedLimit,
+
+    /// <summary>Takes a batch of writes after a later one of its sender.</summary>
+    TakeLateBatch,
+
+    /// <summary>Keeps the times of sessions from the former leader's clock.</summary>
+    KeepFormerClock,
+
+    /// <summary>Takes a snapshot of an index that the file has not synced.</summary>
+    SnapshotWithoutSync,
+
+    /// <summary>Shows the core a snapshot before the leader's file is installed.</summary>
+    AcceptSnapshotWithoutFile,
+
+    /// <summary>Ends a PUT after its first copy.</summary>
+    AcknowledgeFirstCopy,
+
+    /// <summary>Removes the row of a marked copy, and not its file.</summary>
+    ForgetRowBeforeFile,
+
+    /// <summary>Marks a copy as surplus without counting the others.</summary>
+    DropCopyWithoutCounting,
+
+    /// <summary>Deletes a file that the metadata does not know.</summary>
+    DeleteUnknownFiles,
+
+    /// <summary>Reports an object as missing while its nodes are down.</summary>
+    TakeSilenceForDamage,
+
+    /// <summary>Gives up on an object without reading its rows again.</summary>
+    TrustCachedRows,
+
+    /// <summary>Copies an object without checking its checksum.</summary>
+    RepairWithoutChecksum,
+
+    /// <summary>Stores copies in the space that the log needs.</summary>
+    FillTheReserve,
+
+    /// <summary>Lets a node leave before its objects have copies elsewhere.</summary>
+    LeaveWithOnlyCopies,
+
+    /// <summary>Waits for the metadata before it starts its own replica.</summary>
+    EnterBeforeRaft,
+
+    /// <summary>Stops after a lost log without marking the folder.</summary>
+    RestartAfterLostLog,
+
+    /// <summary>Gives an emptied folder the id of its predecessor.</summary>
+    ReuseNodeId,
+
+    /// <summary>Founds a cluster although other seeds are silent.</summary>
+    FoundWithoutAllSeeds,
+
+    /// <summary>Begins the founder's log without a snapshot.</summary>
+    FoundWithoutSnapshot,
+
+    /// <summary>Recovers without raising epochs and ids.</summary>
+    RecoverWithOldNumbers,
+
+    /// <summary>Recovers without a new generation.</summary>
+    RecoverInSameGeneration,
 }

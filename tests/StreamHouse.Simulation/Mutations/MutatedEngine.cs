@@ -64,8 +64,11 @@ internal static class MutatedEngine
     private static Assembly Load()
     {
         AssemblyLoadContext context = new(nameof(MutatedEngine));
-        using MemoryStream image = new(EngineCompiler.Compile(EnginePatches.All));
-        context.LoadFromStream(image);
+        foreach (byte[] compiled in EngineCompiler.Compile(EnginePatches.All))
+        {
+            using MemoryStream image = new(compiled);
+            context.LoadFromStream(image);
+        }
         context.LoadFromAssemblyPath(typeof(SqlMetadataStore).Assembly.Location);
         return context.LoadFromAssemblyPath(typeof(MutatedEngine).Assembly.Location);
     }

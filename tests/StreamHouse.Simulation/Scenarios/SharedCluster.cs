@@ -90,14 +90,20 @@ internal sealed class SharedCluster : Scenario
     /// <summary>Checks the records and the manifest of every partition.</summary>
     public static async Task CheckLogsAsync(SimRun run)
     {
+        await CheckRecordsAsync(run);
+        foreach (Lease lease in await run.World.Database.Store.ListLeasesAsync(CancellationToken.None))
+        {
+            await FinalAudit.CheckManifestAsync(run.World, lease);
+        }
+    }
+
+    /// <summary>Checks the records of every partition.</summary>
+    public static async Task CheckRecordsAsync(SimRun run)
+    {
         foreach (PartitionModel model in run.Model.Partitions.Values.Where(p => !p.Deleted))
         {
             (long start, List<ulong> records) = await ReadFromLeaderAsync(run, model.Partition);
             FinalAudit.Check(run.Model, model, start, records);
-        }
-        foreach (Lease lease in await run.World.Database.Store.ListLeasesAsync(CancellationToken.None))
-        {
-            await FinalAudit.CheckManifestAsync(run.World, lease);
         }
     }
 
@@ -125,7 +131,7 @@ internal sealed class SharedCluster : Scenario
         process.Clock.Rate = 1 + ((random.NextDouble() - 0.5) * 0.04);
     }
 
-    private static async Task AddTopicAsync(SimRun run, string name)
+    public static async Task AddTopicAsync(SimRun run, string name)
     {
         LocalBroker broker = run.World.Nodes[0].Broker!;
         TopicDescription topic = await broker.TopicAdmin.CreateAsync(name, run.Random.Between(1, 3), Durability.Object, EngineOptions.Topic, CancellationToken.None);

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging;
 using StreamHouse.Broker;
 using StreamHouse.Contracts;
 using StreamHouse.Records;
+using StreamHouse.Storage.Metadata;
 
 namespace StreamHouse.Simulation.Mutations.Patching;
 
@@ -14,33 +15,58 @@ namespace StreamHouse.Simulation.Mutations.Patching;
 /// <remarks>It starts the SDK's compiler. That one is compiled ahead of time, unlike the compiler's package.</remarks>
 internal static class EngineCompiler
 {
+    private const string Usings =
+        "global using System; global using System.Collections.Generic; global using System.IO; global using System.Linq; "
+        + "global using System.Threading; global using System.Threading.Tasks;";
+
     private static readonly Assembly[] Libraries = [typeof(IBroker).Assembly, typeof(RecordBatchView).Assembly, typeof(ILogger).Assembly];
 
-    /// <summary>Returns the image of the assembly.</summary>
+    private static readonly Assembly[] NodeLibraries =
+    [
+        .. Libraries, typeof(SqlMetadataStore).Assembly, typeof(Raft.RaftNode).Assembly, typeof(Raft.Hosting.RaftHost).Assembly,
+        typeof(Microsoft.Data.Sqlite.SqliteConnection).Assembly, typeof(SQLitePCL.raw).Assembly,
+    ];
+
+    /// <summary>Returns the images of the engine and of the nodes of a Raft cluster.</summary>
     /// <exception cref="InvalidOperationException">A patch does not match, or does not compile.</exception>
-    public static byte[] Compile(IEnumerable<Patch> patches)
+    public static byte[][] Compile(IEnumerable<Patch> patches)
     {
         SortedDictionary<string, string> sources = PatchedSources.Read(patches);
-        sources["Mutant.cs"] = ReadResource("Mutant.cs");
-        sources["Version.cs"] = $"[assembly: System.Reflection.AssemblyVersion(\"{typeof(LocalBroker).Assembly.GetName().Version}\")]";
-        string inputs = string.Concat(sources.Values) + string.Concat(Libraries.Select(library => library.ManifestModule.ModuleVersionId));
-        string folder = Directory.CreateDirectory(Path.Combine(PatchedSources.Root, "artifacts", "mutated-engine")).FullName;
+        (string engine, string nodes) = (PatchedSources.Projects[0], PatchedSources.Projects[1]);
+        string engineFile = Compile(engine, sources, ReadResource("Mutant.cs"), [.. Libraries.Select(library => library.Location)]);
+        string nodesFile = Compile(
+            nodes, sources, $"{Usings} [assembly: System.Runtime.CompilerServices.InternalsVisibleTo(\"StreamHouse.Simulation\")]",
+            [engineFile, .. NodeLibraries.Select(library => library.Location)]);
+        return [File.ReadAllBytes(engineFile), File.ReadAllBytes(nodesFile)];
+    }
+
+    /// <summary>Returns the path of one project's assembly.</summary>
+    private static string Compile(string project, SortedDictionary<string, string> all, string helpers, string[] libraries)
+    {
+        SortedDictionary<string, string> sources = new(
+            all.Where(file => file.Key.StartsWith(project, StringComparison.Ordinal)).ToDictionary(), StringComparer.Ordinal)
+        {
+            ["Mutant.cs"] = helpers,
+            ["Version.cs"] = $"[assembly: System.Reflection.AssemblyVersion(\"{typeof(LocalBroker).Assembly.GetName().Version}\")]",
+        };
+        string inputs = string.Concat(sources.Values) + string.Concat(libraries.Select(file => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file)))));
+        string folder = Directory.CreateDirectory(Path.Combine(PatchedSources.Root, "artifacts", "mutated-engine", project)).FullName;
         string kept = Path.Combine(folder, $"{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(inputs)))}.dll");
         if (File.Exists(kept))
         {
-            return File.ReadAllBytes(kept);
+            return kept;
         }
-        byte[] image = Run(sources);
+        byte[] image = Run(project, sources, libraries);
         Array.ForEach(Directory.GetFiles(folder, "*.dll"), File.Delete);
 
         // Another process must not find half a file.
         string partial = $"{kept}.{Environment.ProcessId}";
         File.WriteAllBytes(partial, image);
         File.Move(partial, kept, overwrite: true);
-        return image;
+        return kept;
     }
 
-    private static byte[] Run(SortedDictionary<string, string> sources)
+    private static byte[] Run(string project, SortedDictionary<string, string> sources, string[] libraries)
     {
         DirectoryInfo work = Directory.CreateTempSubdirectory("streamhouse-mutated-");
         try
@@ -53,11 +79,11 @@ internal static class EngineCompiler
             }
             string runtime = RuntimeEnvironment.GetRuntimeDirectory();
             IEnumerable<string> references = Directory.GetFiles(runtime, "System.*.dll")
-                .Where(file => !file.Contains(".Native.", StringComparison.Ordinal)).Concat(Libraries.Select(library => library.Location));
+                .Where(file => !file.Contains(".Native.", StringComparison.Ordinal)).Concat(libraries);
             File.WriteAllLines(Path.Combine(work.FullName, "arguments"),
             [
                 "-nologo -target:library -optimize+ -parallel- -warn:0 -nullable:annotations -langversion:latest -skipanalyzers+",
-                $"-out:StreamHouse.Broker.dll -recurse:*.cs -analyzer:\"{BuildPath("LoggerGenerator")}\"",
+                $"-out:{project}.dll -recurse:*.cs -analyzer:\"{BuildPath("LoggerGenerator")}\"",
                 .. references.Select(file => $"-reference:\"{file}\""),
             ]);
             ProcessStartInfo start = new(Path.GetFullPath(Path.Combine(runtime, "..", "..", "..", "dotnet")))
@@ -76,7 +102,7 @@ internal static class EngineCompiler
             using Process compiler = Process.Start(start)!;
             string errors = compiler.StandardOutput.ReadToEnd();
             compiler.WaitForExit();
-            return compiler.ExitCode == 0 ? File.ReadAllBytes(Path.Combine(work.FullName, "StreamHouse.Broker.dll"))
+            return compiler.ExitCode == 0 ? File.ReadAllBytes(Path.Combine(work.FullName, $"{project}.dll"))
                 : throw new InvalidOperationException($"The patched engine does not compile. Adapt the patches:\n{errors}");
         }
         finally

@@ -24,7 +24,10 @@ internal sealed class SimDatabase(SimKernel kernel, SqlMetadataStore store, Muta
     public Dictionary<string, BrokenLink> Links { get; } = [];
 
     /// <summary>The store itself without faults, for checks.</summary>
-    public IMetadataStore Store => store;
+    public IMetadataStore Store => Replacement?.Invoke() ?? store;
+
+    /// <summary>Returns the metadata of a Raft cluster, for checks. This database then stays empty.</summary>
+    public Func<IMetadataStore>? Replacement { get; set; }
 
     /// <summary>The store's tables, for checks.</summary>
     public ISqlExecutor Executor => store.Executor;
@@ -44,7 +47,7 @@ internal sealed class SimDatabase(SimKernel kernel, SqlMetadataStore store, Muta
     /// <summary>Runs a transaction now.</summary>
     public T Run<T>(SimProcess caller, string name, Func<IMetadataStore, Task<T>> run, object? argument)
     {
-        Task<T> done = run(store);
+        Task<T> done = run(Store);
         if (!done.IsCompleted)
         {
             throw new InvalidOperationException($"{name} did not complete at once.");

@@ -2,6 +2,8 @@ using Microsoft.Extensions.Logging;
 using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Simulation.Kernel;
@@ -53,6 +55,9 @@ internal sealed class SimNode : IDisposable
 
     /// <summary>Bits that flipped while the node was down. A start may be refused because of them, and a backup can restore them.</summary>
     public List<BitFlip> Flips { get; } = [];
+
+    /// <summary>Starts the node of a Raft cluster, whose stores the engine then uses. It returns null if it has ended the process.</summary>
+    public Func<Task<(IMetadataStore Metadata, IObjectStore Objects, bool NeedsRepair)?>>? Join { get; set; }
 
     public bool IsUp => Process.Alive;
 
@@ -158,8 +163,17 @@ internal sealed class SimNode : IDisposable
             {
                 PeerCalls = _shared is null ? null : new SimPeerCalls(_world, process),
             };
+            BrokerOptions options = Options;
+            if (Join is { } join)
+            {
+                if (await join() is not (IMetadataStore metadata, IObjectStore objects, bool needsRepair))
+                {
+                    return;
+                }
+                (ports, options) = (ports with { Metadata = metadata, Objects = objects }, options with { AcceptOldMetadata = needsRepair });
+            }
             broker = _shared is { } shared
-                ? await LocalBroker.StartSharedAsync(ports, Options, shared, CancellationToken.None)
+                ? await LocalBroker.StartSharedAsync(ports, options, shared, CancellationToken.None)
                 : await LocalBroker.StartAsync(ports, Options, CancellationToken.None);
             if (_shared is not null)
             {
