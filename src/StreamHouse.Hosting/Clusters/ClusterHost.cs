@@ -31,6 +31,9 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
     /// <summary>The engine's share of the peer port. Null without TLS, because the engines then use their gRPC ports.</summary>
     public SharedPort? EnginePort { get; private set; }
 
+    /// <summary>Creates the node. Tests change its options or its ports here.</summary>
+    public Func<NodeOptions, NodePorts, ReplicatedNode> CreateNode { get; init; } = static (options, ports) => new(options, ports);
+
     private WebEndpoint Endpoint => new(
         "peer", "--set Peers:Port", new(host.Options.BindAddress, host.Settings.Get<PeerOptions>().Port), NodePort.ConnectionsMax) { Tls = tls };
 
@@ -55,7 +58,7 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
         long began = Stopwatch.GetTimestamp();
         while (true)
         {
-            ReplicatedNode node = new(options, ports);
+            ReplicatedNode node = CreateNode(options, ports);
             port?.Service = node;
             try
             {

@@ -1,6 +1,5 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Storage.Metadata;
 
 namespace StreamHouse.Tests.Metadata;
 
@@ -95,7 +94,7 @@ public abstract class MergeStoreContract : MetadataStoreContract
     {
         await Store.GetOrCreateClusterAsync(Id(99), Ct);
         Lease lease = await LedPartitionAsync();
-        await ((SqlMetadataStore)Store).Executor.WriteAsync(s => s.Execute("UPDATE partition_leases SET node_log = @log", ("@log", Id(60))), Ct);
+        await Sql.WriteAsync(s => s.Execute("UPDATE partition_leases SET node_log = @log", ("@log", Id(60))), Ct);
         await Store.CommitOffsetsAsync("g", [new(lease.Partition, 9, 1, null, Clock.GetUtcNow())], Ct);
         StoredTransaction decided = new("x", new(7, 0), Minute, Clock.GetUtcNow())
         {
@@ -122,7 +121,7 @@ public abstract class MergeStoreContract : MetadataStoreContract
     public async Task A_live_object_without_slices_counts_as_an_orphan()
     {
         Guid[] objects = await CommitRunAsync(await LedPartitionAsync(), 0, 10, 20);
-        await ((SqlMetadataStore)Store).Executor.WriteAsync(s => s.Execute("DELETE FROM segments WHERE base_offset = 0"), Ct);
+        await Sql.WriteAsync(s => s.Execute("DELETE FROM segments WHERE base_offset = 0"), Ct);
 
         (await Store.FilterKnownAsync(objects, Ct)).ShouldBe([objects[1]]);
         (await Store.TombstoneAsync(objects[0], "key", 1, Ct)).ShouldBeTrue();

@@ -2,6 +2,7 @@ using System.Text;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Metadata;
@@ -17,16 +18,22 @@ public abstract class MetadataStoreContract : IAsyncLifetime
 
     protected static CancellationToken Ct => TestContext.Current.CancellationToken;
 
+    /// <summary>Runs SQL on the store's tables.</summary>
+    private protected virtual ISqlExecutor Sql => ((SqlMetadataStore)Store).Executor;
+
     public async ValueTask InitializeAsync() => _store = await OpenAsync();
 
     public virtual async ValueTask DisposeAsync()
     {
-        await ((IAsyncDisposable)Store).DisposeAsync();
+        await CloseAsync();
         GC.SuppressFinalize(this);
     }
 
     /// <summary>Opens a new, empty store that uses <see cref="Clock"/>.</summary>
     protected abstract Task<IMetadataStore> OpenAsync();
+
+    /// <summary>Ends the use of the store after a test.</summary>
+    protected virtual ValueTask CloseAsync() => ((IAsyncDisposable)Store).DisposeAsync();
 
     protected static Guid Id(int number)
     {

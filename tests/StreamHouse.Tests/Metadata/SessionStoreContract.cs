@@ -380,7 +380,7 @@ public abstract class SessionStoreContract : MetadataStoreContract
         (await ReadAsync(() => Store.DeleteTopicAsync(gone.Id, Ct))).DeletedTopics.ShouldBe([gone.Id]);
         SessionReport news = new(null, [Id(9)]) { IsNews = true };
         (await ReadAsync(() => Store.RenewSessionAsync(Id(1), Ttl, news, Ct))).Nodes!.Single().Report.Unreachable.ShouldBe([Id(9)]);
-        (await ReadAsync(() => ((SqlMetadataStore)Store).Executor.WriteAsync(s => ClusterSql.AdvancePast(s, 5), Ct))).Leases.Count.ShouldBe(5);
+        (await ReadAsync(() => Sql.WriteAsync(s => ClusterSql.AdvancePast(s, 5), Ct))).Leases.Count.ShouldBe(5);
         (await ReadAsync(() => Store.TakeAllLeasesAsync(Id(1), Id(8), Ct))).Leases.ShouldAllBe(l => l.Holder == Id(1));
         (await ReadAsync(() => Store.CloseSessionAsync(Id(1), Ct))).Nodes!.ShouldBeEmpty();
 

@@ -1,0 +1,112 @@
+using StreamHouse.Client;
+using StreamHouse.Services.Starting;
+
+namespace StreamHouse.Tests.Clusters;
+
+/// <summary>Flipped bits and deleted files.</summary>
+public sealed class DamagedFolderTests
+{
+    [Theory]
+    [InlineData("bit in the log", "damaged")]
+    [InlineData("bit in node.json", "is damaged, or was edited")]
+    [InlineData("no log", "was deleted")]
+    [InlineData("no node.json", "no node.json")]
+    public async Task A_damaged_voter_is_refused_and_returns_as_a_new_node_by_the_advice(string damage, string problem)
+    {
+        await using TestCluster cluster = new(voters: 3);
+        await cluster.FoundAsync();
+        await cluster.StopAsync("a");
+        Damage(cluster.Site.PathOf("a"), damage);
+
+        await cluster.ShouldRefuseAsync("a", [], ExitCode.DataRefused, problem, "empty its data folder except for 'objects'");
+
+        Array.ForEach(Directory.GetFiles(cluster.Site.PathOf("a")), File.Delete);
+        foreach (string folder in Directory.GetDirectories(cluster.Site.PathOf("a")).Where(path => Path.GetFileName(path) != "objects"))
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+        await cluster.StartAsync("a");
+        await cluster.ShouldServeAsync("a");
+        await cluster.AwaitNodesAsync("a", nodes => nodes.Find("a") is { Id: 4, Seat: NodeSeat.Voter });
+    }
+
+    [Theory]
+    [InlineData("bit in the log")]
+    [InlineData("no log")]
+    public async Task The_only_voter_is_told_to_recover_instead_of_emptying_its_folder(string damage)
+    {
+        await using TestCluster cluster = new(voters: 1);
+        await cluster.FoundAsync();
+        await cluster.StopAsync("a");
+        Damage(cluster.Site.PathOf("a"), damage);
+
+        await cluster.ShouldRefuseAsync("a", [], ExitCode.DataRefused, "--recover");
+
+        await cluster.RecoverAsync("a");
+        await cluster.StartAsync("a");
+        await cluster.ShouldServeAsync("a");
+    }
+
+    [Fact]
+    public async Task A_voter_whose_metadata_file_was_deleted_gets_it_from_the_others()
+    {
+        await using TestCluster cluster = new(voters: 3);
+        await cluster.FoundAsync();
+        await cluster.StopAsync("a");
+        Array.ForEach(Directory.GetFiles(cluster.Site.PathOf("a"), "metadata.db*"), File.Delete);
+
+        await cluster.StartAsync("a");
+
+        await cluster.StopAsync("b");
+        await cluster.ShouldServeAsync("a");
+    }
+
+    [Fact]
+    public async Task A_flipped_bit_in_an_object_is_read_from_another_copy_and_mended()
+    {
+        await using TestCluster cluster = new(voters: 3);
+        await cluster.FoundAsync();
+        await cluster.AwaitWholeAsync("a");
+        await cluster.StopAsync("a");
+        string path = Directory.GetFiles(cluster.Site.PathOf("a", "objects"), "*.seg", SearchOption.AllDirectories)
+            .First(file => File.ReadAllBytes(file).AsSpan().IndexOf("record-1"u8) >= 0);
+        byte[] sound = await File.ReadAllBytesAsync(path);
+        Flip(path, bytes => bytes.AsSpan().IndexOf("record-1"u8));
+        await cluster.StartAsync("a");
+
+        // The leader of the partition reads its own copy first.
+        await using StreamHouseClient client = cluster.Connect("a");
+        await client.Admin.MovePartitionAsync(new(TestCluster.Topic, 0), "a");
+        await Eventually.TrueAsync(async () => (await client.Admin.GetTopicAsync(TestCluster.Topic)).Partitions[0].Leader == "a");
+
+        await cluster.ShouldServeAsync("a");
+        await Eventually.TrueAsync(() => Record.Exception(() => File.ReadAllBytes(path).ShouldBe(sound)) is null);
+    }
+
+    private static void Damage(string folder, string damage)
+    {
+        switch (damage)
+        {
+            case "bit in the log":
+                // Entries follow this place, so it cannot pass for the torn end of a write.
+                Flip(Directory.GetFiles(Path.Combine(folder, "raft"), "*.log").Max()!, bytes => bytes.AsSpan().LastIndexOfAnyExcept((byte)0) / 2);
+                break;
+            case "bit in node.json":
+                Flip(Path.Combine(folder, "node.json"), bytes => bytes.AsSpan().IndexOf("\"Starts\":"u8) + "\"Starts\":".Length);
+                break;
+            case "no log":
+                Directory.Delete(Path.Combine(folder, "raft"), recursive: true);
+                break;
+            default:
+                File.Delete(Path.Combine(folder, "node.json"));
+                break;
+        }
+    }
+
+    private static void Flip(string path, Func<byte[], int> place)
+    {
+        byte[] bytes = File.ReadAllBytes(path);
+        bytes[place(bytes)] ^= 1;
+        File.WriteAllBytes(path, bytes);
+    }
+}

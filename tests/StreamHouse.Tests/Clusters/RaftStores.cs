@@ -1,0 +1,119 @@
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Segments;
+using StreamHouse.Storage.Metadata;
+using StreamHouse.Tests.Metadata;
+using StreamHouse.Tests.Objects;
+
+namespace StreamHouse.Tests.Clusters;
+
+[Collection(nameof(SharedNodes))]
+public sealed class RaftTopicTests(SharedNodes nodes) : TopicStoreContract
+{
+    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
+
+    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+}
+
+[Collection(nameof(SharedNodes))]
+public sealed class RaftSessionTests(SharedNodes nodes) : SessionStoreContract
+{
+    private protected override ISqlExecutor Sql => nodes.Sql;
+
+    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
+
+    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+}
+
+[Collection(nameof(SharedNodes))]
+public sealed class RaftLeaseTests(SharedNodes nodes) : LeaseStoreContract
+{
+    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
+
+    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+}
+
+[Collection(nameof(SharedNodes))]
+public sealed class RaftManifestTests(SharedNodes nodes) : ManifestStoreContract
+{
+    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
+
+    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+}
+
+[Collection(nameof(SharedNodes))]
+public sealed class RaftGroupTests(SharedNodes nodes) : GroupStoreContract
+{
+    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
+
+    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+}
+
+[Collection(nameof(SharedNodes))]
+public sealed class RaftObjectLedgerTests(SharedNodes nodes) : ObjectLedgerContract
+{
+    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
+
+    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+}
+
+[Collection(nameof(SharedNodes))]
+public sealed class RaftUsageTests(SharedNodes nodes) : UsageStoreContract
+{
+    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
+
+    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+}
+
+[Collection(nameof(SharedNodes))]
+public sealed class RaftSettingTests(SharedNodes nodes) : SettingStoreContract
+{
+    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
+
+    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+}
+
+[Collection(nameof(SharedNodes))]
+public sealed class RaftMergeTests(SharedNodes nodes) : MergeStoreContract
+{
+    private protected override ISqlExecutor Sql => nodes.Sql;
+
+    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
+
+    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+}
+
+[Collection(nameof(SharedNodes))]
+public sealed class RaftTransactionTests(SharedNodes nodes) : TransactionStoreContract
+{
+    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
+
+    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+}
+
+[Collection(nameof(SharedNodes))]
+public sealed class RaftCompactionTests(SharedNodes nodes) : CompactionStoreContract
+{
+    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
+
+    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+}
+
+[Collection(nameof(SharedNodes))]
+public sealed class RaftSharedObjectTests(SharedNodes nodes) : SharedObjectContract
+{
+    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
+
+    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+}
+
+[Collection(nameof(SharedNodes))]
+public sealed class ReplicatedObjectTests(SharedNodes nodes) : ObjectStoreContract
+{
+    protected override IObjectStore Store { get; } = nodes.OpenObjects(ofHolder: true);
+}
+
+[Collection(nameof(SharedNodes))]
+public sealed class RemoteObjectTests(SharedNodes nodes) : ObjectStoreContract
+{
+    protected override IObjectStore Store { get; } = nodes.OpenObjects(ofHolder: false);
+}

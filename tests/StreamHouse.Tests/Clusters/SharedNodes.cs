@@ -1,0 +1,109 @@
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Segments;
+using StreamHouse.Raft.Hosting.Logs;
+using StreamHouse.Replication.Ports;
+using StreamHouse.Storage.Metadata;
+
+namespace StreamHouse.Tests.Clusters;
+
+/// <summary>The tests of this collection run one at a time on the same nodes.</summary>
+[CollectionDefinition(nameof(SharedNodes))]
+public sealed class SharedNodesDefinition : ICollectionFixture<SharedNodes>;
+
+/// <summary>Three voters, and a process without a folder. All calls of that process cross HTTP and JSON.</summary>
+public sealed class SharedNodes : IAsyncLifetime
+{
+    private static readonly string[] Kept = ["raft_cluster", "raft_nodes", "object_copies", "control_objects"];
+
+    private readonly BorrowedClock _clock = new();
+    private (string Table, object?[][] Rows)[] _empty = [];
+
+    public SharedNodes() => Nodes = new() { Clock = _clock };
+
+    internal BareNodes Nodes { get; }
+
+    internal ISqlExecutor Sql => Nodes.Leader!.Inside.Replica!.Tenure!.Sql;
+
+    public async ValueTask InitializeAsync()
+    {
+        await using (SqlMetadataStore fresh = await SqlMetadataStore.OpenInMemoryAsync(_clock, CancellationToken.None))
+        {
+            _empty = await fresh.Executor.ReadAsync(
+                session => Migrations.TableNames(session.Dialect).Except(Kept)
+                    .Select(table => (table, session.Stream($"SELECT * FROM {table}").Select(row => row.ToArray()).ToArray())).ToArray(),
+                CancellationToken.None);
+        }
+
+        // An election would change the sessions under a test. The longest tick keeps a busy machine from causing one.
+        Nodes.Site.Shared.Add("Cluster:Tick=200ms");
+        await Task.WhenAll(
+            Nodes.StartAsync("a"), Nodes.StartAsync("b"),
+            Nodes.StartAsync("c", (options, ports) => new(options, ports with { Folder = new ReversingFolder(ports.Folder!) })));
+        await Nodes.StartAsync("api", hasFolder: false);
+    }
+
+    public ValueTask DisposeAsync() => Nodes.DisposeAsync();
+
+    /// <summary>Makes the tables those of a new store, and lets their statements use <paramref name="clock"/>.</summary>
+    internal async Task<IMetadataStore> ResetAsync(TimeProvider clock)
+    {
+        _clock.Owner = clock;
+        await Sql.WriteAsync(session => _empty.Sum(table => Refill(session, table.Table, table.Rows)), CancellationToken.None);
+        return Nodes["api"].Metadata.Store;
+    }
+
+    internal IObjectStore OpenObjects(bool ofHolder)
+    {
+        _clock.Owner = TimeProvider.System;
+        return Nodes[ofHolder ? "b" : "api"].Objects;
+    }
+
+    internal async ValueTask AwaitEqualTablesAsync() => await Nodes.AwaitEqualTablesAsync();
+
+    private static int Refill(SqlSession session, string table, object?[][] rows)
+    {
+        session.Execute($"DELETE FROM {table}");
+        foreach (object?[] row in rows)
+        {
+            (string Name, object? Value)[] values = [.. row.Select((value, i) => ($"@v{i}", value))];
+            session.Execute($"INSERT INTO {table} VALUES ({string.Join(", ", values.Select(value => value.Name))})", values);
+        }
+        return rows.Length;
+    }
+
+    private sealed class BorrowedClock : TimeProvider
+    {
+        public TimeProvider Owner { get; set; } = System;
+
+        public override DateTimeOffset GetUtcNow() => Owner.GetUtcNow();
+    }
+
+    /// <summary>Replays with unordered rows in the opposite order, as another version of SQLite may.</summary>
+    private sealed class ReversingFolder(INodeFolder inner) : INodeFolder
+    {
+        public string Path => inner.Path;
+
+        public IObjectStore Objects => inner.Objects;
+
+        public long FreeBytes => inner.FreeBytes;
+
+        public bool HasMetadata => inner.HasMetadata;
+
+        public bool HasLog => inner.HasLog;
+
+        public byte[]? ReadRecord() => inner.ReadRecord();
+
+        public void WriteRecord(ReadOnlySpan<byte> record) => inner.WriteRecord(record);
+
+        public IRaftLog OpenLog() => inner.OpenLog();
+
+        public void SetAside(bool withMetadata) => inner.SetAside(withMetadata);
+
+        public IMetadataFile OpenMetadata()
+        {
+            IMetadataFile file = inner.OpenMetadata();
+            file.Writer.ExecuteOnce("PRAGMA reverse_unordered_selects = ON");
+            return file;
+        }
+    }
+}

@@ -1,0 +1,127 @@
+using System.Collections.Concurrent;
+using System.Text;
+using StreamHouse.Client;
+using StreamHouse.Hosting;
+using StreamHouse.Hosting.Running;
+
+namespace StreamHouse.Tests.Clusters;
+
+/// <summary>Whole servers with <c>Mode=Cluster</c> in the test's process. Their topic has one partition, whose records are numbered from 0.</summary>
+internal sealed class TestCluster(int voters) : IAsyncDisposable
+{
+    public const string Topic = "orders";
+
+    /// <summary>The settings that make a node a single server.</summary>
+    public static readonly string[] Unified = ["Mode", "Cluster:Seeds", "Cluster:AgentId"];
+
+    private readonly ConcurrentDictionary<string, Task<StreamHouseServer>> _servers = [];
+    private readonly CancellationTokenSource _ended = new();
+    private int _written;
+
+    public ClusterSite Site { get; } = new(voters);
+
+    public LoginOptions Login { get; set; } = new();
+
+    public StreamHouseServer this[string name] => _servers[name].Result;
+
+    /// <summary>Starts the seeds, creates the topic, and writes the first records.</summary>
+    public async Task FoundAsync()
+    {
+        await StartAllAsync(Site.Seeds);
+        await CreateTopicAsync();
+    }
+
+    public async Task CreateTopicAsync()
+    {
+        await using StreamHouseClient client = Connect("a");
+        await client.Admin.CreateTopicAsync(new(Topic) { Partitions = 1 });
+        await WriteAsync("a");
+    }
+
+    public Task<StreamHouseServer> StartAsync(string name, params string[] settings) =>
+        _servers[name] = StreamHouseServer.StartAsync(Site.OptionsOf(name, settings), _ended.Token);
+
+    public Task StartAllAsync(params string[] names) => Task.WhenAll(names.Select(name => StartAsync(name)));
+
+    public async Task StopAsync(string name)
+    {
+        if (_servers.TryRemove(name, out Task<StreamHouseServer>? start) && await Record.ExceptionAsync(() => start) is null)
+        {
+            await (await start).DisposeAsync();
+        }
+    }
+
+    public Task StopAllAsync() => Task.WhenAll(_servers.Keys.Select(StopAsync));
+
+    /// <summary>Checks that a start fails with an exit code, and with a message that has all <paramref name="phrases"/>.</summary>
+    public async Task ShouldRefuseAsync(string name, string[] settings, int exitCode, params string[] phrases)
+    {
+        StreamHouseServerException refusal = await Should.ThrowAsync<StreamHouseServerException>(StartAsync(name, settings));
+        Array.ForEach(phrases, phrase => refusal.Message.Contains(phrase, StringComparison.Ordinal).ShouldBeTrue($"'{phrase}' in: {refusal}"));
+        refusal.ExitCode.ShouldBe(exitCode, refusal.Message);
+    }
+
+    /// <summary>Runs <c>--recover</c>, and returns what it prints.</summary>
+    public async Task<string> RecoverAsync(string name)
+    {
+        await using StringWriter output = new();
+        (await new ServerStart(Site.SurroundingsOf(name, "Recover=true") with { Output = output }).RecoverAsync(_ended.Token)).ShouldBe(0);
+        return output.ToString();
+    }
+
+    public StreamHouseClient Connect(string name) => new(new StreamHouseClientOptions { Addresses = [this[name].Endpoints.Grpc], Login = Login });
+
+    /// <summary>Writes three more records.</summary>
+    public async Task WriteAsync(string name)
+    {
+        await using StreamHouseClient client = Connect(name);
+        await using Producer producer = client.CreateProducer(new() { Linger = TimeSpan.Zero, DeliveryTimeout = Eventually.Limit });
+        for (int i = 0; i < 3; i++)
+        {
+            (await producer.SendAsync(Topic, default, Encoding.UTF8.GetBytes($"record-{_written}"))).Offset.ShouldBe(_written++);
+        }
+    }
+
+    /// <summary>Checks that a node takes further records, and returns all that were ever written.</summary>
+    public async Task ShouldServeAsync(string name)
+    {
+        await WriteAsync(name);
+        await using StreamHouseClient client = Connect(name);
+        await using Consumer consumer = client.CreateConsumer();
+        consumer.Assign(Topic, ConsumerStart.Earliest);
+        (await ReadAsync(consumer, _written)).ShouldBe(Enumerable.Range(0, _written).Select(i => $"record-{i}"));
+    }
+
+    public static async Task<List<string>> ReadAsync(Consumer consumer, int count)
+    {
+        using CancellationTokenSource late = new(Eventually.Limit);
+        return await consumer.Take(count).Select(record => Encoding.UTF8.GetString(record.Value!.Value.Span)).ToListAsync(late.Token);
+    }
+
+    /// <summary>Waits until the list of nodes that a node returns meets a condition.</summary>
+    public async Task AwaitNodesAsync(string name, Func<NodesInfo, bool> condition)
+    {
+        await using StreamHouseClient client = Connect(name);
+        NodesInfo? last = null;
+        try
+        {
+            await Eventually.TrueAsync(async () => condition(last = await client.Nodes.ListAsync()));
+        }
+        finally
+        {
+            TestContext.Current.TestOutputHelper?.WriteLine($"{last}\n{string.Join('\n', last?.Nodes ?? [])}");
+        }
+    }
+
+    /// <summary>Waits until all voters are live, and all objects have all their copies.</summary>
+    public Task AwaitWholeAsync(string name) => AwaitNodesAsync(
+        name, nodes => nodes is { Leader: not null, Objects: > 0, MissingCopies: 0, LostObjects: 0 } && nodes.VotersLive == nodes.VotersWanted);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _ended.CancelAsync();
+        await StopAllAsync();
+        _ended.Dispose();
+        Site.Dispose();
+    }
+}
