@@ -34,8 +34,8 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
     /// <summary>Creates the node. Tests change its options or its ports here.</summary>
     public Func<NodeOptions, NodePorts, ReplicatedNode> CreateNode { get; init; } = static (options, ports) => new(options, ports);
 
-    private WebEndpoint Endpoint => new(
-        "peer", "--set Peers:Port", new(host.Options.BindAddress, host.Settings.Get<PeerOptions>().Port), NodePort.ConnectionsMax) { Tls = tls };
+    private WebEndpoint Endpoint =>
+        new("peer", "--set Peers:Port", new(host.Options.BindAddress, host.Settings.Get<PeerOptions>().Port), NodePort.ConnectionsMax) { Tls = tls };
 
     /// <exception cref="StartupException">The peer port cannot be bound.</exception>
     public Task CheckPortAsync()
@@ -98,7 +98,7 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
             report.LogDamage is null ? null : $"  - The entries of this node's log that its metadata file lacks, because {report.LogDamage}.",
             report.ObjectsElsewhere == 0 ? null
                 : $"  - The records of {report.ObjectsElsewhere} objects that this node has no copy of, unless a node with a copy returns.",
-            "  - Open transactions. The next start aborts them, and takes back the records that it finds in newer objects.",
+            "  - Open transactions. The next start aborts them, and restores the records that it finds in newer objects.",
             "Start this node and all other survivors together, without --recover. Then start new nodes with empty folders in place of the lost ones.",
         ];
         await host.Output.WriteLineAsync(string.Join(Environment.NewLine, lines.OfType<string>()));

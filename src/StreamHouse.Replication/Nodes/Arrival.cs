@@ -124,7 +124,7 @@ internal sealed class Arrival(NodeParts node, Func<string, CancellationToken, Ta
     private NodeRefusedException CannotMerge() => new(
         NodeRefusal.Folder,
         $"The folder {_folder!.Path} has the data of a single server. Only the first of Cluster:Seeds can bring data, and only into a new cluster. "
-        + "List this node first on all nodes and give the others empty folders, or choose an empty folder here. Nothing was changed.");
+        + "List this node first on all nodes and give the others empty folders, or choose an empty folder here. The folder keeps all its records.");
 
     // An API server has no say in these settings, and a node that goes by DNS has no seeds.
     private string? DifferenceTo(Greeted other) => other.Card is not { } card || _folder is null ? null : _options.DescribeShared()

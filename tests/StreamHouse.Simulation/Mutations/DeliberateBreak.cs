@@ -106,7 +106,7 @@ internal sealed record DeliberateBreak(string Name, string Rule, string Scenario
         Store(Mutation.KeepOffsetsBeyondEnd, "keep a group's offset beyond the end of the log", "restored server", 1, 3),
         Engine(EngineBreak.ApplyStaleRecording, "applies a recording that was made on other tables", "stalled proposal", 1, 3),
         Engine(EngineBreak.ReadWithoutRaftBarrier, "lets a leader read without asking a majority", "raft nodes", 1, 50),
-        Engine(EngineBreak.SkipEmptyRecordings, "answers writes that change nothing without proposing them", "raft nodes", 1, 200),
+        Engine(EngineBreak.SkipEmptyRecordings, "answers writes that change nothing without proposing them", "deposed leader", 1, 10),
         Engine(EngineBreak.RecordUnorderedLimit, "records a deletion whose rows depend on their order", "raft nodes", 1, 20),
         Engine(EngineBreak.TakeLateBatch, "takes a batch of writes after a later one of its sender", "late writes", 1, 20),
         Engine(EngineBreak.KeepFormerClock, "keeps the times of sessions from the former leader's clock", "raft nodes", 4, 50),

@@ -105,8 +105,8 @@ internal sealed class MetadataClients(SimCluster cluster)
         }
     }
 
-    // A refused swap changes no row. It is still wrong if only a deposed leader's tables refuse it.
-    private async Task SwapAsync(IClusterMetadata store)
+    /// <summary>Swaps the newest known version. A refusal changes no row, but it is wrong if only a deposed leader's tables refuse.</summary>
+    public async Task SwapAsync(IClusterMetadata store)
     {
         long known = _accessVersion;
         bool isSwapped = await store.TryChangeAccessAsync(known, new Dictionary<string, string?>(), Ct);

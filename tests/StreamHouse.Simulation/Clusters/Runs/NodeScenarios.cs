@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Nodes;
@@ -39,6 +40,7 @@ internal sealed class NodeIncident(string name, int machines, int copies, Func<S
     public static IReadOnlyList<Scenario> All { get; } =
     [
         new NodeIncident("stalled proposal", 3, 3, StallAsync),
+        new NodeIncident("deposed leader", 3, 3, DeposeAsync),
         new NodeIncident("late writes", 3, 3, (run, nodes) => WaitAfterAsync(run, () => nodes.Cluster.Wires.Late = ("write", Seconds(13)), 16)),
         new NodeIncident("full disks", 3, 3, FillAsync),
         new NodeIncident("flipped bits", 3, 3, FlipAsync),
@@ -80,6 +82,28 @@ internal sealed class NodeIncident(string name, int machines, int copies, Func<S
         Recording stale = replica.Tables.Record(replica.Tables.Head, () => work.TryDequeue(out SqlWork? next) ? next : null, [])!;
         await run.Kernel.DelayAsync(Seconds(3));
         await ClusterRun.OnAsync(leader, _ => replica.Group.ProposeAsync(stale.Encode(), CancellationToken.None));
+    }
+
+    // The leader sleeps through an election and a swap. It wakes up without a network, and gets the next swap at once.
+    private static async Task DeposeAsync(SimRun run, ClusterRun nodes)
+    {
+        SimMachine deposed = nodes.Cluster.Leader!;
+        nodes.Cluster.Wires.Isolate(deposed, Seconds(12));
+        deposed.Process.Pause();
+        await run.UntilAsync(() => nodes.Cluster.Leader is { } leader && leader != deposed, "a second leader");
+        await ClusterRun.OnAsync(nodes.Cluster.Leader!, node => nodes.Metadata.SwapAsync(node.Metadata.Store));
+        deposed.Process.Resume();
+        await ClusterRun.OnAsync(deposed, async node =>
+        {
+            try
+            {
+                await nodes.Metadata.SwapAsync(node.Metadata.Store);
+            }
+            catch (MetadataUnavailableException)
+            {
+                // The node has found no majority in time.
+            }
+        });
     }
 
     private static Task FillAsync(SimRun run, ClusterRun nodes) => WaitAfterAsync(
