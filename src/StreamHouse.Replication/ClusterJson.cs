@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -14,7 +15,10 @@ internal static class ClusterJson
     {
         IncludeFields = true,
         TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { RemoveComputed } },
-        Converters = { new TopicIdConverter(), new PartitionConverter(), new ConfigConverter(), new IdSetConverter() },
+        Converters =
+        {
+            new TopicIdConverter(), new PartitionConverter(), new ConfigConverter(), new IdSetConverter(), new ListConverters(), new TextsConverter(),
+        },
     };
 
     /// <summary>Refuses unknown fields. Otherwise a leader could store half of what a newer node means.</summary>
@@ -47,7 +51,7 @@ internal static class ClusterJson
         public override void Write(Utf8JsonWriter writer, TopicId value, JsonSerializerOptions options) => writer.WriteStringValue(value.Value);
 
         public override TopicId ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            Read(ref reader, typeToConvert, options);
+            Guid.TryParse(reader.GetString(), out Guid id) ? new(id) : throw new JsonException("It is no topic id.");
 
         public override void WriteAsPropertyName(Utf8JsonWriter writer, TopicId value, JsonSerializerOptions options) =>
             writer.WritePropertyName(value.Value.ToString("D"));
@@ -83,6 +87,36 @@ internal static class ClusterJson
 
         public override void Write(Utf8JsonWriter writer, TopicConfig value, JsonSerializerOptions options) =>
             JsonSerializer.Serialize<IReadOnlyDictionary<string, string>>(writer, value.Overrides, options);
+    }
+
+    // Records compare their collections by reference. So empty ones become the shared instances, as in the other stores.
+    private sealed class ListConverters : JsonConverterFactory
+    {
+        public override bool CanConvert(Type typeToConvert) =>
+            typeToConvert.IsGenericType && typeToConvert.GetGenericTypeDefinition() == typeof(IReadOnlyList<>);
+
+        public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
+            (JsonConverter)Activator.CreateInstance(typeof(ListConverter<>).MakeGenericType(typeToConvert.GenericTypeArguments))!;
+    }
+
+    private sealed class ListConverter<T> : JsonConverter<IReadOnlyList<T>>
+    {
+        public override IReadOnlyList<T> Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            JsonSerializer.Deserialize<List<T>>(ref reader, options) is { Count: > 0 } items ? items : Array.Empty<T>();
+
+        public override void Write(Utf8JsonWriter writer, IReadOnlyList<T> value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize<IEnumerable<T>>(writer, value, options);
+    }
+
+    private sealed class TextsConverter : JsonConverter<IReadOnlyDictionary<string, string>>
+    {
+        public override IReadOnlyDictionary<string, string> Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            JsonSerializer.Deserialize<Dictionary<string, string>>(ref reader, options) is { Count: > 0 } texts
+                ? texts
+                : ImmutableDictionary<string, string>.Empty;
+
+        public override void Write(Utf8JsonWriter writer, IReadOnlyDictionary<string, string> value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize(writer, new Dictionary<string, string>(value), options);
     }
 
     private sealed class IdSetConverter : JsonConverter<IReadOnlySet<Guid>>

@@ -28,6 +28,11 @@ internal sealed class ClusterSecret
             using StreamReader file = new(path);
             char[] buffer = new char[FileBytesMax];
             string text = new string(buffer, 0, file.ReadBlock(buffer)).Trim();
+            if (text.Contains('\uFFFD', StringComparison.Ordinal))
+            {
+                // Decoding has replaced some bytes, so different files would give the same secret.
+                throw new StartupException(ExitCode.InvalidConfiguration, $"The secret in '{path}' is not text. {Advice}");
+            }
             return text.Length >= LengthMin && file.Peek() < 0 ? new(text) : throw new StartupException(
                 ExitCode.InvalidConfiguration, $"The secret in '{path}' must have {LengthMin} to {FileBytesMax} characters. {Advice}");
         }

@@ -45,7 +45,11 @@ internal sealed class NodeLinks : INodeLinks, IDisposable
         catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException or ObjectDisposedException
             && e is not NodeUnavailableException && !ct.IsCancellationRequested)
         {
-            throw new NodeUnavailableException($"{e.GetBaseException().Message.TrimEnd('.')}.", e) { HadNoEffect = content.TryWithhold() };
+            // A port with TLS accepts a connection in clear text, and then closes it.
+            bool mayNeedTls = _tls is null && call == CallNames.Hello
+                && e is not HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError };
+            string advice = mayNeedTls ? " If that node has Peers:TlsCertificatePath, this one needs it too." : "";
+            throw new NodeUnavailableException($"{e.GetBaseException().Message.TrimEnd('.')}.{advice}", e) { HadNoEffect = content.TryWithhold() };
         }
         finally
         {

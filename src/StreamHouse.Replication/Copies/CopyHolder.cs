@@ -28,7 +28,14 @@ internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook
         {
             if (await ReconcileHeldAsync(copy.Key, ct) is { } held)
             {
-                return held.State == CopyState.Sound && held.Matches(copy) && (held.Put == copy.Put || held.Put == 0);
+                bool ownsKey = held.Matches(copy) && (held.Put == copy.Put || held.Put == 0);
+                if (!ownsKey || held.State != CopyState.Damaged)
+                {
+                    return ownsKey && held.State == CopyState.Sound;
+                }
+
+                // A PUT that has lost the key was cancelled before it could delete its file.
+                await Files.DeleteAsync(copy.Key, ct);
             }
             await Files.PutAsync(copy.Key, [content], ct);
         }

@@ -22,7 +22,7 @@ internal sealed class CopyRepair(
     /// <summary>A census takes at most this share of the leader's time.</summary>
     private const double CensusShare = 0.05;
 
-    /// <summary>The last copies of a younger object may still be in flight.</summary>
+    /// <summary>The last copies of a younger PUT may still be in flight.</summary>
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan BusyInterval = TimeSpan.FromSeconds(1);
@@ -139,7 +139,7 @@ internal sealed class CopyRepair(
     private CopyPlan PlanOf(CopyRow[] copies, IReadOnlyDictionary<int, NodeStatus> nodes)
     {
         long age = tasks.Clock.GetUtcNow().ToUnixTimeMilliseconds() - copies[0].StoredAt;
-        bool isYoung = age >= 0 && age < SettleTime.TotalMilliseconds && copies.Length < Wanted;
+        bool isYoung = copies[0].Put != 0 && age >= 0 && age < SettleTime.TotalMilliseconds && copies.Length < Wanted;
         return isYoung ? default : CopyPlan.For(copies, nodes, Wanted);
     }
 

@@ -1,5 +1,6 @@
 using StreamHouse.Broker;
 using StreamHouse.Broker.Async;
+using StreamHouse.Broker.Segments;
 using StreamHouse.Records;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Replication.Rosters;
@@ -39,7 +40,9 @@ internal sealed class CopyWriter(CopyCalls calls, RosterBook book, IRandomSource
         }
         if (failure is not null)
         {
-            throw failure is OperationCanceledException && !ct.IsCancellationRequested ? new IOException("The node stops.") : failure;
+            throw failure is OperationCanceledException && !ct.IsCancellationRequested
+                ? new ObjectStoreException("The node stops.") { IsTransient = true }
+                : failure;
         }
     }
 

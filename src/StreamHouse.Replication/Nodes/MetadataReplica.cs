@@ -49,7 +49,8 @@ internal sealed class MetadataReplica : IAsyncDisposable
         RosterBook book = node.Book;
         if (book.Record.HasLog && !folder.HasLog)
         {
-            throw book.Condemn($"The Raft log in {folder.Path} was deleted. This node has forgotten its votes, so it must not vote again.");
+            throw book.Condemn(
+                $"The Raft log in {folder.Path} was deleted. This node has forgotten its votes, so it must not vote again.", book.DamageAdvice);
         }
         ReplicatedTables? tables = null;
         MetadataReplica? replica = null;
@@ -64,7 +65,7 @@ internal sealed class MetadataReplica : IAsyncDisposable
         catch (Exception e)
         {
             await (replica?.DisposeAsync() ?? tables?.DisposeAsync() ?? ValueTask.CompletedTask);
-            throw IsDamage(e) ? new NodeRefusedException(NodeRefusal.Folder, $"{Explain(e)} {NodeRefusedException.StartAnew}", e)
+            throw IsDamage(e) ? new NodeRefusedException(NodeRefusal.Folder, $"{Explain(e)} {book.DamageAdvice}", e)
                 : e is ReplicaException ? new IOException(e.Message, e)
                 : e;
         }
@@ -226,7 +227,7 @@ internal sealed class MetadataReplica : IAsyncDisposable
         }
         catch (ReplicaException e) when (e.InnerException is { } cause && IsDamage(cause))
         {
-            _book.Condemn(Explain(cause));
+            _book.Condemn(Explain(cause), _book.DamageAdvice);
         }
         catch (ReplicaException e)
         {

@@ -44,6 +44,11 @@ internal sealed class RosterBook(NodeOptions options, INodeFolder? folder, NodeR
     /// <summary>Completes when this node has left the cluster while it ran.</summary>
     public Task Left => _left.Task;
 
+    /// <summary>What to do about a damaged log or metadata file.</summary>
+    public string DamageAdvice => Roster is { Shape.Voters: 1 } roster && roster.Find(Id) is { IsSeated: true }
+        ? "This node is the only voter, so do not empty its folder. Copy the folder, and run 'streamhouse --recover' with the same settings."
+        : NodeRefusedException.StartAnew;
+
     public NodeCard Describe() => new(options.Name, run)
     {
         Cluster = Cluster,
@@ -77,9 +82,9 @@ internal sealed class RosterBook(NodeOptions options, INodeFolder? folder, NodeR
     }
 
     /// <summary>Marks the folder, so that no later start can take part either, and ends the node.</summary>
-    public NodeRefusedException Condemn(string problem)
+    public NodeRefusedException Condemn(string problem, string advice = NodeRefusedException.StartAnew)
     {
-        NodeRefusedException refusal = new(NodeRefusal.Folder, $"{problem} {NodeRefusedException.StartAnew}");
+        NodeRefusedException refusal = new(NodeRefusal.Folder, $"{problem} {advice}");
         try
         {
             Change(r => r with { Verdict = r.Verdict ?? refusal.Message });

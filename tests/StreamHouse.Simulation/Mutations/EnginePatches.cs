@@ -158,7 +158,7 @@ internal static class EnginePatches
         new(LeaveWithOnlyCopies, "Steward", "CopySql.IsNeeded(session, id, roster.Shape.Copies, givesUp)", "false"),
         new(LeaveWithOnlyCopies, "CopyPlan", "sound.Any(n => n.IsLive)", "sound.Any(n => n.IsReady)"),
         new(EnterBeforeRaft, "NodeStart", "if («_book.Id != 0»)", "false"),
-        new(RestartAfterLostLog, "MetadataReplica", "_book.Condemn(Explain(cause));", "_tasks.Fail(cause);"),
+        new(RestartAfterLostLog, "MetadataReplica", "_book.Condemn(Explain(cause), _book.DamageAdvice);", "_tasks.Fail(cause);"),
         new(ReuseNodeId, "NodeDesk", "RosterSql.NextId(session)", "asked?.Id ?? RosterSql.NextId(session)"),
         new(FoundWithoutAllSeeds, "Arrival", "isFirst && «obstacle is null»", "true"),
         new(FoundWithoutSnapshot, "Founding", "Snapshot.Create(«tables.Applied», Term", "0"),

@@ -10,6 +10,7 @@ public sealed class DamagedFolderTests
     [InlineData("bit in the log", "damaged")]
     [InlineData("bit in node.json", "is damaged, or was edited")]
     [InlineData("no log", "was deleted")]
+    [InlineData("no metadata.db", "The file was deleted")]
     [InlineData("no node.json", "no node.json")]
     public async Task A_damaged_voter_is_refused_and_returns_as_a_new_node_by_the_advice(string damage, string problem)
     {
@@ -48,20 +49,6 @@ public sealed class DamagedFolderTests
     }
 
     [Fact]
-    public async Task A_voter_whose_metadata_file_was_deleted_gets_it_from_the_others()
-    {
-        await using TestCluster cluster = new(voters: 3);
-        await cluster.FoundAsync();
-        await cluster.StopAsync("a");
-        Array.ForEach(Directory.GetFiles(cluster.Site.PathOf("a"), "metadata.db*"), File.Delete);
-
-        await cluster.StartAsync("a");
-
-        await cluster.StopAsync("b");
-        await cluster.ShouldServeAsync("a");
-    }
-
-    [Fact]
     public async Task A_flipped_bit_in_an_object_is_read_from_another_copy_and_mended()
     {
         await using TestCluster cluster = new(voters: 3);
@@ -88,14 +75,17 @@ public sealed class DamagedFolderTests
         switch (damage)
         {
             case "bit in the log":
-                // Entries follow this place, so it cannot pass for the torn end of a write.
-                Flip(Directory.GetFiles(Path.Combine(folder, "raft"), "*.log").Max()!, bytes => bytes.AsSpan().LastIndexOfAnyExcept((byte)0) / 2);
+                // Entries follow the topic's creation, so it cannot pass for the torn end of a write.
+                Flip(Directory.GetFiles(Path.Combine(folder, "raft"), "*.log").Max()!, bytes => bytes.AsSpan().IndexOf("orders"u8));
                 break;
             case "bit in node.json":
                 Flip(Path.Combine(folder, "node.json"), bytes => bytes.AsSpan().IndexOf("\"Starts\":"u8) + "\"Starts\":".Length);
                 break;
             case "no log":
                 Directory.Delete(Path.Combine(folder, "raft"), recursive: true);
+                break;
+            case "no metadata.db":
+                Array.ForEach(Directory.GetFiles(folder, "metadata.db*"), File.Delete);
                 break;
             default:
                 File.Delete(Path.Combine(folder, "node.json"));

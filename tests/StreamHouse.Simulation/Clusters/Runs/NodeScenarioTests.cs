@@ -15,4 +15,7 @@ public sealed class NodeScenarioTests
             SharedRuns.ShouldHold(scenario, seed);
         }
     }
+
+    [Fact]
+    public void A_PUT_on_a_node_that_has_left_fails_as_transient() => SharedRuns.ShouldHold(new RaftNodes().Name, 96);
 }

@@ -1,0 +1,90 @@
+"""The machines of a Raft cluster. Each has a network namespace, a disk of a fixed size and a wrong clock."""
+import glob
+import json
+import os
+import signal
+import subprocess
+import time
+import urllib.request
+
+NETWORK = "10.29.0"
+DISK = "1g"
+
+
+def run(*command):
+    subprocess.run([str(word) for word in command], check=True)
+
+
+def connect_clients():
+    """Makes the bridge that joins the machines and this process."""
+    run("ip", "link", "set", "lo", "up")
+    run("ip", "link", "add", "lan", "type", "bridge")
+    run("ip", "address", "add", f"{NETWORK}.254/24", "dev", "lan")
+    run("ip", "link", "set", "lan", "up")
+
+
+class Machine:
+    def __init__(self, number, program, folder):
+        self.name, self.address = f"node-{number}", f"{NETWORK}.{number}"
+        self.program, self.secret, self.data, self.log = program, f"{folder}/secret", f"{folder}/{self.name}", f"{folder}/{self.name}.log"
+        self.minutes = 0
+        self.process = None
+        os.mkdir(self.data)
+        run("mount", "-t", "tmpfs", "-o", f"size={DISK}", "tmpfs", self.data)
+        self.keeper = subprocess.Popen(["unshare", "--net", "sh", "-c", "echo; exec sleep infinity"], stdout=subprocess.PIPE)
+        self.keeper.stdout.readline()
+        self.enter = ["nsenter", "-t", str(self.keeper.pid), "-n"]
+        run("ip", "link", "add", self.name, "type", "veth", "peer", "name", "eth0", "netns", self.keeper.pid)
+        run("ip", "link", "set", self.name, "master", "lan", "up")
+        run(*self.enter, "sh", "-c", f"ip link set lo up && ip address add {self.address}/24 dev eth0 && ip link set eth0 up")
+        run(*self.enter, "nft", "add table ip faults; add chain ip faults arriving { type filter hook input priority 0; }")
+
+    def start(self):
+        settings = {
+            "Mode": "Cluster", "Cluster:Seeds": ",".join(f"{NETWORK}.{n}:50052" for n in (1, 2, 3)), "Cluster:AgentId": self.name,
+            "Peers:SecretPath": self.secret, "Bind": self.address, "AdvertisedHost": self.address, "Security:AllowAnonymous": "true",
+            "DataDir": self.data, "HttpPort": 8080, "KafkaPort": 9092, "StartTimeout": "3m", "Cluster:ReservedBytes": 64 << 20,
+        }
+        clock = [
+            f"LD_PRELOAD={glob.glob('/usr/lib/*/faketime/libfaketime.so.1')[0]}", f"FAKETIME={self.minutes:+}m",
+            "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0", "FAKETIME_CACHE_DURATION=1000000",
+        ]
+        arguments = [word for key, value in settings.items() for word in ("--set", f"{key}={value}")]
+        with open(self.log, "a") as log:
+            self.process = subprocess.Popen([*self.enter, "env", *clock, self.program, *arguments], stdout=log, stderr=log)
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
+    def pause(self):
+        self.process.send_signal(signal.SIGSTOP)
+
+    def drop(self, packets):
+        """Drops the arriving packets that match an expression of nftables."""
+        run(*self.enter, "nft", f"add rule ip faults arriving {packets} drop")
+
+    def fill_disk(self, free_bytes):
+        disk = os.statvfs(self.data)
+        with open(f"{self.data}/ballast", "wb") as ballast:
+            for size in range(disk.f_bavail * disk.f_frsize - free_bytes, 0, -(1 << 16)):
+                try:
+                    return os.posix_fallocate(ballast.fileno(), 0, size)
+                except OSError:
+                    pass  # The node has written meanwhile.
+
+    def heal(self):
+        run(*self.enter, "nft", "flush chain ip faults arriving")
+        self.process.send_signal(signal.SIGCONT)
+        if os.path.exists(f"{self.data}/ballast"):
+            os.remove(f"{self.data}/ballast")
+
+    def ask(self, path, body=None):
+        """Returns the node's answer, or None if it gives none or an error."""
+        request = urllib.request.Request(f"http://{self.address}:8080{path}", body and json.dumps(body).encode(), {"Content-Type": "application/json"})
+        try:
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=10) as response:
+                return response.read()
+        except OSError:
+            time.sleep(0.1)
+            return None
