@@ -16,6 +16,7 @@
 #   zones      appends by reference and forwarding, over three zones
 #   txn        syncs of a transaction, and read_committed against read_uncommitted
 #   raft       StreamHouse.Raft.Hosting beside etcd and DotNext; ten rounds take about five minutes
+#   cluster    a Raft cluster beside etcd and a fleet
 #   console    the first page of the web console, and the cost of an open tab
 # --against measures the server of another checkout in turn with this one and prints the ratios (bench/against.sh).
 # With --only reading it compares reads from objects (bench/reading.sh). That needs 1.5 GB of disk a round.
@@ -27,7 +28,7 @@ while [ $# -gt 0 ]; do
   case $1 in
     --only)
       case ${2:-} in
-        native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | raft | console | search) ;;
+        native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | raft | cluster | console | search) ;;
         reading) [ -n "$other" ] || usage ;;
         *) usage ;;
       esac

@@ -2,7 +2,7 @@
 # Installs the tools that the tests need, builds everything once and runs all tests. The last line is "N passed, N failed".
 #   --quick  needs only the .NET SDK: leaves out the integration tests, the simulation and the lint, and skips tests that need another program
 #   --long   also runs the soak tests, which take over two hours: 200 rounds of each crash audit and of exactly-once, 50 faults of a fleet,
-#            the hour of faults, all planted races, and Raft's 10,000 seeds and 100 rounds of faults
+#            the hour of faults, all planted races, Raft's 10,000 seeds and 100 rounds of faults, and 100 rounds of faults of a cluster
 set -euo pipefail
 cd "$(dirname "$0")"
 

@@ -49,6 +49,9 @@ public sealed class SharedNodes : IAsyncLifetime
     {
         _clock.Owner = clock;
         await Sql.WriteAsync(session => _empty.Sum(table => Refill(session, table.Table, table.Rows)), CancellationToken.None);
+
+        // A new store would have got its schema at the time of the test's clock.
+        await Sql.WriteAsync(session => session.Execute($"UPDATE schema_version SET applied_at = {session.Dialect.Now}"), CancellationToken.None);
         return Nodes["api"].Metadata.Store;
     }
 

@@ -81,6 +81,7 @@ public sealed class SqliteFileTests : IDisposable
                 "DROP TABLE transactional_ids", "DROP TABLE staged_offsets", "DROP TABLE aborted_transactions",
                 "DROP TABLE topic_usage", "DROP TABLE usage_reports", "DROP INDEX objects_shared", "DROP TABLE access_rules",
                 "DROP TABLE access_version", "DROP TABLE broker_ids", "DROP TABLE replayed_objects",
+                "DROP TABLE raft_cluster", "DROP TABLE raft_nodes", "DROP TABLE object_copies", "DROP TABLE control_objects",
                 .. added.Select(column => column.Split('.')).Select(c => $"ALTER TABLE {c[0]} DROP COLUMN {c[1]}"),
                 "INSERT INTO consumer_groups (group_id, generation, protocol_type) VALUES ('g', 3, 'consumer')",
                 "DELETE FROM schema_version WHERE version >= 4",

@@ -1,0 +1,122 @@
+# Measures three nodes of a Raft cluster in turn with three members of etcd and a fleet of three agents. Sourced by bench.sh.
+# Needs Debian's etcd-server and nghttp2-client. BENCH_SECONDS is the time of each measurement.
+# shellcheck shell=bash disable=SC2154 # bench.sh and demo/servers.sh set $work, $folder and $pids.
+
+# shellcheck source=/dev/null
+. bench/fleet/lib.sh
+
+nodes=(node-1 node-2 node-3) seconds=${BENCH_SECONDS:-3}
+declare -A ports
+
+prepare_cluster() {
+  hash etcd h2load || { echo "Install it:  sudo apt-get install --no-install-recommends etcd-server nghttp2-client" >&2; exit 1; }
+  start_stores
+  local n members=
+  for n in 1 2 3; do
+    ports[node-$n]=$(free_port) ports[etcd-$n]=$(free_port) ports[etcd-client-$n]=$(free_port)
+    members+=,etcd-$n=http://127.0.0.1:${ports[etcd-$n]}
+  done
+  od -An -N32 -tx1 /dev/urandom | tr -d ' \n' >"$folder/secret"
+  for n in 1 2 3; do
+    etcd --name "etcd-$n" --data-dir "$folder/etcd-$n" --initial-cluster "${members#,}" \
+      --listen-peer-urls "http://127.0.0.1:${ports[etcd-$n]}" --initial-advertise-peer-urls "http://127.0.0.1:${ports[etcd-$n]}" \
+      --listen-client-urls "$(etcd_url $n)" --advertise-client-urls "$(etcd_url $n)" >>"$folder/etcd.log" 2>&1 &
+    pids["etcd-$n"]=$!
+    start "agent-$n" --set Mode=Distributed --create-bucket
+    ready "agent-$n"
+  done
+  artifacts/streamctl topic create bench --partitions 6 -a "$(address agent-1 grpc)" >/dev/null
+
+  # A gRPC frame with a PutRequest: the key is "k", and the value has 8 bytes.
+  printf '\0\0\0\0\015\012\001k\022\01012345678' >"$work/put"
+  echo '{"offsets": [{"topic": "bench", "partition": 0, "offset": 1}]}' >"$work/commit"
+}
+
+etcd_url() { echo "http://127.0.0.1:${ports[etcd-client-$1]}"; }
+etcd_status() { curl -fsS "$(etcd_url "$1")/v3/maintenance/status" --data '{}' | jq -r "$2"; }
+milliseconds() { echo $(($(date +%s%N) / 1000000)); }
+
+start_node() {
+  start "$1" --set Mode=Cluster --set "Peers:SecretPath=$folder/secret" --set "Peers:Port=${ports[$1]}" --data-dir "$folder/$1" \
+    --set "Cluster:Seeds=127.0.0.1:${ports[node-1]},127.0.0.1:${ports[node-2]},127.0.0.1:${ports[node-3]}"
+}
+
+# Each round has a new cluster. The fleet and etcd stay.
+round_cluster() {
+  local name system began leader
+  began=$(milliseconds)
+  for name in "${nodes[@]}"; do DATABASE_URL='' STREAMHOUSE_BUCKET='' start_node "$name"; done
+  ready "${nodes[@]}"
+  note ready $(($(milliseconds) - began))
+  artifacts/streamctl topic create bench --partitions 6 -a "$(address node-1 grpc)" >/dev/null
+  leader=$(curl -fsS "$(address node-1 http)/v1/cluster/nodes" | jq -r .leader)
+  sleep "$seconds"
+  measure_idle "${pids[$leader]}"
+  for system in $([ $(($1 % 2)) = 0 ] && echo commits puts "$leader" agent-1 || echo puts commits agent-1 "$leader"); do
+    case $system in
+      commits) measure_commits "$leader" ;;
+      puts) measure_puts ;;
+      *) note "${system%-*}" "$(run "$system" produce bench --count 1000000 --batch-records 10000 | field recordsPerSecond)" ;;
+    esac
+  done
+  note commits_times "$(ratio commits puts)"
+  note produce_times "$(ratio node agent)"
+  measure_kill "$leader"
+  for name in "${nodes[@]}"; do
+    kill -9 "${pids[$name]}" 2>/dev/null || true
+    wait "${pids[$name]}" 2>/dev/null || true
+    unset "pids[$name]"
+    rm -r "${folder:?}/$name"
+  done
+}
+
+measure_idle() {
+  local before
+  before=$(server_pid=$1 processor_seconds)
+  sleep "$seconds"
+  note idle "$(awk -v a="$before" -v b="$(server_pid=$1 processor_seconds)" -v s="$seconds" 'BEGIN { print 100 * (b - a) / s }')"
+  note memory "$(awk '/VmRSS/ { print $2 / 1024 }' "/proc/$1/status")"
+}
+
+# Both systems get 256 requests in flight, at their leaders.
+measure_commits() {
+  local groups=() n url
+  url=$(address "$1" http)
+  for n in $(seq 256); do groups+=("$url/v1/groups/group-$n/offsets"); done
+  note commits "$(h2load --h1 -c 256 --warm-up-time 2 -D "$seconds" -d "$work/commit" -H ':method: PUT' -H 'content-type: application/json' \
+    "${groups[@]}" | awk -v s="$seconds" '/^status codes/ { print $3 / s }')"
+}
+
+# h2load does not read the status of gRPC. The revision counts the puts that have succeeded.
+measure_puts() {
+  local n before
+  for n in 1 2 3; do [ "$(etcd_status $n '.leader == .header.member_id')" = false ] || break; done
+  before=$(etcd_status "$n" .header.revision)
+  h2load -c 4 -m 64 -D "$seconds" -d "$work/put" -H 'content-type: application/grpc' -H 'te: trailers' \
+    "$(etcd_url "$n")/etcdserverpb.KV/Put" >/dev/null
+  note puts $((($(etcd_status "$n" .header.revision) - before) / seconds))
+}
+
+# Notes the time from the kill of the metadata's leader until a new client has written to all partitions.
+measure_kill() {
+  local survivor began
+  survivor=$([ "$1" = node-1 ] && echo node-2 || echo node-1)
+  began=$(milliseconds)
+  kill -9 "${pids[$1]}"
+  wait "${pids[$1]}" 2>/dev/null || true
+  run "$survivor" produce bench --count 600 --batch-records 1 --linger 0ms >/dev/null
+  note resumed $(($(milliseconds) - began))
+}
+
+table_cluster() {
+  cat <<T
+| | cluster | peer | times the peer | target |
+| --- | --- | --- | --- | --- |
+| offset commits a second, beside etcd's puts | $(summary commits) | $(summary puts) | $(summary commits_times %.2f) | ≥ 0.5 |
+| records a second, beside the fleet | $(summary node) | $(summary agent) | $(summary produce_times %.2f) | ≥ 1 |
+| writes resume after a kill of the leader, ms | $(summary resumed) | | | ≤ 2,000 |
+| three new nodes are ready, ms | $(summary ready) | | | ≤ 3,000 |
+| idle leader, % of a core | $(summary idle %.1f) | | | < 2 |
+| idle leader, resident MiB | $(summary memory) | | | < 150 |
+T
+}
