@@ -81,7 +81,8 @@ class Machine:
 
     def ask(self, path, body=None):
         """Returns the node's answer, or None if it gives none or an error."""
-        request = urllib.request.Request(f"http://{self.address}:8080{path}", body and json.dumps(body).encode(), {"Content-Type": "application/json"})
+        content = body and json.dumps(body).encode()
+        request = urllib.request.Request(f"http://{self.address}:8080{path}", content, {"Content-Type": "application/json"})
         try:
             with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=10) as response:
                 return response.read()

@@ -68,7 +68,7 @@ def play(number, name):
         machine.heal()
     healed, sent = time.monotonic(), [writer.sent for writer in writers]
     until(
-        "new record in each partition", lambda: are_ready() and all(min(w.newest) >= least for w, least in zip(writers, sent)),
+        "new record in each partition", lambda: are_ready() and all(min(w.newest) >= least for w, least in zip(writers, sent, strict=True)),
         {"victim": [victim], "all": machines, "none": []}[ends])
     print(f"; all is well {time.monotonic() - healed:.1f} s later", flush=True)
 
