@@ -104,7 +104,7 @@ measure_kill() {
   began=$(milliseconds)
   kill -9 "${pids[$1]}"
   wait "${pids[$1]}" 2>/dev/null || true
-  run "$survivor" produce bench --count 600 --batch-records 1 --linger 0ms >/dev/null
+  artifacts/streamctl bench produce bench --count 6 --batch-records 1 --partition={0..5} -a "$(address "$survivor" grpc)" --output json >/dev/null
   note resumed $(($(milliseconds) - began))
 }
 
