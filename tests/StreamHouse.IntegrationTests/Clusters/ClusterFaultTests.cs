@@ -5,7 +5,7 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Clusters;
 
-/// <summary>Three real nodes in network namespaces, under faults. <c>STREAMHOUSE_AUDIT_SEED</c> repeats the order of the faults.</summary>
+/// <summary>Real nodes in network namespaces, under faults. <c>STREAMHOUSE_AUDIT_SEED</c> repeats the order of the faults.</summary>
 public sealed class ClusterFaultTests(ITestOutputHelper output)
 {
     private static readonly string[] Namespaces = ["--net", "--mount", "--pid", "--mount-proc", "--kill-child"];

@@ -9,7 +9,7 @@ using static StreamHouse.IntegrationTests.Deploying.DeployFiles;
 
 namespace StreamHouse.IntegrationTests.Deploying;
 
-/// <summary>deploy/cluster, as systemd, docker-compose, Kubernetes' client and the server's settings read it. No server starts.</summary>
+/// <summary>deploy/cluster, as systemd, docker-compose, Kubernetes' client and the server's settings read it. ClusterFaultTests start nodes.</summary>
 public sealed class ClusterFilesTests
 {
     private const string Seeds = "STREAMHOUSE_CLUSTER__SEEDS";

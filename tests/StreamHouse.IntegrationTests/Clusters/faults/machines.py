@@ -1,7 +1,11 @@
-"""The machines of a Raft cluster. Each has a network namespace, a disk of a fixed size and a wrong clock."""
+"""The machines of a Raft cluster. Each has a network namespace, a disk of a fixed size, a wrong clock, and the settings of deploy/cluster."""
+import base64
 import glob
 import json
 import os
+import pathlib
+import secrets
+import shlex
 import signal
 import subprocess
 import time
@@ -9,14 +13,20 @@ import urllib.request
 
 NETWORK = "10.29.0"
 DISK = "1g"
+PASSWORD = secrets.token_hex(12)
+SETTINGS = pathlib.Path(__file__).parents[4] / "deploy/cluster/systemd/node.env"
 
 
 def run(*command):
     subprocess.run([str(word) for word in command], check=True)
 
 
-def connect_clients():
-    """Makes the bridge that joins the machines and this process."""
+def connect_clients(folder):
+    """Makes the bridge that joins the machines and this process, and gives the machines their names in this mount namespace."""
+    hosts = pathlib.Path(folder, "hosts")
+    hosts.write_text("127.0.0.1 localhost\n" + "".join(f"{NETWORK}.{n} node-{n}.example.org nodes.example.org\n" for n in (1, 2, 3))
+                     + f"{NETWORK}.4 node-4.example.org\n")
+    run("mount", "--bind", hosts, "/etc/hosts")
     run("ip", "link", "set", "lo", "up")
     run("ip", "link", "add", "lan", "type", "bridge")
     run("ip", "address", "add", f"{NETWORK}.254/24", "dev", "lan")
@@ -40,18 +50,20 @@ class Machine:
         run(*self.enter, "nft", "add table ip faults; add chain ip faults arriving { type filter hook input priority 0; }")
 
     def start(self):
-        settings = {
-            "Mode": "Cluster", "Cluster:Seeds": ",".join(f"{NETWORK}.{n}:50052" for n in (1, 2, 3)), "Cluster:AgentId": self.name,
-            "Peers:SecretPath": self.secret, "Bind": self.address, "AdvertisedHost": self.address, "Security:AllowAnonymous": "true",
-            "DataDir": self.data, "HttpPort": 8080, "KafkaPort": 9092, "StartTimeout": "3m", "Cluster:ReservedBytes": 64 << 20,
+        settings = dict(word.split("=", 1) for word in shlex.split(SETTINGS.read_text(), comments=True)) | {
+            "AGENT_ID": self.name, "STREAMHOUSE_ADVERTISED_HOST": f"{self.name}.example.org", "STREAMHOUSE_SECURITY__ADMIN_PASSWORD": PASSWORD,
+            "STREAMHOUSE_DATA_DIR": self.data, "STREAMHOUSE_PEERS__SECRET_PATH": self.secret, "STREAMHOUSE_START_TIMEOUT": "3m",
+            "STREAMHOUSE_CLUSTER__RESERVED_BYTES": str(64 << 20),
         }
+        if self.name not in settings["STREAMHOUSE_CLUSTER__SEEDS"]:
+            del settings["STREAMHOUSE_CLUSTER__SEEDS"]
+            settings["STREAMHOUSE_CLUSTER__DNS"] = "nodes.example.org"
         clock = [
             f"LD_PRELOAD={glob.glob('/usr/lib/*/faketime/libfaketime.so.1')[0]}", f"FAKETIME={self.minutes:+}m",
             "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0", "FAKETIME_CACHE_DURATION=1000000",
         ]
-        arguments = [word for key, value in settings.items() for word in ("--set", f"{key}={value}")]
         with open(self.log, "a") as log:
-            self.process = subprocess.Popen([*self.enter, "env", *clock, self.program, *arguments], stdout=log, stderr=log)
+            self.process = subprocess.Popen([*self.enter, "env", *clock, self.program], env=os.environ | settings, stdout=log, stderr=log)
 
     def kill(self):
         self.process.kill()
@@ -82,7 +94,8 @@ class Machine:
     def ask(self, path, body=None):
         """Returns the node's answer, or None if it gives none or an error."""
         content = body and json.dumps(body).encode()
-        request = urllib.request.Request(f"http://{self.address}:8080{path}", content, {"Content-Type": "application/json"})
+        headers = {"Content-Type": "application/json", "Authorization": "Basic " + base64.b64encode(f"admin:{PASSWORD}".encode()).decode()}
+        request = urllib.request.Request(f"http://{self.address}:8080{path}", content, headers)
         try:
             with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=10) as response:
                 return response.read()

@@ -1,4 +1,4 @@
-"""rounds.py PROGRAM FOLDER ROUNDS SEED: runs three nodes under faults, and then audits their records.
+"""rounds.py PROGRAM FOLDER ROUNDS SEED: runs three nodes under faults, adds a fourth by DNS, and then audits their records.
 
 It must be the first process in new namespaces for network, mounts and processes. So everything ends with it.
 """
@@ -9,15 +9,15 @@ import secrets
 import sys
 import time
 
+from clients import PARTITIONS, PATIENCE, Group, Idempotent, Transactional
 from machines import Machine, connect_clients, run
-from producers import PARTITIONS, PATIENCE, Idempotent, Transactional
 
 assert os.getpid() == 1, __doc__
 program, folder, rounds = sys.argv[1], sys.argv[2], int(sys.argv[3])
 random.seed(sys.argv[4])
 os.environ["PATH"] += ":/sbin:/usr/sbin"
 run("mount", "-t", "tmpfs", "tmpfs", "/dev/shm")
-connect_clients()
+connect_clients(folder)
 with open(os.open(f"{folder}/secret", os.O_CREAT | os.O_WRONLY, 0o600), "w") as secret:
     secret.write(secrets.token_hex(32))
 machines = [Machine(number, program, folder) for number in (1, 2, 3)]
@@ -74,14 +74,19 @@ def play(number, name):
 
 
 until("start", are_ready, machines)
-writers = [kind(",".join(f"{m.address}:9092" for m in machines)) for kind in (Idempotent, Transactional)]
+*writers, group = (kind(",".join(f"{m.address}:9092" for m in machines)) for kind in (Idempotent, Transactional, Group))
 for writer in writers:
     assert machines[0].ask("/v1/topics", {"name": writer.topic, "partitions": PARTITIONS}), f"The topic {writer.topic} was not created."
     writer.start()
+group.start()
 until("first record", lambda: all(min(writer.newest) >= 0 for writer in writers))
 order = [name for _ in range(rounds // len(FAULTS) + 1) for name in random.sample(list(FAULTS), len(FAULTS))]
 for number, name in enumerate(order[:rounds], 1):
     play(number, name)
+machines.append(Machine(4, program, folder))
+until("fourth node", are_ready, machines[3:])
 for writer in writers:
     writer.finish()
-print(f"{rounds} rounds: {' and '.join(writer.audit() for writer in writers)} are there once and in order")
+until("end of the group's reading", lambda: len(group.seen) == writers[0].sent)
+group.finish()
+print(f"{rounds} rounds: {' and '.join(writer.audit() for writer in writers)} are there once and in order, and {group.audit()} hold")

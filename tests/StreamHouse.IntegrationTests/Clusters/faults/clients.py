@@ -1,9 +1,10 @@
-"""An idempotent and a transactional producer that write until they are stopped. Each knows what its topic must hold."""
+"""An idempotent producer, a transactional one and a consumer group that work until they are stopped. Each audits its own work."""
 import collections
 import threading
 import time
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
+from machines import PASSWORD
 
 PARTITIONS = 6
 PATIENCE = 180
@@ -28,10 +29,13 @@ def read(settings, topic):
     return found
 
 
-class Writer(threading.Thread):
+class Client(threading.Thread):
     def __init__(self, servers):
         super().__init__(daemon=True)
-        self.settings = {"bootstrap.servers": servers, "log_level": 0, "reconnect.backoff.max.ms": 500, "error_cb": lambda _: None}
+        self.settings = {
+            "bootstrap.servers": servers, "log_level": 0, "reconnect.backoff.max.ms": 500, "error_cb": lambda _: None,
+            "security.protocol": "sasl_plaintext", "sasl.mechanism": "SCRAM-SHA-256", "sasl.username": "admin", "sasl.password": PASSWORD,
+        }
         self.stopping = threading.Event()
         self.newest = [-1] * PARTITIONS
         self.sent = 0
@@ -39,10 +43,10 @@ class Writer(threading.Thread):
     def finish(self):
         self.stopping.set()
         self.join(PATIENCE)
-        assert not self.is_alive(), f"The producer of {self.topic} has not ended."
+        assert not self.is_alive(), f"The client of {self.topic} has not ended."
 
 
-class Idempotent(Writer):
+class Idempotent(Client):
     topic = "idempotent"
 
     def run(self):
@@ -68,7 +72,7 @@ class Idempotent(Writer):
         return f"{self.sent} records"
 
 
-class Transactional(Writer):
+class Transactional(Client):
     """Each transaction writes its number to all partitions. Every fourth is aborted."""
     topic = "transactional"
 
@@ -111,3 +115,32 @@ class Transactional(Writer):
             if not torn:
                 return f"{len(self.committed)} committed transactions of {self.sent}"
             assert time.monotonic() < deadline, f"Committed transactions lack records: {torn}"
+
+
+class Group(Client):
+    """Reads the idempotent producer's topic as a member of a group, and commits after each poll."""
+    topic = Idempotent.topic
+
+    def run(self):
+        self.seen, self.committed, self.commits, self.rewinds = set(), {}, 0, []
+        consumer = Consumer({**self.settings, "group.id": "faults", "enable.auto.commit": False, "auto.offset.reset": "earliest"})
+        consumer.subscribe([self.topic])
+        while not self.stopping.is_set():
+            messages = [message for message in consumer.consume(1000, 0.2) if not message.error()]
+            self.seen.update(int(message.value()) for message in messages)
+            self.rewinds += [(m.partition(), m.offset()) for m in messages if m.offset() < self.committed.get(m.partition(), 0)]
+            try:
+                done = consumer.commit(asynchronous=False) if messages else []
+            except KafkaException:
+                continue  # The next commit has these offsets too.
+            self.committed.update({one.partition: one.offset for one in done if not one.error and one.offset >= 0})
+            self.commits += bool(done)
+        consumer.close()
+
+    def audit(self):
+        assert not self.rewinds, f"The group has read below its commits, such as partition and offset {self.rewinds[0]}."
+        consumer = Consumer({**self.settings, "group.id": "faults"})
+        stored = consumer.committed([TopicPartition(self.topic, partition) for partition in range(PARTITIONS)], PATIENCE)
+        consumer.close()
+        assert all(one.offset >= self.committed[one.partition] for one in stored), f"The group has committed {self.committed}, but finds {stored}."
+        return f"{self.commits} offset commits"
