@@ -168,7 +168,7 @@ internal static class FinalAudit
     /// Compares the manifest with the bucket: rows have no overlaps, and above the log start no gaps. Each has an object of the right size, and the last
     /// one ends where the lease does. All slices with producer state are there.
     /// </summary>
-    public static async Task CheckManifestAsync(SimWorld world, Lease lease)
+    public static async Task CheckManifestAsync(SimWorld world, Lease lease, Func<string, int?>? bytesOf = null)
     {
         IReadOnlyList<SegmentRow> rows = await world.Database.Store.ListSegmentsAsync(lease.Partition, 0, int.MaxValue, CancellationToken.None);
         long end = rows.Count == 0 ? lease.EndOffset : rows[0].BaseOffset;
@@ -178,7 +178,7 @@ internal static class FinalAudit
             {
                 throw new InvariantException($"{lease.Partition}: the manifest goes from {end} to {row.BaseOffset}.");
             }
-            if (world.Bucket.Find(row.Key)?.Bytes.Length != row.ObjectBytes)
+            if ((bytesOf is null ? world.Bucket.Find(row.Key)?.Bytes.Length : bytesOf(row.Key)) != row.ObjectBytes)
             {
                 throw new InvariantException($"{lease.Partition}: the manifest has [{row.BaseOffset}, {row.EndOffset}) in {row.Key}, which is not in the bucket.");
             }

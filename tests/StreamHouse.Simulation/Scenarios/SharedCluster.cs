@@ -88,22 +88,16 @@ internal sealed class SharedCluster : Scenario
     }
 
     /// <summary>Checks the records and the manifest of every partition.</summary>
-    public static async Task CheckLogsAsync(SimRun run)
-    {
-        await CheckRecordsAsync(run);
-        foreach (Lease lease in await run.World.Database.Store.ListLeasesAsync(CancellationToken.None))
-        {
-            await FinalAudit.CheckManifestAsync(run.World, lease);
-        }
-    }
-
-    /// <summary>Checks the records of every partition.</summary>
-    public static async Task CheckRecordsAsync(SimRun run)
+    public static async Task CheckLogsAsync(SimRun run, Func<string, int?>? bytesOf = null)
     {
         foreach (PartitionModel model in run.Model.Partitions.Values.Where(p => !p.Deleted))
         {
             (long start, List<ulong> records) = await ReadFromLeaderAsync(run, model.Partition);
             FinalAudit.Check(run.Model, model, start, records);
+        }
+        foreach (Lease lease in await run.World.Database.Store.ListLeasesAsync(CancellationToken.None))
+        {
+            await FinalAudit.CheckManifestAsync(run.World, lease, bytesOf);
         }
     }
 

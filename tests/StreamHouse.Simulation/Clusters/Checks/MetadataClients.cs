@@ -79,7 +79,8 @@ internal sealed class MetadataClients(SimCluster cluster)
         await store.PruneAsync(2, Ct);
     }
 
-    private async Task AllocateAsync(IClusterMetadata store)
+    /// <summary>Takes an id. It must be above all that were acknowledged.</summary>
+    public async Task AllocateAsync(IClusterMetadata store)
     {
         long least = _nextId;
         long id = await store.AllocateProducerIdsAsync(1, Ct);

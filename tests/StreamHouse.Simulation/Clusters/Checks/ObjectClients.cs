@@ -65,6 +65,8 @@ internal sealed class ObjectClients(SimCluster cluster)
         }
     }
 
+    public Task PutNewAsync(IObjectStore store, SimRandom random) => PutAsync(store, Create(random));
+
     /// <summary>Puts a file into a folder, as if the metadata had lost its row. The cluster must keep it.</summary>
     public string Plant(SimMachine machine, SimRandom random)
     {

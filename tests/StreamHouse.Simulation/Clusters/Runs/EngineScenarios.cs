@@ -43,7 +43,7 @@ internal sealed class RaftEngines : Scenario
         cluster.Machines.ToList().ForEach(m => m.Folder.Capacity = 1L << 40);
         await SettleAsync(run, cluster);
         await run.FinishAsync(TimeSpan.FromMinutes(5));
-        await SharedCluster.CheckRecordsAsync(run);
+        await SharedCluster.CheckLogsAsync(run, key => cluster.Machines.Max(m => m.Folder.Files.Stored.GetValueOrDefault(key)?.Length));
     }
 
     private static bool MayLose(SimCluster cluster, SimMachine machine) => CopySql.ListKeys(cluster.Truth, "", int.MaxValue)

@@ -49,6 +49,8 @@ internal sealed class NodeIncident(string name, int machines, int copies, Func<S
         new NodeIncident("old log", 3, 3, RollBackLogAsync),
         new NodeIncident("wiped founder", 3, 3, WipeFounderAsync),
         new NodeIncident("rolling upgrade", 3, 3, UpgradeAsync),
+        new NodeIncident("loss after a write", 3, 3, (run, nodes) => LoseAfterAsync(run, nodes, n => nodes.Metadata.AllocateAsync(n.Metadata.Store))),
+        new NodeIncident("loss after a PUT", 3, 3, (run, nodes) => LoseAfterAsync(run, nodes, n => nodes.Objects.PutNewAsync(n.Objects, run.Random))),
     ];
 
     public override string Name => name;
@@ -163,6 +165,22 @@ internal sealed class NodeIncident(string name, int machines, int copies, Func<S
         await run.UntilAsync(() => nodes.Objects.HasCopiesBesides(founder, 1), "a second copy of each object");
         nodes.Cluster.Wires.Isolate(founder, Seconds(9));
         await WaitAfterAsync(run, founder.Wipe, 9);
+    }
+
+    // At the instant of the acknowledgement, all machines lose their power, and the one that has acknowledged loses its disk.
+    private static async Task LoseAfterAsync(SimRun run, ClusterRun nodes, Func<ReplicatedNode, Task> write)
+    {
+        SimMachine leader = nodes.Cluster.Leader!;
+        TimeSpan acknowledgedAt = default;
+        await ClusterRun.OnAsync(leader, async node =>
+        {
+            await write(node);
+            acknowledgedAt = run.Kernel.Now;
+        });
+        Require(run.Kernel.Now == acknowledgedAt, "Time has passed since the acknowledgement.");
+        nodes.Cluster.Machines.ToList().ForEach(m => m.LosePower());
+        leader.Wipe();
+        await nodes.SettleAsync();
     }
 
     // The upgraded voter must lead and migrate. A voter with the older program must replay that, and start again afterwards.
