@@ -1,5 +1,5 @@
 # Measures three nodes of a Raft cluster in turn with three members of etcd and a fleet of three agents. Sourced by bench.sh.
-# Needs Debian's etcd-server and nghttp2-client. BENCH_SECONDS is the time of each measurement.
+# Needs Debian's etcd-server, nghttp2-client and gcc. BENCH_SECONDS is the time of each measurement.
 # shellcheck shell=bash disable=SC2154 # bench.sh and demo/servers.sh set $work, $folder and $pids.
 
 # shellcheck source=/dev/null
@@ -8,15 +8,27 @@
 nodes=(node-1 node-2 node-3) seconds=${BENCH_SECONDS:-3}
 declare -A ports
 
+# The starts are measured before the peers run, and the idle leader before the rounds, which leave work behind.
 prepare_cluster() {
-  hash etcd h2load || { echo "Install it:  sudo apt-get install --no-install-recommends etcd-server nghttp2-client" >&2; exit 1; }
+  hash etcd h2load gcc || { echo "Install it:  sudo apt-get install --no-install-recommends etcd-server nghttp2-client gcc" >&2; exit 1; }
+  gcc -O2 bench/kafka/connections.c -o "$work/connections"
   start_stores
-  local n members=
-  for n in 1 2 3; do
-    ports[node-$n]=$(free_port) ports[etcd-$n]=$(free_port) ports[etcd-client-$n]=$(free_port)
-    members+=,etcd-$n=http://127.0.0.1:${ports[etcd-$n]}
-  done
+  local n
+  for n in 1 2 3; do ports[node-$n]=$(free_port) ports[etcd-$n]=$(free_port) ports[etcd-client-$n]=$(free_port); done
   od -An -N32 -tx1 /dev/urandom | tr -d ' \n' >"$folder/secret"
+  for _ in $(seq "$rounds"); do measure_new_cluster; done
+
+  start_cluster
+  run_commits 30 >/dev/null
+  sleep 30
+  for _ in $(seq "$rounds"); do measure_idle; done
+  start_peers
+  for n in "$leader" agent-1; do run_produce "$n" >/dev/null; done
+}
+
+start_peers() {
+  local n members=
+  for n in 1 2 3; do members+=,etcd-$n=http://127.0.0.1:${ports[etcd-$n]}; done
   for n in 1 2 3; do
     etcd --name "etcd-$n" --data-dir "$folder/etcd-$n" --initial-cluster "${members#,}" \
       --listen-peer-urls "http://127.0.0.1:${ports[etcd-$n]}" --initial-advertise-peer-urls "http://127.0.0.1:${ports[etcd-$n]}" \
@@ -29,7 +41,6 @@ prepare_cluster() {
 
   # A gRPC frame with a PutRequest: the key is "k", and the value has 8 bytes.
   printf '\0\0\0\0\015\012\001k\022\01012345678' >"$work/put"
-  echo '{"offsets": [{"topic": "bench", "partition": 0, "offset": 1}]}' >"$work/commit"
 }
 
 etcd_url() { echo "http://127.0.0.1:${ports[etcd-client-$1]}"; }
@@ -41,26 +52,26 @@ start_node() {
     --set "Cluster:Seeds=127.0.0.1:${ports[node-1]},127.0.0.1:${ports[node-2]},127.0.0.1:${ports[node-3]}"
 }
 
-# Each round has a new cluster. The fleet and etcd stay.
-round_cluster() {
-  local name system began leader
+# Sets $leader, and $ready_after in ms.
+start_cluster() {
+  local name began
   began=$(milliseconds)
   for name in "${nodes[@]}"; do DATABASE_URL='' STREAMHOUSE_BUCKET='' start_node "$name"; done
   ready "${nodes[@]}"
-  note ready $(($(milliseconds) - began))
+  ready_after=$(($(milliseconds) - began))
   artifacts/streamctl topic create bench --partitions 6 -a "$(address node-1 grpc)" >/dev/null
-  leader=$(curl -fsS "$(address node-1 http)/v1/cluster/nodes" | jq -r .leader)
+  leader=$(artifacts/streamctl node list -a "$(address node-1 grpc)" --output json | jq -r .leader)
+}
+
+measure_new_cluster() {
+  local name
+  start_cluster
+  note ready "$ready_after"
   sleep "$seconds"
-  measure_idle "${pids[$leader]}"
-  for system in $([ $(($1 % 2)) = 0 ] && echo commits puts "$leader" agent-1 || echo puts commits agent-1 "$leader"); do
-    case $system in
-      commits) measure_commits "$leader" ;;
-      puts) measure_puts ;;
-      *) note "${system%-*}" "$(run "$system" produce bench --count 1000000 --batch-records 10000 | field recordsPerSecond)" ;;
-    esac
+  for name in "${nodes[@]}"; do
+    note "memory_$([ "$name" = "$leader" ] && echo leader || echo follower)" "$(awk '/VmRSS/ { print $2 / 1024 }' "/proc/${pids[$name]}/status")"
   done
-  note commits_times "$(ratio commits puts)"
-  note produce_times "$(ratio node agent)"
+  note memory_own "$(awk '/^Pss:/ { print $2 / 1024 }' "/proc/${pids[$leader]}/smaps_rollup")"
   measure_kill "$leader"
   for name in "${nodes[@]}"; do
     kill -9 "${pids[$name]}" 2>/dev/null || true
@@ -71,21 +82,29 @@ round_cluster() {
 }
 
 measure_idle() {
-  local before
-  before=$(server_pid=$1 processor_seconds)
+  local before server_pid=${pids[$leader]}
+  before=$(processor_seconds)
   sleep "$seconds"
-  note idle "$(awk -v a="$before" -v b="$(server_pid=$1 processor_seconds)" -v s="$seconds" 'BEGIN { print 100 * (b - a) / s }')"
-  note memory "$(awk '/VmRSS/ { print $2 / 1024 }' "/proc/$1/status")"
+  note idle "$(awk -v a="$before" -v b="$(processor_seconds)" -v s="$seconds" 'BEGIN { print 100 * (b - a) / s }')"
 }
 
-# Both systems get 256 requests in flight, at their leaders.
-measure_commits() {
-  local groups=() n url
-  url=$(address "$1" http)
-  for n in $(seq 256); do groups+=("$url/v1/groups/group-$n/offsets"); done
-  note commits "$(h2load --h1 -c 256 --warm-up-time 2 -D "$seconds" -d "$work/commit" -H ':method: PUT' -H 'content-type: application/json' \
-    "${groups[@]}" | awk -v s="$seconds" '/^status codes/ { print $3 / s }')"
+round_cluster() {
+  local system
+  for system in $([ $(($1 % 2)) = 0 ] && echo commits puts "$leader" agent-1 || echo puts commits agent-1 "$leader"); do
+    case $system in
+      commits) note commits "$(run_commits "$seconds")" ;;
+      puts) measure_puts ;;
+      *) note "${system%-*}" "$(run_produce "$system")" ;;
+    esac
+  done
+  note commits_times "$(ratio commits puts)"
+  note produce_times "$(ratio node agent)"
 }
+
+run_produce() { run "$1" produce bench --count 1000000 --batch-records 10000 | field recordsPerSecond; }
+
+# The cluster and etcd both get 256 requests in flight.
+run_commits() { "$work/connections" commit "$(address node-1 kafka | sed 's/.*://')" bench 256 "$1" | field commitsPerSecond; }
 
 # h2load does not read the status of gRPC. The revision counts the puts that have succeeded.
 measure_puts() {
@@ -117,6 +136,8 @@ table_cluster() {
 | writes resume after a kill of the leader, ms | $(summary resumed) | | | ≤ 2,000 |
 | three new nodes are ready, ms | $(summary ready) | | | ≤ 3,000 |
 | idle leader, % of a core | $(summary idle %.1f) | | | < 2 |
-| idle leader, resident MiB | $(summary memory) | | | < 150 |
+| idle leader, resident MiB | $(summary memory_leader) | | | < 150 |
+| the same with its share of the shared pages only (PSS) | $(summary memory_own) | | | |
+| idle follower, resident MiB | $(summary memory_follower) | | | < 150 |
 T
 }
