@@ -17,6 +17,11 @@ if (command.IsCheck)
 {
     return await new StoresCheck(settings, Console.Out).RunAsync(CancellationToken.None);
 }
+if (settings.Get<ServerOptions>().IsCluster)
+{
+    // Each heartbeat of Raft wakes a pool thread, whose spinning would be most of an idle node's work. The pool reads this at its first use.
+    AppContext.SetData("System.Threading.ThreadPool.UnfairSemaphoreSpinLimit", 0);
+}
 if (settings.Get<ServerOptions>() is { IsDistributed: true } options)
 {
     ExhaustionGuard.Install(options.LogFormat);
