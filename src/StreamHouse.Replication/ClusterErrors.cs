@@ -6,6 +6,10 @@ internal sealed class NodeRefusedException(NodeRefusal reason, string message, E
     /// <summary>The advice for a folder whose identity or replica must not be used again.</summary>
     public const string StartAnew = "To let this machine join as a new node, empty its data folder except for 'objects', and start it again.";
 
+    /// <summary>The advice for a damaged folder whose metadata no other node has.</summary>
+    public const string RecoverAlone =
+        "This node is the only voter, so do not empty its folder. Copy the folder, and run 'streamhouse --recover' with the same settings.";
+
     public NodeRefusal Reason => reason;
 }
 

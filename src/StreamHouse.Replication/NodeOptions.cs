@@ -37,6 +37,9 @@ internal sealed record NodeOptions
     /// <summary>The log is compacted after this many bytes.</summary>
     public int SnapshotAfterBytes { get; init; } = 4 << 20;
 
+    /// <summary>Whether the process runs a recovery instead of a start.</summary>
+    public bool Recovers { get; init; }
+
     public string Version { get; init; } = "";
 
     /// <summary>The schema that this program needs.</summary>

@@ -86,7 +86,7 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
         RecoveryReport report = await ExplainAsync(async () =>
         {
             NodeOptions options = ClusterSettings.OptionsOf(host.Settings, Math.Max(1, Endpoint.Address.Port));
-            await using ReplicatedNode node = new(options, PortsOf(undo.Keep(new NodeLinks(secret, tls)), OpenFolder(data)));
+            await using ReplicatedNode node = CreateNode(options, PortsOf(undo.Keep(new NodeLinks(secret, tls)), OpenFolder(data)));
             return await node.RecoverAsync(ct);
         });
         string others = report.OtherVoters.Count == 0 ? "" : $" that only {string.Join(" and ", report.OtherVoters)} had";
@@ -99,6 +99,9 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
             report.ObjectsElsewhere == 0 ? null
                 : $"  - The records of {report.ObjectsElsewhere} objects that this node has no copy of, unless a node with a copy returns.",
             "  - Open transactions. The next start aborts them, and restores the records that it finds in newer objects.",
+            report.SilentVoters.Count == 0 ? null
+                : $"These voters did not answer: {string.Join(", ", report.SilentVoters)}. If one still has its folder, its log may be longer. "
+                    + "To keep that log, run --recover there before you start any node, and empty this node's folder except for 'objects'.",
             "Start this node and all other survivors together, without --recover. Then start new nodes with empty folders in place of the lost ones.",
         ];
         await host.Output.WriteLineAsync(string.Join(Environment.NewLine, lines.OfType<string>()));

@@ -11,7 +11,7 @@ namespace StreamHouse.Hosting.Clusters;
 /// <summary>The data folder of a node: <c>node.json</c>, the log in <c>raft</c>, <c>metadata.db</c> and <c>objects</c>.</summary>
 internal sealed class NodeFolder(DataFolder folder, FolderStoreOptions objects, SqliteOptions sqlite, TimeProvider clock) : INodeFolder, IDisposable
 {
-    private const string MetadataName = "metadata.db";
+    public const string MetadataName = "metadata.db";
 
     /// <summary>Keeps the replica from before the last recovery, in case it was the better one.</summary>
     private const string AsideName = "before-recovery";
@@ -33,8 +33,8 @@ internal sealed class NodeFolder(DataFolder folder, FolderStoreOptions objects, 
 
     private string LogPath => folder.PathOf(ClusterFolder.LogName);
 
-    /// <summary>Whether a folder has the data of a single server, which a new cluster can take over.</summary>
-    public static bool IsOfSingleServer(DataFolder folder) => File.Exists(folder.PathOf(MetadataName)) && !ClusterFolder.Is(folder.Path);
+    /// <summary>Whether a folder belongs to a node, even if only its metadata file is left.</summary>
+    public static bool IsOfNode(DataFolder folder) => ClusterFolder.Is(folder.Path) || SqliteMetadataFile.IsReplica(folder.PathOf(MetadataName));
 
     public byte[]? ReadRecord() => folder.PathOf(ClusterFolder.RecordName) is var path && File.Exists(path) ? File.ReadAllBytes(path) : null;
 

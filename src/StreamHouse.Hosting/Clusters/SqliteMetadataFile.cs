@@ -3,6 +3,7 @@ using System.Data.Common;
 using Microsoft.Data.Sqlite;
 using Microsoft.Win32.SafeHandles;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Sqlite;
@@ -29,6 +30,26 @@ internal sealed class SqliteMetadataFile : IMetadataFile
     }
 
     public SqlSession Writer { get; }
+
+    /// <summary>Whether a file has the metadata of a voter. It leaves the file as it is.</summary>
+    public static bool IsReplica(string path)
+    {
+        if (!File.Exists(path))
+        {
+            return false;
+        }
+        try
+        {
+            SqliteOptions options = new() { Path = path, BusyTimeout = TimeSpan.FromSeconds(1) };
+            using SqlSession session = SqliteConnections.OpenUntouched(options, TimeProvider.System);
+            return session.Scalar("SELECT 1 FROM sqlite_master WHERE name = 'raft_position'") is not null;
+        }
+        catch (Exception e) when (e is DbException or BrokerException or MetadataUnavailableException)
+        {
+            // The engine opens the file next, and explains what is wrong with it.
+            return false;
+        }
+    }
 
     public void WriteDurably(Action<SqlSession> work) => Durably(() => new SqlTransactions(Writer).Write(session =>
     {

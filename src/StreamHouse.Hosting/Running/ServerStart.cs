@@ -14,7 +14,6 @@ using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Settings;
 using StreamHouse.Services.Starting;
 using StreamHouse.Services.Systems;
-using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata.Postgres;
 
 namespace StreamHouse.Hosting.Running;
@@ -114,7 +113,7 @@ internal sealed class ServerStart(Surroundings host)
     // A cluster has no node log. So a single server that grows into one must first write all its records to objects.
     private async Task DrainSingleServerAsync(DataFolder folder, CancellationToken ct)
     {
-        if (!NodeFolder.IsOfSingleServer(folder))
+        if (!GrowthCheck.Grows(folder, host.Settings))
         {
             return;
         }
@@ -174,7 +173,7 @@ internal sealed class ServerStart(Surroundings host)
         DataFolder? folder = !host.Options.HasFolder || host.OpenStores is not null
             ? null
             : _undo.Keep(await _patience.RunAsync(() => Task.FromResult(DataFolder.Open(host.Options.DataDir, host.Options.Platform)), ct));
-        if (folder is not null && !host.Options.IsCluster && ClusterFolder.Is(folder.Path))
+        if (folder is not null && !host.Options.IsCluster && NodeFolder.IsOfNode(folder))
         {
             throw new StartupException(
                 ExitCode.DataRefused,

@@ -69,6 +69,7 @@ internal static class ClusterSettings
             ReplaceAfter = cluster.ReplaceAfter,
             ReservedBytes = cluster.ReservedBytes,
             RepairBytesPerSecond = copies.RepairBytesPerSecond,
+            Recovers = server.Recover,
             Version = ServerIdentity.Version,
         };
     }

@@ -40,7 +40,10 @@ internal sealed class Founding(INodeFolder folder, RosterBook book)
             RefuseAgentGroups(session);
             return ClusterSql.GetOrCreate(session, random.NextGuid()).ClusterId;
         });
-        book.Change(record => record with { Stage = FolderStage.Founding, Id = FounderId });
+
+        // The shape lets the next start notice a changed bucket, if this process ends halfway.
+        Roster planned = new(0, book.Options.Shape, ClusterPhase.Forming, []);
+        book.Change(record => record with { Stage = FolderStage.Founding, Id = FounderId, Roster = planned });
         if (!book.Options.Shape.HasBucket)
         {
             await RegisterObjectsAsync(sql, cluster, ct);

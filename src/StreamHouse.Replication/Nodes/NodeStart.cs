@@ -47,7 +47,8 @@ internal sealed class NodeStart(NodeParts node, Action<MetadataReplica> opened)
         await FinishStageAsync(folder, ct);
         if (_book.Cluster.IsKnown)
         {
-            _book.Change(record => record with { Starts = record.Starts + 1 });
+            // The number of this start must be durable before the leader learns it.
+            _book.Change(record => record with { });
             await arrival.CheckFolderAsync(ct);
         }
         else if (await arrival.FindClusterAsync(ct) is { } card)
@@ -81,6 +82,7 @@ internal sealed class NodeStart(NodeParts node, Action<MetadataReplica> opened)
         switch (_book.Record.Stage)
         {
             case FolderStage.Founding:
+                ThrowIfStoresDiffer();
                 await new Founding(folder, _book).FoundAsync(node.Ports.Random, ct);
                 break;
             case FolderStage.Recovering:
@@ -128,16 +130,37 @@ internal sealed class NodeStart(NodeParts node, Action<MetadataReplica> opened)
         reporter.Start();
         while (!reporter.HasNews || _book.Roster!.Phase is ClusterPhase.Forming or ClusterPhase.Registering)
         {
-            int nodes = _book.News.Nodes.Count(n => n is { State: NodeState.Member, IsLive: true });
             await WaitAsync(
                 !reporter.HasNews ? DescribeVoters()
                 : _book.Roster!.Phase == ClusterPhase.Registering ? "After the recovery, the surviving nodes register their files."
-                : $"A new cluster needs {Math.Max(_book.Roster.Shape.Voters, _book.Roster.Shape.CopiesMin)} nodes, and {nodes} run. "
-                    + "Start the others, or lower Cluster:Voters on all.",
+                : DescribeForming(_book.Roster.Shape),
                 ct);
         }
         _book.HasEntered = true;
         ThrowIfStoresDiffer();
+        WarnOfTooManyCopies(_book.Options.Shape);
+    }
+
+    private string DescribeForming(ClusterShape shape)
+    {
+        int nodes = _book.News.Nodes.Count(n => n is { State: NodeState.Member, IsLive: true });
+        return shape.CopiesMin > shape.Voters
+            ? $"A new cluster with {shape.Copies} copies of each object needs {shape.CopiesMin} nodes, and {nodes} run. "
+                + "Start the others, or lower Objects:Copies on all."
+            : $"A new cluster needs {shape.Voters} nodes, and {nodes} run. Start the others, or lower Cluster:Voters on all.";
+    }
+
+    private void WarnOfTooManyCopies(ClusterShape wanted)
+    {
+        int members = _book.Roster!.Nodes.Count(n => n.State == NodeState.Member);
+        if (node.Ports.Folder is not null && wanted.Copies > members)
+        {
+            string effect = wanted.CopiesMin > members && wanted != _book.Roster.Shape
+                ? $"The cluster uses the new value only when it has {wanted.CopiesMin} nodes."
+                : $"A write needs {wanted.CopiesMin} live nodes, and the other copies stay missing.";
+            node.Tasks.Logger.Suspicious(
+                $"Objects:Copies is {wanted.Copies}, but the number of nodes is {members}. {effect} Add nodes, or lower Objects:Copies on all.");
+        }
     }
 
     private string DescribeVoters()

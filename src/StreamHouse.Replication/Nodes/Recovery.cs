@@ -16,7 +16,11 @@ namespace StreamHouse.Replication.Nodes;
 /// <param name="OtherVoters">The nodes that may have later entries.</param>
 /// <param name="ObjectsElsewhere">The objects with records that this node has no copy of. 0 with a bucket.</param>
 /// <param name="LogDamage">Why the log could not be read. Null if it was.</param>
-internal sealed record RecoveryReport(int Generation, long LastIndex, IReadOnlyList<string> OtherVoters, long ObjectsElsewhere, string? LogDamage);
+internal sealed record RecoveryReport(int Generation, long LastIndex, IReadOnlyList<string> OtherVoters, long ObjectsElsewhere, string? LogDamage)
+{
+    /// <summary>The other voters whose logs were not compared, each with its address.</summary>
+    public IReadOnlyList<string> SilentVoters { get; init; } = [];
+}
 
 /// <summary>Makes a stopped voter the only one, after the majority was lost. It is safe to repeat after a crash.</summary>
 internal sealed class Recovery(NodeParts node, INodeFolder folder)
@@ -31,13 +35,16 @@ internal sealed class Recovery(NodeParts node, INodeFolder folder)
             throw NoVoter();
         }
         await using ReplicatedTables tables = MetadataReplica.OpenTables(folder);
-        (StoredState? log, string? damage) = _book.Record.Stage == FolderStage.Ready ? ReadLog() : (null, null);
         if (tables.Applied == 0)
         {
             throw NoVoter();
         }
+
+        // An interrupted recovery may not have applied the log yet. The tables skip the entries that it has applied.
+        (StoredState? log, string? damage) = _book.Record.Stage == FolderStage.Recovered ? (null, null) : ReadLog();
         (long Term, long Index) last = log?.Entries is [.., Entry entry] ? (entry.Term, entry.Index) : (log?.Snapshot?.Term ?? 0, log?.Snapshot?.Index ?? 0);
-        int generation = Math.Max(_book.Cluster.Generation, await CheckOthersAsync(last, ct)) + 1;
+        NodeCard[] cards = await CheckOthersAsync(last, ct);
+        int generation = cards.Select(card => card.Cluster.Generation).Append(_book.Cluster.Generation).Max() + 1;
 
         // The last entries may have been acknowledged, although this node has not heard of their commit.
         _book.Change(record => record with { Stage = FolderStage.Recovering });
@@ -48,9 +55,13 @@ internal sealed class Recovery(NodeParts node, INodeFolder folder)
         RecoveryReport? report = null;
         tables.Restart(session =>
         {
-            string[] others = [.. RosterSql.Read(session).Nodes.Where(n => n.IsSeated && n.Id != _book.Id && n.State != NodeState.Left).Select(n => n.Name)];
+            RosterEntry[] others = [.. RosterSql.Read(session).Nodes.Where(n => n.IsSeated && n.Id != _book.Id && n.State != NodeState.Left)];
+            IEnumerable<RosterEntry> silent = others.Where(n => !cards.Any(card => card.Id == n.Id && card.LastIndex > 0));
             long elsewhere = RosterSql.Read(session).Shape.HasBucket ? 0 : CopySql.CountLost(session, _book.Id);
-            report = new(generation, Math.Max(last.Index, tables.Applied), others, elsewhere, damage);
+            report = new(generation, Math.Max(last.Index, tables.Applied), [.. others.Select(n => n.Name)], elsewhere, damage)
+            {
+                SilentVoters = [.. silent.Select(n => $"'{n.Name}' at {_book.AddressOf(n)}")],
+            };
             RosterSql.Recover(session, Founding.EntryOf(_book), generation);
 
             // The next engine then takes over as after a restore. It adopts the newer objects, and raises all epochs and ids.
@@ -66,6 +77,11 @@ internal sealed class Recovery(NodeParts node, INodeFolder folder)
 
     private (StoredState? Log, string? Damage) ReadLog()
     {
+        // Opening would create a log, and a start after a refusal would take it for the old one.
+        if (!folder.HasLog)
+        {
+            return (null, "the log was deleted");
+        }
         try
         {
             using IRaftLog log = folder.OpenLog();
@@ -77,8 +93,8 @@ internal sealed class Recovery(NodeParts node, INodeFolder folder)
         }
     }
 
-    /// <summary>Returns the highest generation of the nodes that answer.</summary>
-    private async Task<int> CheckOthersAsync((long Term, long Index) last, CancellationToken ct)
+    /// <summary>Returns the cards of the nodes that answer.</summary>
+    private async Task<NodeCard[]> CheckOthersAsync((long Term, long Index) last, CancellationToken ct)
     {
         NodeCard[] cards = [.. (await node.Greeter.GreetAllAsync(ct)).Select(g => g.Card).OfType<NodeCard>().Where(c => c.Cluster.Id == _book.Cluster.Id)];
         if (_book.Record.Stage == FolderStage.Outdated || cards.FirstOrDefault(card => card.LeadsTerm > 0) is not null)
@@ -87,12 +103,15 @@ internal sealed class Recovery(NodeParts node, INodeFolder folder)
                 NodeRefusal.Settings,
                 "The cluster has a leader or was recovered already, so this node needs no recovery. Start it without --recover.");
         }
-        return cards.FirstOrDefault(c => c.Cluster == _book.Cluster && (c.LastTerm, c.LastIndex).CompareTo(last) > 0) is { } better
+        return cards.FirstOrDefault(c => SharesLog(c.Cluster) && (c.LastTerm, c.LastIndex).CompareTo(last) > 0) is { } better
             && _book.Record.Stage == FolderStage.Ready
             ? throw new NodeRefusedException(
                 NodeRefusal.Settings,
                 $"Node '{better.Name}' has a longer log: it ends at entry {better.LastIndex}, and this one at {last.Index}. "
                 + "Stop that node, and run --recover there. Nothing was changed.")
-            : cards.Select(card => card.Cluster.Generation).DefaultIfEmpty().Max();
+            : cards;
     }
+
+    // A rebuilt record knows its generation, but not the recoverer.
+    private bool SharesLog(ClusterStamp other) => other == _book.Cluster || other with { Recoverer = 0 } == _book.Cluster;
 }

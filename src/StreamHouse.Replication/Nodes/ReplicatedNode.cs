@@ -25,7 +25,7 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
     public ReplicatedNode(NodeOptions options, NodePorts ports)
     {
         NodeTasks tasks = new(ports.Clock, ports.Loggers.CreateLogger<ReplicatedNode>(), Fail);
-        _book = new(options, ports.Folder, ReadRecord(options, ports), ports.Random.NextGuid(), Fail);
+        _book = new(options, ports.Folder, FolderIdentity.Read(options, ports), ports.Random.NextGuid(), Fail);
         _parts = new(ports, _book, this, tasks, Failed);
         _start = new(_parts, replica => _replica = replica);
         Admin = new NodeAdmin(_parts);
@@ -101,21 +101,6 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
         _parts.Tasks.Cancel();
         await (_replica?.DisposeAsync() ?? ValueTask.CompletedTask);
         await _parts.Tasks.StopAsync();
-    }
-
-    private static NodeRecord ReadRecord(NodeOptions options, NodePorts ports)
-    {
-        if (ports.Folder?.ReadRecord() is not { } bytes)
-        {
-            return ports.Folder is { HasLog: true }
-                ? throw new NodeRefusedException(NodeRefusal.Folder, $"{ports.Folder.Path} has a Raft log, but no node.json. {NodeRefusedException.StartAnew}")
-                : new(ports.Random.NextGuid(), options.Name, FolderStage.Ready) { Starts = 1 };
-        }
-        var record = NodeRecord.Decode(bytes, ports.Folder.Path);
-        return record.Id == 0 || record.Name == options.Name ? record : throw new NodeRefusedException(
-            NodeRefusal.Folder,
-            $"The folder {ports.Folder.Path} belongs to node '{record.Name}', not to '{options.Name}'. Correct DataDir or Cluster:AgentId. "
-            + "A new node needs an empty folder, never a copy.");
     }
 
     // A failed node answers nothing more, so that it neither leads nor counts as a holder until its process ends.

@@ -28,25 +28,26 @@ internal sealed record NodeRecord(Guid Folder, string Name, FolderStage Stage)
 
     public Roster? Roster { get; init; }
 
-    /// <exception cref="NodeRefusedException">The file is damaged, or of a newer version.</exception>
-    public static NodeRecord Decode(byte[] bytes, string folder)
+    /// <summary>Returns null if the file is damaged.</summary>
+    /// <exception cref="NodeRefusedException">The file is of a newer version.</exception>
+    public static NodeRecord? Decode(byte[] bytes, string folder)
     {
         try
         {
             using var file = JsonDocument.Parse(bytes);
-            if (file.RootElement.GetProperty("version").GetInt32() is var version and not FormatVersion)
+            int version = file.RootElement.GetProperty("version").GetInt32();
+            if (version > FormatVersion)
             {
                 throw new NodeRefusedException(NodeRefusal.Folder, $"node.json in {folder} has version {version}. Start the program that wrote it.");
             }
             ReadOnlySpan<byte> node = JsonMarshal.GetRawUtf8Value(file.RootElement.GetProperty("node"));
-            return file.RootElement.GetProperty("checksum").GetUInt32() == Crc32C.Compute(node)
+            return version == FormatVersion && file.RootElement.GetProperty("checksum").GetUInt32() == Crc32C.Compute(node)
                 ? ClusterJson.Read<NodeRecord>(node)
-                : throw new JsonException("Its checksum is wrong.");
+                : null;
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {
-            throw new NodeRefusedException(
-                NodeRefusal.Folder, $"node.json in {folder} is damaged, or was edited. {NodeRefusedException.StartAnew}", e);
+            return null;
         }
     }
 

@@ -13,6 +13,9 @@ internal sealed record Roster(long Version, ClusterShape Shape, ClusterPhase Pha
 
     /// <summary>Finds a node that has not left.</summary>
     public RosterEntry? Find(string name) => Nodes.FirstOrDefault(n => n.Name == name && n.State != NodeState.Left);
+
+    /// <summary>Whether only this node surely has the metadata. That also holds after a founding or a recovery, until others have seats.</summary>
+    public bool IsOnlyVoter(int id) => Find(id) is { IsSeated: true } && (Shape.Voters == 1 || Nodes.Count(n => n.IsSeated) == 1);
 }
 
 /// <summary>One data folder of a cluster.</summary>

@@ -45,9 +45,7 @@ internal sealed class RosterBook(NodeOptions options, INodeFolder? folder, NodeR
     public Task Left => _left.Task;
 
     /// <summary>What to do about a damaged log or metadata file.</summary>
-    public string DamageAdvice => Roster is { Shape.Voters: 1 } roster && roster.Find(Id) is { IsSeated: true }
-        ? "This node is the only voter, so do not empty its folder. Copy the folder, and run 'streamhouse --recover' with the same settings."
-        : NodeRefusedException.StartAnew;
+    public string DamageAdvice => Roster?.IsOnlyVoter(Id) == true ? NodeRefusedException.RecoverAlone : NodeRefusedException.StartAnew;
 
     public NodeCard Describe() => new(options.Name, run)
     {

@@ -29,6 +29,10 @@ internal static class RosterSql
             row => new Roster(row.Long(0), new ClusterShape(row.Int(1), row.Int(2)), (ClusterPhase)row.Int(3), nodes))[0];
     }
 
+    /// <summary>The cluster and its generation, which the next node id reveals. The tables do not know the recoverer.</summary>
+    public static ClusterStamp ReadStamp(SqlSession session) => session.Query(
+        "SELECT id, next_node_id FROM cluster, raft_cluster", row => new ClusterStamp(row.Guid(0), row.Int(1) / IdsPerGeneration, 0))[0];
+
     public static RosterEntry? FindFolder(SqlSession session, Guid folder) =>
         session.Query($"SELECT {Columns} FROM raft_nodes WHERE folder = @folder", Map, ("@folder", folder)).SingleOrDefault();
 

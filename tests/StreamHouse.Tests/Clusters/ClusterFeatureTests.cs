@@ -101,8 +101,7 @@ public sealed class ClusterFeatureTests
     {
         using S3Mock bucket = new();
         await using TestCluster cluster = new(voters: 1);
-        cluster.Site.Shared.AddRange(
-            ["S3:Bucket=mock", $"S3:EndpointUrl={bucket.Endpoint}", "S3:AllowHttp=true", "S3:AccessKeyId=key", "S3:SecretAccessKey=hidden"]);
+        cluster.Site.Shared.AddRange(ClusterSite.SettingsOf(bucket));
         await cluster.FoundAsync();
 
         await cluster.ShouldRefuseAsync("b", ["S3:Bucket"], ExitCode.InvalidConfiguration, "bucket");

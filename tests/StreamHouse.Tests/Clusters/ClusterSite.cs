@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using StreamHouse.Hosting;
 using StreamHouse.Hosting.Engines;
 using StreamHouse.Hosting.Settings;
+using StreamHouse.Tests.Objects;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Clusters;
@@ -31,6 +32,9 @@ internal sealed class ClusterSite : IDisposable
 
     /// <summary>The settings of all nodes, as <c>key=value</c>. A later one wins, and one without a value removes its key.</summary>
     public List<string> Shared { get; }
+
+    public static string[] SettingsOf(S3Mock bucket) =>
+        ["S3:Bucket=mock", $"S3:EndpointUrl={bucket.Endpoint}", "S3:AllowHttp=true", "S3:AccessKeyId=key", "S3:SecretAccessKey=hidden"];
 
     public string PathOf(params string[] parts) => Path.Combine([_root, .. parts]);
 
@@ -78,6 +82,16 @@ internal sealed class ClusterSite : IDisposable
     }
 
     public void Wipe(string name) => Directory.Delete(PathOf(name), recursive: true);
+
+    /// <summary>Empties a folder as the refusals advise.</summary>
+    public void EmptyExceptObjects(string name)
+    {
+        Array.ForEach(Directory.GetFiles(PathOf(name)), File.Delete);
+        foreach (string folder in Directory.GetDirectories(PathOf(name)).Where(path => Path.GetFileName(path) != "objects"))
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+    }
 
     public void Dispose()
     {

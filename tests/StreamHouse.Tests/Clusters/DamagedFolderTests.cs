@@ -1,4 +1,5 @@
 using StreamHouse.Client;
+using StreamHouse.Replication.Rosters;
 using StreamHouse.Services.Starting;
 
 namespace StreamHouse.Tests.Clusters;
@@ -12,6 +13,7 @@ public sealed class DamagedFolderTests
     [InlineData("no log", "was deleted")]
     [InlineData("no metadata.db", "The file was deleted")]
     [InlineData("no node.json", "no node.json")]
+    [InlineData("no node.json and no log", "no node.json")]
     public async Task A_damaged_voter_is_refused_and_returns_as_a_new_node_by_the_advice(string damage, string problem)
     {
         await using TestCluster cluster = new(voters: 3);
@@ -21,11 +23,7 @@ public sealed class DamagedFolderTests
 
         await cluster.ShouldRefuseAsync("a", [], ExitCode.DataRefused, problem, "empty its data folder except for 'objects'");
 
-        Array.ForEach(Directory.GetFiles(cluster.Site.PathOf("a")), File.Delete);
-        foreach (string folder in Directory.GetDirectories(cluster.Site.PathOf("a")).Where(path => Path.GetFileName(path) != "objects"))
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+        cluster.Site.EmptyExceptObjects("a");
         await cluster.StartAsync("a");
         await cluster.ShouldServeAsync("a");
         await cluster.AwaitNodesAsync("a", nodes => nodes.Find("a") is { Id: 4, Seat: NodeSeat.Voter });
@@ -34,6 +32,9 @@ public sealed class DamagedFolderTests
     [Theory]
     [InlineData("bit in the log")]
     [InlineData("no log")]
+    [InlineData("bit in node.json")]
+    [InlineData("no node.json")]
+    [InlineData("no node.json and no log")]
     public async Task The_only_voter_is_told_to_recover_instead_of_emptying_its_folder(string damage)
     {
         await using TestCluster cluster = new(voters: 1);
@@ -42,6 +43,43 @@ public sealed class DamagedFolderTests
         Damage(cluster.Site.PathOf("a"), damage);
 
         await cluster.ShouldRefuseAsync("a", [], ExitCode.DataRefused, "--recover");
+
+        await cluster.RecoverAsync("a");
+        await cluster.StartAsync("a");
+        await cluster.ShouldServeAsync("a");
+    }
+
+    [Theory]
+    [InlineData("no log")]
+    [InlineData("no node.json")]
+    public async Task A_recovered_node_is_the_only_voter_until_the_others_return_and_they_follow_its_second_recovery(string damage)
+    {
+        await using TestCluster cluster = new(voters: 3);
+        await cluster.FoundAsync();
+        await cluster.AwaitWholeAsync("a");
+        await cluster.StopAllAsync();
+        await cluster.RecoverAsync("a");
+        Damage(cluster.Site.PathOf("a"), damage);
+
+        await cluster.ShouldRefuseAsync("a", [], ExitCode.DataRefused, "only voter", "--recover");
+
+        await cluster.RecoverAsync("a");
+        await cluster.StartAllAsync("a", "b", "c");
+        await cluster.ShouldServeAsync("b");
+        cluster.Site.LogOf("b").All.ShouldContain(line => line.Contains("Another node has recovered the cluster"));
+        NodeRecord.Decode(await File.ReadAllBytesAsync(cluster.Site.PathOf("b", "node.json")), "b")!.Cluster.Generation.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task A_folder_with_only_the_metadata_of_a_voter_is_not_for_a_single_server_or_another_name()
+    {
+        await using TestCluster cluster = new(voters: 1);
+        await cluster.FoundAsync();
+        await cluster.StopAsync("a");
+        Damage(cluster.Site.PathOf("a"), "no node.json and no log");
+
+        await cluster.ShouldRefuseAsync("a", TestCluster.Unified, ExitCode.DataRefused, "belongs to a node of a Raft cluster");
+        await cluster.ShouldRefuseAsync("a", ["Cluster:AgentId=z"], ExitCode.DataRefused, "no node.json", "'a'", "Cluster:AgentId");
 
         await cluster.RecoverAsync("a");
         await cluster.StartAsync("a");
@@ -86,6 +124,10 @@ public sealed class DamagedFolderTests
                 break;
             case "no metadata.db":
                 Array.ForEach(Directory.GetFiles(folder, "metadata.db*"), File.Delete);
+                break;
+            case "no node.json and no log":
+                Damage(folder, "no node.json");
+                Damage(folder, "no log");
                 break;
             default:
                 File.Delete(Path.Combine(folder, "node.json"));

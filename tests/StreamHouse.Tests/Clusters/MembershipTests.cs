@@ -1,6 +1,9 @@
 using System.Net;
+using System.Text;
+using StreamHouse.Cli;
 using StreamHouse.Client;
 using StreamHouse.Services.Starting;
+using Terminal = StreamHouse.Cli.Shell.Terminal;
 
 namespace StreamHouse.Tests.Clusters;
 
@@ -24,6 +27,49 @@ public sealed class MembershipTests
         await cluster.ShouldRefuseAsync("a", [], ExitCode.DataRefused, "has left the cluster");
         await cluster.StopAsync("b");
         await cluster.ShouldServeAsync("d");
+    }
+
+    [Fact]
+    public async Task The_command_waits_for_the_new_node_and_replaces_a_voter_that_is_down()
+    {
+        await using TestCluster cluster = new(voters: 3);
+        await cluster.FoundAsync();
+        await cluster.StopAsync("a");
+        using MemoryStream output = new();
+        await using StringWriter error = new();
+        Terminal terminal = new()
+        {
+            Input = Stream.Null,
+            Output = output,
+            Error = error,
+            Environment = name => name == "STREAMHOUSE_ADDR" ? cluster["b"].Endpoints.Grpc : null,
+        };
+
+        Task<int> command = Streamctl.RunAsync(["node", "replace", "a", "d"], terminal, TestContext.Current.CancellationToken);
+        await cluster.StartAsync("d");
+
+        (await command.WaitAsync(Eventually.Limit)).ShouldBe(0, error.ToString());
+        Encoding.UTF8.GetString(output.ToArray()).ShouldStartWith("a has left the cluster.");
+        await cluster.AwaitNodesAsync("b", nodes => nodes.Find("a") is null && nodes.Find("d") is { Seat: NodeSeat.Voter, Copies: >= 3 });
+        await cluster.StopAsync("b");
+        await cluster.ShouldServeAsync("d");
+    }
+
+    [Fact]
+    public async Task Five_voters_survive_the_loss_of_their_leader_and_one_more()
+    {
+        string[] names = ["a", "b", "c", "d", "e"];
+        await using TestCluster cluster = new(voters: 5);
+        await cluster.StartAllAsync(names);
+        await cluster.CreateTopicAsync();
+        string? leader = null;
+        await cluster.AwaitNodesAsync("a", nodes => (leader = nodes.Leader) is not null && nodes.VotersLive == 5);
+        string[] others = [.. names.Where(name => name != leader)];
+
+        await Task.WhenAll(cluster.StopAsync(leader!), cluster.StopAsync(others[0]));
+
+        await cluster.ShouldServeAsync(others[1]);
+        await cluster.AwaitNodesAsync(others[1], nodes => nodes is { Leader: not null, VotersWanted: 5, VotersLive: 3, LostObjects: 0 });
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using StreamHouse.Client;
+using StreamHouse.Hosting;
 using StreamHouse.Services.Starting;
 
 namespace StreamHouse.Tests.Clusters;
@@ -52,6 +53,9 @@ public sealed class RecoveryTests
         await cluster.StopAsync("c");
         await cluster.AwaitNodesAsync("a", nodes => nodes.Leader is "a" or "b");
 
+        // The others then tell the stopped node of a newer list of nodes, which names its last process.
+        await cluster.StartAsync("e");
+
         StartupException needless = await Should.ThrowAsync<StartupException>(cluster.RecoverAsync("c"));
         StartupException empty = await Should.ThrowAsync<StartupException>(cluster.RecoverAsync("d"));
 
@@ -60,5 +64,57 @@ public sealed class RecoveryTests
         empty.Message.ShouldContain("holds no metadata");
         await cluster.StartAsync("c");
         await cluster.AwaitNodesAsync("c", nodes => nodes.Find("c") is { Seat: NodeSeat.Voter, IsLive: true });
+    }
+
+    [Fact]
+    public async Task The_report_names_the_silent_voters_and_its_advice_keeps_their_later_changes()
+    {
+        await using TestCluster cluster = new(voters: 3);
+        await cluster.FoundAsync();
+        await cluster.StopAsync("a");
+        await using (StreamHouseClient before = cluster.Connect("b"))
+        {
+            await cluster.WriteAsync("b");
+            await before.Admin.CommitGroupOffsetsAsync("readers", [new(TestCluster.Topic, 0, 2)]);
+        }
+        await cluster.StopAllAsync();
+
+        string report = await cluster.RecoverAsync("a");
+
+        report.ShouldContain($"did not answer: 'b' at {cluster.Site.AddressOf("b")}, 'c' at {cluster.Site.AddressOf("c")}.");
+        report.ShouldContain("run --recover there");
+        await cluster.RecoverAsync("c");
+        cluster.Site.EmptyExceptObjects("a");
+        await cluster.StartAllAsync("a", "b", "c");
+        await cluster.ShouldServeAsync("a");
+        await using StreamHouseClient after = cluster.Connect("a");
+        (await after.Admin.FetchGroupOffsetsAsync("readers")).Single().Offset.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task A_running_voter_with_a_longer_log_is_preferred_and_one_that_has_answered_is_not_called_silent()
+    {
+        await using TestCluster cluster = new(voters: 3);
+        await cluster.FoundAsync();
+        await cluster.StopAsync("a");
+        await cluster.WriteAsync("b");
+        await cluster.StopAllAsync();
+
+        var earlier = cluster.Site.Seeds.ToDictionary(name => name, CountWaits);
+        using CancellationTokenSource stop = new();
+        Task<StreamHouseServer> lonely = StreamHouseServer.StartAsync(cluster.Site.OptionsOf("c"), stop.Token);
+        await AwaitLonelyAsync("c");
+        (await Should.ThrowAsync<StartupException>(cluster.RecoverAsync("a"))).Message.ShouldContain("Node 'c' has a longer log");
+        await stop.CancelAsync();
+        (await Record.ExceptionAsync(() => lonely)).ShouldNotBeNull();
+        _ = cluster.StartAsync("a");
+        await AwaitLonelyAsync("a");
+
+        (await cluster.RecoverAsync("c")).ShouldContain($"did not answer: 'b' at {cluster.Site.AddressOf("b")}.");
+
+        // A node without a majority has no port for clients. It logs its wait when its replica runs.
+        Task AwaitLonelyAsync(string name) => Eventually.TrueAsync(() => CountWaits(name) > earlier[name]);
+
+        int CountWaits(string name) => cluster.Site.LogOf(name).All.Count(line => line.Contains("These do not answer"));
     }
 }

@@ -16,11 +16,13 @@ internal sealed class TestCluster(int voters) : IAsyncDisposable
 
     private readonly ConcurrentDictionary<string, Task<StreamHouseServer>> _servers = [];
     private readonly CancellationTokenSource _ended = new();
-    private int _written;
 
     public ClusterSite Site { get; } = new(voters);
 
     public LoginOptions Login { get; set; } = new();
+
+    /// <summary>The number of records in the topic.</summary>
+    public int Written { get; set; }
 
     public StreamHouseServer this[string name] => _servers[name].Result;
 
@@ -29,6 +31,19 @@ internal sealed class TestCluster(int voters) : IAsyncDisposable
     {
         await StartAllAsync(Site.Seeds);
         await CreateTopicAsync();
+    }
+
+    /// <summary>Leaves the folder of a single server with the topic and its first records in the place of node a.</summary>
+    /// <param name="drains">Whether the records go from the node log to objects.</param>
+    public async Task RunSingleServerAsync(bool drains)
+    {
+        await StartAsync("a", Unified);
+        await CreateTopicAsync();
+        await StopAsync("a");
+        if (drains)
+        {
+            (await new ServerStart(Site.SurroundingsOf("a", Unified)).UploadNodeLogAsync(_ended.Token)).ShouldBe(0);
+        }
     }
 
     public async Task CreateTopicAsync()
@@ -78,7 +93,7 @@ internal sealed class TestCluster(int voters) : IAsyncDisposable
         await using Producer producer = client.CreateProducer(new() { Linger = TimeSpan.Zero, DeliveryTimeout = Eventually.Limit });
         for (int i = 0; i < 3; i++)
         {
-            (await producer.SendAsync(Topic, default, Encoding.UTF8.GetBytes($"record-{_written}"))).Offset.ShouldBe(_written++);
+            (await producer.SendAsync(Topic, default, Encoding.UTF8.GetBytes($"record-{Written}"))).Offset.ShouldBe(Written++);
         }
     }
 
@@ -89,7 +104,7 @@ internal sealed class TestCluster(int voters) : IAsyncDisposable
         await using StreamHouseClient client = Connect(name);
         await using Consumer consumer = client.CreateConsumer();
         consumer.Assign(Topic, ConsumerStart.Earliest);
-        (await ReadAsync(consumer, _written)).ShouldBe(Enumerable.Range(0, _written).Select(i => $"record-{i}"));
+        (await ReadAsync(consumer, Written)).ShouldBe(Enumerable.Range(0, Written).Select(i => $"record-{i}"));
     }
 
     public static async Task<List<string>> ReadAsync(Consumer consumer, int count)
