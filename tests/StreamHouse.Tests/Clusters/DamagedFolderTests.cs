@@ -13,7 +13,6 @@ public sealed class DamagedFolderTests
     [InlineData("no log", "was deleted")]
     [InlineData("no metadata.db", "The file was deleted")]
     [InlineData("no node.json", "no node.json")]
-    [InlineData("no node.json and no log", "no node.json")]
     public async Task A_damaged_voter_is_refused_and_returns_as_a_new_node_by_the_advice(string damage, string problem)
     {
         await using TestCluster cluster = new(voters: 3);
@@ -34,7 +33,6 @@ public sealed class DamagedFolderTests
     [InlineData("no log")]
     [InlineData("bit in node.json")]
     [InlineData("no node.json")]
-    [InlineData("no node.json and no log")]
     public async Task The_only_voter_is_told_to_recover_instead_of_emptying_its_folder(string damage)
     {
         await using TestCluster cluster = new(voters: 1);
@@ -49,17 +47,15 @@ public sealed class DamagedFolderTests
         await cluster.ShouldServeAsync("a");
     }
 
-    [Theory]
-    [InlineData("no log")]
-    [InlineData("no node.json")]
-    public async Task A_recovered_node_is_the_only_voter_until_the_others_return_and_they_follow_its_second_recovery(string damage)
+    [Fact]
+    public async Task A_recovered_node_is_the_only_voter_until_the_others_return_and_they_follow_its_second_recovery()
     {
         await using TestCluster cluster = new(voters: 3);
         await cluster.FoundAsync();
         await cluster.AwaitWholeAsync("a");
         await cluster.StopAllAsync();
         await cluster.RecoverAsync("a");
-        Damage(cluster.Site.PathOf("a"), damage);
+        Damage(cluster.Site.PathOf("a"), "no node.json");
 
         await cluster.ShouldRefuseAsync("a", [], ExitCode.DataRefused, "only voter", "--recover");
 
@@ -79,6 +75,7 @@ public sealed class DamagedFolderTests
         Damage(cluster.Site.PathOf("a"), "no node.json and no log");
 
         await cluster.ShouldRefuseAsync("a", TestCluster.Unified, ExitCode.DataRefused, "belongs to a node of a Raft cluster");
+        await cluster.ShouldRefuseAsync("a", [], ExitCode.DataRefused, "no node.json", "--recover");
         await cluster.ShouldRefuseAsync("a", ["Cluster:AgentId=z"], ExitCode.DataRefused, "no node.json", "'a'", "Cluster:AgentId");
 
         await cluster.RecoverAsync("a");

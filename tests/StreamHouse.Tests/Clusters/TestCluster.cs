@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using System.Text;
 using StreamHouse.Client;
+using StreamHouse.Contracts;
 using StreamHouse.Hosting;
 using StreamHouse.Hosting.Running;
+using StreamHouse.Storage.Files;
 
 namespace StreamHouse.Tests.Clusters;
 
@@ -66,7 +68,19 @@ internal sealed class TestCluster(int voters) : IAsyncDisposable
         }
     }
 
-    public Task StopAllAsync() => Task.WhenAll(_servers.Keys.Select(StopAsync));
+    /// <summary>Returns when all folders are free. A stop without a majority can time out, and its node then answers a little longer.</summary>
+    public async Task StopAllAsync()
+    {
+        string[] names = [.. _servers.Keys];
+        await Task.WhenAll(names.Select(StopAsync));
+        await Eventually.TrueAsync(() => names.Select(name => Site.PathOf(name)).Where(Directory.Exists).All(IsFree));
+
+        static bool IsFree(string folder)
+        {
+            using var held = FolderLock.TryTake(folder, Platform.Native);
+            return held is not null;
+        }
+    }
 
     /// <summary>Checks that a start fails with an exit code, and with a message that has all <paramref name="phrases"/>.</summary>
     public async Task ShouldRefuseAsync(string name, string[] settings, int exitCode, params string[] phrases)
@@ -135,7 +149,7 @@ internal sealed class TestCluster(int voters) : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _ended.CancelAsync();
-        await StopAllAsync();
+        await Task.WhenAll(_servers.Keys.Select(StopAsync));
         _ended.Dispose();
         Site.Dispose();
     }
