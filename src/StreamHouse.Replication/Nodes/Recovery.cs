@@ -60,7 +60,7 @@ internal sealed class Recovery(NodeParts node, INodeFolder folder)
             long elsewhere = RosterSql.Read(session).Shape.HasBucket ? 0 : CopySql.CountLost(session, _book.Id);
             report = new(generation, Math.Max(last.Index, tables.Applied), [.. others.Select(n => n.Name)], elsewhere, damage)
             {
-                SilentVoters = [.. silent.Select(n => $"'{n.Name}' at {_book.AddressOf(n)}")],
+                SilentVoters = [.. silent.Select(n => $"'{n.Name}' at {_book.AddressOf(n)}").Order(StringComparer.Ordinal)],
             };
             RosterSql.Recover(session, Founding.EntryOf(_book), generation);
 
