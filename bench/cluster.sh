@@ -19,6 +19,8 @@ prepare_cluster() {
   for _ in $(seq "$rounds"); do measure_new_cluster; done
 
   start_cluster
+  # The groups spread over the nodes in the first seconds.
+  sleep 10
   run_commits 30 >/dev/null
   sleep 30
   for _ in $(seq "$rounds"); do measure_idle; done

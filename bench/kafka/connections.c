@@ -262,11 +262,15 @@ static int dial_coordinator(int seed, const char *group, unsigned char **answer,
     request_t request = begin(FIND_COORDINATOR, 0);
     put_text(&request, group);
     end(&request);
-    transmit(seed, &request);
-    size_t length = answer_of(seed, answer, room);
-    if ((*answer)[4] || (*answer)[5])
-        die("find the coordinator");
-    return dial((*answer)[length - 2] << 8 | (*answer)[length - 1]);
+    /* A new cluster has no coordinators yet. */
+    for (int tries = 0; tries < 100; tries++, usleep(100000)) {
+        transmit(seed, &request);
+        size_t length = answer_of(seed, answer, room);
+        if (!(*answer)[4] && !(*answer)[5])
+            return dial((*answer)[length - 2] << 8 | (*answer)[length - 1]);
+    }
+    die("find the coordinator");
+    return -1;
 }
 
 static void commit(int port, const char *topic, int count, int duration)
