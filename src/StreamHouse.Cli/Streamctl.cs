@@ -88,7 +88,8 @@ internal static class Streamctl
             {
                 terminal.Error.WriteLine($"  {question}");
             }
-            if (report.Hint is { } hint)
+            string? trouble = parse is not null && NodeTrouble.MayExplain(e) ? await NodeTrouble.DescribeAsync(parse, terminal, ct) : null;
+            if ((trouble ?? report.Hint) is { } hint)
             {
                 terminal.Error.WriteLine($"  {hint}");
             }

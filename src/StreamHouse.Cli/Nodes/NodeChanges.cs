@@ -64,17 +64,23 @@ internal sealed class NodeChanges(NodeWatch watch, bool waits)
 
     private static string HowToStart(NodesInfo cluster, string name) =>
         $"Start it{(cluster.Nodes.Any(n => n.Name == name) ? " with an empty data folder" : "")}: streamhouse --set Mode=Cluster "
-        + $"--set Cluster:Seeds=<the same list as the others> --set Cluster:AgentId={name} --set Peers:SecretPath=<file>";
+        + $"--set Cluster:Seeds=<the same list as the others> --set Cluster:AgentId={name} --set Peers:SecretPath=<file>. "
+        + "Beside another node, it needs its own DataDir and ports too.";
 
     private static CommandException NotStarted(NodesInfo cluster, string name) =>
         new(ExitCode.NotFound, $"The cluster has no node '{name}'.", HowToStart(cluster, name));
 
-    private static CommandException Unknown(NodesInfo cluster, string name) => new(
-        ExitCode.NotFound, $"The cluster has no node '{name}'.",
-        $"Its nodes are {string.Join(", ", cluster.Nodes.Where(n => n.State != NodeState.Left).Select(n => n.Name))}.");
+    private static CommandException Unknown(NodesInfo cluster, string name)
+    {
+        string[] names = [.. cluster.Nodes.Where(n => n.State != NodeState.Left).Select(n => n.Name)];
+        return new(
+            ExitCode.NotFound, $"The cluster has no node '{name}'.",
+            $"Its nodes are {string.Join(", ", names)}. {Typos.Question(name, names)}".TrimEnd());
+    }
 
     private static string ProgressOf(NodeInfo node) =>
-        $"{node.Name}{(node.IsLive ? "" : " (down)")}: {(node.Progress.Length > 0 ? node.Progress : NodeOutput.NameOf(node.State))}";
+        node is { IsLive: false, State: NodeState.Member, Progress: "" } ? $"{node.Name} does not answer. Start it, unless it is starting."
+        : $"{node.Name}{(node.IsLive ? "" : " (down)")}: {(node.Progress.Length > 0 ? node.Progress : NodeOutput.NameOf(node.State))}";
 
     private async Task<NodesInfo> AwaitSuccessorAsync(NodesInfo cluster, string successor, CancellationToken ct)
     {

@@ -52,6 +52,11 @@ internal static class NodeOutput
             ? "The objects are in a bucket."
             : $"{Plural.Of(cluster.Objects, "object")}, {Plural.Of(cluster.CopiesWanted, "copy", "copies")} each: "
                 + $"{Plural.Of(cluster.MissingCopies, "copy", "copies")} missing, {Plural.Of(cluster.LostObjects, "object")} lost.";
+        if (cluster.Nodes.Count(n => n.State == NodeState.Member) is var members && cluster.CopiesWanted > members)
+        {
+            yield return $"TOO FEW NODES for {cluster.CopiesWanted} copies. A write needs {(cluster.CopiesWanted / 2) + 1} live nodes, "
+                + $"and the cluster has {members}. Add nodes, or lower Objects:Copies on all.";
+        }
         if (cluster.LostObjects > 0)
         {
             yield return "LOST OBJECTS have no sound copy on any node, so their records cannot be read. Start the nodes that are down.";

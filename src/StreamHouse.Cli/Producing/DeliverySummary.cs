@@ -33,6 +33,18 @@ internal sealed class DeliverySummary
         }
     }
 
+    /// <summary>The records that were delivered or have failed.</summary>
+    public long Done
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _failed + _partitions.Values.Sum(p => p.Records);
+            }
+        }
+    }
+
     /// <summary>Whether any record was delivered.</summary>
     public bool HasRecords
     {

@@ -76,6 +76,8 @@ internal static class ProduceCommand
                 OnDelivery = summary.Add,
             });
             RecordSender sender = new(producer, splitter, parse.GetValue(topic)!, ParseHeaders(parse.GetValue(headers)!), parse.GetValue(partition));
+            await using StallWatch watch = new(
+                () => (sender.Sent, summary.Done), token => NodeTrouble.DescribeAsync(parse, terminal, token), terminal.Error);
             await using CancellationTokenRegistration told = ct.Register(
                 () => terminal.Error.WriteLine("Interrupted. Waiting for the records in flight. Press Ctrl+C again to stop at once."));
             if (arguments.Length == 0 && path is null && terminal.IsInputInteractive)

@@ -7,6 +7,11 @@ namespace StreamHouse.Cli.Producing;
 /// <summary>Sends records in order, as fast as the producer accepts them.</summary>
 internal sealed class RecordSender(Producer producer, RecordSplitter splitter, string topic, RecordHeader[] headers, int? partition)
 {
+    private long _sent;
+
+    /// <summary>The records so far. Any thread may read it.</summary>
+    public long Sent => Volatile.Read(ref _sent);
+
     /// <summary>Sends texts.</summary>
     /// <returns>True if a signal arrived before the end. The records read until then are still delivered.</returns>
     public async Task<bool> SendAsync(string[] records, CancellationToken ct)
@@ -43,6 +48,7 @@ internal sealed class RecordSender(Producer producer, RecordSplitter splitter, s
     private ValueTask EnqueueAsync(ReadOnlyMemory<byte> line, long lineNumber)
     {
         splitter.Split(line.Span, lineNumber, out OptionalBytes key, out OptionalBytes value);
+        _sent++;
         return producer.EnqueueAsync(topic, key, value, headers, partition: partition, ct: CancellationToken.None);
     }
 

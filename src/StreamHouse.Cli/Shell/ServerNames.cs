@@ -7,7 +7,6 @@ namespace StreamHouse.Cli.Shell;
 internal static class ServerNames
 {
     private const int NamesMax = 1000;
-    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(3);
 
     /// <summary>Returns topics whose names start with a text, at most 1,000.</summary>
     public static Task<List<string>> TopicsAsync(
@@ -38,25 +37,6 @@ internal static class ServerNames
             .Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && ForeignText.Printable(name) == name).ToList(), ct);
 
     private static async Task<List<string>> AskAsync(
-        ParseResult parse, Terminal terminal, Func<StreamHouseClient, CancellationToken, Task<List<string>>> ask, CancellationToken ct)
-    {
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(TimeLimit);
-        try
-        {
-            StreamHouseClientOptions options = ConnectionArguments.Resolve(parse, terminal, isQuiet: true);
-
-            // A probe fails at once if no server runs. The client alone would retry.
-            if (await ServerProbe.RunAsync(new Uri(options.Addresses[0]), options.TlsFiles, limit.Token) != ProbeResult.Grpc)
-            {
-                return [];
-            }
-            await using StreamHouseClient client = new(options with { CallTimeout = TimeLimit });
-            return await ask(client, limit.Token);
-        }
-        catch (Exception e) when (e is StreamHouseException or CommandException or InvalidOperationException or OperationCanceledException)
-        {
-            return [];
-        }
-    }
+        ParseResult parse, Terminal terminal, Func<StreamHouseClient, CancellationToken, Task<List<string>>> ask, CancellationToken ct) =>
+        await SideQuestion.AskAsync<List<string>>(parse, terminal, ask!, ct) ?? [];
 }

@@ -29,7 +29,7 @@ internal static class StatusCommand
             }
             else
             {
-                WriteText(terminal, status);
+                WriteText(terminal, status, status.IsReady ? null : await NodeTrouble.DescribeAsync(parse, terminal, ct));
             }
             return ExitCode.Success;
         });
@@ -40,7 +40,7 @@ internal static class StatusCommand
     public static string TopicsOf(ServerStatus status) =>
         $"{status.Topics}{(status.Mode == "distributed" ? ", leads" : " with")} {Plural.Of(status.Partitions, "partition")}";
 
-    private static void WriteText(Terminal terminal, ServerStatus status)
+    private static void WriteText(Terminal terminal, ServerStatus status, string? trouble)
     {
         Fields fields = new Fields()
             .Add("server", $"{status.Version}, {status.Mode}, up {TimeText.FormatDuration(status.Uptime)}")
@@ -51,17 +51,19 @@ internal static class StatusCommand
             .Add("groups", GroupsOf(status))
             .Add("objects", $"{ObjectsOf(status)}, stored in {PlaceOf(status)}")
             .Add("memory", $"{ByteText.Format(status.TailBytes)} for records that are not yet in objects");
+        if (status.DataDirectory.Length > 0 && status.Mode != "distributed")
+        {
+            fields.Add("node log", $"{ByteText.Format(status.NodeLogBytes)} reserved on disk");
+        }
         if (status.DataDirectory.Length > 0)
         {
-            fields
-                .Add("node log", $"{ByteText.Format(status.NodeLogBytes)} reserved on disk")
-                .Add("disk", $"{ByteText.Format(status.DiskFreeBytes)} free of {ByteText.Format(status.DiskBytes)} at {status.DataDirectory}");
+            fields.Add("disk", $"{ByteText.Format(status.DiskFreeBytes)} free of {ByteText.Format(status.DiskBytes)} at {status.DataDirectory}");
         }
         foreach (ListenerInfo listener in status.Listeners)
         {
             fields.Add(listener.Protocol, $"{listener.Address}, {Plural.Of(listener.Connections, "connection")}");
         }
-        foreach (string warning in status.Warnings)
+        foreach (string warning in trouble is null ? status.Warnings : [trouble, .. status.Warnings])
         {
             fields.Add("warning", warning);
         }

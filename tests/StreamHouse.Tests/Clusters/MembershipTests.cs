@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using StreamHouse.Cli;
 using StreamHouse.Client;
+using StreamHouse.Hosting;
 using StreamHouse.Services.Starting;
 using Terminal = StreamHouse.Cli.Shell.Terminal;
 
@@ -37,15 +38,8 @@ public sealed class MembershipTests
         await cluster.StopAsync("a");
         using MemoryStream output = new();
         await using StringWriter error = new();
-        Terminal terminal = new()
-        {
-            Input = Stream.Null,
-            Output = output,
-            Error = error,
-            Environment = name => name == "STREAMHOUSE_ADDR" ? cluster["b"].Endpoints.Grpc : null,
-        };
 
-        Task<int> command = Streamctl.RunAsync(["node", "replace", "a", "d"], terminal, TestContext.Current.CancellationToken);
+        Task<int> command = RunAsync(cluster["b"], "node replace a d", output, error);
         await cluster.StartAsync("d");
 
         (await command.WaitAsync(Eventually.Limit)).ShouldBe(0, error.ToString());
@@ -124,8 +118,22 @@ public sealed class MembershipTests
         await cluster.AwaitNodesAsync("a", nodes => nodes is { Leader: null, VotersLive: 1, Nodes.Count: 3 });
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
         (await http.GetAsync($"{cluster["a"].Endpoints.Http}/health/live")).StatusCode.ShouldBe(HttpStatusCode.OK);
+        const string Cause = "This server runs, but it reaches no majority of the cluster's voters.";
+        await using StringWriter failed = new(), waiting = new();
+        var note = TextWriter.Synchronized(waiting);
+        Task<int> produce = RunAsync(cluster["a"], "produce refused late", Stream.Null, note);
+        (await RunAsync(cluster["a"], "topic create other --timeout 1s", Stream.Null, failed)).ShouldNotBe(0);
+        failed.ToString().ShouldContain(Cause);
+        await Eventually.TrueAsync(() =>
+        {
+            lock (note)
+            {
+                return waiting.ToString().Contains($"Records wait for their acknowledgement. {Cause}");
+            }
+        });
         await cluster.StartAsync("b");
         await cluster.ShouldServeAsync("a");
+        (await produce).ShouldBe(0, waiting.ToString());
     }
 
     [Fact]
@@ -140,4 +148,15 @@ public sealed class MembershipTests
         await cluster.StartAllAsync("a", "b", "c");
         await cluster.ShouldServeAsync("c");
     }
+
+    private static Task<int> RunAsync(StreamHouseServer server, string line, Stream output, TextWriter error) => Streamctl.RunAsync(
+        line.Split(' '),
+        new Terminal
+        {
+            Input = Stream.Null,
+            Output = output,
+            Error = error,
+            Environment = name => name == "STREAMHOUSE_ADDR" ? server.Endpoints.Grpc : null,
+        },
+        TestContext.Current.CancellationToken);
 }

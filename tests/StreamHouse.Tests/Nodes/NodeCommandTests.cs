@@ -17,7 +17,8 @@ namespace StreamHouse.Tests.Nodes;
 public sealed class NodeCommandTests : IAsyncLifetime
 {
     private const string HowToStart =
-        "streamhouse --set Mode=Cluster --set Cluster:Seeds=<the same list as the others> --set Cluster:AgentId=node-4 --set Peers:SecretPath=<file>";
+        "streamhouse --set Mode=Cluster --set Cluster:Seeds=<the same list as the others> --set Cluster:AgentId=node-4 --set Peers:SecretPath=<file>"
+        + ". Beside another node, it needs its own DataDir and ports too.";
 
     private readonly ScriptedNodes _nodes = new();
     private ClusterRig _rig = null!;
@@ -66,6 +67,14 @@ public sealed class NodeCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task List_says_that_the_nodes_are_too_few_for_the_copies()
+    {
+        _nodes.Current = Healthy with { CopiesWanted = 5 };
+
+        (await RunAsync("node list")).Output.ShouldContain("TOO FEW NODES for 5 copies. A write needs 3 live nodes, and the cluster has 3.");
+    }
+
+    [Fact]
     public async Task List_says_that_there_is_no_leader()
     {
         _nodes.Current = Leaderless;
@@ -85,7 +94,8 @@ public sealed class NodeCommandTests : IAsyncLifetime
 
         (await RunAsync("node join node-4")).ShouldBe(new Run(
             0, "node-4 is a member of the cluster, and a voter.\n",
-            $"Waiting for the new node node-4. Start it: {HowToStart}\nnode-4 (down): member\nnode-4: It receives the metadata.\n"));
+            $"Waiting for the new node node-4. Start it: {HowToStart}\nnode-4 does not answer. Start it, unless it is starting.\n"
+            + "node-4: It receives the metadata.\n"));
         _nodes.Changes.ShouldBeEmpty();
     }
 
@@ -163,6 +173,7 @@ public sealed class NodeCommandTests : IAsyncLifetime
         _nodes.Current = With(Voter(2) with { IsLive = false }, Leaving(5, ""), Left(6));
 
         (await RunAsync("node leave node-9")).ShouldFail(ExitCode.NotFound, "Its nodes are node-1, node-2, node-3, node-5.");
+        (await RunAsync("node leave nod-2")).ShouldFail(ExitCode.NotFound, "Did you mean 'node-2'?");
         (await RunAsync("node replace node-9 node-4")).ShouldFail(ExitCode.NotFound, "no node 'node-9'");
         (await RunAsync("node join node-4 --no-wait")).ShouldFail(ExitCode.NotFound, HowToStart);
         (await RunAsync("node join node-6 --no-wait")).ShouldFail(ExitCode.NotFound, "with an empty data folder");

@@ -1,0 +1,41 @@
+namespace StreamHouse.Cli.Producing;
+
+/// <summary>Tells the user why records wait, long before their delivery times out.</summary>
+internal sealed class StallWatch : IAsyncDisposable
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(3);
+
+    private readonly CancellationTokenSource _ended = new();
+    private readonly Task _watching;
+
+    /// <param name="count">Returns how many records were sent, and how many of them have an outcome.</param>
+    /// <param name="explain">Returns the cause of a stall, or null if it knows none.</param>
+    /// <param name="error">Gets each cause once.</param>
+    public StallWatch(Func<(long Sent, long Done)> count, Func<CancellationToken, Task<string?>> explain, TextWriter error) =>
+        _watching = WatchAsync(count, explain, error);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _ended.CancelAsync();
+        await _watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _ended.Dispose();
+    }
+
+    private async Task WatchAsync(Func<(long Sent, long Done)> count, Func<CancellationToken, Task<string?>> explain, TextWriter error)
+    {
+        string? told = null;
+        while (true)
+        {
+            long sent = count().Sent;
+            await Task.Delay(Interval, _ended.Token);
+            if (count().Done >= sent)
+            {
+                told = null;
+            }
+            else if (await explain(_ended.Token) is { } cause && cause != told)
+            {
+                await error.WriteLineAsync($"streamctl: Records wait for their acknowledgement. {told = cause}");
+            }
+        }
+    }
+}

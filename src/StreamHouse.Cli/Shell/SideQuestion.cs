@@ -1,0 +1,35 @@
+using System.CommandLine;
+using StreamHouse.Client;
+
+namespace StreamHouse.Cli.Shell;
+
+/// <summary>Asks the server for something that only improves a message. Gives up soon, and never fails.</summary>
+internal static class SideQuestion
+{
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(3);
+
+    /// <summary>Returns null if the server gives no answer.</summary>
+    public static async Task<T?> AskAsync<T>(
+        ParseResult parse, Terminal terminal, Func<StreamHouseClient, CancellationToken, Task<T?>> ask, CancellationToken ct)
+        where T : class
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(TimeLimit);
+        try
+        {
+            StreamHouseClientOptions options = ConnectionArguments.Resolve(parse, terminal, isQuiet: true);
+
+            // A probe fails at once if no server runs. The client alone would retry.
+            if (await ServerProbe.RunAsync(new Uri(options.Addresses[0]), options.TlsFiles, limit.Token) != ProbeResult.Grpc)
+            {
+                return null;
+            }
+            await using StreamHouseClient client = new(options with { CallTimeout = TimeLimit });
+            return await ask(client, limit.Token);
+        }
+        catch (Exception e) when (e is StreamHouseException or CommandException or InvalidOperationException or OperationCanceledException)
+        {
+            return null;
+        }
+    }
+}
