@@ -14,13 +14,13 @@ internal static partial class Log
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "Repairing old metadata from {Location}, because Broker:AcceptOldMetadata is set. Records that the objects cannot give "
-            + "back are lost.")]
+        Message = "Repairing old metadata from {Location}, because of Broker:AcceptOldMetadata or --recover. Records that the objects "
+            + "cannot give back are lost.")]
     public static partial void OldMetadataAccepted(ILogger logger, string location);
 
     [LoggerMessage(
         Level = LogLevel.Information,
-        Message = "This database now owns {Location}, in era {Era}. Remove Broker:DatabaseMoved and Broker:AcceptOldMetadata from the settings.")]
+        Message = "This database now owns {Location}, in era {Era}. If Broker:DatabaseMoved or Broker:AcceptOldMetadata is set, remove it.")]
     public static partial void TookOver(ILogger logger, string location, long era);
 
     [LoggerMessage(

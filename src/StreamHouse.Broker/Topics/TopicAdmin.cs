@@ -59,7 +59,7 @@ internal sealed class TopicAdmin(
         return cluster is not null && !rules.CanMove
             ? throw new BrokerException(
                 BrokerErrorCode.InvalidConfig,
-                "Durability 'local' needs a cluster of one process, because other processes cannot take over its node log. Use 'object'.")
+                "Durability 'local' needs a single server (Mode=Unified), because other servers cannot take over its node log. Use 'object'.")
             : topic;
     }
 

@@ -43,7 +43,7 @@ internal sealed class NodeLinks : INodeLinks, IDisposable
             return await ReadAsync(address, response, ct);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException or ObjectDisposedException
-            && e is not NodeUnavailableException && !ct.IsCancellationRequested)
+            && e is not NodeUnavailableException && !(e is OperationCanceledException && ct.IsCancellationRequested))
         {
             // A port with TLS accepts a connection in clear text, and then closes it.
             bool mayNeedTls = _tls is null && call == CallNames.Hello

@@ -34,7 +34,8 @@ internal static class ClusterSettings
             (seeds.Length == 0 && cluster.Dns.Length == 0,
                 "Cluster:Seeds: a cluster needs the peer ports of its first nodes, such as a:50052,b:50052,c:50052. All nodes get the same list."),
             .. seeds.Select(seed => (Normalize(seed) is null, $"Cluster:Seeds: '{seed}' is not a host and a port, such as node-1:50052.")),
-            (seeds.Select(Normalize).OfType<string>().CountBy(seed => seed).Any(seed => seed.Value > 1), "Cluster:Seeds: a seed is listed twice."),
+            .. seeds.Select(Normalize).OfType<string>().CountBy(seed => seed)
+                .Select(seed => (seed.Value > 1, $"Cluster:Seeds: {seed.Key} is listed twice.")),
             (cluster.Dns.Length > 0 && Normalize(cluster.Dns) is null, $"Cluster:Dns: '{cluster.Dns}' is not a name and a port, such as nodes:50052."),
             (cluster.Voters is not (1 or 3 or 5),
                 $"Cluster:Voters: it is {cluster.Voters}, but must be 1, 3 or 5. An even number survives no more losses than the odd one below it."),

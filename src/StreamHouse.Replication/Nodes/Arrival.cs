@@ -38,7 +38,7 @@ internal sealed class Arrival(NodeParts node, Func<string, CancellationToken, Ta
 
             // Only the first seed founds, and only when it has heard all the others. Otherwise it could be wiped during a cut, and found again.
             bool isFirst = _options.Seeds.Count > 0 && _folder is not null && !others.Any(g => g.Address == _options.Seeds[0]);
-            string? obstacle = differing.Select(DifferenceTo).Concat(seeds.Where(g => g.Card is null).Select(Describe)).FirstOrDefault();
+            string? obstacle = differing.Select(DifferenceTo).FirstOrDefault() ?? DescribeSilent(seeds);
             if (isFirst && obstacle is null)
             {
                 return null;
@@ -80,8 +80,6 @@ internal sealed class Arrival(NodeParts node, Func<string, CancellationToken, Ta
         _book.CheckOwnEntry();
     }
 
-    private static string Describe(Greeted seed) => $"The seed {seed.Address} does not answer: {seed.Fault!.Message}";
-
     private static void ThrowIfSecretIsWrong(Greeted[] others)
     {
         Greeted[] refusing = [.. others.Where(g => g.RefusesSecret)];
@@ -119,6 +117,15 @@ internal sealed class Arrival(NodeParts node, Func<string, CancellationToken, Ta
                 $"The folder {_folder.Path} has objects of cluster {foreign}, but the seeds belong to cluster {card.Cluster.Id}. Choose an empty folder.");
         }
         return card;
+    }
+
+    private string? DescribeSilent(Greeted[] otherSeeds)
+    {
+        string[] silent = [.. otherSeeds.Where(g => g.Card is null).Select(g => $"The seed {g.Address} does not answer: {g.Fault!.Message}")];
+        string advice = _folder is not null && otherSeeds.Length == _options.Seeds.Count
+            ? $"No seed leads to this node, whose peer port is {_options.Address}. If it is a seed, correct Peers:Port or Cluster:Seeds."
+            : "Start the seeds together, and check their Peers:Port.";
+        return silent.Length == 0 ? null : $"{string.Join(' ', silent)} {advice}";
     }
 
     private NodeRefusedException CannotMerge() => new(

@@ -24,7 +24,7 @@ internal sealed class NodeStart(NodeParts node, Action<MetadataReplica> opened)
     private MetadataReplica? _replica;
 
     /// <summary>What the start waits for, as a sentence.</summary>
-    public string WaitsFor { get; private set; } = "The start has just begun.";
+    public string WaitsFor { get => field ?? (_book.Cluster.IsKnown ? DescribeVoters() : "No seed has answered yet."); private set; }
 
     public async Task RunAsync(CancellationToken ct)
     {
@@ -144,7 +144,8 @@ internal sealed class NodeStart(NodeParts node, Action<MetadataReplica> opened)
     private string DescribeForming(ClusterShape shape)
     {
         int nodes = _book.News.Nodes.Count(n => n is { State: NodeState.Member, IsLive: true });
-        return shape.CopiesMin > shape.Voters
+        return nodes >= Math.Max(shape.Voters, shape.CopiesMin) ? "All nodes run, and the leader gives them their seats."
+            : shape.CopiesMin > shape.Voters
             ? $"A new cluster with {shape.Copies} copies of each object needs {shape.CopiesMin} nodes, and {nodes} run. "
                 + "Start the others, or lower Objects:Copies on all."
             : $"A new cluster needs {shape.Voters} nodes, and {nodes} run. Start the others, or lower Cluster:Voters on all.";

@@ -170,7 +170,7 @@ internal sealed class RosterBook(NodeOptions options, INodeFolder? folder, NodeR
                 ? r
                 : r with { Cluster = card.Cluster, Stage = FolderStage.Outdated, Roster = card.Roster });
             fail(new NodeRefusedException(
-                NodeRefusal.Recovered, $"Node {card.Cluster.Recoverer} has recovered the cluster. This server must start again to follow it."));
+                NodeRefusal.Recovered, "Another node has recovered the cluster. This server must start again to follow it."));
         }
         else if (card.Cluster.Generation == Cluster.Generation && card.Cluster.Recoverer < Cluster.Recoverer)
         {

@@ -55,6 +55,16 @@ public sealed class ArrivalTests
     }
 
     [Fact]
+    public async Task A_node_whose_port_is_no_seed_names_its_port_and_all_silent_seeds()
+    {
+        await using TestCluster cluster = new(voters: 3);
+
+        await cluster.ShouldRefuseAsync(
+            "x", ["StartTimeout=1s"], ExitCode.DataFolderUnusable, [.. cluster.Site.Seeds.Select(cluster.Site.AddressOf),
+                $"whose peer port is {cluster.Site.AddressOf("x")}"]);
+    }
+
+    [Fact]
     public async Task A_node_finds_the_cluster_by_a_name_alone()
     {
         await using TestCluster cluster = new(voters: 1);

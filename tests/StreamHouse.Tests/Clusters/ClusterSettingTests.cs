@@ -44,7 +44,7 @@ public sealed class ClusterSettingTests
     [InlineData("a:65536", "is not a host and a port")]
     [InlineData("50052", "is not a host and a port")]
     [InlineData("0.0.0.0:7", "is not a host and a port")]
-    [InlineData("a,A:50052", "listed twice")]
+    [InlineData("a,A:50052", "a:50052 is listed twice")]
     public void A_seed_that_is_no_address_is_named(string seeds, string problem)
     {
         using ClusterSite site = new(voters: 1);

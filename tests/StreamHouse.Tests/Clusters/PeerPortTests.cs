@@ -19,6 +19,15 @@ public sealed class PeerPortTests(SharedNodes shared)
 
     private string Address => _leader.Inside.Book.Options.Address;
 
+    [Fact]
+    public async Task A_call_that_fails_while_it_is_cancelled_counts_as_an_absent_node()
+    {
+        NodeLinks links = new(ClusterSecret.Read(shared.Nodes.Site.PathOf("secret")), null);
+        links.Dispose();
+
+        await Should.ThrowAsync<NodeUnavailableException>(links.CallAsync(Address, CallNames.Hello, [], new CancellationToken(canceled: true)));
+    }
+
     [Theory]
     [InlineData("""{"ListPlanetsAsync":{}}""", "ListPlanetsAsync")]
     [InlineData("""{"ListTopicsAsync":{"colour":1}}""", "colour")]
