@@ -84,10 +84,10 @@ measure_new_cluster() {
 }
 
 measure_idle() {
-  local before server_pid=${pids[$leader]}
-  before=$(processor_seconds)
+  local before pid=${pids[$leader]}
+  before=$(server_pid=$pid processor_seconds)
   sleep "$seconds"
-  note idle "$(awk -v a="$before" -v b="$(processor_seconds)" -v s="$seconds" 'BEGIN { print 100 * (b - a) / s }')"
+  note idle "$(awk -v a="$before" -v b="$(server_pid=$pid processor_seconds)" -v s="$seconds" 'BEGIN { print 100 * (b - a) / s }')"
 }
 
 round_cluster() {
