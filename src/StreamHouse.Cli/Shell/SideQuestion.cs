@@ -3,7 +3,7 @@ using StreamHouse.Client;
 
 namespace StreamHouse.Cli.Shell;
 
-/// <summary>Asks the server for something that only improves a message. Gives up soon, and never fails.</summary>
+/// <summary>Asks the server for details that improve a message. It waits three seconds at most, and ignores errors.</summary>
 internal static class SideQuestion
 {
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(3);
