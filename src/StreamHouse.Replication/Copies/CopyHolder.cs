@@ -11,19 +11,32 @@ namespace StreamHouse.Replication.Copies;
 internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook book, ILogger logger)
 {
     private const int ReadBytes = 1 << 20;
+    private const int NewKeysMax = 4096;
 
     private readonly KeyedGates _gates = new();
+    private readonly Lock _lock = new();
+    private readonly HashSet<string> _newKeys = [];
 
     public IObjectStore Files => folder.Objects;
 
     /// <summary>Whether the disk has less than an object's room above the reserve.</summary>
     public bool IsFull => !HasRoomFor(ReadBytes);
 
+    /// <summary>Whether this process has lately registered the file of a key. Any other file may be that of a PUT that has lost the key.</summary>
+    public bool HasNewCopy(string key)
+    {
+        lock (_lock)
+        {
+            return _newKeys.Contains(key);
+        }
+    }
+
     /// <summary>Syncs and registers a copy of a new object. The content has the row's checksum.</summary>
     /// <returns>False if another PUT has the key.</returns>
     public Task<bool> StoreAsync(CopyRow copy, ReadOnlyMemory<byte> content, CancellationToken ct) => _gates.RunAsync(copy.Key, async () =>
     {
         copy = copy with { Node = book.Id };
+        NoteNew(copy.Key, false);
         if (!await TryPutAsync(copy.Key, content, ct))
         {
             if (await ReconcileHeldAsync(copy.Key, ct) is { } held)
@@ -39,7 +52,9 @@ internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook
             }
             await Files.PutAsync(copy.Key, [content], ct);
         }
-        return await RegisterOrDeleteAsync(copy, CopyOrigin.Put, ct);
+        bool isStored = await RegisterOrDeleteAsync(copy, CopyOrigin.Put, ct);
+        NoteNew(copy.Key, isStored);
+        return isStored;
     });
 
     /// <summary>Makes a copy of an existing object, or replaces a damaged one.</summary>
@@ -68,6 +83,18 @@ internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook
     /// <summary>Reads the file, and corrects its row. Deletes a marked file.</summary>
     /// <returns>The row, or null if the node has no file.</returns>
     public Task<CopyRow?> ReconcileAsync(string key, CancellationToken ct) => _gates.RunAsync(key, () => ReconcileHeldAsync(key, ct));
+
+    private void NoteNew(string key, bool isNew)
+    {
+        lock (_lock)
+        {
+            if (isNew && _newKeys.Count >= NewKeysMax)
+            {
+                _newKeys.Clear();
+            }
+            _ = isNew ? _newKeys.Add(key) : _newKeys.Remove(key);
+        }
+    }
 
     private bool HasRoomFor(long bytes) => folder.FreeBytes - bytes >= book.Options.ReservedBytes;
 
@@ -104,6 +131,7 @@ internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook
 
     private async Task<CopyRow?> ReconcileHeldAsync(string key, CancellationToken ct)
     {
+        NoteNew(key, false);
         CopyRow? row = await FindOwnAsync(key, ct);
         if (row is { State: CopyState.Marked })
         {

@@ -31,7 +31,7 @@ internal sealed class CopyReader(CopyCalls calls, ICopyStore rows, RosterBook bo
         {
             await check.EndsAsync(ct);
         }
-        else if (known is null && calls.Holder is not null)
+        else if (known is null && calls.Holder?.HasNewCopy(key) == true)
         {
             known = [new CopyRow(key, book.Id, 0, null, 0)];
         }
@@ -62,7 +62,7 @@ internal sealed class CopyReader(CopyCalls calls, ICopyStore rows, RosterBook bo
             }
             known = await FindAsync(key, ct);
 
-            // The first look into this node's folder may have come before the file.
+            // The file may have left this node's folder, and returned since.
             if (!isFresh && faults.GetValueOrDefault(book.Id) is ObjectNotFoundException)
             {
                 faults.Remove(book.Id);
