@@ -90,9 +90,10 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
             return await node.RecoverAsync(ct);
         });
         string others = report.OtherVoters.Count == 0 ? "" : $" that only {string.Join(" and ", report.OtherVoters)} had";
+        string term = report.LastTerm == 0 ? "" : $" of term {report.LastTerm}";
         string?[] lines =
         [
-            $"This node is now the only voter. Its metadata ends at entry {report.LastIndex}.",
+            $"This node is now the only voter. Its metadata ends at entry {report.LastIndex}{term}.",
             "What may be lost:",
             $"  - Later changes of the metadata{others}: topics, settings, users, committed offsets, and the records that they acknowledged.",
             report.LogDamage is null ? null : $"  - The entries of this node's log that its metadata file lacks, because {report.LogDamage}.",
@@ -100,8 +101,9 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
                 : $"  - The records of {report.ObjectsElsewhere} objects that this node has no copy of, unless a node with a copy returns.",
             "  - Open transactions. The next start aborts them, and restores the records that it finds in newer objects.",
             report.SilentVoters.Count == 0 ? null
-                : $"These voters did not answer: {string.Join(", ", report.SilentVoters)}. If one still has its folder, its log may be longer. "
-                    + "To keep that log, run --recover there before you start any node, and empty this node's folder except for 'objects'.",
+                : $"These voters did not answer: {string.Join(", ", report.SilentVoters)}. If one still has its folder, its log may be longer or shorter. "
+                    + "To compare them, run --recover there too before you start any node. Keep the node with the higher term, or else with the "
+                    + "higher entry. On the other, move everything except 'objects' out of the folder.",
             "Start this node and all other survivors together, without --recover. Then start new nodes with empty folders in place of the lost ones.",
         ];
         await host.Output.WriteLineAsync(string.Join(Environment.NewLine, lines.OfType<string>()));

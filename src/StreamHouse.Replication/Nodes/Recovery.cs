@@ -18,6 +18,9 @@ namespace StreamHouse.Replication.Nodes;
 /// <param name="LogDamage">Why the log could not be read. Null if it was.</param>
 internal sealed record RecoveryReport(int Generation, long LastIndex, IReadOnlyList<string> OtherVoters, long ObjectsElsewhere, string? LogDamage)
 {
+    /// <summary>The term of the last entry. 0 without a log.</summary>
+    public long LastTerm { get; init; }
+
     /// <summary>The other voters whose logs were not compared, each with its address.</summary>
     public IReadOnlyList<string> SilentVoters { get; init; } = [];
 }
@@ -60,6 +63,7 @@ internal sealed class Recovery(NodeParts node, INodeFolder folder)
             long elsewhere = RosterSql.Read(session).Shape.HasBucket ? 0 : CopySql.CountLost(session, _book.Id);
             report = new(generation, Math.Max(last.Index, tables.Applied), [.. others.Select(n => n.Name)], elsewhere, damage)
             {
+                LastTerm = last.Term,
                 SilentVoters = [.. silent.Select(n => $"'{n.Name}' at {_book.AddressOf(n)}").Order(StringComparer.Ordinal)],
             };
             RosterSql.Recover(session, Founding.EntryOf(_book), generation);

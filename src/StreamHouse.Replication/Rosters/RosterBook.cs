@@ -172,8 +172,9 @@ internal sealed class RosterBook(NodeOptions options, INodeFolder? folder, NodeR
             fail(new NodeRefusedException(
                 NodeRefusal.Recovered, "Another node has recovered the cluster. This server must start again to follow it."));
         }
-        else if (card.Cluster.Generation == Cluster.Generation && card.Cluster.Recoverer < Cluster.Recoverer)
+        else if (card.Cluster.Generation == Cluster.Generation && card.Cluster.Recoverer != 0 && card.Cluster.Recoverer < Cluster.Recoverer)
         {
+            // A record that --recover has rebuilt names no recoverer. It is not a second one.
             fail(new NodeRefusedException(
                 NodeRefusal.Folder,
                 $"Both node {Cluster.Recoverer} and node {card.Cluster.Recoverer} have recovered the cluster, so their metadata differs. "

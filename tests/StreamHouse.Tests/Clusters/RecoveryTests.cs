@@ -1,3 +1,4 @@
+using System.Globalization;
 using StreamHouse.Client;
 using StreamHouse.Hosting;
 using StreamHouse.Services.Starting;
@@ -67,7 +68,27 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public async Task The_report_names_the_silent_voters_and_its_advice_keeps_their_later_changes()
+    public async Task A_recovery_without_node_json_is_refused_by_a_cluster_that_was_recovered_before()
+    {
+        await using TestCluster cluster = new(voters: 3);
+        await cluster.FoundAsync();
+        await cluster.StopAllAsync();
+        await cluster.RecoverAsync("a");
+        await cluster.StartAllAsync("a", "b", "c");
+        await cluster.AwaitWholeAsync("a");
+        await cluster.StopAsync("c");
+        await cluster.WriteAsync("a");
+        File.Delete(cluster.Site.PathOf("c", "node.json"));
+
+        (await Should.ThrowAsync<StartupException>(cluster.RecoverAsync("c"))).Message.ShouldContain("has a leader");
+
+        await cluster.ShouldServeAsync("a");
+    }
+
+    [Theory]
+    [InlineData("a", "c")]
+    [InlineData("c", "a")]
+    public async Task The_report_names_the_silent_voters_and_its_advice_keeps_the_later_changes(string first, string second)
     {
         await using TestCluster cluster = new(voters: 3);
         await cluster.FoundAsync();
@@ -79,16 +100,22 @@ public sealed class RecoveryTests
         }
         await cluster.StopAllAsync();
 
-        string report = await cluster.RecoverAsync("a");
+        string report = await cluster.RecoverAsync(first);
 
-        report.ShouldContain($"did not answer: 'b' at {cluster.Site.AddressOf("b")}, 'c' at {cluster.Site.AddressOf("c")}.");
-        report.ShouldContain("run --recover there");
-        await cluster.RecoverAsync("c");
-        cluster.Site.EmptyExceptObjects("a");
+        IEnumerable<string> silent = cluster.Site.Seeds.Where(name => name != first).Select(name => $"'{name}' at {cluster.Site.AddressOf(name)}");
+        report.ShouldContain($"did not answer: {string.Join(", ", silent)}.");
+        report.ShouldContain("run --recover there too");
+        cluster.Site.EmptyExceptObjects(EndOf(report).CompareTo(EndOf(await cluster.RecoverAsync(second))) < 0 ? first : second);
         await cluster.StartAllAsync("a", "b", "c");
         await cluster.ShouldServeAsync("a");
         await using StreamHouseClient after = cluster.Connect("a");
         (await after.Admin.FetchGroupOffsetsAsync("readers")).Single().Offset.ShouldBe(2);
+
+        static (long Term, long Entry) EndOf(string report)
+        {
+            string[] words = report.Split("ends at entry ")[1].Split('.')[0].Split(" of term ");
+            return (long.Parse(words[1], CultureInfo.InvariantCulture), long.Parse(words[0], CultureInfo.InvariantCulture));
+        }
     }
 
     [Fact]
