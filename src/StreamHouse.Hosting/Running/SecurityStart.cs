@@ -20,6 +20,8 @@ internal sealed class SecurityStart(AccessControl access, ServerSettings setting
     private const string AdminName = "admin";
     private const string PasswordCharacters = "abcdefghijkmnopqrstuvwxyzABCDEFGHJKLMNPQRSTUVWXYZ23456789";
 
+    private bool WantsAdmin => access.Options.CreateAdmin || access.Options.ResetAdmin;
+
     /// <summary>Chooses the audit file. A server in memory has none, because the standard output belongs to the runner of its tests.</summary>
     public static string? AuditPathOf(AuditOptions options, DataFolder? folder, bool isInFleet) =>
         options.Path.Length > 0 ? options.Path : isInFleet ? AuditFile.StandardOutput : folder?.PathOf("audit.jsonl");
@@ -82,13 +84,18 @@ internal sealed class SecurityStart(AccessControl access, ServerSettings setting
         access.Audit.Start(agent.Length > 0 ? agent : Environment.MachineName, targets, loops);
     }
 
-    /// <summary>Creates the first administrator on request, and logs who can get in.</summary>
+    /// <summary>Creates the first administrator if the settings have its password. Its clients may come as soon as a port is open.</summary>
+    /// <exception cref="StartupException">The metadata does not respond.</exception>
+    public Task CreateKnownAdminAsync(TextWriter output, CancellationToken ct) =>
+        WantsAdmin && access.Options.AdminPassword.Length > 0 ? CreateAdminAsync(output, ct) : Task.CompletedTask;
+
+    /// <summary>Creates the first administrator with a new password on request, and logs who can get in.</summary>
     /// <param name="output">Receives a new password. It must never reach the log.</param>
     /// <param name="ct">Cancels the start.</param>
     /// <exception cref="StartupException">The metadata does not respond.</exception>
     public async Task FinishAsync(TextWriter output, CancellationToken ct)
     {
-        if (access.Options.CreateAdmin || access.Options.ResetAdmin)
+        if (WantsAdmin && access.Options.AdminPassword.Length == 0)
         {
             await CreateAdminAsync(output, ct);
         }

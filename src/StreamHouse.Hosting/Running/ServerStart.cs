@@ -209,6 +209,7 @@ internal sealed class ServerStart(Surroundings host)
         security.RecordRefusedCertificates(ports);
         await security.ReadTokenKeysAsync();
         security.StartAudit(folder, engine.AuditTopic, engine.Loops);
+        await security.CreateKnownAdminAsync(host.Output, CancellationToken.None);
         return security;
     }
 

@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
+using StreamHouse.Hosting;
 using StreamHouse.IntegrationTests.Support;
 
 namespace StreamHouse.IntegrationTests.Security;
@@ -13,5 +16,42 @@ public sealed class AdminPasswordTests
             await EmbeddedServer.StartAsync(null, "Security:AdminPassword=admin-secret", $"Security:CreateAdmin={createsAdmin}");
 
         server.Log.Contains("Security:AdminPassword has no effect").ShouldBe(!createsAdmin, server.Log);
+    }
+
+    [Fact]
+    public async Task Admin_has_the_given_password_before_a_port_is_open()
+    {
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("streamhouse-test-");
+        await using PortWatch output = new(FreePorts.Next());
+        StreamHouseServerOptions options = new()
+        {
+            Settings =
+            {
+                ["DataDir"] = folder.FullName, ["KafkaPort"] = "0", ["GrpcPort"] = "0", ["HttpPort"] = $"{output.Port}",
+                ["Security:AdminPassword"] = "admin-secret", ["Security:CreateAdmin"] = "true",
+            },
+            Output = output,
+        };
+
+        await using (await StreamHouseServer.StartAsync(options))
+        {
+            await output.WriteLineAsync("Started.");
+        }
+
+        output.ToString().ShouldBe("closed: The user admin has the password of Security:AdminPassword.\nopen: Started.\n");
+        folder.Delete(recursive: true);
+    }
+
+    /// <summary>Begins each line with the state of a port.</summary>
+    private sealed class PortWatch(int port) : StringWriter
+    {
+        public int Port => port;
+
+        public override async Task WriteLineAsync(string? value)
+        {
+            using TcpClient client = new();
+            bool isOpen = await Record.ExceptionAsync(() => client.ConnectAsync(IPAddress.Loopback, port)) is null;
+            await WriteAsync($"{(isOpen ? "open" : "closed")}: {value}\n");
+        }
     }
 }

@@ -38,7 +38,7 @@ class Machine:
         self.name, self.address = f"node-{number}", f"{NETWORK}.{number}"
         self.program, self.secret, self.data, self.log = program, f"{folder}/secret", f"{folder}/{self.name}", f"{folder}/{self.name}.log"
         self.minutes = 0
-        self.process = None
+        self.process = self.error = None
         os.mkdir(self.data)
         run("mount", "-t", "tmpfs", "-o", f"size={DISK}", "tmpfs", self.data)
         self.keeper = subprocess.Popen(["unshare", "--net", "sh", "-c", "echo; exec sleep infinity"], stdout=subprocess.PIPE)
@@ -99,6 +99,7 @@ class Machine:
         try:
             with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=10) as response:
                 return response.read()
-        except OSError:
+        except OSError as error:
+            self.error = error
             time.sleep(0.1)
             return None

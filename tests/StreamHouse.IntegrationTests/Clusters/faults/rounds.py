@@ -45,12 +45,18 @@ def until(what, is_so, mortal=()):
             machine.start()
         if result := is_so():
             return result
-        assert time.monotonic() < deadline, f"No {what} within {PATIENCE} s."
+        assert time.monotonic() < deadline, f"No {what} within {PATIENCE} s. The last errors: {[m.error for m in machines]}"
         time.sleep(0.1)
 
 
 def are_ready():
     return all(machine.ask("/health/ready") is not None for machine in machines)
+
+
+def create_topic(name):
+    """A busy node may not answer in time, and create the topic all the same."""
+    ask = machines[0].ask
+    until(f"topic {name}", lambda: ask("/v1/topics", {"name": name, "partitions": PARTITIONS}) or ask(f"/v1/topics/{name}"))
 
 
 def find_leader():
@@ -76,7 +82,7 @@ def play(number, name):
 until("start", are_ready, machines)
 *writers, group = (kind(",".join(f"{m.address}:9092" for m in machines)) for kind in (Idempotent, Transactional, Group))
 for writer in writers:
-    assert machines[0].ask("/v1/topics", {"name": writer.topic, "partitions": PARTITIONS}), f"The topic {writer.topic} was not created."
+    create_topic(writer.topic)
     writer.start()
 group.start()
 until("first record", lambda: all(min(writer.newest) >= 0 for writer in writers))
