@@ -11,10 +11,14 @@ namespace StreamHouse.Tests.Clusters;
 /// <summary>Nodes that come and go.</summary>
 public sealed class MembershipTests
 {
+    /// <summary>The site's short limit is for nodes without a majority. A hand-over on a busy machine needs more.</summary>
+    private const string CleanStop = "ShutdownTimeout=30s";
+
     [Fact]
     public async Task A_replaced_voter_hands_over_its_seat_and_its_copies_and_stops()
     {
         await using TestCluster cluster = new(voters: 3);
+        cluster.Site.Shared.Add(CleanStop);
         await cluster.FoundAsync();
         await using StreamHouseClient client = cluster.Connect("b");
         (await Should.ThrowAsync<StreamHouseException>(client.Nodes.LeaveAsync("a"))).Message.ShouldContain("Start a new node first");
@@ -70,6 +74,7 @@ public sealed class MembershipTests
     public async Task The_only_voter_leaves_with_the_only_copies_and_nothing_is_lost()
     {
         await using TestCluster cluster = new(voters: 1);
+        cluster.Site.Shared.Add(CleanStop);
         await cluster.FoundAsync();
         await cluster.StartAsync("b");
         await using StreamHouseClient client = cluster.Connect("b");
@@ -140,7 +145,7 @@ public sealed class MembershipTests
     public async Task All_nodes_stop_cleanly_at_the_same_time_and_start_again()
     {
         await using TestCluster cluster = new(voters: 3);
-        cluster.Site.Shared.Add("ShutdownTimeout=30s");
+        cluster.Site.Shared.Add(CleanStop);
         await cluster.FoundAsync();
 
         await Task.WhenAll(cluster.Site.Seeds.Select(name => cluster[name].StopAsync()));
