@@ -9,8 +9,7 @@ namespace StreamHouse.Replication.Recordings;
 /// <summary>Fetches and installs the leader's metadata file, one at a time. Thread-safe.</summary>
 internal sealed class ImageFetcher
 {
-    private static readonly TimeSpan CopyTimeout = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan PieceTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
     private readonly ReplicatedTables _tables;
@@ -74,12 +73,12 @@ internal sealed class ImageFetcher
         try
         {
             CallTarget leader = _calls.Find(wish.Leader);
-            ImageOffer offer = await _calls.AskAsync<ImageOffer>(leader, CallNames.OpenImage, new ImageRequest(_self, wish.Index), CopyTimeout, ct);
+            ImageOffer offer = await _calls.AskAsync<ImageOffer>(leader, CallNames.OpenImage, new ImageRequest(_self, wish.Index), CallTimeout, ct);
             using IMetadataImage image = _tables.File.CreateImage();
             while (image.Bytes < offer.Bytes)
             {
                 using PooledBytes piece = await _calls.SendAsync(
-                    leader, CallNames.ReadImage, new ImagePiece(_self, offer, image.Bytes), default, PieceTimeout, ct);
+                    leader, CallNames.ReadImage, new ImagePiece(_self, offer, image.Bytes), default, CallTimeout, ct);
                 image.Append(Checked(piece.Memory.Span));
             }
             _tables.Install(image, wish.Index);

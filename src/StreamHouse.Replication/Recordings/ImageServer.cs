@@ -57,13 +57,19 @@ internal sealed class ImageServer : IDisposable
         }
     }
 
+    /// <summary>Offers a copy. A repeated request gets the same one, because copying may take longer than a call.</summary>
     public async Task<ImageOffer> OpenAsync(ImageRequest request)
     {
         await _copying.EnterAsync();
         try
         {
+            if (OfferAgain(request) is { } made)
+            {
+                return made;
+            }
             Drop(offered => offered.Node == request.Node);
-            if (_tables.Sync() < request.Index)
+            long index = _tables.Sync();
+            if (index < request.Index)
             {
                 throw new NodeUnavailableException($"The node does not have entry {request.Index}.");
             }
@@ -76,7 +82,7 @@ internal sealed class ImageServer : IDisposable
                     throw new NodeUnavailableException("The node stops.");
                 }
                 ImageOffer offer = new(_run, ++_number, image.Bytes);
-                _offered[request.Node] = new(request.Node, offer, image, _clock.GetTimestamp());
+                _offered[request.Node] = new(request.Node, index, offer, image, _clock.GetTimestamp());
                 return offer;
             }
         }
@@ -116,6 +122,19 @@ internal sealed class ImageServer : IDisposable
         }
     }
 
+    private ImageOffer? OfferAgain(ImageRequest request)
+    {
+        lock (_lock)
+        {
+            if (_offered.GetValueOrDefault(request.Node) is not { } offered || offered.Index < request.Index)
+            {
+                return null;
+            }
+            _offered[request.Node] = offered with { UsedAt = _clock.GetTimestamp() };
+            return offered.Offer;
+        }
+    }
+
     private void Drop(Func<Offered, bool> isDue)
     {
         lock (_lock)
@@ -128,5 +147,5 @@ internal sealed class ImageServer : IDisposable
         }
     }
 
-    private sealed record Offered(int Node, ImageOffer Offer, IMetadataImage Image, long UsedAt);
+    private sealed record Offered(int Node, long Index, ImageOffer Offer, IMetadataImage Image, long UsedAt);
 }

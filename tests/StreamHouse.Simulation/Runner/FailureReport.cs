@@ -15,7 +15,7 @@ internal static class FailureReport
         string commit = Environment.GetEnvironmentVariable("STREAMHOUSE_SIM_COMMIT") ?? "unknown";
         text.AppendLine(CultureInfo.InvariantCulture, $"FAILED seed {result.Seed}, scenario {result.Scenario.Name}, commit {commit}, at {result.Virtual}");
         text.AppendLine(CultureInfo.InvariantCulture, $"  {result.Failure!.GetType().Name}: {result.Failure.Message}");
-        text.AppendLine(CultureInfo.InvariantCulture, $"  again: STREAMHOUSE_SIM_SEED={result.Seed} ./simulate.sh --scenario {result.Scenario.Name}");
+        text.AppendLine(CultureInfo.InvariantCulture, $"  again: STREAMHOUSE_SIM_SEED={result.Seed} ./simulate.sh --scenario \"{result.Scenario.Name}\"");
         if (result.Failure is not Checkers.InvariantException)
         {
             text.AppendLine(result.Failure.ToString());

@@ -140,14 +140,15 @@ internal sealed class SimRun(SimWorld world, SimRandom random, IReadOnlySet<int>
     }
 
     /// <summary>Waits for a condition that a healthy world must reach.</summary>
-    public async Task UntilAsync(Func<bool> condition, string what)
+    public async Task UntilAsync(Func<bool> condition, string what, Func<Task<string>>? explain = null)
     {
         TimeSpan until = Kernel.Now + TimeSpan.FromMinutes(2);
         while (!condition())
         {
             if (Kernel.Now > until)
             {
-                throw new InvariantException($"No progress: {what} has not come within two minutes of a healthy world.");
+                string state = explain is null ? "" : await explain();
+                throw new InvariantException($"No progress: {what} has not come within two minutes of a healthy world.{state}");
             }
             await Kernel.DelayAsync(TimeSpan.FromMilliseconds(50));
         }

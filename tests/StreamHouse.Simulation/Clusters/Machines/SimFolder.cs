@@ -31,6 +31,9 @@ internal sealed class SimFolder(SimMachine machine, SimRandom random, SimImages 
 
     public TimeSpan SyncTimeMax { get; set; } = TimeSpan.FromMilliseconds(4);
 
+    /// <summary>A copy of the metadata file takes at least this long.</summary>
+    public TimeSpan CopyTime { get; set; }
+
     public long FreeBytes => Capacity - (Files.Stored.Count * FileBytes);
 
     public bool HasMetadata => Metadata is not null;

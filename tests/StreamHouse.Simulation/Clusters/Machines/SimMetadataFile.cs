@@ -35,7 +35,7 @@ internal sealed class SimMetadataFile(SimMachine machine, SimImages images) : IM
     public async Task<IMetadataImage> CopyAsync()
     {
         IMetadataImage image = images.Add(Live);
-        await Task.Delay(10 * machine.Folder.DrawSyncTime(), machine.Process.Clock);
+        await Task.Delay(machine.Folder.CopyTime + (10 * machine.Folder.DrawSyncTime()), machine.Process.Clock);
         return image;
     }
 

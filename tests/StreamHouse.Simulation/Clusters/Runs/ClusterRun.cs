@@ -1,3 +1,4 @@
+using StreamHouse.Raft.Hosting.Groups;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Nodes;
 using StreamHouse.Simulation.Checkers;
@@ -58,7 +59,7 @@ internal sealed class ClusterRun : IDisposable
         _isWorking = true;
     }
 
-    public Task SettleAsync() => _run.UntilAsync(Cluster.IsSettled, "a cluster with all its nodes and voters");
+    public Task SettleAsync() => _run.UntilAsync(Cluster.IsSettled, "a cluster with all its nodes and voters", DescribeAsync);
 
     /// <summary>Ends the clients and the faults. Then nothing acknowledged may be lost, and every object must get exactly its copies.</summary>
     public async Task FinishAsync()
@@ -93,6 +94,23 @@ internal sealed class ClusterRun : IDisposable
     }
 
     public void Dispose() => Cluster.Dispose();
+
+    private async Task<string> DescribeAsync()
+    {
+        string text = "";
+        foreach (SimMachine machine in Cluster.Machines.Where(m => m is { IsUp: true, Failure: null, Node.Inside.Replica: not null }))
+        {
+            await OnAsync(machine, async node =>
+            {
+                GroupStatus raft = await node.Inside.Replica!.GetStatusAsync();
+                IEnumerable<string> roster = (node.Inside.Book.Roster?.Nodes ?? []).Select(n => $"{n.Id} {n.State}{(n.IsSeated ? " seated" : "")}");
+                text += $"\n    {machine.Name} is node {node.Inside.Book.Id}, {raft.Role} in term {raft.Term}. It has applied {raft.AppliedIndex} of "
+                    + $"{raft.LastIndex}. Voters: {string.Join(' ', raft.Voters)}{(raft.IsJoint ? ", joint" : "")}. "
+                    + $"Learners: {string.Join(' ', raft.Learners)}. Roster: {string.Join(", ", roster)}";
+            });
+        }
+        return text;
+    }
 
     private Task WorkAsync(SimMachine machine, ReplicatedNode node)
     {

@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Replication;
+using StreamHouse.Replication.Calls;
 using StreamHouse.Replication.Nodes;
 using StreamHouse.Replication.Recordings;
 using StreamHouse.Simulation.Checkers;
@@ -48,6 +49,7 @@ internal sealed class NodeIncident(string name, int machines, int copies, Func<S
         new NodeIncident("moved objects", 4, 1, LeaveAsync),
         new NodeIncident("old log", 3, 3, RollBackLogAsync),
         new NodeIncident("wiped founder", 3, 3, WipeFounderAsync),
+        new NodeIncident("slow image", 3, 3, DelayImageAsync),
         new NodeIncident("rolling upgrade", 3, 3, UpgradeAsync),
         new NodeIncident("loss after a write", 3, 3, (run, nodes) => LoseAfterAsync(run, nodes, n => nodes.Metadata.AllocateAsync(n.Metadata.Store))),
         new NodeIncident("loss after a PUT", 3, 3, (run, nodes) => LoseAfterAsync(run, nodes, n => nodes.Objects.PutNewAsync(n.Objects, run.Random))),
@@ -165,6 +167,18 @@ internal sealed class NodeIncident(string name, int machines, int copies, Func<S
         await run.UntilAsync(() => nodes.Objects.HasCopiesBesides(founder, 1), "a second copy of each object");
         nodes.Cluster.Wires.Isolate(founder, Seconds(9));
         await WaitAfterAsync(run, founder.Wipe, 9);
+    }
+
+    // The first request for the image hangs. Then the copy takes longer than a call may.
+    private static async Task DelayImageAsync(SimRun run, ClusterRun nodes)
+    {
+        SimMachine wiped = nodes.Cluster.Machines.First(m => m != nodes.Cluster.Leader);
+        await run.UntilAsync(() => nodes.Objects.HasCopiesBesides(wiped, 1), "a second copy of each object");
+        nodes.Cluster.Wires.Late = (CallNames.OpenImage, Seconds(600));
+        nodes.Cluster.Leader!.Folder.CopyTime = Seconds(12);
+        wiped.Wipe();
+        await nodes.SettleAsync();
+        Require(nodes.Cluster.Wires.Late is null, "No node has asked for an image.");
     }
 
     // At the instant of the acknowledgement, all machines lose their power, and the one that has acknowledged loses its disk.
