@@ -34,8 +34,8 @@ internal sealed class MetadataClients(SimCluster cluster)
             await (random.Next(20) switch
             {
                 < 4 => AllocateAsync(store),
-                < 9 => CommitAsync(machine.Name, store),
-                < 15 => FetchAsync(random.Pick(cluster.Machines).Name, store),
+                < 9 => CommitAsync(GroupOf(machine), store),
+                < 15 => FetchAsync(GroupOf(random.Pick(cluster.Machines)), store),
                 < 19 => SwapAsync(store),
                 _ => PruneAsync(machine, store, random),
             });
@@ -56,6 +56,9 @@ internal sealed class MetadataClients(SimCluster cluster)
             await FetchAsync(group, store);
         }
     }
+
+    // A wiped machine is another node. Only leases order the writes of two nodes, and these commits name none.
+    private static string GroupOf(SimMachine machine) => machine.Name + new string('+', machine.Wipes);
 
     private static TopicDescription TopicOf(Guid id) => new(new(id), $"{id:N}", 3, Durability.Object, TopicConfig.Default, DateTimeOffset.UnixEpoch);
 
@@ -87,7 +90,7 @@ internal sealed class MetadataClients(SimCluster cluster)
         _nextId = id >= least ? Math.Max(_nextId, id + 1) : throw new InvariantException($"Id {id} was given out after {least - 1}.");
     }
 
-    // Only one machine writes to its group. A commit that timed out must not overwrite a later one.
+    // Only one node writes to its group. A commit that timed out must not overwrite a later one.
     private async Task CommitAsync(string group, IClusterMetadata store)
     {
         (long sent, long acknowledged) = _offsets.GetValueOrDefault(group);

@@ -54,6 +54,8 @@ internal sealed class SimMachine : IDisposable
     /// <summary>Whether the supervisor leaves it down.</summary>
     public bool IsHeld { get; set; }
 
+    public int Wipes { get; private set; }
+
     /// <summary>Why the last process has ended by itself.</summary>
     public Exception? Failure { get; private set; }
 
@@ -156,6 +158,7 @@ internal sealed class SimMachine : IDisposable
     public void Wipe()
     {
         Kill();
+        Wipes++;
         Folder.Dispose();
         Folder = new(this, _random.Fork(), _images);
     }
