@@ -93,7 +93,7 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
         string term = report.LastTerm == 0 ? "" : $" of term {report.LastTerm}";
         string?[] lines =
         [
-            $"This node is now the only voter. Its metadata ends at entry {report.LastIndex}{term}.",
+            $"This node is now the only voter. Its metadata ends at entry {report.LastIndex}{term} in generation {report.LastGeneration}.",
             "What may be lost:",
             $"  - Later changes of the metadata{others}: topics, settings, users, committed offsets, and the records that they acknowledged.",
             report.LogDamage is null ? null : $"  - The entries of this node's log that its metadata file lacks, because {report.LogDamage}.",
@@ -102,8 +102,8 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
             "  - Open transactions. The next start aborts them, and restores the records that it finds in newer objects.",
             report.SilentVoters.Count == 0 ? null
                 : $"These voters did not answer: {string.Join(", ", report.SilentVoters)}. If one still has its folder, its log may be longer or shorter. "
-                    + "To compare them, run --recover there too before you start any node. Keep the node with the higher term, or else with the "
-                    + "higher entry. On the other, move everything except 'objects' out of the folder.",
+                    + "To compare them, run --recover there too before you start any node. Compare the generation, then the term, then the entry, "
+                    + "and keep the node with the higher one. On the other, move everything except 'objects' out of the folder.",
             "Start this node and all other survivors together, without --recover. Then start new nodes with empty folders in place of the lost ones.",
         ];
         await host.Output.WriteLineAsync(string.Join(Environment.NewLine, lines.OfType<string>()));

@@ -20,7 +20,8 @@ internal sealed class SecurityStart(AccessControl access, ServerSettings setting
     private const string AdminName = "admin";
     private const string PasswordCharacters = "abcdefghijkmnopqrstuvwxyzABCDEFGHJKLMNPQRSTUVWXYZ23456789";
 
-    private bool WantsAdmin => access.Options.CreateAdmin || access.Options.ResetAdmin;
+    // A reset waits for the end of the start, so that a refused start changes no password.
+    private bool CreatesKnownAdmin => access.Options is { CreateAdmin: true, ResetAdmin: false, AdminPassword.Length: > 0 };
 
     /// <summary>Chooses the audit file. A server in memory has none, because the standard output belongs to the runner of its tests.</summary>
     public static string? AuditPathOf(AuditOptions options, DataFolder? folder, bool isInFleet) =>
@@ -87,15 +88,15 @@ internal sealed class SecurityStart(AccessControl access, ServerSettings setting
     /// <summary>Creates the first administrator if the settings have its password. Its clients may come as soon as a port is open.</summary>
     /// <exception cref="StartupException">The metadata does not respond.</exception>
     public Task CreateKnownAdminAsync(TextWriter output, CancellationToken ct) =>
-        WantsAdmin && access.Options.AdminPassword.Length > 0 ? CreateAdminAsync(output, ct) : Task.CompletedTask;
+        CreatesKnownAdmin ? CreateAdminAsync(output, ct) : Task.CompletedTask;
 
-    /// <summary>Creates the first administrator with a new password on request, and logs who can get in.</summary>
+    /// <summary>Makes up or resets the password of the administrator on request, and logs who can get in.</summary>
     /// <param name="output">Receives a new password. It must never reach the log.</param>
     /// <param name="ct">Cancels the start.</param>
     /// <exception cref="StartupException">The metadata does not respond.</exception>
     public async Task FinishAsync(TextWriter output, CancellationToken ct)
     {
-        if (WantsAdmin && access.Options.AdminPassword.Length == 0)
+        if ((access.Options.CreateAdmin || access.Options.ResetAdmin) && !CreatesKnownAdmin)
         {
             await CreateAdminAsync(output, ct);
         }

@@ -58,8 +58,8 @@ internal sealed class CopyCalls(NodeCalls calls, ICopyStore rows, CopyHolder? ho
         }
     }
 
-    /// <summary>Makes a node read its file, and correct its row.</summary>
-    public Task CheckAsync(CopyRow copy, CancellationToken ct) =>
+    /// <summary>Makes a node read its file, and correct its row. Returns whether the node has a sound copy.</summary>
+    public Task<bool> CheckAsync(CopyRow copy, CancellationToken ct) =>
         calls.AskAsync<bool>(calls.Find(copy.Node), CallNames.CheckCopy, copy.Key, TimeFor(copy.Bytes, ReadTimeout), ct);
 
     /// <summary>Makes a node fetch an object. Returns false if the object is gone, or has no sound copy.</summary>

@@ -90,11 +90,7 @@ internal sealed class CopyReader(CopyCalls calls, ICopyStore rows, RosterBook bo
         {
             try
             {
-                await TaskWaits.AllAsync((await rows.FindCopiesAsync(key, ct)).Select(async copy =>
-                {
-                    await calls.CheckAsync(copy, ct);
-                    return true;
-                }));
+                await TaskWaits.AllAsync((await rows.FindCopiesAsync(key, ct)).Select(copy => calls.CheckAsync(copy, ct)));
             }
             finally
             {
@@ -122,6 +118,11 @@ internal sealed class CopyReader(CopyCalls calls, ICopyStore rows, RosterBook bo
     private async Task<IReadOnlyList<CopyRow>> FindAsync(string key, CancellationToken ct)
     {
         IReadOnlyList<CopyRow> copies = await rows.FindCopiesAsync(key, ct);
+        if (copies.Count == 0)
+        {
+            await SearchAsync(key, ct);
+            copies = await rows.FindCopiesAsync(key, ct);
+        }
         lock (_lock)
         {
             if (_cached.Count >= CachedKeysMax)
@@ -132,4 +133,18 @@ internal sealed class CopyReader(CopyCalls calls, ICopyStore rows, RosterBook bo
         }
         return copies;
     }
+
+    // A node that has come with files may not have registered this one yet.
+    private Task<bool[]> SearchAsync(string key, CancellationToken ct) => TaskWaits.AllAsync(
+        book.News.Nodes.Where(n => n.IsLive || n.Id == book.Id).Select(async node =>
+        {
+            try
+            {
+                return await calls.CheckAsync(new CopyRow(key, node.Id, 0, null, 0), ct);
+            }
+            catch (IOException)
+            {
+                return false;
+            }
+        }));
 }

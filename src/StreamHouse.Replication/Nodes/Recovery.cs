@@ -21,6 +21,9 @@ internal sealed record RecoveryReport(int Generation, long LastIndex, IReadOnlyL
     /// <summary>The term of the last entry. 0 without a log.</summary>
     public long LastTerm { get; init; }
 
+    /// <summary>The number of recoveries that the node's metadata had been through. Each of them began with term 1.</summary>
+    public int LastGeneration { get; init; }
+
     /// <summary>The other voters whose logs were not compared, each with its address.</summary>
     public IReadOnlyList<string> SilentVoters { get; init; } = [];
 }
@@ -64,6 +67,7 @@ internal sealed class Recovery(NodeParts node, INodeFolder folder)
             report = new(generation, Math.Max(last.Index, tables.Applied), [.. others.Select(n => n.Name)], elsewhere, damage)
             {
                 LastTerm = last.Term,
+                LastGeneration = _book.Cluster.Generation,
                 SilentVoters = [.. silent.Select(n => $"'{n.Name}' at {_book.AddressOf(n)}").Order(StringComparer.Ordinal)],
             };
             RosterSql.Recover(session, Founding.EntryOf(_book), generation);

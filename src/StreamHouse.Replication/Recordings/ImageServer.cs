@@ -31,6 +31,7 @@ internal sealed class ImageServer : IDisposable
     private readonly TimeProvider _clock;
     private readonly AsyncGate _copying = new(1);
     private readonly Dictionary<int, Offered> _offered = [];
+    private readonly Dictionary<int, Lazy<Task<ImageOffer>>> _making = [];
     private long _number;
     private long? _finishedAt;
     private bool _isClosed;
@@ -58,38 +59,22 @@ internal sealed class ImageServer : IDisposable
     }
 
     /// <summary>Offers a copy. A repeated request gets the same one, because copying may take longer than a call.</summary>
-    public async Task<ImageOffer> OpenAsync(ImageRequest request)
+    public Task<ImageOffer> OpenAsync(ImageRequest request)
     {
-        await _copying.EnterAsync();
-        try
+        Lazy<Task<ImageOffer>>? making;
+        lock (_lock)
         {
-            if (OfferAgain(request) is { } made)
+            if (_offered.GetValueOrDefault(request.Node) is { } offered && offered.Index >= request.Index)
             {
-                return made;
+                _offered[request.Node] = offered with { UsedAt = _clock.GetTimestamp() };
+                return Task.FromResult(offered.Offer);
             }
-            Drop(offered => offered.Node == request.Node);
-            long index = _tables.Sync();
-            if (index < request.Index)
+            if (!_making.TryGetValue(request.Node, out making))
             {
-                throw new NodeUnavailableException($"The node does not have entry {request.Index}.");
-            }
-            IMetadataImage image = await _tables.File.CopyAsync();
-            lock (_lock)
-            {
-                if (_isClosed)
-                {
-                    image.Dispose();
-                    throw new NodeUnavailableException("The node stops.");
-                }
-                ImageOffer offer = new(_run, ++_number, image.Bytes);
-                _offered[request.Node] = new(request.Node, index, offer, image, _clock.GetTimestamp());
-                return offer;
+                _making[request.Node] = making = new(() => MakeAsync(request));
             }
         }
-        finally
-        {
-            _copying.Leave();
-        }
+        return making.Value;
     }
 
     public Task<PooledBytes> ReadAsync(ImagePiece piece) => Replies.FillAsync(PieceBytes + sizeof(uint), reply =>
@@ -122,16 +107,37 @@ internal sealed class ImageServer : IDisposable
         }
     }
 
-    private ImageOffer? OfferAgain(ImageRequest request)
+    private async Task<ImageOffer> MakeAsync(ImageRequest request)
     {
-        lock (_lock)
+        await _copying.EnterAsync();
+        try
         {
-            if (_offered.GetValueOrDefault(request.Node) is not { } offered || offered.Index < request.Index)
+            Drop(offered => offered.Node == request.Node);
+            long index = _tables.Sync();
+            if (index < request.Index)
             {
-                return null;
+                throw new NodeUnavailableException($"The node does not have entry {request.Index}.");
             }
-            _offered[request.Node] = offered with { UsedAt = _clock.GetTimestamp() };
-            return offered.Offer;
+            IMetadataImage image = await _tables.File.CopyAsync();
+            lock (_lock)
+            {
+                if (_isClosed)
+                {
+                    image.Dispose();
+                    throw new NodeUnavailableException("The node stops.");
+                }
+                ImageOffer offer = new(_run, ++_number, image.Bytes);
+                _offered[request.Node] = new(request.Node, index, offer, image, _clock.GetTimestamp());
+                return offer;
+            }
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                _making.Remove(request.Node);
+            }
+            _copying.Leave();
         }
     }
 

@@ -164,6 +164,11 @@ internal sealed class RosterBook(NodeOptions options, INodeFolder? folder, NodeR
     // An old voter may have a longer log than the recovered one. It must never use that log again.
     private void CompareGenerations(NodeCard card)
     {
+        if (card.Cluster.Recoverer == 0)
+        {
+            // The other was never recovered, or --recover has just rebuilt its record.
+            return;
+        }
         if (card.Cluster.Generation > Cluster.Generation)
         {
             Change(r => r.Cluster.Generation >= card.Cluster.Generation
@@ -172,9 +177,8 @@ internal sealed class RosterBook(NodeOptions options, INodeFolder? folder, NodeR
             fail(new NodeRefusedException(
                 NodeRefusal.Recovered, "Another node has recovered the cluster. This server must start again to follow it."));
         }
-        else if (card.Cluster.Generation == Cluster.Generation && card.Cluster.Recoverer != 0 && card.Cluster.Recoverer < Cluster.Recoverer)
+        else if (card.Cluster.Generation == Cluster.Generation && card.Cluster.Recoverer < Cluster.Recoverer)
         {
-            // A record that --recover has rebuilt names no recoverer. It is not a second one.
             fail(new NodeRefusedException(
                 NodeRefusal.Folder,
                 $"Both node {Cluster.Recoverer} and node {card.Cluster.Recoverer} have recovered the cluster, so their metadata differs. "

@@ -77,6 +77,21 @@ public sealed class ClusterFeatureTests
     }
 
     [Fact]
+    public async Task A_refused_start_does_not_reset_the_admin()
+    {
+        await using TestCluster cluster = new(voters: 1) { Login = new() { User = "admin", Password = "admin-secret" } };
+        cluster.Site.Shared.AddRange(Admin);
+        await cluster.FoundAsync();
+        string[] reset = ["Role=Api", "Security:ResetAdmin=true", "Security:AdminPassword=other-secret", "Cluster:SessionTimeToLive=17s"];
+
+        await cluster.ShouldRefuseAsync("api", reset, ExitCode.InvalidConfiguration, "SessionTimeToLive");
+
+        await cluster.StopAsync("a");
+        await cluster.StartAsync("a");
+        await cluster.ShouldServeAsync("a");
+    }
+
+    [Fact]
     public async Task Nodes_and_engines_share_the_peer_port_with_TLS_and_a_node_without_a_certificate_stays_out()
     {
         await using TestCluster cluster = new(voters: 3);

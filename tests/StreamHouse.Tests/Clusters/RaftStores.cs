@@ -110,17 +110,6 @@ public sealed class RaftSharedObjectTests(SharedNodes nodes) : SharedObjectContr
 public sealed class ReplicatedObjectTests(SharedNodes nodes) : ObjectStoreContract
 {
     protected override IObjectStore Store { get; } = nodes.OpenObjects(ofHolder: true);
-
-    [Fact]
-    public async Task A_file_without_a_row_is_not_read()
-    {
-        string key = $"{Prefix}/lost-put";
-        string file = nodes.Nodes.Site.PathOf("b", "objects", key);
-        Directory.CreateDirectory(Path.GetDirectoryName(file)!);
-        await File.WriteAllBytesAsync(file, [1, 2, 3]);
-
-        await Should.ThrowAsync<ObjectNotFoundException>(Store.ReadAsync(key, 0, new byte[3], default));
-    }
 }
 
 [Collection(nameof(SharedNodes))]

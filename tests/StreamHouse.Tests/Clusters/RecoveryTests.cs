@@ -1,6 +1,7 @@
 using System.Globalization;
 using StreamHouse.Client;
 using StreamHouse.Hosting;
+using StreamHouse.Replication.Rosters;
 using StreamHouse.Services.Starting;
 
 namespace StreamHouse.Tests.Clusters;
@@ -110,12 +111,30 @@ public sealed class RecoveryTests
         await cluster.ShouldServeAsync("a");
         await using StreamHouseClient after = cluster.Connect("a");
         (await after.Admin.FetchGroupOffsetsAsync("readers")).Single().Offset.ShouldBe(2);
+    }
 
-        static (long Term, long Entry) EndOf(string report)
-        {
-            string[] words = report.Split("ends at entry ")[1].Split('.')[0].Split(" of term ");
-            return (long.Parse(words[1], CultureInfo.InvariantCulture), long.Parse(words[0], CultureInfo.InvariantCulture));
-        }
+    [Fact]
+    public async Task The_report_ranks_a_voter_from_before_an_earlier_recovery_lower()
+    {
+        await using TestCluster cluster = new(voters: 3);
+        await cluster.FoundAsync();
+        await cluster.StopAllAsync();
+        await cluster.RecoverAsync("c");
+
+        (EndOf(await cluster.RecoverAsync("a")).Generation, EndOf(await cluster.RecoverAsync("c")).Generation).ShouldBe((0, 1));
+    }
+
+    [Fact]
+    public async Task An_outdated_voter_does_not_follow_a_record_that_a_recovery_has_rebuilt()
+    {
+        await using BareNodes nodes = new();
+        await Task.WhenAll(nodes.Site.Seeds.Select(name => nodes.StartAsync(name)));
+        RosterBook book = nodes["a"].Inside.Book;
+        ClusterStamp before = book.Cluster;
+
+        book.Hear(nodes["c"].Inside.Book.Describe() with { Cluster = before with { Generation = 1 } });
+
+        (book.Cluster, nodes["a"].Failed.IsCompleted).ShouldBe((before, false));
     }
 
     [Fact]
@@ -143,5 +162,12 @@ public sealed class RecoveryTests
         Task AwaitLonelyAsync(string name) => Eventually.TrueAsync(() => CountWaits(name) > earlier[name]);
 
         int CountWaits(string name) => cluster.Site.LogOf(name).All.Count(line => line.Contains("These do not answer"));
+    }
+
+    private static (long Generation, long Term, long Entry) EndOf(string report)
+    {
+        long[] numbers = [.. report.Split("ends at entry ")[1].Split('.')[0].Split([" of term ", " in generation "], StringSplitOptions.None)
+            .Select(word => long.Parse(word, CultureInfo.InvariantCulture))];
+        return (numbers[2], numbers[1], numbers[0]);
     }
 }

@@ -50,6 +50,7 @@ internal sealed class NodeIncident(string name, int machines, int copies, Func<S
         new NodeIncident("old log", 3, 3, RollBackLogAsync),
         new NodeIncident("wiped founder", 3, 3, WipeFounderAsync),
         new NodeIncident("slow image", 3, 3, DelayImageAsync),
+        new NodeIncident("slow founding", 3, 3, (_, _) => Task.CompletedTask) { CopyTime = Seconds(45) },
         new NodeIncident("rolling upgrade", 3, 3, UpgradeAsync),
         new NodeIncident("loss after a write", 3, 3, (run, nodes) => LoseAfterAsync(run, nodes, n => nodes.Metadata.AllocateAsync(n.Metadata.Store))),
         new NodeIncident("loss after a PUT", 3, 3, (run, nodes) => LoseAfterAsync(run, nodes, n => nodes.Objects.PutNewAsync(n.Objects, run.Random))),
@@ -57,9 +58,13 @@ internal sealed class NodeIncident(string name, int machines, int copies, Func<S
 
     public override string Name => name;
 
+    /// <summary>How long the founder needs for an image. Both other voters ask for one at the same time.</summary>
+    private TimeSpan CopyTime { get; init; }
+
     public override async Task RunAsync(SimRun run)
     {
         using ClusterRun nodes = new(run, new(3, copies), machines);
+        nodes.Cluster.Machines[0].Folder.CopyTime = CopyTime;
         await nodes.StartAsync();
         await run.Kernel.DelayAsync(Seconds(4));
         await happen(run, nodes);
