@@ -7,7 +7,7 @@ public sealed class UnknownFileTests
     public async Task A_file_is_read_from_any_node_unless_another_PUT_has_its_key()
     {
         await using BareNodes nodes = new();
-        nodes.Site.Shared.AddRange("Objects:Copies=1", "Cluster:ScanInterval=1h");
+        nodes.Site.Shared.AddRange("Objects:Copies=1", "Cluster:ScanInterval=5m");
         await Task.WhenAll(nodes.Site.Seeds.Select(name => nodes.StartAsync(name)));
         await Eventually.TrueAsync(() => nodes.Site.Seeds.All(name => nodes[name].Inside.Book.News.Nodes.Count(n => n.IsLive) == 3));
         await nodes["a"].Objects.PutAsync(KeyOf("taken"), [new byte[] { 1 }], default);
