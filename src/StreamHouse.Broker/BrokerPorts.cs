@@ -4,6 +4,7 @@ using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Remote;
+using StreamHouse.Broker.Replicas;
 using StreamHouse.Broker.Segments;
 
 namespace StreamHouse.Broker;
@@ -36,4 +37,13 @@ public sealed record BrokerPorts(
 
     /// <summary>Sends requests to other processes of the cluster. Without it, a process only reads the partitions that it leads.</summary>
     public IPeerCalls? PeerCalls { get; init; }
+
+    /// <summary>Runs this agent's replicas of quorum partitions. Null if it holds none. The engine opens and closes it.</summary>
+    public IReplicaHost? Replicas { get; init; }
+
+    /// <summary>
+    /// The nodes of a Raft cluster that stay, and the copies of each object (0 with a bucket). Null in a fleet. If it is set, topics are quorum
+    /// topics by default.
+    /// </summary>
+    public Func<(int Nodes, int Copies)>? ClusterSize { get; init; }
 }

@@ -169,6 +169,24 @@ public enum BrokerErrorCode
 
     /// <summary>The group has committed other offsets than a reset or its undo expects. Nothing was changed.</summary>
     OffsetsChanged,
+
+    /// <summary>The replication factor is out of range. Kafka's 38.</summary>
+    InvalidReplicationFactor,
+
+    /// <summary>A list of replicas is empty, or names a server that is unknown or already listed. Kafka's 39.</summary>
+    InvalidReplicaAssignment,
+
+    /// <summary>Fewer replicas are in sync than <c>min.insync.replicas</c>. Nothing was written. Kafka's 19.</summary>
+    NotEnoughReplicas,
+
+    /// <summary>The partition has no move to cancel. Kafka's 85.</summary>
+    NoMoveInProgress,
+
+    /// <summary>The partition already has the leader that the request would give it. Kafka's 84.</summary>
+    ElectionNotNeeded,
+
+    /// <summary>The partition's first replica cannot lead now. Kafka's 80.</summary>
+    PreferredLeaderUnavailable,
 }
 
 /// <summary>Properties of error codes that are the same for every front end.</summary>
@@ -179,7 +197,8 @@ public static class BrokerErrorCodes
     {
         BrokerErrorCode.NotLeader or BrokerErrorCode.Fenced or BrokerErrorCode.FencedLeaderEpoch or BrokerErrorCode.UnknownLeaderEpoch
             or BrokerErrorCode.Overloaded or BrokerErrorCode.NoSpace or BrokerErrorCode.ShuttingDown or BrokerErrorCode.TimedOut
-            or BrokerErrorCode.StorageFailed or BrokerErrorCode.QuotaExceeded or BrokerErrorCode.ConcurrentTransactions => true,
+            or BrokerErrorCode.StorageFailed or BrokerErrorCode.QuotaExceeded or BrokerErrorCode.ConcurrentTransactions
+            or BrokerErrorCode.NotEnoughReplicas => true,
         BrokerErrorCode.None or BrokerErrorCode.UnknownTopic or BrokerErrorCode.UnknownPartition or BrokerErrorCode.TopicAlreadyExists
             or BrokerErrorCode.InvalidTopic or BrokerErrorCode.InvalidPartitions or BrokerErrorCode.InvalidConfig or BrokerErrorCode.InvalidRequest
             or BrokerErrorCode.CorruptBatch or BrokerErrorCode.InvalidRecord or BrokerErrorCode.BatchTooLarge
@@ -193,7 +212,9 @@ public static class BrokerErrorCodes
             or BrokerErrorCode.TopicNotAuthorized or BrokerErrorCode.GroupNotAuthorized or BrokerErrorCode.ClusterNotAuthorized
             or BrokerErrorCode.ProducerFenced or BrokerErrorCode.UnknownProducer or BrokerErrorCode.InvalidTransactionTimeout
             or BrokerErrorCode.TransactionalIdNotAuthorized or BrokerErrorCode.TransactionLimitReached or BrokerErrorCode.OffsetsChanged
-            or BrokerErrorCode.UnknownUser or BrokerErrorCode.UserAlreadyExists or BrokerErrorCode.InvalidTransactionState => false,
+            or BrokerErrorCode.UnknownUser or BrokerErrorCode.UserAlreadyExists or BrokerErrorCode.InvalidTransactionState
+            or BrokerErrorCode.InvalidReplicationFactor or BrokerErrorCode.InvalidReplicaAssignment or BrokerErrorCode.NoMoveInProgress
+            or BrokerErrorCode.ElectionNotNeeded or BrokerErrorCode.PreferredLeaderUnavailable => false,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),
     };
 }

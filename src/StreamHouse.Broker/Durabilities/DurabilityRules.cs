@@ -6,7 +6,7 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Durabilities;
 
 /// <summary>
-/// Everything in which the durabilities differ. Each durability has one type without state. The members are abstract, so that a new type must
+/// Everything in which the durabilities differ. Each durability has one type. The members are abstract, so that a new type must
 /// decide each of them.
 /// </summary>
 internal abstract class DurabilityRules
@@ -26,18 +26,27 @@ internal abstract class DurabilityRules
     /// <summary>Whether batches stay in the node log until they are in objects. The lease then names that log.</summary>
     public abstract bool UsesNodeLog { get; }
 
+    /// <summary>
+    /// Whether a Raft group keeps the tail and chooses the leader. The lease row then ends below the high watermark, which only the leader knows.
+    /// </summary>
+    public abstract bool IsReplicated { get; }
+
     /// <summary>Finds the rules of a durability. No other code of the engine looks at the value.</summary>
     /// <exception cref="BrokerException">This server does not know the value.</exception>
     public static DurabilityRules Of(Durability durability) => durability switch
     {
         Durability.Local => LocalDurability.Rules,
         Durability.Object => ObjectDurability.Rules,
+        Durability.Quorum => QuorumDurability.Rules,
         _ => throw new BrokerException(
-            BrokerErrorCode.InvalidConfig, $"This server does not know the durability {durability}. Use 'local' or 'object'."),
+            BrokerErrorCode.InvalidConfig, $"This server does not know the durability {durability}. Use 'local', 'quorum' or 'object'."),
     };
 
     /// <summary>The size in bytes of the largest batch that can become durable.</summary>
     public abstract int BatchBytesMax(NodeLog nodeLog);
+
+    /// <summary>Whether this many replicas are in sync, or all that the partition has.</summary>
+    public abstract bool HasInSync(int replicasMin);
 
     /// <summary>Asks for the space that <see cref="Write"/> needs.</summary>
     /// <param name="nodeLog">The node log of this process.</param>

@@ -16,6 +16,10 @@ internal sealed class LocalDurability : DurabilityRules
 
     public override bool UsesNodeLog => true;
 
+    public override bool IsReplicated => false;
+
+    public override bool HasInSync(int replicasMin) => true;
+
     public override int BatchBytesMax(NodeLog nodeLog) => nodeLog.BatchBytesMax;
 
     public override NodeLogAdmission Admit(NodeLog nodeLog, int bytes, bool reserve) => reserve ? nodeLog.Admit(bytes) : nodeLog.Probe(bytes);

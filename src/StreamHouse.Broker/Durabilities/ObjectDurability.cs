@@ -16,6 +16,10 @@ internal sealed class ObjectDurability : DurabilityRules
 
     public override bool UsesNodeLog => false;
 
+    public override bool IsReplicated => false;
+
+    public override bool HasInSync(int replicasMin) => true;
+
     public override int BatchBytesMax(NodeLog nodeLog) => int.MaxValue;
 
     public override NodeLogAdmission Admit(NodeLog nodeLog, int bytes, bool reserve) => NodeLogAdmission.Admitted;

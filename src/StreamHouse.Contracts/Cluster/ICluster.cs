@@ -23,6 +23,9 @@ public interface ICluster
     /// <summary>Shows and changes which servers lead which partitions.</summary>
     IClusterAdmin Admin { get; }
 
+    /// <summary>Shows and moves the replicas of quorum partitions. Null for a unified server.</summary>
+    IReplicaAdmin? Replicas => null;
+
     /// <summary>The settings of the whole cluster.</summary>
     ClusterSettings Settings { get; }
 
@@ -47,6 +50,12 @@ public interface IClusterView
 
     /// <summary>Finds the server that leads a partition.</summary>
     PartitionLeader LeaderOf(TopicPartition partition);
+
+    /// <summary>The servers that can hold replicas, running or not, in the order of their numbers. It omits lost logs.</summary>
+    IReadOnlyList<ReplicaHolder> Holders => [];
+
+    /// <summary>Describes the replicas of a partition, without their lags. Null unless it has <see cref="Durability.Quorum"/>.</summary>
+    PartitionReplicas? ReplicasOf(TopicPartition partition) => null;
 }
 
 /// <summary>The leader of a partition.</summary>

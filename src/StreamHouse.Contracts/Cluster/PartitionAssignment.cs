@@ -6,7 +6,7 @@ public enum AssignmentState
     /// <summary>It has a leader, and stays there.</summary>
     Active,
 
-    /// <summary>Its leader hands it to another agent.</summary>
+    /// <summary>Its leader hands it to another agent, or its replicas move.</summary>
     Moving,
 
     /// <summary>It has no leader.</summary>
@@ -31,4 +31,7 @@ public sealed record PartitionAssignment(
 
     /// <summary>Why it moves, is offline, or is not with the agent that it is pinned to. Null otherwise.</summary>
     public string? Reason { get; init; }
+
+    /// <summary>The replicas of a quorum partition. Null for other durabilities.</summary>
+    public PartitionReplicas? Replicas { get; init; }
 }

@@ -21,7 +21,7 @@ public sealed class LatencyHistogram
     // The last bucket begins at about four minutes.
     private const int BucketCount = 26 << OctaveBits;
 
-    private const int Durabilities = (int)AckDurability.Object + 1;
+    private const int Durabilities = (int)AckDurability.Quorum + 1;
 
     private readonly (long Appends, AppendSteps Sum)[] _cells = new (long, AppendSteps)[BucketCount * Durabilities];
 

@@ -27,6 +27,9 @@ public enum AckDurability
 
     /// <summary>Stored as an object and committed under the lease epoch.</summary>
     Object,
+
+    /// <summary>Synced by a majority of the partition's replicas.</summary>
+    Quorum,
 }
 
 /// <summary>One record batch for one partition.</summary>

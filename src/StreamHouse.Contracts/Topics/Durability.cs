@@ -8,4 +8,7 @@ public enum Durability
 
     /// <summary>The record is stored in an object that the manifest refers to. It survives the loss of every agent.</summary>
     Object = 1,
+
+    /// <summary>A majority of the partition's replicas has synced the record. It survives the loss of the others.</summary>
+    Quorum = 2,
 }

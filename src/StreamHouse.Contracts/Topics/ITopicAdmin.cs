@@ -7,7 +7,7 @@ public interface ITopicAdmin
     Durability DurabilityDefault { get; }
 
     /// <summary>
-    /// Checks a new topic like <see cref="CreateAsync"/>, and throws the same errors, except those of the metadata store. Returns the topic that
+    /// Checks a new topic like <c>CreateAsync</c>, and throws the same errors, except those of the metadata store. Returns the topic that
     /// would be created, without an id or a time. Reads memory only.
     /// </summary>
     TopicDescription CheckNew(string name, int? partitions, Durability? durability, TopicConfig config);
@@ -31,9 +31,26 @@ public interface ITopicAdmin
     /// <summary>Changes single settings of a topic, all of them or none. Concurrent changes do not overwrite each other.</summary>
     Task<TopicDescription> ChangeConfigAsync(TopicId topic, IReadOnlyList<TopicConfigChange> changes, CancellationToken ct);
 
-    /// <summary>Throws if <see cref="AddPartitionsAsync"/> would reject the number. Reads memory only.</summary>
+    /// <summary>Throws if <c>AddPartitionsAsync</c> would reject the number. Reads memory only.</summary>
     void CheckAddedPartitions(TopicId topic, int partitions);
 
     /// <summary>Raises a topic's number of partitions.</summary>
     Task<TopicDescription> AddPartitionsAsync(TopicId topic, int partitions, CancellationToken ct);
+
+    /// <summary>Creates a topic with a choice of replicas, or only checks it. Topics without replicas ignore the choice.</summary>
+    /// <exception cref="BrokerException">
+    /// Also <see cref="BrokerErrorCode.InvalidReplicationFactor"/> and <see cref="BrokerErrorCode.InvalidReplicaAssignment"/>.
+    /// </exception>
+    async Task<CreatedTopic> CreateAsync(
+        string name, int? partitions, Durability? durability, TopicConfig config, ReplicaRequest replicas, bool dryRun, CancellationToken ct) =>
+        new(dryRun ? CheckNew(name, partitions, durability, config) : await CreateAsync(name, partitions, durability, config, ct), Factor: null);
+
+    /// <summary>Adds partitions on the given servers, or only checks them. Topics without replicas ignore the lists.</summary>
+    /// <param name="lists">See <see cref="ReplicaRequest.Lists"/>.</param>
+    /// <exception cref="BrokerException">Also <see cref="BrokerErrorCode.InvalidReplicaAssignment"/>.</exception>
+    Task AddPartitionsAsync(TopicId topic, int partitions, IReadOnlyList<IReadOnlyList<int>>? lists, bool dryRun, CancellationToken ct)
+    {
+        CheckAddedPartitions(topic, partitions);
+        return dryRun ? Task.CompletedTask : AddPartitionsAsync(topic, partitions, ct);
+    }
 }
