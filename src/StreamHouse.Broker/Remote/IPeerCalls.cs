@@ -43,6 +43,9 @@ public interface IPeerCalls : IWitnessCalls
     /// </summary>
     Task RefreshTopicsAsync(ClusterNode server);
 
+    /// <summary>Sends a question to <see cref="PeerRequests.Replicas"/>. Returns null after a failure, a cancellation, or 2 s.</summary>
+    Task<byte[]?> AskReplicasAsync(ClusterNode node, byte[] question, CancellationToken ct);
+
     /// <summary>Closes the connections to processes that have left the cluster.</summary>
     void Forget(Func<Guid, bool> hasLeft);
 }

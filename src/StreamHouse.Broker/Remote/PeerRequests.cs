@@ -28,6 +28,13 @@ public sealed class PeerRequests
     /// <summary>Answers <see cref="IWitnessCalls"/>. Null for a unified server.</summary>
     internal Witness? Witness { get; init; }
 
+    /// <summary>Answers questions about this process's replicas. Null if it holds none.</summary>
+    internal Func<byte[], Task<byte[]>>? Replicas { get; init; }
+
+    /// <summary>See <see cref="IPeerCalls.AskReplicasAsync"/>.</summary>
+    public Task<byte[]> AnswerForReplicasAsync(byte[] question) => Replicas?.Invoke(question)
+        ?? Task.FromException<byte[]>(new BrokerException(BrokerErrorCode.InvalidRequest, "This server holds no replicas."));
+
     /// <summary>See <see cref="IWitnessCalls.AskWitnessAsync"/>.</summary>
     public Task<WitnessAnswer> TestifyAsync(WitnessQuestion question, CancellationToken ct) =>
         Witness?.AnswerAsync(question, ct) ?? Task.FromResult(new WitnessAnswer(Abilities.None));

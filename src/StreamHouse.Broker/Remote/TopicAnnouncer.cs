@@ -9,10 +9,15 @@ namespace StreamHouse.Broker.Remote;
 internal sealed class TopicAnnouncer(IPeerCalls peers, ClusterFollower cluster, ClusterMembership membership)
 {
     /// <summary>Completes when each other API server has answered or timed out.</summary>
-    public async Task AnnounceAsync()
+    public Task AnnounceAsync() => AnnounceAsync(includesAgents: false);
+
+    /// <summary>Makes the agents read the cluster too, so that all servers name the new leader of a quorum partition.</summary>
+    public Task AnnounceToAllAsync() => AnnounceAsync(includesAgents: true);
+
+    private async Task AnnounceAsync(bool includesAgents)
     {
         List<Task> calls = [.. cluster.View.Nodes
-            .Where(n => n.Session.Capacity == 0 && n.AgentId != membership.AgentId)
+            .Where(n => (includesAgents || n.Session.Capacity == 0) && n.AgentId != membership.AgentId)
             .Select(peers.RefreshTopicsAsync)];
         foreach (Task call in calls)
         {

@@ -34,6 +34,8 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
     /// <summary>Longer than a server tries its stores for another one.</summary>
     private static readonly TimeSpan WitnessTimeout = TimeSpan.FromSeconds(3);
 
+    private static readonly TimeSpan ReplicasTimeout = TimeSpan.FromSeconds(2);
+
     private readonly ConcurrentDictionary<Guid, Peer> _peers = new();
     private readonly ByteString _sender = ByteString.CopyFrom(Guid.NewGuid().ToByteArray(bigEndian: true));
 
@@ -95,6 +97,20 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
             return WitnessCodec.Decode<WitnessAnswer>(response.Answer);
         }
         catch (Exception e) when (e is BrokerException or MalformedMessageException)
+        {
+            return null;
+        }
+    }
+
+    public async Task<byte[]?> AskReplicasAsync(ClusterNode node, byte[] question, CancellationToken ct)
+    {
+        AskReplicasRequest request = new() { Question = UnsafeByteOperations.UnsafeWrap(question) };
+        CallOptions options = new(deadline: DateTime.UtcNow + ReplicasTimeout, cancellationToken: ct);
+        try
+        {
+            return (await AskAsync(node, c => c.AskReplicasAsync(request, options))).Answer.ToByteArray();
+        }
+        catch (BrokerException)
         {
             return null;
         }

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Google.Protobuf;
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
 using StreamHouse.Broker.Remote;
@@ -52,6 +53,7 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.AppendAudit, [], static (_, request, call) => AppendAuditAsync(request, call));
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.ReadActivity, [], static (_, request, call) => ReadActivityAsync(request, call));
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.AskWitness, [], static (service, request, call) => service.TestifyAsync(request, call));
+        context.AddUnaryMethod(Rpc.Peer.V1.PeerService.AskReplicas, [], static (service, request, _) => service.AskReplicasAsync(request));
     }
 
     private async Task AppendAsync(
@@ -132,6 +134,9 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
     {
         Answer = WitnessCodec.Encode(await peer.TestifyAsync(WitnessCodec.Decode<WitnessQuestion>(request.Question), context.CancellationToken)),
     };
+
+    private async Task<AskReplicasResponse> AskReplicasAsync(AskReplicasRequest request) =>
+        new() { Answer = UnsafeByteOperations.UnsafeWrap(await peer.AnswerForReplicasAsync(request.Question.ToByteArray())) };
 
     private static async Task<AppendAuditResponse> AppendAuditAsync(AppendAuditRequest request, ServerCallContext context)
     {

@@ -50,6 +50,9 @@ internal sealed class DirectPeerCalls(Func<ClusterNode, LocalBroker?> find) : IP
     public async Task<WitnessAnswer?> AskWitnessAsync(ClusterNode witness, WitnessQuestion question) => find(witness) is { } broker
         ? Pass(await broker.Peer.TestifyAsync(Pass(question), CancellationToken.None)) : null;
 
+    public async Task<byte[]?> AskReplicasAsync(ClusterNode node, byte[] question, CancellationToken ct) =>
+        find(node)?.Peer.Replicas is { } answer ? await answer(question) : null;
+
     public void Forget(Func<Guid, bool> hasLeft)
     {
         // There are no connections.

@@ -287,6 +287,8 @@ public sealed class ErrorTests : IAsyncLifetime
 
         public Task<WitnessAnswer?> AskWitnessAsync(ClusterNode witness, WitnessQuestion question) => _calls.AskWitnessAsync(witness, question);
 
+        public Task<byte[]?> AskReplicasAsync(ClusterNode node, byte[] question, CancellationToken ct) => Task.FromResult<byte[]?>(null);
+
         public void Forget(Func<Guid, bool> hasLeft) => _calls.Forget(hasLeft);
 
         public ValueTask DisposeAsync() => _calls.DisposeAsync();

@@ -15,4 +15,6 @@ public static partial class PeerService
     internal static Method<AppendAuditRequest, AppendAuditResponse> AppendAudit => __Method_AppendAudit;
     internal static Method<ReadActivityRequest, ReadActivityResponse> ReadActivity => __Method_ReadActivity;
     internal static Method<AskWitnessRequest, AskWitnessResponse> AskWitness => __Method_AskWitness;
+
+    internal static Method<AskReplicasRequest, AskReplicasResponse> AskReplicas => __Method_AskReplicas;
 }

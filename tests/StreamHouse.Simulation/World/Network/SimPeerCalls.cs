@@ -17,6 +17,7 @@ internal sealed class SimPeerCalls(SimWorld world, SimProcess process) : IPeerCa
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan WitnessTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ReplicasTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan GroupTimeout = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<string, SimConnection> _connections = [];
@@ -82,6 +83,18 @@ internal sealed class SimPeerCalls(SimWorld world, SimProcess process) : IPeerCa
         {
             return await ConnectTo(witness, "witness")
                 .CallAsync(broker => broker.Peer.TestifyAsync(question, CancellationToken.None), WitnessTimeout);
+        }
+        catch (Exception e) when (e is SimNetworkException or BrokerException)
+        {
+            return null;
+        }
+    }
+
+    public async Task<byte[]?> AskReplicasAsync(ClusterNode node, byte[] question, CancellationToken ct)
+    {
+        try
+        {
+            return await ConnectTo(node, "replicas").CallAsync(broker => broker.Peer.AnswerForReplicasAsync(question), ReplicasTimeout);
         }
         catch (Exception e) when (e is SimNetworkException or BrokerException)
         {
