@@ -170,6 +170,24 @@ public enum StreamHouseErrorCode
     /// <summary>The group has committed other offsets than a reset or its undo expects. Nothing was changed.</summary>
     OffsetsChanged = 54,
 
+    /// <summary>The replication factor is out of range, or the topic has no replicas.</summary>
+    InvalidReplicationFactor = 55,
+
+    /// <summary>A list of replicas is empty, or names an agent that is unknown or already listed.</summary>
+    InvalidReplicaAssignment = 56,
+
+    /// <summary>Fewer replicas are in sync than <c>min.insync.replicas</c>. Nothing was written.</summary>
+    NotEnoughReplicas = 57,
+
+    /// <summary>The partition has no move to cancel or to roll back.</summary>
+    NoMoveInProgress = 58,
+
+    /// <summary>The partition needs no election or recovery.</summary>
+    ElectionNotNeeded = 59,
+
+    /// <summary>The partition's first replica cannot lead now.</summary>
+    PreferredLeaderUnavailable = 60,
+
     /// <summary>The server is unreachable, or the connection broke. The outcome of a request in flight is unknown.</summary>
     Unavailable = 100,
 

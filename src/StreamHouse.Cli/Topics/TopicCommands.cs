@@ -218,10 +218,12 @@ internal static class TopicCommands
         {
             case "local":
                 return RecordDurability.Local;
+            case "quorum":
+                return RecordDurability.Quorum;
             case "object":
                 return RecordDurability.Object;
             default:
-                result.AddError($"--durability must be local or object, not '{result.Tokens[0].Value}'.");
+                result.AddError($"--durability must be local, quorum or object, not '{result.Tokens[0].Value}'.");
                 return null;
         }
     }

@@ -19,6 +19,7 @@ internal static class AdminMessages
             Durability = topic.Durability switch
             {
                 Durability.Local => TopicDurability.Local,
+                Durability.Quorum => TopicDurability.Quorum,
                 Durability.Object => TopicDurability.Object,
                 _ => throw new InvalidOperationException($"{topic.Durability} is not a durability."),
             },
@@ -64,7 +65,8 @@ internal static class AdminMessages
     {
         TopicDurability.Default => null,
         TopicDurability.Local => Durability.Local,
+        TopicDurability.Quorum => Durability.Quorum,
         TopicDurability.Object => Durability.Object,
-        _ => throw new BrokerException(BrokerErrorCode.InvalidRequest, $"Durability {durability} is not supported; use local or object."),
+        _ => throw new BrokerException(BrokerErrorCode.InvalidRequest, $"Durability {durability} is not supported; use local, quorum or object."),
     };
 }

@@ -30,6 +30,10 @@ internal static class BrokerErrors
         BrokerErrorCode.TransactionLimitReached => StatusCode.ResourceExhausted,
         BrokerErrorCode.OffsetsChanged => StatusCode.FailedPrecondition,
         BrokerErrorCode.ConcurrentTransactions => StatusCode.Unavailable,
+        BrokerErrorCode.InvalidReplicationFactor or BrokerErrorCode.InvalidReplicaAssignment => StatusCode.InvalidArgument,
+        BrokerErrorCode.NoMoveInProgress or BrokerErrorCode.ElectionNotNeeded
+            or BrokerErrorCode.PreferredLeaderUnavailable => StatusCode.FailedPrecondition,
+        BrokerErrorCode.NotEnoughReplicas => StatusCode.Unavailable,
         BrokerErrorCode.TopicAlreadyExists or BrokerErrorCode.UserAlreadyExists => StatusCode.AlreadyExists,
         BrokerErrorCode.Unauthenticated => StatusCode.Unauthenticated,
         BrokerErrorCode.TopicNotAuthorized or BrokerErrorCode.GroupNotAuthorized

@@ -73,6 +73,7 @@ internal static class InsightMessages
     {
         DurabilityReached.Eventual => AckDurability.Eventual,
         DurabilityReached.LocalFsync => AckDurability.Local,
+        DurabilityReached.Quorum => AckDurability.Quorum,
         DurabilityReached.Object => AckDurability.Object,
         _ => throw new BrokerException(BrokerErrorCode.InvalidRequest, $"This server acknowledges no append with the durability {durability}."),
     };
@@ -93,6 +94,7 @@ internal static class InsightMessages
         Durability = append.Durability switch
         {
             AckDurability.Local => DurabilityReached.LocalFsync,
+            AckDurability.Quorum => DurabilityReached.Quorum,
             AckDurability.Object => DurabilityReached.Object,
             _ => DurabilityReached.Eventual,
         },

@@ -80,6 +80,7 @@ internal sealed class Appender(IBroker broker, Caller caller, TimeProvider clock
         {
             AckDurability.Eventual => DurabilityReached.Eventual,
             AckDurability.Local => DurabilityReached.LocalFsync,
+            AckDurability.Quorum => DurabilityReached.Quorum,
             AckDurability.Object => DurabilityReached.Object,
             _ => throw new InvalidOperationException($"{result.Durability} is not a durability."),
         },

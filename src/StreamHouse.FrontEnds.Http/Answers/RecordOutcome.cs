@@ -7,7 +7,7 @@ namespace StreamHouse.FrontEnds.Http.Answers;
 /// <param name="Partition">The record's partition.</param>
 /// <param name="Offset">The record's offset, if it was acknowledged.</param>
 /// <param name="Timestamp">The broker's timestamp in milliseconds since 1970, for topics with LogAppendTime.</param>
-/// <param name="Durability">Durability that the record had reached when it was acknowledged: <c>eventual</c>, <c>local</c> or <c>object</c>.</param>
+/// <param name="Durability">Durability reached at the acknowledgement: <c>eventual</c>, <c>local</c>, <c>quorum</c> or <c>object</c>.</param>
 /// <param name="Code">Name of the error code, if the record was rejected.</param>
 /// <param name="Detail">The reason, if the record was rejected.</param>
 /// <param name="Retriable">Whether a retry may succeed, if the record was rejected.</param>
@@ -42,6 +42,7 @@ internal readonly record struct RecordOutcome(
     {
         AckDurability.Eventual => "eventual",
         AckDurability.Local => "local",
+        AckDurability.Quorum => "quorum",
         AckDurability.Object => "object",
         _ => throw new ArgumentOutOfRangeException(nameof(durability), durability, "Not a durability."),
     };

@@ -104,7 +104,8 @@ internal static class InsightEndpoints
         null => null,
         "eventual" => AckDurability.Eventual,
         "local" => AckDurability.Local,
+        "quorum" => AckDurability.Quorum,
         "object" => AckDurability.Object,
-        _ => throw Arguments.Invalid($"'durability' is '{durability}'. It must be eventual, local or object."),
+        _ => throw Arguments.Invalid($"'durability' is '{durability}'. It must be eventual, local, quorum or object."),
     };
 }

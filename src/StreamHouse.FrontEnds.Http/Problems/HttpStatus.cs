@@ -24,6 +24,10 @@ internal static class HttpStatus
         BrokerErrorCode.ProducerFenced or BrokerErrorCode.UnknownProducer or BrokerErrorCode.TransactionLimitReached => StatusCodes.Status409Conflict,
         BrokerErrorCode.InvalidTransactionTimeout => StatusCodes.Status400BadRequest,
         BrokerErrorCode.ConcurrentTransactions => StatusCodes.Status503ServiceUnavailable,
+        BrokerErrorCode.InvalidReplicationFactor or BrokerErrorCode.InvalidReplicaAssignment => StatusCodes.Status400BadRequest,
+        BrokerErrorCode.NoMoveInProgress or BrokerErrorCode.ElectionNotNeeded
+            or BrokerErrorCode.PreferredLeaderUnavailable => StatusCodes.Status409Conflict,
+        BrokerErrorCode.NotEnoughReplicas => StatusCodes.Status503ServiceUnavailable,
         BrokerErrorCode.InvalidTopic or BrokerErrorCode.InvalidPartitions or BrokerErrorCode.InvalidConfig or BrokerErrorCode.InvalidRequest
             or BrokerErrorCode.CorruptBatch or BrokerErrorCode.InvalidRecord or BrokerErrorCode.InvalidTimestamp
             or BrokerErrorCode.UnsupportedCompression or BrokerErrorCode.OffsetMetadataTooLarge or BrokerErrorCode.InvalidGroupId

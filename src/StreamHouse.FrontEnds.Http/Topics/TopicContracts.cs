@@ -12,7 +12,7 @@ internal sealed record CreateTopic
     /// <summary>Number of partitions, at least 1. Without it, the server's default.</summary>
     public int? Partitions { get; init; }
 
-    /// <summary><c>local</c> or <c>object</c>. Without it, the server's default. It cannot change later.</summary>
+    /// <summary><c>local</c>, <c>quorum</c> or <c>object</c>. Without it, the server's default. It cannot change later.</summary>
     public string? Durability { get; init; }
 
     /// <summary>Settings with Kafka's names. Values are strings, numbers or booleans.</summary>
@@ -45,7 +45,7 @@ internal sealed record TopicSettingList(IReadOnlyList<SettingRow> Settings);
 /// <param name="Name">Name of the topic.</param>
 /// <param name="Id">Id of the topic.</param>
 /// <param name="Partitions">Number of partitions.</param>
-/// <param name="Durability">Durability of records acknowledged with acks=all: <c>local</c> or <c>object</c>.</param>
+/// <param name="Durability">Durability of records acknowledged with acks=all: <c>local</c>, <c>quorum</c> or <c>object</c>.</param>
 /// <param name="CreatedAt">Time of creation.</param>
 /// <param name="Config">Every setting with its effective value.</param>
 /// <param name="ConfigOverrides">The settings that were set explicitly.</param>

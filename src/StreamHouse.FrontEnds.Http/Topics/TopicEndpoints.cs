@@ -124,6 +124,7 @@ internal static class TopicEndpoints
     private static string DurabilityText(Durability durability) => durability switch
     {
         Durability.Local => "local",
+        Durability.Quorum => "quorum",
         Durability.Object => "object",
         _ => throw new ArgumentOutOfRangeException(nameof(durability), durability, "Not a durability."),
     };
@@ -132,8 +133,9 @@ internal static class TopicEndpoints
     {
         null => null,
         "local" => Durability.Local,
+        "quorum" => Durability.Quorum,
         "object" => Durability.Object,
-        _ => throw Arguments.Invalid($"'durability' is '{text}'. It must be 'local' or 'object'."),
+        _ => throw Arguments.Invalid($"'durability' is '{text}'. It must be 'local', 'quorum' or 'object'."),
     };
 
     private static string SettingText(string name, JsonElement value) => value.ValueKind switch
