@@ -60,6 +60,12 @@ internal static class KafkaErrors
         BrokerErrorCode.InvalidTransactionTimeout => KafkaErrorCode.InvalidTransactionTimeout,
         BrokerErrorCode.TransactionalIdNotAuthorized => KafkaErrorCode.TransactionalIdAuthorizationFailed,
         BrokerErrorCode.TransactionLimitReached or BrokerErrorCode.OffsetsChanged => KafkaErrorCode.PolicyViolation,
+        BrokerErrorCode.InvalidReplicationFactor => KafkaErrorCode.InvalidReplicationFactor,
+        BrokerErrorCode.InvalidReplicaAssignment => KafkaErrorCode.InvalidReplicaAssignment,
+        BrokerErrorCode.NotEnoughReplicas => KafkaErrorCode.NotEnoughReplicas,
+        BrokerErrorCode.NoMoveInProgress => KafkaErrorCode.NoReassignmentInProgress,
+        BrokerErrorCode.ElectionNotNeeded => KafkaErrorCode.ElectionNotNeeded,
+        BrokerErrorCode.PreferredLeaderUnavailable => KafkaErrorCode.PreferredLeaderNotAvailable,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),
     };
 
@@ -82,7 +88,7 @@ internal static class KafkaErrors
     /// </summary>
     public static KafkaErrorCode OfFetch(BrokerErrorCode code) => code switch
     {
-        BrokerErrorCode.Overloaded or BrokerErrorCode.TimedOut => KafkaErrorCode.NotLeaderOrFollower,
+        BrokerErrorCode.Overloaded or BrokerErrorCode.TimedOut or BrokerErrorCode.NotEnoughReplicas => KafkaErrorCode.NotLeaderOrFollower,
         BrokerErrorCode.DataDamaged => KafkaErrorCode.CorruptMessage,
         _ => OfOffsetSearch(code),
     };
@@ -94,7 +100,8 @@ internal static class KafkaErrors
     {
         BrokerErrorCode.NotLeader or BrokerErrorCode.Fenced or BrokerErrorCode.ShuttingDown => KafkaErrorCode.NotCoordinator,
         BrokerErrorCode.Overloaded => KafkaErrorCode.CoordinatorLoadInProgress,
-        BrokerErrorCode.TimedOut or BrokerErrorCode.NoSpace or BrokerErrorCode.StorageFailed => KafkaErrorCode.CoordinatorNotAvailable,
+        BrokerErrorCode.TimedOut or BrokerErrorCode.NoSpace or BrokerErrorCode.StorageFailed or BrokerErrorCode.NotEnoughReplicas
+            => KafkaErrorCode.CoordinatorNotAvailable,
         _ => Of(code),
     };
 

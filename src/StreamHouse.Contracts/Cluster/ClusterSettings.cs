@@ -42,11 +42,26 @@ public sealed class ClusterSettings
     /// <summary>The settings of single groups.</summary>
     public GroupSettings Groups { get; private init; } = GroupSettings.None;
 
+    /// <summary>The rates of single servers for moves of replicas.</summary>
+    public MoveThrottles Throttles { get; private init; } = MoveThrottles.None;
+
+    /// <summary>The rate at which a leader may copy a partition to a new replica, from 1. Null if neither server has a throttle.</summary>
+    public long? MoveBytesPerSecond(int leaderNodeId, int followerNodeId)
+    {
+        long? sent = Throttles.Find(leaderNodeId, MoveThrottles.LeaderRateName);
+        long? received = Throttles.Find(followerNodeId, MoveThrottles.FollowerRateName);
+        return sent is null || received < sent ? received : sent;
+    }
+
     /// <summary>Reads stored settings. Ignores those of newer versions.</summary>
     public static ClusterSettings Read(IReadOnlyDictionary<string, string> stored)
     {
         ArgumentNullException.ThrowIfNull(stored);
-        return new ClusterSettings(None.Values.AddRange(stored.Where(s => Known.ContainsKey(s.Key)))) { Groups = GroupSettings.Read(stored) };
+        return new ClusterSettings(None.Values.AddRange(stored.Where(s => Known.ContainsKey(s.Key))))
+        {
+            Groups = GroupSettings.Read(stored),
+            Throttles = MoveThrottles.Read(stored),
+        };
     }
 
     /// <summary>
@@ -61,6 +76,11 @@ public sealed class ClusterSettings
         Dictionary<string, string?> checkedChanges = new(StringComparer.Ordinal);
         foreach ((string name, string? value) in changes)
         {
+            if (MoveThrottles.ParseRow(name) is { } throttle)
+            {
+                checkedChanges[name] = value is null ? null : MoveThrottles.Normalize(throttle.Name, value);
+                continue;
+            }
             if (!Known.TryGetValue(name, out string? description))
             {
                 if (value is null)

@@ -12,7 +12,8 @@ internal static class KafkaTopicConfig
     public const string DurabilityName = "streamhouse.durability";
 
     private const string DurabilityDescription =
-        "What acks=all guarantees: local (synced on the server's disk) or object (stored in the object store). Chosen when the topic is created.";
+        "What acks=all guarantees: local (synced on the server's disk), object (stored in the object store) "
+        + "or quorum (synced by a majority of the replicas). Chosen when the topic is created.";
 
     /// <summary>Reads the settings of a topic to be created.</summary>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidConfig"/>, naming the setting and the accepted values.</exception>
@@ -105,13 +106,15 @@ internal static class KafkaTopicConfig
     {
         "local" => Durability.Local,
         "object" => Durability.Object,
-        _ => throw Invalid($"Setting '{DurabilityName}' is '{value}'. It must be local or object."),
+        "quorum" => Durability.Quorum,
+        _ => throw Invalid($"Setting '{DurabilityName}' is '{value}'. It must be local, object or quorum."),
     };
 
     private static string NameOf(Durability durability) => durability switch
     {
         Durability.Local => "local",
         Durability.Object => "object",
+        Durability.Quorum => "quorum",
         _ => throw new ArgumentOutOfRangeException(nameof(durability), durability, "Not a durability."),
     };
 
