@@ -27,7 +27,7 @@ internal sealed class ApiServerRole : IRole
         WriteParts writes = new(core, fleet.Access, core.Barrier, fleet.NoteCommit, stored: static _ => { });
         _followed = fleet.Follow(writes.Led, peers);
         _forwarder = ComposeForwarder(fleet, peers, writes.UploadServices);
-        ReadParts reads = new(core, writes.Led, _followed.Find, fleet.Follower);
+        ReadParts reads = new(core, writes.Led, _followed.Find, fleet.Follower, _followed.Tails);
         FollowerReads followerReads = reads.Follow(_followed);
         FleetParts shared = new(fleet, writes, reads, followerReads, probe: null, new AgentCheck(peers, fleet.Follower));
         _member = shared.Member;

@@ -16,7 +16,7 @@ internal sealed class Engine
     {
         (Core, Parts) = (core, parts);
         Gauges = new EngineGauges(core.Memory, core.NodeLog, core.Cache, core.Damaged, Uploads, core.Catalog, Led, parts.Follower);
-        Peer = new PeerRequests(parts.Led.AppendForPeer, Led, core.Slices, core.Ports.Clock) { Witness = parts.Witness };
+        Peer = new PeerRequests(parts.Led.AppendForPeer, Led, core.Slices, core.Ports.Clock) { Witness = parts.Witness, Tails = parts.Reads.Tails };
         Coordinator = ComposeTransactions();
         parts.Writes.TransactionCheck.Connect(Coordinator);
         (Monitor, Server) = ComposeReports();

@@ -47,7 +47,10 @@ internal sealed class FleetBase
     public FollowedPartitions Follow(LedPartitions led, IPeerCalls peers)
     {
         FollowedPartitions followed = new(
-            Core.Catalog, led.Find, Follower, Core.Barrier, Core.Manifest, Core.Segments, peers, Core.Loops, Core.Ports.Clock);
+            Core.Catalog, led.Find, Follower, Core.Barrier, Core.Manifest, Core.Segments, peers, Core.Loops, Core.Ports.Clock)
+        {
+            Tails = new RemoteTails(new QuorumLeaders(peers, Follower, Core.Ports.Clock) { Received = Zones.Forwarded }, Core.Buffers),
+        };
         led.Leaving += followed.TakeOver;
         return followed;
     }

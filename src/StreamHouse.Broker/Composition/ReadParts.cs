@@ -18,14 +18,19 @@ internal sealed class ReadParts
     /// <param name="led">The partitions that this process leads.</param>
     /// <param name="find">Finds the partitions that ordinary fetches read.</param>
     /// <param name="cluster">The cluster. Null for a unified server.</param>
-    public ReadParts(CoreParts core, LedPartitions led, Func<TopicPartition, IReadablePartition?> find, ClusterFollower? cluster)
+    public ReadParts(
+        CoreParts core, LedPartitions led, Func<TopicPartition, IReadablePartition?> find, ClusterFollower? cluster, IRemoteTails? tails = null)
     {
         BrokerPorts ports = core.Ports;
         (_core, _led, _aborted) = (core, led, new AbortedFinder(ports.Metadata, core.Barrier));
-        Marks = new PartitionMarks(ports.Metadata, cluster, ports.Clock);
+        Marks = new PartitionMarks(ports.Metadata, cluster, ports.Clock)
+        {
+            AskLeaders = cluster is not null && ports.PeerCalls is { } peers ? new QuorumLeaders(peers, cluster, ports.Clock).ReadMarksAsync : null,
+        };
         Epochs = new EpochHistory(ports.Metadata, cluster);
         Offsets = new OffsetFinder(core.Tiered, Epochs, ports.Clock);
-        Fetches = FetchesOf(find);
+        Tails = new LedTails(led, core.Barrier, Offsets, Epochs);
+        Fetches = FetchesOf(find, tails);
         Linearizable = new LinearizableReads(find, core.Barrier, Fetches, ports.Clock);
     }
 
@@ -35,18 +40,24 @@ internal sealed class ReadParts
 
     public OffsetFinder Offsets { get; }
 
+    public LedTails Tails { get; }
+
     public FetchCoordinator Fetches { get; }
 
     public LinearizableReads Linearizable { get; }
 
     /// <summary>Builds the reads of partitions that any process may lead.</summary>
-    public FollowerReads Follow(FollowedPartitions followed) => new(followed, FetchesOf(followed.FindReadable));
+    public FollowerReads Follow(FollowedPartitions followed) =>
+        new(followed, FetchesOf(followed.FindReadable, followed.Tails), Linearizable, Offsets);
 
     /// <summary>Whether the leader epoch of a committed offset can belong to this cluster's log.</summary>
     public Task<bool> IsOfThisLogAsync(GroupOffset offset, CancellationToken ct) => StorageFaults.TranslateAsync(
         () => Epochs.AreOfOneLogAsync(offset.Partition, _led.Find(offset.Partition), offset.LeaderEpoch, offset.Offset, ct));
 
-    private FetchCoordinator FetchesOf(Func<TopicPartition, IReadablePartition?> find) => new(
+    private FetchCoordinator FetchesOf(Func<TopicPartition, IReadablePartition?> find, IRemoteTails? tails) => new(
         find, _core.Catalog.ExplainNotLed, _core.Tiered, _aborted, _core.Barrier, _core.Ports.Clock, _core.Ports.Metrics, _core.Options.Fetch,
-        _core.Ports.Tracer);
+        _core.Ports.Tracer)
+    {
+        Tails = tails,
+    };
 }

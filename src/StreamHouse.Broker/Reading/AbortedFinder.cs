@@ -18,7 +18,7 @@ internal sealed class AbortedFinder(IManifestStore manifest, ReadBarrier barrier
 
     /// <summary>Sets <see cref="PartitionFetch.Aborted"/>.</summary>
     /// <returns>The fetch, or a refusal without records if the list cannot be completed.</returns>
-    public async ValueTask<PartitionFetch> CompleteAsync(IReadablePartition partition, long offset, PartitionFetch fetch, CancellationToken ct)
+    public async ValueTask<PartitionFetch> CompleteAsync(IFetchSource partition, long offset, PartitionFetch fetch, CancellationToken ct)
     {
         long end = offset + fetch.Records;
         List<AbortedTransaction>? aborted = partition.ListAborted(offset, end, out long knownFrom);
@@ -44,7 +44,7 @@ internal sealed class AbortedFinder(IManifestStore manifest, ReadBarrier barrier
 
     // The transactions whose markers are below knownFrom never change. So a list stays complete while that offset is the same.
     private async ValueTask<IEnumerable<AbortedTransaction>> FindStoredAsync(
-        IReadablePartition partition, long offset, long end, long knownFrom, CancellationToken ct)
+        IFetchSource partition, long offset, long end, long knownFrom, CancellationToken ct)
     {
         int slot = (partition.Partition.GetHashCode() & int.MaxValue) % _kept.Length;
         StoredRange? range = Volatile.Read(ref _kept[slot]);
@@ -57,7 +57,7 @@ internal sealed class AbortedFinder(IManifestStore manifest, ReadBarrier barrier
         return range.Aborted.Where(a => a.LastOffset >= offset && a.FirstOffset < end);
     }
 
-    private async Task<IReadOnlyList<AbortedTransaction>> ReadStoredAsync(IReadablePartition partition, long offset, long end, CancellationToken ct)
+    private async Task<IReadOnlyList<AbortedTransaction>> ReadStoredAsync(IFetchSource partition, long offset, long end, CancellationToken ct)
     {
         IReadOnlyList<AbortedTransaction> stored = await manifest.ListAbortedAsync(partition.Partition, offset, end, ct);
 

@@ -18,6 +18,9 @@ internal sealed class FetchCoordinator(
     /// <summary>Number of waiting fetches.</summary>
     public int Waiting => Volatile.Read(ref _waiting);
 
+    /// <summary>Null if all partitions that this object finds are led by this process.</summary>
+    public IRemoteTails? Tails { get; init; }
+
     /// <summary>See <see cref="IPartitions.FetchAsync"/>.</summary>
     public async ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken ct)
     {
@@ -26,9 +29,9 @@ internal sealed class FetchCoordinator(
             return Refuse(request, BrokerErrorCode.InvalidRequest, "The wait and the byte limits of a fetch must not be negative.");
         }
         long started = clock.GetTimestamp();
-        while (true)
+        for (bool isFirst = true; ; isFirst = false)
         {
-            (FetchResult result, int enough) = await ReadAsync(request, started, ct);
+            (FetchResult result, int enough) = await ReadAsync(request, started, isFirst, ct);
             TimeSpan left = request.WaitMax - clock.GetElapsedTime(started);
             int bytes = 0;
             bool answer = left <= TimeSpan.Zero;
@@ -66,12 +69,12 @@ internal sealed class FetchCoordinator(
     }
 
     // Reads within the budget. Enough is the number of bytes to answer with: fewer than requested if the budget does not allow more.
-    private async ValueTask<(FetchResult Result, int Enough)> ReadAsync(FetchRequest request, long started, CancellationToken ct)
+    private async ValueTask<(FetchResult Result, int Enough)> ReadAsync(FetchRequest request, long started, bool isFirst, CancellationToken ct)
     {
         int enough = Math.Max(1, request.BytesMin);
         if (request.Budget is not { } budget)
         {
-            return (await ReadAsync(request, request.BytesMax, mayRead: true, null, ct), enough);
+            return (await ReadAsync(request, request.BytesMax, mayRead: true, isFirst, null, ct), enough);
         }
         int wanted = BytesMaxOf(request);
         TimeSpan left = request.WaitMax - clock.GetElapsedTime(started);
@@ -79,7 +82,7 @@ internal sealed class FetchCoordinator(
         FetchHold hold = new(reserved);
         try
         {
-            FetchResult result = await ReadAsync(request, Math.Min(request.BytesMax, reserved), mayRead: reserved > 0, hold, ct);
+            FetchResult result = await ReadAsync(request, Math.Min(request.BytesMax, reserved), mayRead: reserved > 0, isFirst, hold, ct);
             result.ChargeTo(budget);
             return (result, hold.IsCut || reserved < Math.Min(enough, wanted) ? 1 : enough);
         }
@@ -99,12 +102,14 @@ internal sealed class FetchCoordinator(
         return (int)Math.Min(request.BytesMax, bytes);
     }
 
-    private async ValueTask<FetchResult> ReadAsync(FetchRequest request, int bytesMax, bool mayRead, FetchHold? hold, CancellationToken ct)
+    private async ValueTask<FetchResult> ReadAsync(
+        FetchRequest request, int bytesMax, bool mayRead, bool isFirst, FetchHold? hold, CancellationToken ct)
     {
+        IFetchSource?[]? remote = Tails is null ? null : await Tails.ReadAsync(request, find, mayRead ? bytesMax : null, isFirst, ct);
         PartitionFetch[] results = new PartitionFetch[request.Partitions.Count];
         try
         {
-            await ReadIntoAsync(results, request, bytesMax, mayRead, hold, ct);
+            await ReadIntoAsync(results, request, remote, bytesMax, mayRead, hold, ct);
         }
         catch
         {
@@ -120,7 +125,7 @@ internal sealed class FetchCoordinator(
     }
 
     private async ValueTask ReadIntoAsync(
-        PartitionFetch[] results, FetchRequest request, int bytesMax, bool mayRead, FetchHold? hold, CancellationToken ct)
+        PartitionFetch[] results, FetchRequest request, IFetchSource?[]? remote, int bytesMax, bool mayRead, FetchHold? hold, CancellationToken ct)
     {
         long total = 0;
         ReadLimit time = new(clock, clock.GetTimestamp(), request.BytesMin, request.WaitMax);
@@ -132,7 +137,7 @@ internal sealed class FetchCoordinator(
                 results[i] = refused;
                 continue;
             }
-            IReadablePartition? partition = find(wanted.Partition);
+            IFetchSource? partition = remote?[i] ?? find(wanted.Partition);
             if (partition is null)
             {
                 results[i] = RefuseNotLed(wanted.Partition);
@@ -164,14 +169,14 @@ internal sealed class FetchCoordinator(
                 fetch = results[i] = await aborted.CompleteAsync(partition, wanted.Offset, fetch, ct);
             }
             long end = request.Isolation == IsolationLevel.ReadCommitted ? fetch.LastStableOffset : fetch.HighWatermark;
-            fetch.HasMore = mayRead && wanted.Offset + fetch.Records < end;
+            fetch.HasMore = mayRead && !fetch.MayPass && wanted.Offset + fetch.Records < end;
             total += fetch.Bytes;
         }
     }
 
     // Reads slice after slice, and on into the tail, until there are enough bytes: the fetch must not wait for records that are already there.
     private async ValueTask<PartitionFetch> ReadObjectsAsync(
-        IReadablePartition partition, FetchPartition wanted, PartitionFetch fetch, int bytesMax, bool wholeFirst, ReadLimit time, CancellationToken ct)
+        IFetchSource partition, FetchPartition wanted, PartitionFetch fetch, int bytesMax, bool wholeFirst, ReadLimit time, CancellationToken ct)
     {
         long enough = time.BytesMin - time.BytesBefore;
         int before;

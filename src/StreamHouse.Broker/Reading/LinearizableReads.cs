@@ -34,6 +34,10 @@ namespace StreamHouse.Broker.Reading;
 /// Local topics are led by the process that owns the cluster's data folder. No other process can take them over while it runs, and the next start
 /// recovers everything it acknowledged. The row is still read, so that a process notices if its leases were taken anyway.
 /// </para>
+/// <para>
+/// The leader of a quorum partition acknowledges nothing before it has taken the lease, so the row confirms it in the same way. Another process
+/// that serves the read lets the leader do that.
+/// </para>
 /// </remarks>
 internal sealed class LinearizableReads(
     Func<TopicPartition, IReadablePartition?> find, ReadBarrier barrier, FetchCoordinator fetches, TimeProvider clock)
@@ -84,7 +88,7 @@ internal sealed class LinearizableReads(
             {
                 Refuse(i, new PartitionFetch { Partition = partition, Error = refusal.Error, Message = refusal.Message });
             }
-            else
+            else if (!writer.HasRemoteTail)
             {
                 writers[i] = writer;
                 led.Add(partition);

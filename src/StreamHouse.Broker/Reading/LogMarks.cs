@@ -21,6 +21,14 @@ internal readonly record struct LogMarks(TopicPartition Partition, long Epoch, l
     /// <summary>See <see cref="PartitionStatus.LastStableOffset"/>.</summary>
     public long Stable => Math.Max(Start, FirstOpen ?? HighWatermark);
 
+    /// <summary>The marks that a leader has reported.</summary>
+    public static LogMarks Of(PartitionStatus status) =>
+        new(status.Partition, status.LeaderEpoch, status.LogStartOffset, status.HighWatermark, status.LogEndOffset)
+        {
+            FirstOpen = status.FirstOpenOffset,
+            AbortedEnd = status.AbortedEndOffset,
+        };
+
     /// <summary>Checks whether a fetch can be served. Returns the reason if not.</summary>
     public (BrokerErrorCode Error, string? Message) Check(in FetchPartition request)
     {

@@ -1,11 +1,13 @@
+using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Reading;
 
-/// <summary>Reads the offsets of partitions that other processes lead. All their durably acknowledged records are in the metadata.</summary>
+/// <summary>Reads the offsets of partitions that other processes lead. The metadata has them, except for the tails of quorum partitions.</summary>
 /// <param name="store">The metadata.</param>
 /// <param name="cluster">The cluster. Null for a unified server.</param>
 /// <param name="clock">Measures the wait for the metadata.</param>
@@ -15,7 +17,10 @@ internal sealed class PartitionMarks(ILeaseStore store, ClusterFollower? cluster
 
     private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Replaces the states of partitions that this process does not lead with those in the metadata.</summary>
+    /// <summary>Returns the marks of those quorum partitions whose leaders answer.</summary>
+    public Func<IEnumerable<TopicPartition>, CancellationToken, Task<IEnumerable<PartitionStatus>>>? AskLeaders { get; init; }
+
+    /// <summary>Replaces the states of partitions that this process does not lead with those of the metadata or the leaders.</summary>
     public async Task<IReadOnlyList<PartitionStatus>> ReadAsync(IReadOnlyList<PartitionStatus> known, CancellationToken ct)
     {
         List<TopicPartition> elsewhere = [.. known.Where(p => !p.Online).Select(p => p.Partition)];
@@ -23,8 +28,18 @@ internal sealed class PartitionMarks(ILeaseStore store, ClusterFollower? cluster
         {
             return known;
         }
-        Dictionary<TopicPartition, Lease> leases = (await store.ReadLeasesAsync(elsewhere, ct)).ToDictionary(l => l.Partition);
-        return [.. known.Select(p => !p.Online && leases.TryGetValue(p.Partition, out Lease? lease) ? StatusOf(lease, cluster.View) : p)];
+        IReadOnlyList<Lease> leases = await store.ReadLeasesAsync(elsewhere, ct);
+        List<Lease> replicated = [.. leases.Where(l => IsReplicated(l, cluster.View))];
+        if (replicated.Exists(l => l.Epoch > cluster.View.LeaderOf(l.Partition).Epoch))
+        {
+            await cluster.TryReadAsync().EndsAsync(ct);
+        }
+        Dictionary<TopicPartition, PartitionStatus> found = leases.ToDictionary(l => l.Partition, l => StatusOf(l, cluster.View));
+        foreach (PartitionStatus reported in AskLeaders is null ? [] : await AskLeaders(replicated.Select(l => l.Partition), ct))
+        {
+            found[reported.Partition] = reported;
+        }
+        return [.. known.Select(p => found.GetValueOrDefault(p.Partition, p))];
     }
 
     /// <summary>
@@ -37,7 +52,8 @@ internal sealed class PartitionMarks(ILeaseStore store, ClusterFollower? cluster
         await using CancellationTokenRegistration _ = ct.UnsafeRegister(static l => ((CancellationTokenSource)l!).Cancel(), limit);
         try
         {
-            return await ReadAsync(known, limit.Token);
+            return [.. (await ReadAsync(known, limit.Token))
+                .Select(static p => p.LacksTail ? p with { HighWatermark = UnknownOffset, LogEndOffset = UnknownOffset } : p)];
         }
         catch (Exception e) when (e is IOException or OperationCanceledException && !ct.IsCancellationRequested)
         {
@@ -47,10 +63,13 @@ internal sealed class PartitionMarks(ILeaseStore store, ClusterFollower? cluster
         }
     }
 
+    private static bool IsReplicated(Lease lease, ClusterView view) =>
+        view.Topics.TryGetValue(lease.Partition.Topic, out TopicDescription? topic) && DurabilityRules.Of(topic.Durability).IsReplicated;
+
     private static PartitionStatus StatusOf(Lease lease, ClusterView view) => new(
         lease.Partition, lease.Epoch, lease.LogStartOffset, TieredEndOffset: lease.EndOffset, HighWatermark: lease.EndOffset, LogEndOffset: lease.EndOffset,
         TailBytes: 0, Online: lease.Holder is { } holder && view.Find(holder) is not null)
     {
-        FirstOpenOffset = lease.FirstOpenOffset, AbortedEndOffset = lease.AbortedEndOffset,
+        FirstOpenOffset = lease.FirstOpenOffset, AbortedEndOffset = lease.AbortedEndOffset, LacksTail = IsReplicated(lease, view),
     };
 }

@@ -47,7 +47,7 @@ internal sealed class ReadBarrier(ILeaseStore leases, TimeProvider clock, FetchO
     }
 
     /// <summary>Reads why a writer does not lead its partition any more, or why that cannot be read. Null if it leads it.</summary>
-    public async Task<(BrokerErrorCode Error, string Message)?> FindRefusalAsync(IReadablePartition writer, CancellationToken ct)
+    public async Task<(BrokerErrorCode Error, string Message)?> FindRefusalAsync(IFetchSource writer, CancellationToken ct)
     {
         try
         {
@@ -60,7 +60,7 @@ internal sealed class ReadBarrier(ILeaseStore leases, TimeProvider clock, FetchO
     }
 
     /// <summary>Tells why a writer does not lead its partition, according to its lease row. Null if it does.</summary>
-    public static (BrokerErrorCode Error, string Message)? FindRefusal(IReadablePartition writer, IReadOnlyDictionary<TopicPartition, Lease> rows)
+    public static (BrokerErrorCode Error, string Message)? FindRefusal(IFetchSource writer, IReadOnlyDictionary<TopicPartition, Lease> rows)
     {
         if (!rows.TryGetValue(writer.Partition, out Lease? row) || row.TopicDeleted)
         {

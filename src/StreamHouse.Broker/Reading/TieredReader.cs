@@ -21,7 +21,7 @@ internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, 
     /// <param name="time">Ends the read after a slice.</param>
     /// <param name="ct">Cancels the read.</param>
     public async ValueTask<PartitionFetch> ReadAsync(
-        IReadablePartition partition, FetchPartition wanted, PartitionFetch fetch, int bytesMax, bool wholeFirst, ReadLimit time, CancellationToken ct)
+        IFetchSource partition, FetchPartition wanted, PartitionFetch fetch, int bytesMax, bool wholeFirst, ReadLimit time, CancellationToken ct)
     {
         long offset = wanted.Offset;
         bool refreshed = false;
@@ -164,7 +164,7 @@ internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, 
     }
 
     // Before reporting damage, check the log start: a response to a change of it may have been lost, or another leader has moved it.
-    private async ValueTask<PartitionFetch> ExplainAsync(IReadablePartition partition, long offset, PartitionFetch fetch, CancellationToken ct)
+    private async ValueTask<PartitionFetch> ExplainAsync(IFetchSource partition, long offset, PartitionFetch fetch, CancellationToken ct)
     {
         long start = partition.Describe().LogStartOffset;
         if (offset >= start)

@@ -15,7 +15,8 @@ namespace StreamHouse.Broker.Remote;
 /// <param name="lease">The partition's lease. It may be outdated.</param>
 /// <param name="follow">Called when a reader begins to wait.</param>
 /// <param name="clock">Measures the age of the marks.</param>
-internal sealed class FollowedPartition(string topic, Lease lease, Action<FollowedPartition> follow, TimeProvider clock) : IReadablePartition
+internal sealed partial class FollowedPartition(string topic, Lease lease, Action<FollowedPartition> follow, TimeProvider clock)
+    : IReadablePartition
 {
     private readonly Lock _lock = new();
     private readonly List<FetchWaiter> _waiters = [];
@@ -77,11 +78,16 @@ internal sealed class FollowedPartition(string topic, Lease lease, Action<Follow
         lock (_lock)
         {
             _endConfirmedAt = clock.GetTimestamp();
+            EndSilence();
         }
     }
 
     public bool Confirm(Lease row)
     {
+        if (HasRemoteTail)
+        {
+            return false;
+        }
         Advance(row.Epoch, row.LogStartOffset, row.EndOffset, (row.FirstOpenOffset, row.AbortedEndOffset));
         return true;
     }
@@ -131,7 +137,7 @@ internal sealed class FollowedPartition(string topic, Lease lease, Action<Follow
     public PartitionStatus Describe()
     {
         LogMarks marks = Marks;
-        return new PartitionStatus(
+        return Volatile.Read(ref _reported) ?? new PartitionStatus(
             Partition, marks.Epoch, marks.Start, marks.HighWatermark, marks.HighWatermark, marks.End, TailBytes: 0, Online: true)
         {
             FirstOpenOffset = marks.FirstOpen, AbortedEndOffset = marks.AbortedEnd,
@@ -144,7 +150,8 @@ internal sealed class FollowedPartition(string topic, Lease lease, Action<Follow
     public PartitionFetch Read(in FetchPartition request, int bytesMax, bool wholeFirst, FetchHold? hold, out bool belowTail)
     {
         LogMarks marks = Marks;
-        (BrokerErrorCode error, string? message) = marks.Check(request with { LeaderEpoch = -1 });
+        (BrokerErrorCode error, string? message) =
+            HasRemoteTail ? (BrokerErrorCode.NotLeader, QuorumLeaders.NoLeaderMessage) : marks.Check(request with { LeaderEpoch = -1 });
         PartitionFetch fetch = marks.Answer(error, message, hold, isolation: request.Isolation);
         belowTail = error == BrokerErrorCode.None && request.Offset < Math.Min(marks.HighWatermark, fetch.ReadEnd);
         return fetch;

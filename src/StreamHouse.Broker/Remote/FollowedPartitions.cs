@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Broker.Segments;
@@ -30,11 +31,11 @@ internal sealed class FollowedPartitions(
     TopicCatalog catalog, Func<TopicPartition, IReadablePartition?> findLed, ClusterFollower cluster, ReadBarrier barrier, ManifestCache manifest,
     SegmentReader segments, IPeerCalls peers, BackgroundLoops loops, TimeProvider clock)
 {
+    /// <summary>How often in a row a pending request is replaced, because readers wait for further partitions of its leader.</summary>
+    private const int ReplacementsMax = 4;
+
     /// <summary>How long a leader waits for new records, and how often the metadata is read if no leader responds.</summary>
     private static readonly TimeSpan AskInterval = TimeSpan.FromMilliseconds(250);
-
-    /// <summary>A fetch reads marks that are older than this from the metadata. See <see cref="FollowedPartition.MustRefresh"/>.</summary>
-    private static readonly TimeSpan AgeMax = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a partition is followed after the last wait of a reader. Consumers usually read again at once.</summary>
     private static readonly TimeSpan FollowedFor = TimeSpan.FromSeconds(5);
@@ -44,10 +45,13 @@ internal sealed class FollowedPartitions(
 
     private readonly ConcurrentDictionary<TopicPartition, FollowedPartition> _partitions = new();
     private readonly ConcurrentDictionary<TopicPartition, FollowedPartition> _followed = new();
-    private readonly ConcurrentDictionary<Guid, bool> _asked = new();
+    private readonly ConcurrentDictionary<Guid, Question> _asked = new();
     private readonly AsyncSignal _wake = new(clock);
     private int _isFollowing;
     private long _refreshTimedOutAt;
+
+    /// <summary>Reads the quorum partitions.</summary>
+    public required RemoteTails Tails { get; init; }
 
     /// <summary>Finds a partition. Null if there is no such partition.</summary>
     public FollowedPartition? Find(TopicPartition partition)
@@ -78,6 +82,11 @@ internal sealed class FollowedPartitions(
     /// <summary>Takes over the marks of a partition that this process has led until now. Otherwise its readers would see older ones.</summary>
     public void TakeOver(IReadablePartition led)
     {
+        if (Find(led.Partition) is { HasRemoteTail: true } replicated)
+        {
+            replicated.Outdate();
+            return;
+        }
         PartitionStatus last = led.Describe();
         Find(led.Partition)?.Advance(
             last.LeaderEpoch, last.LogStartOffset, last.HighWatermark, (last.FirstOpenOffset, last.AbortedEndOffset), isFresh: false);
@@ -97,13 +106,13 @@ internal sealed class FollowedPartitions(
     public async ValueTask RefreshAsync(FetchRequest request, CancellationToken ct)
     {
         // A client that reads without waiting expects the records that it has just produced.
-        TimeSpan ageMax = request.WaitMax == TimeSpan.Zero && !request.IsPolled ? TimeSpan.Zero : AgeMax;
+        TimeSpan ageMax = request.WaitMax == TimeSpan.Zero && !request.IsPolled ? TimeSpan.Zero : FollowedPartition.AgeMax;
         List<TopicPartition>? old = null;
         bool hasRecords = false;
         for (int i = 0; i < request.Partitions.Count; i++)
         {
             FetchPartition wanted = request.Partitions[i];
-            if (FindReadable(wanted.Partition) is FollowedPartition partition)
+            if (FindReadable(wanted.Partition) is FollowedPartition { HasRemoteTail: false } partition)
             {
                 hasRecords |= wanted.Offset < partition.Marks.HighWatermark;
                 if (partition.MustRefresh(wanted.Offset, ageMax))
@@ -121,7 +130,8 @@ internal sealed class FollowedPartitions(
         OffsetPatience? patience = null;
         for (int i = 0; i < request.Partitions.Count; i++)
         {
-            if (FindReadable(request.Partitions[i].Partition) is FollowedPartition partition && request.Partitions[i].Offset > partition.Marks.End)
+            if (FindReadable(request.Partitions[i].Partition) is FollowedPartition { HasRemoteTail: false } partition
+                && request.Partitions[i].Offset > partition.Marks.End)
             {
                 await AskForAnsweredAsync(partition, patience ??= new OffsetPatience());
             }
@@ -153,7 +163,7 @@ internal sealed class FollowedPartitions(
     private async Task TryReadBrieflyAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken ct)
     {
         long timedOutAt = Volatile.Read(ref _refreshTimedOutAt);
-        if (timedOutAt != 0 && clock.GetElapsedTime(timedOutAt) < AgeMax)
+        if (timedOutAt != 0 && clock.GetElapsedTime(timedOutAt) < FollowedPartition.AgeMax)
         {
             return;
         }
@@ -195,7 +205,11 @@ internal sealed class FollowedPartitions(
     private FollowedPartition Create(TopicPartition partition) => new(
         catalog.Find(partition.Topic)?.Name ?? "",
         cluster.View.FindLease(partition) ?? new Lease(partition, 0, 0, null, null, 0, 0, TopicDeleted: false),
-        Follow, clock);
+        Follow,
+        clock)
+    {
+        HasRemoteTail = catalog.Find(partition.Topic) is { } topic && DurabilityRules.Of(topic.Durability).IsReplicated,
+    };
 
     private void Follow(FollowedPartition partition)
     {
@@ -232,9 +246,12 @@ internal sealed class FollowedPartitions(
             }
             foreach (IGrouping<ClusterNode?, FollowedPartition> led in _followed.Values.GroupBy(p => cluster.View.LeaderOf(p.Partition).Node))
             {
-                if (_asked.TryAdd(led.Key?.Incarnation ?? Guid.Empty, true))
+                // Readers of a quorum partition expect a record within milliseconds, so they do not wait for a pending request to end.
+                Guid id = led.Key?.Incarnation ?? Guid.Empty;
+                if (!_asked.TryGetValue(id, out Question? pending)
+                    || (pending.Replacements < ReplacementsMax && led.Any(p => p.HasRemoteTail && !pending.Partitions.Contains(p))))
                 {
-                    _ = AskAsync(led.Key, [.. led]);
+                    _ = AskAsync(led.Key, _asked[id] = new Question([.. led], (pending?.Replacements + 1) ?? 0));
                 }
             }
             await _wake.WaitAsync(AskInterval);
@@ -242,13 +259,19 @@ internal sealed class FollowedPartitions(
     }
 
     // Asks a leader once, or the metadata if there is no leader. The loop asks again.
-    private async Task AskAsync(ClusterNode? leader, List<FollowedPartition> partitions)
+    private async Task AskAsync(ClusterNode? leader, Question question)
     {
+        List<FollowedPartition> partitions = [.. question.Partitions];
+        ClusterView view = cluster.View;
         bool mayAskAtOnce = false;
         try
         {
             IReadOnlyList<PartitionNews>? news = leader is null ? null : await peers.AwaitNewsAsync(
                 leader, [.. partitions.Select(p => new KnownEnd(p.Partition, p.Marks.HighWatermark))], AskInterval);
+            if (news is null)
+            {
+                partitions.FindAll(static p => p.HasRemoteTail).ForEach(p => p.NoteSilence(view.LeaderOf(p.Partition).Epoch));
+            }
             mayAskAtOnce = await ApplyAsync(partitions, news);
         }
         finally
@@ -257,7 +280,7 @@ internal sealed class FollowedPartitions(
             {
                 await Task.Delay(AskInterval, clock);
             }
-            _asked.TryRemove(leader?.Incarnation ?? Guid.Empty, out _);
+            _asked.TryRemove(KeyValuePair.Create(leader?.Incarnation ?? Guid.Empty, question));
             _wake.Set();
         }
     }
@@ -276,19 +299,22 @@ internal sealed class FollowedPartitions(
     {
         if (news is null)
         {
-            await TryReadAsync([.. asked.Select(p => p.Partition)], CancellationToken.None);
+            await ReadWithoutLeaderAsync(asked);
             return false;
         }
-        asked.ForEach(p => p.ConfirmEnd());
-        List<TopicPartition> moved = [];
+        List<FollowedPartition> moved = [];
         bool isBehind = false;
         foreach ((PartitionStatus now, IReadOnlyList<SegmentRow> slices) in news)
         {
-            if (!now.Online)
+            if (Find(now.Partition) is not { } partition)
             {
-                moved.Add(now.Partition);
+                continue;
             }
-            else if (Find(now.Partition) is { } partition)
+            if (!now.Online || (partition.HasRemoteTail && !partition.TryAdopt(now)))
+            {
+                moved.Add(partition);
+            }
+            else if (!partition.HasRemoteTail)
             {
                 // A leader's marks lag until it gets the response to its commit. Pause, because it would return the same marks at once.
                 isBehind |= partition.Marks.HighWatermark > now.HighWatermark;
@@ -300,10 +326,30 @@ internal sealed class FollowedPartitions(
                 partition.Advance(now);
             }
         }
-        if (moved.Count > 0)
+        foreach (FollowedPartition partition in moved.Count == 0 ? asked : asked.Except(moved.Where(static p => p.HasRemoteTail)))
         {
-            await TryReadAsync(moved, CancellationToken.None);
+            partition.ConfirmEnd();
         }
+        await ReadWithoutLeaderAsync(moved);
         return moved.Count == 0 && !isBehind;
     }
+
+    // The metadata has the marks of an object partition. For a quorum partition, it only names the next leader.
+    private async Task ReadWithoutLeaderAsync(List<FollowedPartition> partitions)
+    {
+        List<TopicPartition> stored = [.. partitions.Where(static p => !p.HasRemoteTail).Select(static p => p.Partition)];
+        if (stored.Count > 0)
+        {
+            await TryReadAsync(stored, CancellationToken.None);
+        }
+        if (stored.Count < partitions.Count)
+        {
+            using CancellationTokenSource limit = new(AskInterval, clock);
+            await cluster.TryReadAsync().EndsAsync(limit.Token);
+            _wake.Set();
+        }
+    }
+
+    /// <summary>A pending request for news.</summary>
+    private sealed record Question(HashSet<FollowedPartition> Partitions, int Replacements);
 }

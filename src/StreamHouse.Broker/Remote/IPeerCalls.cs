@@ -8,7 +8,7 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Remote;
 
 /// <summary>Sends requests to other processes of the cluster. <see cref="PeerRequests"/> serves them there.</summary>
-public interface IPeerCalls : IWitnessCalls
+public interface IPeerCalls : IWitnessCalls, ILeaderCalls
 {
     /// <summary>
     /// Sends a batch to the process that leads its partition. The buffer is read until the task completes, which happens even if no answer comes.

@@ -28,6 +28,9 @@ public sealed class PeerRequests
     /// <summary>Answers <see cref="IWitnessCalls"/>. Null for a unified server.</summary>
     internal Witness? Witness { get; init; }
 
+    /// <summary>Answers <see cref="ILeaderCalls"/>.</summary>
+    public required LedTails Tails { get; init; }
+
     /// <summary>Answers questions about this process's replicas. Null if it holds none.</summary>
     internal Func<byte[], Task<byte[]>>? Replicas { get; init; }
 
@@ -96,9 +99,13 @@ public sealed class PeerRequests
         {
             foreach (KnownEnd end in known)
             {
-                _slices.Follow(end.Partition);
-                if (_led.Find(end.Partition) is not { } partition
-                    || !partition.TryWait(waiter, new FetchPartition(end.Partition, end.EndOffset, 0), end.EndOffset))
+                PartitionWriter? partition = _led.Find(end.Partition);
+                if (partition is { Durability.IsReplicated: false })
+                {
+                    // Not for quorum partitions: the metadata can confirm a slice of theirs although the next leader has stored another one.
+                    _slices.Follow(end.Partition);
+                }
+                if (partition is null || !partition.TryWait(waiter, new FetchPartition(end.Partition, end.EndOffset, 0), end.EndOffset))
                 {
                     return FindNews(known);
                 }

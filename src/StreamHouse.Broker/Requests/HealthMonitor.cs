@@ -127,14 +127,15 @@ internal sealed class HealthMonitor(
         }
     }
 
-    // Without the object store, topics with durability=local accept records until the memory is full. An API server serves no such topics.
+    // Without the object store, local and quorum topics accept records until the memory is full. An API server serves only the latter.
     private HealthState StateOf(HealthCheck metadata, HealthCheck objects)
     {
         if (metadata.Error is null && objects.Error is null)
         {
             return HealthState.Ready;
         }
-        bool acceptsRecords = agentCheck is null && memory.UntieredBytes < memory.Options.UntieredBytesMax
+        bool acceptsRecords = agentCheck is not null ? topics.All.Any(t => DurabilityRules.Of(t.Durability).IsReplicated)
+            : memory.UntieredBytes < memory.Options.UntieredBytesMax
             && (topics.Count == 0 || topics.All.Any(t => !DurabilityRules.Of(t.Durability).WaitsForUpload));
         return metadata.Error is null && acceptsRecords ? HealthState.Degraded : HealthState.Unavailable;
     }

@@ -62,6 +62,10 @@ internal sealed class LocalPartitions(
         TopicPartition partition, OffsetQuery query, long timestampMs, ReadConsistency consistency, OffsetPatience patience, CancellationToken ct) =>
         StorageFaults.TranslateAsync(async () =>
         {
+            if (consistency == ReadConsistency.Eventual && followerReads?.FindFollowed(partition) is { } followed)
+            {
+                return await followerReads.FindOffsetAsync(followed, query, timestampMs, consistency, patience, ct);
+            }
             if (consistency == ReadConsistency.Linearizable)
             {
                 await linearizable.ConfirmAsync(RequireLed(partition), ct);
@@ -73,11 +77,7 @@ internal sealed class LocalPartitions(
         TopicPartition partition, OffsetQuery query, long timestampMs, OffsetPatience patience, CancellationToken ct) =>
         followerReads?.FindFollowed(partition) is not { } followed
             ? FindOffsetAsync(partition, query, timestampMs, ReadConsistency.Strong, patience, ct)
-            : StorageFaults.TranslateAsync(async () =>
-            {
-                await linearizable.ConfirmAsync(followed, ct);
-                return await offsets.FindAsync(followed, query, timestampMs, patience, ct);
-            });
+            : followerReads.FindOffsetAsync(followed, query, timestampMs, ReadConsistency.Strong, patience, ct);
 
     public Task<EpochEnd> FindEpochEndAsync(TopicPartition partition, long epoch, CancellationToken ct) =>
         StorageFaults.TranslateAsync(async () =>
@@ -100,6 +100,8 @@ internal sealed class LocalPartitions(
     public Task<long> FindTimeAsync(PartitionStatus partition, long timestampMs, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
         led.Find(partition.Partition) is { IsOpen: true } writer
             ? (await offsets.FindAsync(writer, OffsetQuery.ByTimestamp, timestampMs, new OffsetPatience(), ct)).Offset
+            : followerReads?.FindFollowed(partition.Partition) is { HasRemoteTail: true } found
+            ? (await followerReads.Tails.FindOffsetAsync(found, OffsetQuery.ByTimestamp, timestampMs, ReadConsistency.Strong, ct)).Offset
             : await offsets.FindInObjectsAsync(partition, timestampMs, ct));
 
     public Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(TopicPartition partition, CancellationToken ct) =>

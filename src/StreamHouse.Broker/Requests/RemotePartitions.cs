@@ -32,12 +32,16 @@ internal sealed class RemotePartitions(
         return request.Consistency == ReadConsistency.Linearizable ? linearizable.FetchAsync(request, ct) : reads.FetchAsync(request, ct);
     }
 
-    // A client that has just got an acknowledgement expects its records below the end, so the marks are always read from the metadata.
+    // A client that has just got an acknowledgement expects its records below the end, so the marks come from the metadata or the leader.
     public Task<OffsetResult> FindOffsetAsync(
         TopicPartition partition, OffsetQuery query, long timestampMs, ReadConsistency consistency, OffsetPatience patience, CancellationToken ct) =>
         StorageFaults.TranslateAsync(async () =>
         {
             FollowedPartition found = Follow(partition);
+            if (found.HasRemoteTail || consistency == ReadConsistency.Eventual)
+            {
+                return await reads.FindOffsetAsync(found, query, timestampMs, consistency, patience, ct);
+            }
             await linearizable.ConfirmAsync(found, ct);
             if (OffsetFinder.NeedsNewest(query))
             {
@@ -49,7 +53,11 @@ internal sealed class RemotePartitions(
     public Task<EpochEnd> FindEpochEndAsync(TopicPartition partition, long epoch, CancellationToken ct) =>
         StorageFaults.TranslateAsync(async () =>
         {
-            IReadablePartition found = Follow(partition);
+            FollowedPartition found = Follow(partition);
+        if (found.HasRemoteTail)
+        {
+            return await reads.Tails.FindEpochEndAsync(found, epoch, ct);
+        }
             await linearizable.ConfirmAsync(found, ct);
             return await epochs.FindEndAsync(found, epoch, ct);
         });
@@ -69,7 +77,9 @@ internal sealed class RemotePartitions(
         StorageFaults.TranslateAsync(() => marks.ReadAsync([.. partitions.Select(PartitionStatus.Offline)], ct));
 
     public Task<long> FindTimeAsync(PartitionStatus partition, long timestampMs, CancellationToken ct) =>
-        StorageFaults.TranslateAsync(() => offsets.FindInObjectsAsync(partition, timestampMs, ct));
+        StorageFaults.TranslateAsync(async () => followed.Find(partition.Partition) is { HasRemoteTail: true } found
+            ? (await reads.Tails.FindOffsetAsync(found, OffsetQuery.ByTimestamp, timestampMs, ReadConsistency.Strong, ct)).Offset
+            : await offsets.FindInObjectsAsync(partition, timestampMs, ct));
 
     public Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(TopicPartition partition, CancellationToken ct) =>
         StorageFaults.TranslateAsync(

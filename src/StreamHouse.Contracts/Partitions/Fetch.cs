@@ -25,7 +25,7 @@ public sealed record FetchRequest(IReadOnlyList<FetchPartition> Partitions, int 
     public IFetchBudget? Budget { get; init; }
 
     /// <summary>Whether the read is part of a fetch that waits, as Kafka consumers do. Then a read that does not wait may miss new records.</summary>
-    public bool IsPolled { get; init; }
+    public bool IsPolled { get => field || Consistency == ReadConsistency.Eventual; init; }
 
     /// <summary>Whether the reader wants only the records of committed transactions.</summary>
     public IsolationLevel Isolation { get; init; }
@@ -37,7 +37,7 @@ public sealed record FetchRequest(IReadOnlyList<FetchPartition> Partitions, int 
     /// Whether to read partitions that other servers lead, too. Their newest records may come a moment later than from the leader. Linearizable reads
     /// ignore this.
     /// </summary>
-    public bool ReadsAsFollower { get; init; }
+    public bool ReadsAsFollower { get => field || Consistency == ReadConsistency.Eventual; init; }
 
     /// <summary>Answers that are already known, by index in <see cref="Partitions"/>. Null if there are none.</summary>
     internal IReadOnlyList<PartitionFetch?>? Refused { get; init; }

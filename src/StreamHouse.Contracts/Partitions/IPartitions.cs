@@ -118,6 +118,9 @@ public sealed record PartitionStatus(
     /// <summary>The offset after the newest abort marker. 0 if there is none.</summary>
     public long AbortedEndOffset { get; init; }
 
+    /// <summary>Whether the ends are only those of the records in objects, because the leader of a quorum partition has not answered.</summary>
+    public bool LacksTail { get; init; }
+
     /// <summary>Readers of committed records see the offsets below this one.</summary>
     public long LastStableOffset => Math.Max(LogStartOffset, Math.Min(HighWatermark, FirstOpenOffset ?? HighWatermark));
 

@@ -14,4 +14,7 @@ public enum ReadConsistency
     /// metadata to confirm that it still leads. Waiting requests share these reads.
     /// </summary>
     Linearizable,
+
+    /// <summary>Any server answers, from a start and an end of the log that may be a second old.</summary>
+    Eventual,
 }

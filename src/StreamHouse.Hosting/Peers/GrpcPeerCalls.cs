@@ -35,6 +35,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
     private static readonly TimeSpan WitnessTimeout = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan ReplicasTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan TailsTimeout = TimeSpan.FromSeconds(3);
 
     private readonly ConcurrentDictionary<Guid, Peer> _peers = new();
     private readonly ByteString _sender = ByteString.CopyFrom(Guid.NewGuid().ToByteArray(bigEndian: true));
@@ -150,6 +151,18 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
     public async Task<long> DeleteRecordsAsync(ClusterNode leader, TopicPartition partition, long offset, CancellationToken ct) => (await AskAsync(
         leader, c => c.DeleteRecordsAsync(
             new Rpc.Peer.V1.DeleteRecordsRequest { Partition = PeerMessages.Of(partition), BeforeOffset = offset }, OptionsOf(ct)))).LogStartOffset;
+
+    public async Task<IReadOnlyList<TailAnswer>> ReadTailsAsync(ClusterNode leader, TailRequest request, CancellationToken ct) =>
+        TailMessages.Of(await AskAsync(
+            leader, c => c.ReadTailsAsync(TailMessages.Of(request), deadline: DateTime.UtcNow + TailsTimeout, cancellationToken: ct)));
+
+    public async Task<OffsetAnswer> FindOffsetAsync(ClusterNode leader, OffsetQuestion question, CancellationToken ct)
+    {
+        // Only a search by time reads objects. Other questions must not wait as long for a frozen leader, which is soon replaced.
+        TimeSpan timeout = question.Query is OffsetQuery.ByTimestamp or OffsetQuery.MaxTimestamp ? AnswerTimeout : TailsTimeout;
+        return TailMessages.Of(
+            await AskAsync(leader, c => c.FindOffsetAsync(TailMessages.Of(question), deadline: DateTime.UtcNow + timeout, cancellationToken: ct)));
+    }
 
     public void Forget(Func<Guid, bool> hasLeft)
     {

@@ -118,6 +118,7 @@ internal static class PeerMessages
         {
             Partition = Of(status.Partition), IsLed = status.Online, LeaderEpoch = status.LeaderEpoch, LogStartOffset = status.LogStartOffset,
             EndOffset = status.HighWatermark, AcknowledgedEndOffset = status.LogEndOffset, AbortedEndOffset = status.AbortedEndOffset,
+            TieredEndOffset = status.TieredEndOffset, TailBytes = status.TailBytes,
         };
         if (status.FirstOpenOffset is { } open)
         {
@@ -138,8 +139,8 @@ internal static class PeerMessages
         TopicPartition partition = Of(marks.Partition);
         return new PartitionNews(
             new PartitionStatus(
-                partition, marks.LeaderEpoch, marks.LogStartOffset, marks.EndOffset, marks.EndOffset, marks.AcknowledgedEndOffset, TailBytes: 0,
-                marks.IsLed)
+                partition, marks.LeaderEpoch, marks.LogStartOffset, marks.HasTieredEndOffset ? marks.TieredEndOffset : marks.EndOffset,
+                marks.EndOffset, marks.AcknowledgedEndOffset, marks.TailBytes, marks.IsLed)
             {
                 FirstOpenOffset = marks.HasFirstOpenOffset ? marks.FirstOpenOffset : null, AbortedEndOffset = marks.AbortedEndOffset,
             },

@@ -54,6 +54,8 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.ReadActivity, [], static (_, request, call) => ReadActivityAsync(request, call));
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.AskWitness, [], static (service, request, call) => service.TestifyAsync(request, call));
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.AskReplicas, [], static (service, request, _) => service.AskReplicasAsync(request));
+        context.AddUnaryMethod(Rpc.Peer.V1.PeerService.ReadTails, [], static (service, request, call) => service.ReadTailsAsync(request, call));
+        context.AddUnaryMethod(Rpc.Peer.V1.PeerService.FindOffset, [], static (service, request, call) => service.FindOffsetAsync(request, call));
     }
 
     private async Task AppendAsync(
@@ -134,6 +136,12 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
     {
         Answer = WitnessCodec.Encode(await peer.TestifyAsync(WitnessCodec.Decode<WitnessQuestion>(request.Question), context.CancellationToken)),
     };
+
+    private async Task<ReadTailsResponse> ReadTailsAsync(ReadTailsRequest request, ServerCallContext context) =>
+        TailMessages.Of(await peer.Tails.ReadAsync(TailMessages.Of(request), context.CancellationToken));
+
+    private async Task<FindOffsetResponse> FindOffsetAsync(FindOffsetRequest request, ServerCallContext context) =>
+        TailMessages.Of(await peer.Tails.FindAsync(TailMessages.Of(request), context.CancellationToken));
 
     private async Task<AskReplicasResponse> AskReplicasAsync(AskReplicasRequest request) =>
         new() { Answer = UnsafeByteOperations.UnsafeWrap(await peer.AnswerForReplicasAsync(request.Question.ToByteArray())) };

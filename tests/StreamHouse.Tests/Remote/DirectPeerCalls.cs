@@ -53,6 +53,12 @@ internal sealed class DirectPeerCalls(Func<ClusterNode, LocalBroker?> find) : IP
     public async Task<byte[]?> AskReplicasAsync(ClusterNode node, byte[] question, CancellationToken ct) =>
         find(node)?.Peer.Replicas is { } answer ? await answer(question) : null;
 
+    public async Task<IReadOnlyList<TailAnswer>> ReadTailsAsync(ClusterNode leader, TailRequest request, CancellationToken ct) =>
+        TailMessages.Of(TailMessages.Of(await Require(leader).Peer.Tails.ReadAsync(TailMessages.Of(TailMessages.Of(request)), ct)));
+
+    public async Task<OffsetAnswer> FindOffsetAsync(ClusterNode leader, OffsetQuestion question, CancellationToken ct) =>
+        TailMessages.Of(TailMessages.Of(await Require(leader).Peer.Tails.FindAsync(TailMessages.Of(TailMessages.Of(question)), ct)));
+
     public void Forget(Func<Guid, bool> hasLeft)
     {
         // There are no connections.

@@ -289,6 +289,12 @@ public sealed class ErrorTests : IAsyncLifetime
 
         public Task<byte[]?> AskReplicasAsync(ClusterNode node, byte[] question, CancellationToken ct) => Task.FromResult<byte[]?>(null);
 
+        public Task<IReadOnlyList<TailAnswer>> ReadTailsAsync(ClusterNode leader, TailRequest request, CancellationToken ct) =>
+            _calls.ReadTailsAsync(leader, request, ct);
+
+        public Task<OffsetAnswer> FindOffsetAsync(ClusterNode leader, OffsetQuestion question, CancellationToken ct) =>
+            _calls.FindOffsetAsync(leader, question, ct);
+
         public void Forget(Func<Guid, bool> hasLeft) => _calls.Forget(hasLeft);
 
         public ValueTask DisposeAsync() => _calls.DisposeAsync();

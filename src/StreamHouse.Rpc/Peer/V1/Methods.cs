@@ -17,4 +17,8 @@ public static partial class PeerService
     internal static Method<AskWitnessRequest, AskWitnessResponse> AskWitness => __Method_AskWitness;
 
     internal static Method<AskReplicasRequest, AskReplicasResponse> AskReplicas => __Method_AskReplicas;
+
+    internal static Method<ReadTailsRequest, ReadTailsResponse> ReadTails => __Method_ReadTails;
+
+    internal static Method<FindOffsetRequest, FindOffsetResponse> FindOffset => __Method_FindOffset;
 }

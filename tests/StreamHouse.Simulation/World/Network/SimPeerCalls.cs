@@ -18,6 +18,7 @@ internal sealed class SimPeerCalls(SimWorld world, SimProcess process) : IPeerCa
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan WitnessTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan ReplicasTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan TailsTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan GroupTimeout = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<string, SimConnection> _connections = [];
@@ -101,6 +102,12 @@ internal sealed class SimPeerCalls(SimWorld world, SimProcess process) : IPeerCa
             return null;
         }
     }
+
+    public Task<IReadOnlyList<TailAnswer>> ReadTailsAsync(ClusterNode leader, TailRequest request, CancellationToken ct) =>
+        AskAsync(leader, broker => broker.Peer.Tails.ReadAsync(request, CancellationToken.None), TailsTimeout);
+
+    public Task<OffsetAnswer> FindOffsetAsync(ClusterNode leader, OffsetQuestion question, CancellationToken ct) =>
+        AskAsync(leader, broker => broker.Peer.Tails.FindAsync(question, CancellationToken.None), TailsTimeout);
 
     public void Forget(Func<Guid, bool> hasLeft)
     {
