@@ -27,6 +27,10 @@ public sealed class Admin : IAdmin
             Durability = Conversions.ToDurability(topic.Durability),
             ValidateOnly = topic.ValidateOnly,
         };
+        if (topic.ReplicationFactor is { } factor)
+        {
+            request.ReplicationFactor = factor;
+        }
         Conversions.Copy(topic.Config, request.Configs);
         CreateTopicResponse created = await AboutAsync(topic.Name, _caller.CallAsync(AdminService.CreateTopic, request, isRepeatable: false, ct));
         return Conversions.ToTopic(created.Topic);
@@ -95,15 +99,11 @@ public sealed class Admin : IAdmin
         request.Partitions.Add(partitions ?? []);
         ListOffsetsResponse answer = await AboutAsync(
             topic, _caller.CallAsync(AdminService.ListOffsets, request, ErrorIn, isRepeatable: true, ct));
-        if (answer.Consistency < request.Consistency)
-        {
-            throw new StreamHouseException(
-                StreamHouseErrorCode.InvalidRequest, "The server is too old for linearizable reads. Upgrade it, or use strong consistency.");
-        }
+        ReadConsistency level = Conversions.ToReached(answer.Consistency, offset.Consistency);
         List<OffsetInfo> found = new(answer.Offsets.Count);
         foreach (PartitionOffset partition in answer.Offsets)
         {
-            found.Add(new OffsetInfo(partition.Partition, partition.Offset, partition.TimestampMs, partition.LeaderEpoch));
+            found.Add(new OffsetInfo(partition.Partition, partition.Offset, partition.TimestampMs, partition.LeaderEpoch) { Consistency = level });
         }
         return found;
     }

@@ -41,6 +41,10 @@ public sealed class ConsumedBatch
         (_delivery, _reader) = Wrap(encoded);
     }
 
+    internal ConsumedBatch(TopicPartition partition, ReadOnlyMemory<byte> encoded, long offset, long highWatermark)
+        : this(partition.Topic, partition.Partition, encoded) =>
+        (FirstOffset, NextOffset, HighWatermark) = (offset, Math.Max(offset, NextOffset), highWatermark);
+
     internal ConsumedBatch(string topic, Prefetched item, RecordBatchReader reader)
     {
         Topic = topic;

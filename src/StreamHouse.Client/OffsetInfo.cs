@@ -5,7 +5,11 @@ namespace StreamHouse.Client;
 /// <param name="Offset">The offset; -1 if no record matches.</param>
 /// <param name="TimestampMs">The record's timestamp in ms since 1970, or -1.</param>
 /// <param name="LeaderEpoch">The leader epoch of the offset, or -1.</param>
-public readonly record struct OffsetInfo(int Partition, long Offset, long TimestampMs, long LeaderEpoch);
+public readonly record struct OffsetInfo(int Partition, long Offset, long TimestampMs, long LeaderEpoch)
+{
+    /// <summary>The level that the lookup has reached.</summary>
+    public ReadConsistency Consistency { get; init; }
+}
 
 /// <summary>The committed offset of a consumer group in a partition.</summary>
 /// <param name="Topic">The topic.</param>

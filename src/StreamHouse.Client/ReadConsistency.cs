@@ -14,4 +14,7 @@ public enum ReadConsistency
     /// store does not respond, the client retries, and finally throws <see cref="StreamHouseErrorCode.TimedOut"/>.
     /// </summary>
     Linearizable = 1,
+
+    /// <summary>Any server answers, and its end of the log may be a second old. This is the weakest level, despite its number.</summary>
+    Eventual = 2,
 }

@@ -56,6 +56,8 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
         Groups = new GroupBrowser(caller);
         Security = new SecurityAdmin(caller);
         Nodes = new NodeAdmin(caller);
+        Replicas = new ReplicaAdmin(caller);
+        Partitions = new PartitionReader(caller);
     }
 
     /// <summary>Manages topics, groups and offsets.</summary>
@@ -78,6 +80,12 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
 
     /// <summary>Lists, removes and replaces the nodes of a Raft cluster.</summary>
     public NodeAdmin Nodes { get; }
+
+    /// <summary>Shows, moves and recovers the replicas of quorum topics.</summary>
+    public ReplicaAdmin Replicas { get; }
+
+    /// <summary>Reads a partition once, with a chosen consistency.</summary>
+    public PartitionReader Partitions { get; }
 
     /// <summary>Creates a producer. Disposing of it delivers the records it still buffers.</summary>
     /// <param name="options">The producer's options; null uses <see cref="StreamHouseClientOptions.Producer"/>.</param>

@@ -10,7 +10,11 @@ namespace StreamHouse.Client;
 /// <param name="Config">The settings that were set explicitly, by their Kafka names.</param>
 /// <param name="CreatedAt">When the topic was created.</param>
 public sealed record TopicInfo(
-    Guid Id, string Name, int Partitions, RecordDurability Durability, IReadOnlyDictionary<string, string> Config, DateTimeOffset CreatedAt);
+    Guid Id, string Name, int Partitions, RecordDurability Durability, IReadOnlyDictionary<string, string> Config, DateTimeOffset CreatedAt)
+{
+    /// <summary>The number of replicas of the first partition. Null unless the topic has <see cref="RecordDurability.Quorum"/>.</summary>
+    public int? ReplicationFactor { get; init; }
+}
 
 /// <summary>A topic with its effective settings and the state of its partitions.</summary>
 /// <param name="Topic">The topic.</param>
@@ -58,6 +62,12 @@ public sealed record NewTopic(string Name)
     /// The durability of acknowledged records. It never changes. Null uses the server's default. <see cref="RecordDurability.Eventual"/> is invalid.
     /// </summary>
     public RecordDurability? Durability { get; init; }
+
+    /// <summary>
+    /// The replicas of each partition of a quorum topic, 1 to 5. An even number is raised by one if there are enough agents. Null uses the server's
+    /// default. Other topics refuse it.
+    /// </summary>
+    public int? ReplicationFactor { get; init; }
 
     /// <summary>Settings by their Kafka names, such as <c>retention.ms</c>.</summary>
     public IReadOnlyDictionary<string, string> Config { get; init; } = new Dictionary<string, string>();

@@ -61,6 +61,7 @@ internal static class GrpcApi
             .AddServiceOptions<AdminService>(Guard)
             .AddServiceOptions<InspectionService>(Guard)
             .AddServiceOptions<ClusterService>(Guard)
+            .AddServiceOptions<ReplicaService>(Guard)
             .AddServiceOptions<ConsumerService>(Guard)
             .AddServiceOptions<GroupService>(Guard)
             .AddServiceOptions<InsightService>(Guard)
@@ -85,6 +86,7 @@ internal static class GrpcApi
         services.AddSingleton<AdminService>();
         services.AddSingleton<InspectionService>();
         services.AddSingleton<ClusterService>();
+        services.AddSingleton<ReplicaService>();
         services.AddSingleton<GroupService>();
         services.AddSingleton<InsightService>().TryAddSingleton<FleetInsight>();
         services.AddSingleton<SecurityService>();
@@ -113,6 +115,7 @@ internal static class GrpcApi
         endpoints.MapGrpcService<AdminService>();
         endpoints.MapGrpcService<InspectionService>();
         endpoints.MapGrpcService<ClusterService>();
+        endpoints.MapGrpcService<ReplicaService>();
         endpoints.MapGrpcService<GroupService>();
         endpoints.MapGrpcService<InsightService>();
         endpoints.MapGrpcService<SecurityService>();

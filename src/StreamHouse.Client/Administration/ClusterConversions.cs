@@ -1,3 +1,4 @@
+using StreamHouse.Client.Transport;
 using StreamHouse.Rpc.V1;
 
 namespace StreamHouse.Client.Administration;
@@ -28,6 +29,25 @@ internal static class ClusterConversions
     public static ClusterEvent ToEvent(Rpc.V1.ClusterEvent change) => new(
         Enum.IsDefined(change.Kind) ? (ClusterEventKind)change.Kind : ClusterEventKind.Unknown,
         DateTimeOffset.FromUnixTimeMilliseconds(change.TimeMs), ToAgent(change.Agent));
+
+    public static ReplicaPage ToReplicas(ListReplicasResponse page) => new(
+        [.. page.Partitions.Select(ToReplicated)], page.Total,
+        new ReplicaCounts(page.Counts.Partitions, page.Counts.UnderReplicated, page.Counts.Migrating, page.Counts.Offline), page.Agents);
+
+    public static LeaderElection ToElection(ElectLeadersResponse.Types.Election election) =>
+        new(ToPartition(election.Partition), election.Error is { } error ? ErrorMapping.ToException(error) : null);
+
+    public static RecoveryInfo ToRecovery(TopicPartition partition, RecoverPartitionResponse kept) =>
+        new(partition, NullIfEmpty(kept.Survivor), kept.TieredEndOffset, kept.EndOffset, kept.Missing);
+
+    private static ReplicatedPartition ToReplicated(ReplicaSet set) => new(
+        ToPartition(set.Partition), Enum.IsDefined(set.State) ? (ReplicationState)set.State : ReplicationState.Unknown,
+        Enum.IsDefined(set.Step) ? (MigrationStep)set.Step : MigrationStep.Waiting, NullIfEmpty(set.Leader), set.UnderReplicated,
+        [.. set.Replicas.Select(ToReplica)]);
+
+    private static PartitionReplica ToReplica(ReplicaSet.Types.Replica replica) => new(
+        replica.Agent, replica.NodeId, replica.Zone, Enum.IsDefined(replica.Role) ? (PartitionRole)replica.Role : PartitionRole.Unknown,
+        replica.InSync, replica.HasLag ? replica.Lag : null, replica.Adding, replica.Removing);
 
     private static AgentInfo ToAgent(Agent agent) => new(agent.Id, agent.NodeId, ToState(agent.State), agent.Partitions)
     {

@@ -25,7 +25,19 @@ internal static class Conversions
     {
         ReadConsistency.Strong => Rpc.V1.ReadConsistency.Strong,
         ReadConsistency.Linearizable => Rpc.V1.ReadConsistency.Linearizable,
+        ReadConsistency.Eventual => Rpc.V1.ReadConsistency.Eventual,
         _ => throw new ArgumentOutOfRangeException(nameof(consistency), consistency, "Unknown consistency level."),
+    };
+
+    /// <summary>Returns the level that a response has reached.</summary>
+    /// <exception cref="StreamHouseException">The server has ignored the request for a linearizable read.</exception>
+    public static ReadConsistency ToReached(Rpc.V1.ReadConsistency reached, ReadConsistency asked) => reached switch
+    {
+        Rpc.V1.ReadConsistency.Linearizable => ReadConsistency.Linearizable,
+        _ when asked == ReadConsistency.Linearizable => throw new StreamHouseException(
+            StreamHouseErrorCode.InvalidRequest, "The server is too old for linearizable reads. Upgrade it, or use strong consistency."),
+        Rpc.V1.ReadConsistency.Strong => ReadConsistency.Strong,
+        _ => ReadConsistency.Eventual,
     };
 
     public static TopicInfo ToTopic(Topic topic) => new(
@@ -40,7 +52,10 @@ internal static class Conversions
             _ => RecordDurability.Eventual,
         },
         new Dictionary<string, string>(topic.Configs),
-        DateTimeOffset.FromUnixTimeMilliseconds(topic.CreatedMs));
+        DateTimeOffset.FromUnixTimeMilliseconds(topic.CreatedMs))
+    {
+        ReplicationFactor = topic.HasReplicationFactor ? topic.ReplicationFactor : null,
+    };
 
     public static TopicDetails ToDetails(GetTopicResponse answer)
     {

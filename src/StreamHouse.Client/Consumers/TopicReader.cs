@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using StreamHouse.Client.Async;
 using StreamHouse.Client.Retries;
 using StreamHouse.Client.Transport;
-using StreamHouse.Records;
 using StreamHouse.Rpc.V1;
 
 namespace StreamHouse.Client.Consumers;
@@ -90,7 +89,7 @@ internal sealed class TopicReader : IAsyncDisposable
         {
             if (error.IsRetriable)
             {
-                TimeSpan delay = _backoff.Next();
+                TimeSpan delay = DelayAfter(error);
                 Log.Reconnecting(_log, _topic, delay.TotalMilliseconds, error.Message);
                 await Task.Delay(delay, _clock, interrupt);
                 return;
@@ -263,30 +262,15 @@ internal sealed class TopicReader : IAsyncDisposable
         _failing = partition;
         if (!end.IsPlanned)
         {
-            TimeSpan delay = _backoff.Next();
+            TimeSpan delay = DelayAfter(error);
             Log.Reconnecting(_log, _topic, delay.TotalMilliseconds, error.Message);
             end.Plan(delay);
         }
         return true;
     }
 
-    private StreamHouseException? Check(Delivery delivery)
-    {
-        RecordBatchWalker batches = new(delivery.Batches.Span);
-        while (batches.Read())
-        {
-            if (batches.Current.ComputeCrc() != batches.Current.Crc)
-            {
-                return Damaged(delivery.Partition, batches.Current.BaseOffset, RecordBatchError.CorruptCrc);
-            }
-        }
-        return batches.Error == RecordBatchError.None ? null : Damaged(delivery.Partition, delivery.NextOffset, batches.Error);
-    }
+    private StreamHouseException? Check(Delivery delivery) =>
+        BatchCheck.FindDamage(new TopicPartition(_topic, delivery.Partition), delivery.Batches.Span, delivery.NextOffset);
 
-    private StreamHouseException Damaged(int partition, long offset, RecordBatchError error) => new(
-        StreamHouseErrorCode.CorruptBatch, $"{_topic}/{partition} near offset {offset}: {RecordFormatException.Describe(error)}")
-    {
-        Topic = _topic,
-        Partition = partition,
-    };
+    private TimeSpan DelayAfter(StreamHouseException error) => _backoff.SkipsWait(error.Server is not null) ? TimeSpan.Zero : _backoff.Next();
 }

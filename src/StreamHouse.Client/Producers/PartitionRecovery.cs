@@ -11,14 +11,9 @@ namespace StreamHouse.Client.Producers;
 internal sealed class PartitionRecovery(ProducerCore core, TopicProducer topic, int partition, PartitionProducer owner)
 {
     private readonly Backoff _backoff = core.NewBackoff();
-    private bool _isRedirected;
 
     /// <summary>Resets the backoff after an acknowledged batch.</summary>
-    public void Succeeded()
-    {
-        _backoff.Reset();
-        _isRedirected = false;
-    }
+    public void Succeeded() => _backoff.Reset();
 
     /// <summary>Runs one recovery. Only one may run at a time.</summary>
     public async Task RunAsync()
@@ -26,12 +21,7 @@ internal sealed class PartitionRecovery(ProducerCore core, TopicProducer topic, 
         try
         {
             (_, int batches, StreamHouseException? error) = owner.Look();
-            if (error?.Server is not null && !_isRedirected)
-            {
-                // Retry at once, because the new leader is known. If that server redirects too, wait first: the two could name each other for ever.
-                _isRedirected = true;
-            }
-            else if (batches > 0)
+            if (!_backoff.SkipsWait(error?.Server is not null) && batches > 0)
             {
                 await WaitAsync(batches, error);
             }

@@ -6,6 +6,7 @@ namespace StreamHouse.Client.Retries;
 internal sealed class Backoff(RetryOptions options, Random random)
 {
     private int _failures;
+    private bool _wasRedirected;
 
     /// <summary>Returns the wait before the next attempt.</summary>
     public TimeSpan Next()
@@ -17,6 +18,17 @@ internal sealed class Backoff(RetryOptions options, Random random)
         return TimeSpan.FromTicks((long)(ticks * spread));
     }
 
+    /// <summary>
+    /// Notes a failure, and returns whether to retry at once, because a server has named the leader. Further redirects in a row wait, because two
+    /// servers could name each other for ever.
+    /// </summary>
+    public bool SkipsWait(bool isRedirected)
+    {
+        bool skips = isRedirected && !_wasRedirected;
+        _wasRedirected = isRedirected;
+        return skips;
+    }
+
     /// <summary>Starts again at the initial wait. Called after a success.</summary>
-    public void Reset() => _failures = 0;
+    public void Reset() => (_failures, _wasRedirected) = (0, false);
 }

@@ -9,7 +9,7 @@ namespace StreamHouse.FrontEnds.Grpc.Admin;
 /// <summary>Converts the broker's descriptions to messages.</summary>
 internal static class AdminMessages
 {
-    public static Topic Of(TopicDescription topic)
+    public static Topic Of(TopicDescription topic, int? factor)
     {
         Topic message = new()
         {
@@ -25,6 +25,10 @@ internal static class AdminMessages
             },
             CreatedMs = topic.CreatedAt.ToUnixTimeMilliseconds(),
         };
+        if (factor is not null)
+        {
+            message.ReplicationFactor = factor.Value;
+        }
         foreach ((string name, string value) in topic.Config.Overrides)
         {
             message.Configs.Add(name, value);

@@ -7,6 +7,7 @@ using StreamHouse.FrontEnds.Grpc.Errors;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Listening;
+using StreamHouse.Services.Replicas;
 using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
@@ -45,24 +46,22 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
             _ => request.Partitions,
         };
         await broker.ReadTopicsAsync();
-        return new CreateTopicResponse
-        {
-            Topic = Describe(context, request.ValidateOnly
-                ? broker.TopicAdmin.CheckNew(request.Name, partitions, durability, config)
-                : await Changes(context).CreateTopicAsync(request.Name, partitions, durability, config, context.CancellationToken)),
-        };
+        CreatedTopic created = await Changes(context).CreateTopicWithFactorAsync(
+            request.Name, partitions, durability, config, request.HasReplicationFactor ? request.ReplicationFactor : null, request.ValidateOnly,
+            context.CancellationToken);
+        return new CreateTopicResponse { Topic = Describe(context, created.Topic, created.Factor) };
     }
 
     public override async Task<GetTopicResponse> GetTopic(GetTopicRequest request, ServerCallContext context)
     {
         TopicDescription topic = await broker.RequireAsync(request.Topic, request.TopicId);
+        IClusterView? cluster = await broker.Cluster.ReadAsync();
         GetTopicResponse response = new() { Topic = Describe(context, topic) };
         if (context.Caller().May(Right.DescribeTopicSettings, topic.Name))
         {
             response.EffectiveConfigs.Add(topic.Config.Effective().ToDictionary());
             response.UnusedConfigs.AddRange(TopicSettings.UnusedIn(topic.Config));
         }
-        IClusterView? cluster = await broker.Cluster.ReadAsync();
         string self = broker.Server.Incarnation.ToString("D");
         foreach (PartitionStatus partition in await broker.Partitions.ReadAsync(topic.Id, context.CancellationToken, needsOffsets: false))
         {
@@ -161,8 +160,9 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
     public override Task<GetCostResponse> GetCost(GetCostRequest request, ServerCallContext context) =>
         _cost.GetCostAsync(request, context.CancellationToken);
 
-    private static Topic Describe(ServerCallContext context, TopicDescription topic) =>
-        AdminMessages.Of(context.Caller().May(Right.DescribeTopicSettings, topic.Name) ? topic : topic with { Config = TopicConfig.Default });
+    private Topic Describe(ServerCallContext context, TopicDescription topic, int? factor = null) => AdminMessages.Of(
+        context.Caller().May(Right.DescribeTopicSettings, topic.Name) ? topic : topic with { Config = TopicConfig.Default },
+        factor ?? broker.FactorOf(topic));
 
     private CheckedBroker Changes(ServerCallContext context) => new(broker, context.Caller());
 }

@@ -10,6 +10,7 @@ using StreamHouse.Rpc.V1;
 using StreamHouse.Rpc.Wire;
 using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Reading;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Limits;
 using StreamHouse.Services.Security.Web;
@@ -74,7 +75,7 @@ internal sealed class ConsumerService(
             LogEndOffset = fetched.LogEndOffset,
             LastStableOffset = fetched.LastStableOffset,
             LeaderEpoch = fetched.LeaderEpoch,
-            Consistency = request.Consistency,
+            Consistency = ConsistencyLevels.ToWire(ReadLevels.Reached(broker, ConsistencyLevels.FromWire(request.Consistency), wait)),
         };
         return new WithBatches<FetchResponse>(response, CommittedBatches.Of(fetched, request.Offset));
     }

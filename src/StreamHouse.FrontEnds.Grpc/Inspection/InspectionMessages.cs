@@ -10,9 +10,9 @@ namespace StreamHouse.FrontEnds.Grpc.Inspection;
 /// <summary>Converts pages of topics and groups to gRPC messages.</summary>
 internal static class InspectionMessages
 {
-    public static Rpc.V1.SizedTopic Of(TopicDescription topic, long? bytes)
+    public static Rpc.V1.SizedTopic Of(TopicDescription topic, long? bytes, int? factor)
     {
-        Rpc.V1.SizedTopic message = new() { Topic = AdminMessages.Of(topic with { Config = TopicConfig.Default }) };
+        Rpc.V1.SizedTopic message = new() { Topic = AdminMessages.Of(topic with { Config = TopicConfig.Default }, factor) };
         if (bytes is { } known)
         {
             message.Bytes = known;

@@ -6,6 +6,7 @@ using StreamHouse.FrontEnds.Grpc.Groups;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Inspection;
+using StreamHouse.Services.Replicas;
 
 namespace StreamHouse.FrontEnds.Grpc.Inspection;
 
@@ -18,7 +19,10 @@ internal sealed class InspectionService(IBroker broker, TimeProvider clock) : Rp
     {
         FoundTopics found = await _topics.SearchAsync(
             context.Caller(), request.Search, (TopicOrder)request.Order, PageOf(request.Page), context.CancellationToken);
-        return new SearchTopicsResponse { Total = found.Total, Topics = { found.Topics.Select(t => InspectionMessages.Of(t.Topic, t.Bytes)) } };
+        return new SearchTopicsResponse
+        {
+            Total = found.Total, Topics = { found.Topics.Select(t => InspectionMessages.Of(t.Topic, t.Bytes, broker.FactorOf(t.Topic))) },
+        };
     }
 
     public override async Task<ListPartitionsResponse> ListPartitions(ListPartitionsRequest request, ServerCallContext context)
@@ -27,7 +31,7 @@ internal sealed class InspectionService(IBroker broker, TimeProvider clock) : Rp
         IReadOnlyList<PartitionRow> rows = await _topics.ListPartitionsAsync(topic, PageOf(request.Page), context.CancellationToken);
         return new ListPartitionsResponse
         {
-            Topic = InspectionMessages.Of(topic, await _topics.MeasureAsync(topic, context.CancellationToken)),
+            Topic = InspectionMessages.Of(topic, await _topics.MeasureAsync(topic, context.CancellationToken), broker.FactorOf(topic)),
             Partitions = { rows.Select(InspectionMessages.Of) },
         };
     }

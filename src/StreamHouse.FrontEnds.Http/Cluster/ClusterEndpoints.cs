@@ -42,6 +42,7 @@ internal static class ClusterEndpoints
             .Accepts<SharedSettings>(Json).Produces(StatusCodes.Status204NoContent);
         ClusterEventsEndpoint.Map(api);
         NodeEndpoints.Map(api);
+        ReplicaEndpoints.Map(api);
     }
 
     private static async Task<IResult> DescribeAsync(IBroker broker, CancellationToken ct)

@@ -10,9 +10,10 @@ namespace StreamHouse.FrontEnds.Http.Consume;
 /// <param name="HighWatermark">The offset after the last acknowledged record.</param>
 /// <param name="LastStableOffset">Consumers can read the records below this offset. The others wait for an open transaction.</param>
 /// <param name="LogStartOffset">The first readable offset.</param>
+/// <param name="Consistency">The level that the read reached: <c>eventual</c>, <c>strong</c> or <c>linearizable</c>.</param>
 internal sealed record FetchAnswer(
     string Topic, int Partition, IReadOnlyList<ConsumedRecord> Records, long NextOffset, long HighWatermark, long LastStableOffset,
-    long LogStartOffset);
+    long LogStartOffset, string Consistency);
 
 /// <summary>A record in the response of a read.</summary>
 internal sealed record ConsumedRecord

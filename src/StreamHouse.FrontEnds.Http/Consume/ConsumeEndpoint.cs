@@ -73,9 +73,10 @@ internal sealed class ConsumeEndpoint(
                     string message = fetch.Message ?? $"Partition {partitionNumber} of '{topic}' cannot be read.";
                     throw new BrokerException(fetch.Error, message) { Partition = partition };
                 }
+                string level = Arguments.NameOf(ReadLevels.Reached(broker, start.Consistency, left));
                 (long next, bool isFound) = raw
-                    ? WriteRaw(answer, context.Response, fetch, offset)
-                    : WriteJson(answer, topic, fetch, offset, limit, encodings);
+                    ? WriteRaw(answer, context.Response, fetch, offset, level)
+                    : WriteJson(answer, topic, fetch, offset, limit, encodings, level);
                 if (!isFound && next > offset && reads < ReadsMax)
                 {
                     // The batches were markers or aborted. The client waits for a record, so read on.
@@ -123,17 +124,18 @@ internal sealed class ConsumeEndpoint(
         }
     }
 
-    private (long Next, bool IsFound) WriteRaw(PooledWriter answer, HttpResponse response, PartitionFetch fetch, long offset)
+    private (long Next, bool IsFound) WriteRaw(PooledWriter answer, HttpResponse response, PartitionFetch fetch, long offset, string level)
     {
         using var reader = new RecordBatchReader(broker.Server.Limits.DecompressedBatchBytesMax);
         RawSink sink = new(response, answer);
         long next = FetchedRecords.ReadInto(fetch, offset, reader, sink);
         response.Headers["Streamhouse-Next-Offset"] = next.ToString(CultureInfo.InvariantCulture);
+        response.Headers["Streamhouse-Consistency"] = level;
         return (next, sink.Found);
     }
 
     private (long Next, bool IsFound) WriteJson(
-        PooledWriter answer, string topic, PartitionFetch fetch, long offset, int limit, FieldEncodings encodings)
+        PooledWriter answer, string topic, PartitionFetch fetch, long offset, int limit, FieldEncodings encodings, string level)
     {
         using var json = new Utf8JsonWriter(answer, RecordJson.Options);
         using var reader = new RecordBatchReader(broker.Server.Limits.DecompressedBatchBytesMax);
@@ -148,6 +150,7 @@ internal sealed class ConsumeEndpoint(
         json.WriteNumber("highWatermark"u8, fetch.HighWatermark);
         json.WriteNumber("lastStableOffset"u8, fetch.LastStableOffset);
         json.WriteNumber("logStartOffset"u8, fetch.LogStartOffset);
+        json.WriteString("consistency"u8, level);
         json.WriteEndObject();
         return (next, sink.Found);
     }

@@ -16,8 +16,8 @@ namespace StreamHouse.FrontEnds.Http.Offsets;
 /// <param name="Leader">The address of the server that leads it.</param>
 internal sealed record PartitionOffset(int Partition, long? Offset, long? Timestamp, string? Code = null, string? Leader = null);
 
-/// <summary>An offset in each partition of a topic.</summary>
-internal sealed record TopicOffsets(string Topic, IReadOnlyList<PartitionOffset> Offsets);
+/// <summary>An offset in each partition of a topic, and the consistency that the lookup reached.</summary>
+internal sealed record TopicOffsets(string Topic, IReadOnlyList<PartitionOffset> Offsets, string Consistency);
 
 /// <summary>A partition's new log start after a deletion of records.</summary>
 internal sealed record DeletedRecords(string Topic, int Partition, long LogStartOffset);
@@ -45,10 +45,10 @@ internal static class OffsetEndpoints
         long timestampMs = timestamp is null ? -1 : Arguments.TimestampMs(nameof(timestamp), timestamp);
         TopicDescription found = broker.RequireTopic(topic);
         (int first, int count) = partition is { } one ? (found.RequirePartition(one).Partition, 1) : (0, found.Partitions);
+        ReadConsistency level = Arguments.Consistency(nameof(consistency), consistency);
         var offsets = new List<PartitionOffset>(count);
         foreach (Task<OffsetResult> answer in broker.Partitions.FindOffsets(
-            Enumerable.Range(first, count).Select(p => new TopicPartition(found.Id, p)), query, timestampMs,
-            Arguments.Consistency(nameof(consistency), consistency), ct))
+            Enumerable.Range(first, count).Select(p => new TopicPartition(found.Id, p)), query, timestampMs, level, ct))
         {
             int number = first + offsets.Count;
             try
@@ -63,7 +63,7 @@ internal static class OffsetEndpoints
                 offsets.Add(new PartitionOffset(number, null, null, e.Code.ToString(), leader));
             }
         }
-        return Results.Json(new TopicOffsets(found.Name, offsets), ApiJson.Context.TopicOffsets);
+        return Results.Json(new TopicOffsets(found.Name, offsets, Arguments.NameOf(level)), ApiJson.Context.TopicOffsets);
     }
 
     private static async Task<IResult> DeleteAsync(string topic, int partition, long before, HttpContext context, IBroker broker)

@@ -60,9 +60,18 @@ internal static class Arguments
     /// <summary>Parses the consistency of a read. The default is strong.</summary>
     public static ReadConsistency Consistency(string name, string? value) => value switch
     {
+        "eventual" => ReadConsistency.Eventual,
         null or "strong" => ReadConsistency.Strong,
         "linearizable" => ReadConsistency.Linearizable,
-        _ => throw Invalid($"'{name}' is '{value}'. It must be strong or linearizable."),
+        _ => throw Invalid($"'{name}' is '{value}'. It must be eventual, strong or linearizable."),
+    };
+
+    /// <summary>Returns the name of a consistency in requests and responses.</summary>
+    public static string NameOf(ReadConsistency consistency) => consistency switch
+    {
+        ReadConsistency.Strong => "strong",
+        ReadConsistency.Linearizable => "linearizable",
+        _ => "eventual",
     };
 
     public static BrokerException Invalid(string message) => new(BrokerErrorCode.InvalidRequest, message);

@@ -15,6 +15,9 @@ internal sealed record CreateTopic
     /// <summary><c>local</c>, <c>quorum</c> or <c>object</c>. Without it, the server's default. It cannot change later.</summary>
     public string? Durability { get; init; }
 
+    /// <summary>Replicas of each partition, 1 to 5, for quorum topics only. Without it, the server's default.</summary>
+    public int? ReplicationFactor { get; init; }
+
     /// <summary>Settings with Kafka's names. Values are strings, numbers or booleans.</summary>
     public IReadOnlyDictionary<string, JsonElement>? Config { get; init; }
 }
@@ -51,9 +54,11 @@ internal sealed record TopicSettingList(IReadOnlyList<SettingRow> Settings);
 /// <param name="ConfigOverrides">The settings that were set explicitly.</param>
 /// <param name="UnusedConfig">Names of the settings that have no effect on this server.</param>
 /// <param name="PartitionStates">State of each partition.</param>
+/// <param name="ReplicationFactor">Replicas of the first partition. Only quorum topics have it.</param>
 internal sealed record TopicDetails(
     string Name, Guid Id, int Partitions, string Durability, DateTimeOffset CreatedAt, IReadOnlyDictionary<string, string> Config,
-    IReadOnlyDictionary<string, string> ConfigOverrides, IReadOnlyList<string> UnusedConfig, IReadOnlyList<PartitionState> PartitionStates);
+    IReadOnlyDictionary<string, string> ConfigOverrides, IReadOnlyList<string> UnusedConfig, IReadOnlyList<PartitionState> PartitionStates,
+    int? ReplicationFactor = null);
 
 /// <summary>
 /// State of a partition; offsets as in the architecture page: log start ≤ tiered end ≤ high watermark ≤ log end. Leader is the address of the server that

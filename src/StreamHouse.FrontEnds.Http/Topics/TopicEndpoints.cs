@@ -6,6 +6,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Services.Inspection;
 using StreamHouse.Services.Listening;
+using StreamHouse.Services.Replicas;
 using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security.Rights;
 using StreamHouse.Services.Security.Web;
@@ -73,10 +74,11 @@ internal static class TopicEndpoints
         TopicConfig config = TopicConfig.Parse((body.Config ?? ImmutableDictionary<string, JsonElement>.Empty)
             .Select(setting => KeyValuePair.Create(setting.Key, SettingText(setting.Key, setting.Value))));
         await broker.ReadTopicsAsync();
-        TopicDescription topic = await context.Changes().CreateTopicAsync(
-            body.Name, body.Partitions, ParseDurability(body.Durability), config, context.RequestAborted);
+        (TopicDescription topic, int? factor) = await context.Changes().CreateTopicWithFactorAsync(
+            body.Name, body.Partitions, ParseDurability(body.Durability), config, body.ReplicationFactor, dryRun: false, context.RequestAborted);
         context.Response.Headers.Location = $"/v1/topics/{topic.Name}";
-        return Results.Json(await DescribeAsync(broker, topic, context), ApiJson.Context.TopicDetails, statusCode: StatusCodes.Status201Created);
+        TopicDetails details = await DescribeAsync(broker, topic, context) with { ReplicationFactor = factor };
+        return Results.Json(details, ApiJson.Context.TopicDetails, statusCode: StatusCodes.Status201Created);
     }
 
     private static async Task<IResult> GetAsync(string topic, HttpContext context, IBroker broker) =>
@@ -118,7 +120,8 @@ internal static class TopicEndpoints
                 .. partitions.Select(p => new PartitionState(
                     p.Partition.Partition, p.LeaderEpoch, p.LogStartOffset, p.TieredEndOffset, p.HighWatermark, p.LogEndOffset, p.TailBytes, p.Online,
                     broker.FindLeader(p.Partition, BoundListener.Http))),
-            ]);
+            ],
+            broker.FactorOf(topic));
     }
 
     private static string DurabilityText(Durability durability) => durability switch

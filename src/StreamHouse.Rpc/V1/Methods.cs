@@ -50,6 +50,17 @@ public static partial class ClusterService
     internal static Method<LeaveNodeRequest, LeaveNodeResponse> LeaveNode => __Method_LeaveNode;
 }
 
+public static partial class ReplicaService
+{
+    internal static Method<ListReplicasRequest, ListReplicasResponse> ListReplicas => __Method_ListReplicas;
+    internal static Method<MoveReplicasRequest, ReplicaMoveResponse> MoveReplicas => __Method_MoveReplicas;
+    internal static Method<UndoMoveRequest, ReplicaMoveResponse> CancelMove => __Method_CancelMove;
+    internal static Method<UndoMoveRequest, ReplicaMoveResponse> RollBackMove => __Method_RollBackMove;
+    internal static Method<SetReplicationFactorRequest, SetReplicationFactorResponse> SetReplicationFactor => __Method_SetReplicationFactor;
+    internal static Method<ElectLeadersRequest, ElectLeadersResponse> ElectLeaders => __Method_ElectLeaders;
+    internal static Method<RecoverPartitionRequest, RecoverPartitionResponse> RecoverPartition => __Method_RecoverPartition;
+}
+
 public static partial class ConsumerService
 {
     internal static Method<FetchRequest, FetchResponse> Fetch => __Method_Fetch;

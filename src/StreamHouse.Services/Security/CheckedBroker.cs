@@ -5,6 +5,7 @@ using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 using StreamHouse.Services.Nodes;
+using StreamHouse.Services.Replicas;
 using StreamHouse.Services.Security.Audit;
 using StreamHouse.Services.Security.Limits;
 using StreamHouse.Services.Security.Rights;
@@ -23,15 +24,37 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
     /// <summary>Whether to accept changes beyond the quota, because the client does not know the error. It is slowed down afterwards.</summary>
     public bool IsLenient { get; init; }
 
-    public Task<TopicDescription> CreateTopicAsync(string name, int? partitions, Durability? durability, TopicConfig config, CancellationToken ct)
+    /// <summary>Changes replicas for the same caller.</summary>
+    public CheckedReplicas Replicas => new(broker, caller);
+
+    public async Task<TopicDescription> CreateTopicAsync(
+        string name, int? partitions, Durability? durability, TopicConfig config, CancellationToken ct) =>
+        (await CreateTopicAsync(name, partitions, durability, config, default(ReplicaRequest), dryRun: false, ct)).Topic;
+
+    /// <summary>Refuses a factor for a topic without replicas. Kafka's front end cannot, because its clients always send one.</summary>
+    public Task<CreatedTopic> CreateTopicWithFactorAsync(
+        string name, int? partitions, Durability? durability, TopicConfig config, int? factor, bool dryRun, CancellationToken ct)
     {
         caller.Demand(Right.CreateTopic, name);
-        string details = List([$"partitions={partitions?.ToString(CultureInfo.InvariantCulture) ?? "default"}", .. Assignments(config.Overrides!)]);
-        return caller.AuditAsync(caller.Describe(AuditAction.CreateTopic, name, details), () =>
+        return factor is not null && broker.TopicAdmin.CheckNew(name, partitions, durability, config) is { Durability: not Durability.Quorum } topic
+            ? throw new BrokerException(BrokerErrorCode.InvalidReplicationFactor, $"{ReplicaScope.HasNoReplicas(topic)} Leave out the factor.")
+            : CreateTopicAsync(name, partitions, durability, config, new ReplicaRequest(factor), dryRun, ct);
+    }
+
+    public Task<CreatedTopic> CreateTopicAsync(
+        string name, int? partitions, Durability? durability, TopicConfig config, ReplicaRequest replicas, bool dryRun, CancellationToken ct)
+    {
+        caller.Demand(Right.CreateTopic, name);
+        string size = $"partitions={partitions?.ToString(CultureInfo.InvariantCulture) ?? "default"}";
+        bool hasFactor = replicas.Factor is not null && (durability ?? broker.TopicAdmin.DurabilityDefault) == Durability.Quorum;
+        string details = List([hasFactor ? $"{size}, replicas={replicas.Factor}" : size, .. Assignments(config.Overrides!)]);
+        return dryRun ? RunAsync(onlyChecks: true) : caller.AuditAsync(caller.Describe(AuditAction.CreateTopic, name, details), async () =>
         {
-            Spend(broker.TopicAdmin.CheckNew(name, partitions, durability, config).Partitions);
-            return broker.TopicAdmin.CreateAsync(name, partitions, durability, config, ct);
+            Spend((await RunAsync(onlyChecks: true)).Topic.Partitions);
+            return await RunAsync(onlyChecks: false);
         });
+
+        Task<CreatedTopic> RunAsync(bool onlyChecks) => broker.TopicAdmin.CreateAsync(name, partitions, durability, config, replicas, onlyChecks, ct);
     }
 
     public Task DeleteTopicAsync(TopicDescription topic, CancellationToken ct)
@@ -50,6 +73,21 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
             Spend(partitions - topic.Partitions);
             return broker.TopicAdmin.AddPartitionsAsync(topic.Id, partitions, ct);
         });
+    }
+
+    public Task AddPartitionsAsync(
+        TopicDescription topic, int partitions, IReadOnlyList<IReadOnlyList<int>>? lists, bool dryRun, CancellationToken ct)
+    {
+        caller.Demand(Right.AddPartitions, topic.Name);
+        AuditEvent change = caller.Describe(AuditAction.AddPartitions, topic.Name, $"from {topic.Partitions} to {partitions}");
+        return dryRun ? RunAsync(onlyChecks: true) : caller.AuditAsync(change, async () =>
+        {
+            await RunAsync(onlyChecks: true);
+            Spend(partitions - topic.Partitions);
+            await RunAsync(onlyChecks: false);
+        });
+
+        Task RunAsync(bool onlyChecks) => broker.TopicAdmin.AddPartitionsAsync(topic.Id, partitions, lists, onlyChecks, ct);
     }
 
     public Task<TopicDescription> SetConfigAsync(TopicDescription topic, TopicConfig config, CancellationToken ct)

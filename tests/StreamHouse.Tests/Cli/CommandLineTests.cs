@@ -57,7 +57,7 @@ public sealed class CommandLineTests
     [InlineData("segment dump t --partition 1", "--partition needs --offset")]
     [InlineData("topic create", "Missing argument: TOPIC")]
     [InlineData("topic create t --config x", "NAME=VALUE")]
-    [InlineData("topic create t --durability always", "local or object")]
+    [InlineData("topic create t --durability always", "local, quorum or object")]
     [InlineData("topic alter t", "Nothing to change")]
     [InlineData("topic list --output raw", "plain or json")]
     [InlineData("topic list --addr ftp://x", "not an address")]

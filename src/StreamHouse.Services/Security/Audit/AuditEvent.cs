@@ -36,6 +36,10 @@ internal enum AuditAction
     AbortTransaction,
     JoinNode,
     LeaveNode,
+    MoveReplicas,
+    ChangeReplicationFactor,
+    ElectLeaders,
+    RecoverPartition,
 }
 
 /// <summary>How an action ended.</summary>

@@ -1,0 +1,103 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.FrontEnds.Http.Requests;
+using StreamHouse.Services.Inspection;
+using StreamHouse.Services.Replicas;
+using StreamHouse.Services.Routing;
+using StreamHouse.Services.Security.Rights;
+
+namespace StreamHouse.FrontEnds.Http.Cluster;
+
+/// <summary>Shows, moves and recovers the replicas of quorum topics.</summary>
+internal static class ReplicaEndpoints
+{
+    private const string Json = "application/json";
+    private const string OfPartition = "/cluster/replicas/{topic}/{partition}";
+
+    public static void Map(RouteGroupBuilder api)
+    {
+        api.MapGet("/cluster/replicas", ListAsync).Needs(Right.DescribeCluster)
+            .WithSummary("Lists quorum partitions with their replicas. 'filter' is under-replicated, migrating or offline.").Produces<ReplicaList>();
+        api.MapPut("/cluster/replicas/{topic}", SetFactorAsync).Needs(Right.AlterCluster)
+            .WithSummary("Changes a topic's replication factor. Does not wait for the moves.").Accepts<TopicFactor>(Json).Produces<TopicFactor>();
+        api.MapPut($"{OfPartition}/move", MoveAsync).Needs(Right.AlterCluster)
+            .WithSummary("Starts to move a partition's replicas to the given agents.")
+            .Accepts<ReplicaTarget>(Json).Produces(StatusCodes.Status204NoContent);
+        api.MapDelete($"{OfPartition}/move", CancelAsync).Needs(Right.AlterCluster)
+            .WithSummary("Cancels a partition's move.").Produces(StatusCodes.Status204NoContent);
+        api.MapDelete($"{OfPartition}/last-move", RollBackAsync).Needs(Right.AlterCluster)
+            .WithSummary("Rolls back a partition's last move, finished or not.").Produces(StatusCodes.Status204NoContent);
+        api.MapPost($"{OfPartition}/recover", RecoverAsync).Needs(Right.AlterCluster)
+            .WithSummary("Founds a partition again after the loss of its majority. Acknowledged records can be lost.")
+            .Accepts<RecoverPartition>(Json).Produces<RecoveryPlan>();
+        api.MapPost("/cluster/elections", ElectAsync).Needs(Right.AlterCluster)
+            .WithSummary("Makes the first replica of each partition its leader.").Accepts<ElectLeaders>(Json).Produces<ElectionList>();
+    }
+
+    private static async Task<IResult> ListAsync(
+        string? topic, int? partition, string? filter, int? skip, int? limit, IBroker broker, CancellationToken ct)
+    {
+        ReplicaFilter only = filter switch
+        {
+            null => ReplicaFilter.All,
+            "under-replicated" => ReplicaFilter.UnderReplicated,
+            "migrating" => ReplicaFilter.Migrating,
+            "offline" => ReplicaFilter.Offline,
+            _ => throw Arguments.Invalid($"'filter' is '{filter}'. It must be under-replicated, migrating or offline."),
+        };
+        ReplicaPage page = await ReplicaBrowser.ListAsync(broker, ScopeOf(broker, topic, partition), only, Page.Of(skip, limit), ct);
+        ReplicaList list = new([.. page.Partitions.Select(ReplicaSet.Of)], page.Total, page.Counts, page.Agents);
+        return Results.Json(list, ApiJson.Context.ReplicaList);
+    }
+
+    private static async Task<IResult> SetFactorAsync(string topic, HttpContext context, IBroker broker, CancellationToken ct)
+    {
+        TopicFactor asked = await JsonBody.ReadAsync(context, ApiJson.Context.TopicFactor);
+        int factor = await context.Changes().Replicas.SetFactorAsync(broker.RequireTopic(topic), asked.ReplicationFactor, ct);
+        return Results.Json(new TopicFactor { ReplicationFactor = factor }, ApiJson.Context.TopicFactor);
+    }
+
+    private static async Task<IResult> MoveAsync(string topic, int partition, HttpContext context, IBroker broker, CancellationToken ct)
+    {
+        ReplicaTarget target = await JsonBody.ReadAsync(context, ApiJson.Context.ReplicaTarget);
+        if (target.Agents.Any(agent => agent is null))
+        {
+            throw Arguments.Invalid("'agents' must contain names, not null.");
+        }
+        await context.Changes().Replicas.MoveAsync(broker.RequireTopic(topic), partition, target.Agents, ct);
+        return Results.NoContent();
+    }
+
+    private static async Task<IResult> CancelAsync(string topic, int partition, HttpContext context, IBroker broker, CancellationToken ct)
+    {
+        await context.Changes().Replicas.MoveAsync(broker.RequireTopic(topic), partition, agents: null, ct);
+        return Results.NoContent();
+    }
+
+    private static async Task<IResult> RollBackAsync(string topic, int partition, HttpContext context, IBroker broker, CancellationToken ct)
+    {
+        await context.Changes().Replicas.RollBackAsync(broker.RequireTopic(topic), partition, ct);
+        return Results.NoContent();
+    }
+
+    private static async Task<IResult> RecoverAsync(string topic, int partition, HttpContext context, IBroker broker, CancellationToken ct)
+    {
+        bool dryRun = (await JsonBody.ReadAsync(context, ApiJson.Context.RecoverPartition)).DryRun;
+        PartitionRecovery kept = await context.Changes().Replicas.RecoverAsync(broker.RequireTopic(topic), partition, dryRun, ct);
+        RecoveryPlan plan = new(!dryRun, kept.TieredEndOffset, kept.EndOffset, kept.Missing, kept.Survivor);
+        return Results.Json(plan, ApiJson.Context.RecoveryPlan);
+    }
+
+    private static async Task<IResult> ElectAsync(HttpContext context, IBroker broker, CancellationToken ct)
+    {
+        ElectLeaders asked = await JsonBody.ReadAsync(context, ApiJson.Context.ElectLeaders);
+        await broker.ReadTopicsAsync();
+        IEnumerable<Election> elections = await context.Changes().Replicas.ElectPreferredAsync(ScopeOf(broker, asked.Topic, asked.Partition), ct);
+        ElectionList list = new([.. elections.Select(
+            e => new ElectionOutcome(e.Partition.Topic, e.Partition.Partition, e.Refusal?.Code.ToString(), e.Refusal?.Message))]);
+        return Results.Json(list, ApiJson.Context.ElectionList);
+    }
+
+    private static ReplicaScope ScopeOf(IBroker broker, string? topic, int? partition) =>
+        new(topic is null ? null : broker.RequireTopic(topic), partition);
+}

@@ -1,0 +1,39 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Services.Inspection;
+
+namespace StreamHouse.Services.Replicas;
+
+/// <summary>Lists quorum partitions with their replicas.</summary>
+internal static class ReplicaBrowser
+{
+    /// <summary>Returns the factor of a topic's first partition, as Kafka's tools do. Null without replicas. Reads memory only.</summary>
+    public static int? FactorOf(this IBroker broker, TopicDescription topic) =>
+        broker.Cluster.View?.ReplicasOf(new TopicPartition(topic.Id, 0))?.Factor;
+
+    /// <summary>Returns a page of partitions. Only the leaders of that page are asked for the lags.</summary>
+    public static async Task<ReplicaPage> ListAsync(IBroker broker, ReplicaScope scope, ReplicaFilter filter, Page page, CancellationToken ct)
+    {
+        // A client that has just started a move must see it.
+        IClusterView? view = await broker.Cluster.ReadAsync(isFresh: true);
+        ReplicatedPartition[] all =
+        [
+            .. from found in scope.Expand(broker)
+               let replicas = view?.ReplicasOf(found.Id)
+               where replicas is not null
+               select new ReplicatedPartition(found.Topic, found.Id.Partition, replicas),
+        ];
+        ReplicatedPartition[] rows = [.. page.Cut(all.Where(p => p.Matches(filter)))];
+        if (rows.Length > 0 && broker.Cluster.Replicas is { } admin)
+        {
+            IReadOnlyDictionary<TopicPartition, PartitionReplicas> asked = await admin.DescribeAsync([.. rows.Select(p => p.Id)], ct);
+            rows = [.. rows.Select(p => p with { Replicas = asked.GetValueOrDefault(p.Id, p.Replicas) })];
+        }
+        ReplicaCounts counts = new(all.Length, Count(ReplicaFilter.UnderReplicated), Count(ReplicaFilter.Migrating), Count(ReplicaFilter.Offline));
+        string[] agents = [.. view?.Holders.Where(h => h.State == HolderState.Active).Select(h => h.AgentId) ?? []];
+        return new ReplicaPage(rows, Count(filter), counts, agents);
+
+        int Count(ReplicaFilter only) => all.Count(p => p.Matches(only));
+    }
+}
