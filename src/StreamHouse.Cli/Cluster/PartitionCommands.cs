@@ -1,5 +1,5 @@
 using System.CommandLine;
-using System.Globalization;
+using StreamHouse.Cli.Replicas;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 
@@ -9,7 +9,16 @@ namespace StreamHouse.Cli.Cluster;
 internal static class PartitionCommands
 {
     public static Command Build(GlobalOptions globals, Terminal terminal) =>
-        new HelpfulCommand("partition", "Lists partitions, and moves them between agents") { List(globals, terminal), Move(globals, terminal) };
+        new HelpfulCommand("partition", "Lists partitions, moves their leaders and replicas, and recovers them")
+        {
+            List(globals, terminal),
+            Move(globals, terminal),
+            ReplicaCommands.List(globals, terminal),
+            ReassignCommands.Reassign(globals, terminal),
+            ReassignCommands.RollBack(globals, terminal),
+            ReplicaCommands.Elect(globals, terminal),
+            RecoverCommand.Build(globals, terminal),
+        };
 
     private static HelpfulCommand List(GlobalOptions globals, Terminal terminal)
     {
@@ -45,7 +54,7 @@ internal static class PartitionCommands
 
     private static HelpfulCommand Move(GlobalOptions globals, Terminal terminal)
     {
-        Argument<string> partition = new("TOPIC/PARTITION") { Description = "The partition, such as orders/3" };
+        Argument<string?> partition = PartitionText.Argument();
         Option<string?> to = new("--to") { Description = "The agent that leads the partition from now on", HelpName = "AGENT" };
         Option<bool> automatic = new("--automatic") { Description = "Let the cluster choose the agent again" };
         HelpfulCommand command = new(
@@ -58,10 +67,6 @@ internal static class PartitionCommands
         };
         command.Validators.Add(result =>
         {
-            if (result.GetValue(partition) is { } text && Parse(text) is null)
-            {
-                result.AddError($"'{text}' is not a partition. Write TOPIC/PARTITION, such as orders/3.");
-            }
             if (result.GetValue(to) is null == !result.GetValue(automatic))
             {
                 result.AddError("Give either --to AGENT or --automatic.");
@@ -70,7 +75,7 @@ internal static class PartitionCommands
         command.SetAction(async (parse, ct) =>
         {
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
-            TopicPartition moved = Parse(parse.GetValue(partition)!)!.Value;
+            TopicPartition moved = PartitionText.Parse(parse.GetValue(partition)!)!.Value;
             string? agent = parse.GetValue(to);
             await client.Admin.MovePartitionAsync(moved, agent, ct);
             Output.Text(terminal, agent is null ? $"The cluster chooses the leader of {moved} again.\n" : $"{agent} leads {moved} now.\n");
@@ -78,8 +83,4 @@ internal static class PartitionCommands
         });
         return command;
     }
-
-    private static TopicPartition? Parse(string text) =>
-        text.LastIndexOf('/') is > 0 and var slash && int.TryParse(text.AsSpan(slash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int number)
-            ? new TopicPartition(text[..slash], number) : null;
 }

@@ -39,6 +39,7 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
         StreamHouseErrorCode.TopicAlreadyExists or StreamHouseErrorCode.UserAlreadyExists => Shell.ExitCode.AlreadyExists,
         StreamHouseErrorCode.InvalidTopic or StreamHouseErrorCode.InvalidPartitions or StreamHouseErrorCode.InvalidConfig
             or StreamHouseErrorCode.InvalidRequest or StreamHouseErrorCode.InvalidGroupId or StreamHouseErrorCode.InvalidSessionTimeout
+            or StreamHouseErrorCode.InvalidReplicationFactor or StreamHouseErrorCode.InvalidReplicaAssignment
             or StreamHouseErrorCode.OffsetMetadataTooLarge => Shell.ExitCode.Usage,
         StreamHouseErrorCode.NotLeader or StreamHouseErrorCode.Fenced or StreamHouseErrorCode.FencedLeaderEpoch
             or StreamHouseErrorCode.UnknownLeaderEpoch or StreamHouseErrorCode.InvalidRecord or StreamHouseErrorCode.InvalidTimestamp
@@ -60,6 +61,7 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
         StreamHouseErrorCode.OffsetOutOfRange => failure.LogStartOffset is { } start
             ? $"Offsets {start} to {failure.HighWatermark} can be read. --from-beginning starts at the first."
             : $"List the available offsets with 'streamctl offsets {failure.Topic ?? "NAME"}'.",
+        StreamHouseErrorCode.NotEnoughReplicas => "Find the missing replicas with 'streamctl partition replicas --under-replicated'.",
         StreamHouseErrorCode.GroupNotFound => "List the groups with 'streamctl group list'.",
         StreamHouseErrorCode.GroupNotEmpty => "Stop the group's members first.",
         StreamHouseErrorCode.TopicAlreadyExists => "Choose another name, or pass --if-not-exists.",

@@ -33,11 +33,13 @@ internal static class TopicCommands
         };
         Option<RecordDurability?> durability = new("--durability")
         {
-            Description = "When records are acknowledged: local (on the server's disk) or object (in the object store). Cannot be changed later",
-            HelpName = "local|object",
+            Description = "When records are acknowledged: local (on the server's disk), quorum (on the disks of most replicas) "
+                + "or object (in the object store). Cannot be changed later",
+            HelpName = "local|quorum|object",
             CustomParser = ParseDurability,
         };
         Option<string[]> config = Config();
+        Option<int?> factor = Factor();
         Option<bool> ifNotExists = new("--if-not-exists") { Description = "Succeed without changes if the topic already exists" };
         Option<bool> check = new("--dry-run") { Description = "Only check whether the topic can be created" };
         Option<OutputFormat> output = Output.Option();
@@ -46,9 +48,10 @@ internal static class TopicCommands
             "Creates a topic",
             "streamctl topic create orders",
             "streamctl topic create orders --partitions 12 --config retention.ms=86400000",
+            "streamctl topic create payments --durability quorum --replication-factor 3",
             "streamctl topic create audit --durability object --if-not-exists")
         {
-            name, partitions, durability, config, ifNotExists, check, output,
+            name, partitions, durability, factor, config, ifNotExists, check, output,
         };
         command.Check(parse => parse.GetValue(partitions) < 1, "--partitions must be 1 or more.");
         command.SetAction(async (parse, ct) =>
@@ -58,6 +61,7 @@ internal static class TopicCommands
             {
                 Partitions = parse.GetValue(partitions),
                 Durability = parse.GetValue(durability),
+                ReplicationFactor = parse.GetValue(factor),
                 Config = ToSettings(parse.GetValue(config)!),
                 ValidateOnly = parse.GetValue(check),
             };
@@ -120,6 +124,7 @@ internal static class TopicCommands
     {
         Argument<string> name = Name();
         Option<string[]> config = Config();
+        Option<int?> factor = Factor();
         Option<string[]> reset = new("--reset")
         {
             Description = "Reset a setting to its default (repeatable)",
@@ -135,15 +140,19 @@ internal static class TopicCommands
         Option<OutputFormat> output = Output.Option();
         HelpfulCommand command = new(
             "alter",
-            "Changes the settings of a topic, or adds partitions",
+            "Changes the settings or the replication factor of a topic, or adds partitions",
             "streamctl topic alter orders --config retention.ms=3600000",
+            "streamctl topic alter orders --replication-factor 5",
             "streamctl topic alter orders --reset retention.ms --partitions 24")
         {
-            name, config, reset, partitions, output,
+            name, config, reset, partitions, factor, output,
         };
+        bool HasOthers(ParseResult parse) =>
+            parse.GetValue(config)!.Length > 0 || parse.GetValue(reset)!.Length > 0 || parse.GetValue(partitions) is not null;
         command.Check(
-            parse => parse.GetValue(config)!.Length == 0 && parse.GetValue(reset)!.Length == 0 && parse.GetValue(partitions) is null,
-            "Nothing to change: pass --config, --reset or --partitions.");
+            parse => !HasOthers(parse) && parse.GetValue(factor) is null,
+            "Nothing to change: pass --config, --reset, --partitions or --replication-factor.");
+        command.Check(parse => HasOthers(parse) && parse.GetValue(factor) is not null, "Change --replication-factor in a command of its own.");
         command.Check(parse => parse.GetValue(partitions) < 1, "--partitions must be 1 or more.");
         command.SetAction(async (parse, ct) =>
         {
@@ -154,7 +163,9 @@ internal static class TopicCommands
                 ResetConfig = parse.GetValue(reset)!,
                 Partitions = parse.GetValue(partitions),
             };
-            TopicInfo altered = await client.Admin.AlterTopicAsync(parse.GetValue(name)!, changes, ct);
+            TopicInfo altered = await (parse.GetValue(factor) is { } wanted
+                ? SetFactorAsync(client, parse.GetValue(name)!, wanted, terminal, ct)
+                : client.Admin.AlterTopicAsync(parse.GetValue(name)!, changes, ct));
             TopicOutput.WriteOne(terminal, parse.GetValue(output), "Altered", altered);
             return ExitCode.Success;
         });
@@ -183,6 +194,21 @@ internal static class TopicCommands
         });
         return command;
     }
+
+    private static async Task<TopicInfo> SetFactorAsync(StreamHouseClient client, string name, int factor, Terminal terminal, CancellationToken ct)
+    {
+        TopicInfo topic = (await client.Admin.GetTopicAsync(name, ct)).Topic;
+        int inForce = await client.Replicas.SetFactorAsync(name, factor, ct);
+        terminal.Error.WriteLine($"Follow the moves with 'streamctl partition replicas {name} --migrating'.");
+        return topic with { ReplicationFactor = inForce };
+    }
+
+    private static Option<int?> Factor() => new("--replication-factor")
+    {
+        Description = "Replicas of each partition of a quorum topic, 1 to 5. An even number is raised by one if there are enough agents",
+        HelpName = "N",
+        CustomParser = NumberText.ParseOptional<int>,
+    };
 
     private static Option<string[]> Config() => new("--config", "-c")
     {

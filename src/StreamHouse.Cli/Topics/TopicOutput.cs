@@ -17,7 +17,7 @@ internal static class TopicOutput
         }
         Output.Text(terminal, string.Create(
             CultureInfo.InvariantCulture,
-            $"{done} topic {topic.Name} with {Plural.Of(topic.Partitions, "partition")}, durability {NameOf(topic.Durability)}.\n"));
+            $"{done} topic {topic.Name} with {Plural.Of(topic.Partitions, "partition")}, durability {DurabilityOf(topic)}.\n"));
     }
 
     public static void WriteList(Terminal terminal, OutputFormat format, List<TopicInfo> topics)
@@ -57,7 +57,7 @@ internal static class TopicOutput
         TopicInfo topic = details.Topic;
         Output.Text(terminal, string.Create(
             CultureInfo.InvariantCulture,
-            $"topic       {topic.Name}\nid          {topic.Id}\npartitions  {topic.Partitions}\ndurability  {NameOf(topic.Durability)}\n"
+            $"topic       {topic.Name}\nid          {topic.Id}\npartitions  {topic.Partitions}\ndurability  {DurabilityOf(topic)}\n"
             + $"created     {TimeText.Format(topic.CreatedAt.ToUnixTimeMilliseconds())}\n\n"));
         HashSet<string> unused = [.. details.UnusedConfig];
         IEnumerable<KeyValuePair<string, string>> settings =
@@ -128,6 +128,10 @@ internal static class TopicOutput
         json.WriteString("id", topic.Id);
         json.WriteNumber("partitions", topic.Partitions);
         json.WriteString("durability", NameOf(topic.Durability));
+        if (topic.ReplicationFactor is { } factor)
+        {
+            json.WriteNumber("replicationFactor", factor);
+        }
         json.WriteString("created", TimeText.Format(topic.CreatedAt.ToUnixTimeMilliseconds()));
         WriteMap(json, "config", topic.Config);
     }
@@ -141,6 +145,9 @@ internal static class TopicOutput
         }
         json.WriteEndObject();
     }
+
+    private static string DurabilityOf(TopicInfo topic) =>
+        NameOf(topic.Durability) + (topic.ReplicationFactor is { } factor ? $", {Plural.Of(factor, "replica")}" : "");
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -1,0 +1,132 @@
+using System.Globalization;
+using System.Text.Json;
+using StreamHouse.Cli.Shell;
+using StreamHouse.Client;
+
+namespace StreamHouse.Cli.Replicas;
+
+/// <summary>Writes replicas, elections and recoveries as text or JSON.</summary>
+internal static class ReplicaOutput
+{
+    public static void WritePartitions(Terminal terminal, OutputFormat format, List<ReplicatedPartition> partitions)
+    {
+        if (format == OutputFormat.Json)
+        {
+            Output.Json(terminal, json => WriteArray(json, partitions, partition => WriteFields(json, partition)));
+        }
+        else if (partitions.Count == 0)
+        {
+            terminal.Error.WriteLine("There are no such quorum partitions.");
+        }
+        else
+        {
+            Output.Table(terminal, ["PARTITION", "STATE", "REPLICA", "ZONE", "ROLE", "IN SYNC", ">LAG", "MOVE"], partitions.SelectMany(RowsOf));
+        }
+    }
+
+    /// <summary>Describes a move in one line.</summary>
+    public static string ProgressOf(ReplicatedPartition partition) => ForeignText.Printable(string.Join("; ", [
+        $"{partition.Partition}: {NameOf(partition.Step)}{(partition.Leader is null ? ", without a leader" : "")}",
+        .. partition.Replicas.Where(r => r.IsAdding || r.IsRemoving).Select(r => $"{ChangeOf(r)} {r.Agent}" + r switch
+        {
+            { Role: PartitionRole.Offline } => ", which is offline",
+            { IsAdding: true, Lag: > 0 and var lag } => $", {Plural.Of(lag, "record")} behind",
+            _ => "",
+        }),
+    ]));
+
+    public static void WriteElections(Terminal terminal, OutputFormat format, IReadOnlyList<LeaderElection> elections)
+    {
+        if (format == OutputFormat.Json)
+        {
+            Output.Json(terminal, json => WriteArray(json, elections, election =>
+            {
+                WriteFields(json, election.Partition);
+                json.WriteString("code", election.Error?.Code.ToString());
+                json.WriteString("detail", election.Error?.Message);
+            }));
+            return;
+        }
+        Output.Text(terminal, elections.Count == 0 ? "The first replicas lead already.\n" : string.Concat(elections.Select(
+            election => ForeignText.Printable($"{election.Partition}: {election.Error?.Message ?? "The first replica leads now."}") + "\n")));
+    }
+
+    public static void WriteRecoveries(Terminal terminal, OutputFormat format, List<RecoveryInfo> recoveries, bool isExecuted)
+    {
+        if (format != OutputFormat.Json)
+        {
+            recoveries.ForEach(recovery => Output.Text(terminal, $"{Describe(recovery, isExecuted)}\n"));
+            return;
+        }
+        Output.Json(terminal, json => WriteArray(json, recoveries, recovery =>
+        {
+            WriteFields(json, recovery.Partition);
+            json.WriteBoolean("executed", isExecuted);
+            json.WriteString("survivor", recovery.Survivor);
+            json.WriteNumber("tieredEndOffset", recovery.TieredEndOffset);
+            json.WriteNumber("endOffset", recovery.EndOffset);
+            json.WriteStartArray("missing");
+            foreach (string agent in recovery.Missing)
+            {
+                json.WriteStringValue(agent);
+            }
+            json.WriteEndArray();
+        }));
+    }
+
+    public static string Describe(RecoveryInfo recovery, bool isExecuted) => ForeignText.Printable(
+        $"{recovery.Partition} {(isExecuted ? "is recovered. It has kept" : "would keep")} the records below offset {recovery.EndOffset}, from "
+        + (recovery.Survivor is null ? "the objects alone." : $"the objects (below {recovery.TieredEndOffset}) and the log of {recovery.Survivor}.")
+        + (recovery.Missing.Count > 0 ? $" Missing: {string.Join(", ", recovery.Missing)}." : ""));
+
+    private static IEnumerable<string[]> RowsOf(ReplicatedPartition partition) => partition.Replicas.Select(replica => new[]
+    {
+        partition.Partition.ToString(), NameOf(partition.State), ForeignText.Printable(replica.Agent), ForeignText.Printable(replica.Zone),
+        NameOf(replica.Role), replica.IsInSync ? "yes" : "no", replica.Lag?.ToString(CultureInfo.InvariantCulture) ?? "-",
+        replica.IsAdding || replica.IsRemoving ? $"{ChangeOf(replica)} ({NameOf(partition.Step)})" : "",
+    });
+
+    private static void WriteFields(Utf8JsonWriter json, ReplicatedPartition partition)
+    {
+        WriteFields(json, partition.Partition);
+        json.WriteString("state", NameOf(partition.State));
+        json.WriteString("step", NameOf(partition.Step));
+        json.WriteString("leader", partition.Leader);
+        json.WriteBoolean("underReplicated", partition.IsUnderReplicated);
+        json.WritePropertyName("replicas");
+        WriteArray(json, partition.Replicas, replica =>
+        {
+            json.WriteString("agent", replica.Agent);
+            json.WriteNumber("nodeId", replica.NodeId);
+            json.WriteString("zone", replica.Zone);
+            json.WriteString("role", NameOf(replica.Role));
+            json.WriteBoolean("inSync", replica.IsInSync);
+            json.WriteBoolean("adding", replica.IsAdding);
+            json.WriteBoolean("removing", replica.IsRemoving);
+            json.WritePropertyName("lag");
+            json.WriteRawValue(replica.Lag?.ToString(CultureInfo.InvariantCulture) ?? "null");
+        });
+    }
+
+    private static void WriteFields(Utf8JsonWriter json, TopicPartition partition)
+    {
+        json.WriteString("topic", partition.Topic);
+        json.WriteNumber("partition", partition.Partition);
+    }
+
+    private static void WriteArray<T>(Utf8JsonWriter json, IEnumerable<T> items, Action<T> writeFields)
+    {
+        json.WriteStartArray();
+        foreach (T item in items)
+        {
+            json.WriteStartObject();
+            writeFields(item);
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+    }
+
+    private static string ChangeOf(PartitionReplica replica) => replica.IsAdding ? "adding" : "removing";
+
+    private static string NameOf(Enum value) => value.ToString().ToLowerInvariant();
+}
