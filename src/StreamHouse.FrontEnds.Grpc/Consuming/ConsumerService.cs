@@ -75,7 +75,7 @@ internal sealed class ConsumerService(
             LogEndOffset = fetched.LogEndOffset,
             LastStableOffset = fetched.LastStableOffset,
             LeaderEpoch = fetched.LeaderEpoch,
-            Consistency = ConsistencyLevels.ToWire(ReadLevels.Reached(broker, ConsistencyLevels.FromWire(request.Consistency), wait)),
+            Consistency = ConsistencyLevels.ToWire(ReadLevels.Reached(broker, topic.Id, ConsistencyLevels.FromWire(request.Consistency), wait)),
         };
         return new WithBatches<FetchResponse>(response, CommittedBatches.Of(fetched, request.Offset));
     }

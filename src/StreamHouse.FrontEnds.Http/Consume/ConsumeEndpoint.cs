@@ -73,7 +73,7 @@ internal sealed class ConsumeEndpoint(
                     string message = fetch.Message ?? $"Partition {partitionNumber} of '{topic}' cannot be read.";
                     throw new BrokerException(fetch.Error, message) { Partition = partition };
                 }
-                string level = Arguments.NameOf(ReadLevels.Reached(broker, start.Consistency, left));
+                string level = Arguments.NameOf(ReadLevels.Reached(broker, partition.Topic, start.Consistency, left));
                 (long next, bool isFound) = raw
                     ? WriteRaw(answer, context.Response, fetch, offset, level)
                     : WriteJson(answer, topic, fetch, offset, limit, encodings, level);
