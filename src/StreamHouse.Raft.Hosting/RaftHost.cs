@@ -22,6 +22,7 @@ public sealed class RaftHost : IAsyncDisposable
     private readonly NodeIdentity _identity;
     private readonly GroupTable _groups;
     private readonly PeerNetwork _network;
+    private readonly GroupContext _context;
     private IAsyncDisposable? _listener;
     private long _advancedAt;
 
@@ -29,7 +30,11 @@ public sealed class RaftHost : IAsyncDisposable
     {
         options.Validate();
         ILogger logger = options.Loggers.CreateLogger<RaftHost>();
-        var stored = log.Recover().ToDictionary(g => g.Id);
+        var stored = log.Recover().Where(g => g.Snapshot.Kind != LogRecordKind.None).ToDictionary(g => g.Id);
+        if (options.Managed is not null && stored.TryGetValue(NodeIdentity.Group, out StoredGroup? identity))
+        {
+            options = options with { Node = NodeIdentity.NodeOf(identity) };
+        }
         (_options, _ports, _pacemaker, _writer) = (options, ports, new(options.Tick), new(log, ports, Fail));
         _clock = ports.CreateLoop(HostLoopKind.Clock, Advance);
         Span<byte> disk = stackalloc byte[16];
@@ -38,7 +43,7 @@ public sealed class RaftHost : IAsyncDisposable
         _groups = new(stored);
         _network = new(options, ports, _identity, _groups, logger, Fail);
         _writer.Start();
-        _groups.Start(new(options, _network, _writer, logger, _clock.Wake, Fail));
+        _groups.Start(_context = new(options, _network, _writer, logger, _clock.Wake, Fail));
         Completion = RunAsync(log);
     }
 
@@ -54,6 +59,13 @@ public sealed class RaftHost : IAsyncDisposable
 
     /// <summary>The number of groups that do not sleep.</summary>
     public int AwakeGroups => _groups.AwakeCount;
+
+    internal NodeId Node => _options.Node;
+
+    /// <summary>The application of a managed host adds and removes its replicas here.</summary>
+    internal GroupTable Groups => _groups;
+
+    internal PeerNetwork Network => _network;
 
     /// <summary>Recovers the log, opens the port, and begins to connect to the peers.</summary>
     /// <param name="options">The settings of the node.</param>
@@ -143,11 +155,31 @@ public sealed class RaftHost : IAsyncDisposable
         return _pacemaker.Delay;
     }
 
+    // Without the mark, a supervisor would restart the node, and it would vote without entries that it has acknowledged.
+    private InvalidDataException Condemn(IRaftLog log)
+    {
+        const string Reason = "The log lacks entries that this node has acknowledged, so it is an old copy.";
+        _writer.Stop();
+        try
+        {
+            log.Write([NodeIdentity.Verdict(Reason)]);
+            return new(Reason);
+        }
+        catch (Exception e) when (e is IOException or InvalidOperationException or UnauthorizedAccessException)
+        {
+            return new($"{Reason} Marking it has failed, so do not start it again.", e);
+        }
+    }
+
     private async Task RunAsync(IRaftLog log)
     {
         Exception? failure = await _stop.Task.ConfigureAwait(_ports.KeepsContext);
         _groups.Stop();
         _clock.Stop();
+        if (_context is { IsManaged: true, HasLostLog: true })
+        {
+            failure = Condemn(log);
+        }
         await _network.DisposeAsync();
         await (_listener?.DisposeAsync() ?? ValueTask.CompletedTask);
         _writer.Stop();

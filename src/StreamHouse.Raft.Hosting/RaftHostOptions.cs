@@ -48,6 +48,9 @@ public sealed record RaftHostOptions
     /// <summary>False if the application adds peers by itself. A refusal then only means that one node knows it sooner than the other.</summary>
     internal bool LogsRefusals { get; init; } = true;
 
+    /// <summary>Set if the application's own metadata places and numbers the replicas.</summary>
+    internal ManagedOptions? Managed { get; init; }
+
     internal void Validate()
     {
         Require(ClusterId is { Length: > 0 and <= 100 } && ClusterId.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_'),

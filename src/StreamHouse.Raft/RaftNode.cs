@@ -50,6 +50,9 @@ public sealed class RaftNode
     /// <summary>Whether it leads and has applied an entry of its own term. Only then is its state machine up to date.</summary>
     public bool IsEstablishedLeader => _roles.Leadership is { HasAppliedOwnEntry: true };
 
+    /// <summary>Whether it leads, and refuses proposals because it hands the leadership over.</summary>
+    public bool IsTransferring => _roles.Leadership is { IsTransferring: true };
+
     /// <summary>The membership in effect: that of the last applied change, or of a later snapshot.</summary>
     public Membership Membership => _replica.Membership;
 

@@ -40,6 +40,10 @@ public sealed record RaftOptions
     /// <remarks>A follower with as many unapplied bytes withholds acknowledgements while committed entries wait for its state machine.</remarks>
     public long UnappliedBytesMax { get; init; } = 64 << 20;
 
+    /// <summary>Whether a leader sends the commit index only with its next append or heartbeat. Membership changes never wait.</summary>
+    /// <remarks>This halves the messages of a group that commits one entry at a time. Followers apply up to one heartbeat later.</remarks>
+    public bool DefersCommits { get; init; }
+
     /// <summary>Checks the settings.</summary>
     /// <exception cref="ArgumentOutOfRangeException">A setting is out of its range.</exception>
     public void Validate()

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
 using StreamHouse.Hosting.Engines;
@@ -9,8 +8,6 @@ using StreamHouse.Hosting.Stores;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Nodes;
 using StreamHouse.Replication.Ports;
-using StreamHouse.Services.Features;
-using StreamHouse.Services.Listening;
 using StreamHouse.Services.Starting;
 using StreamHouse.Services.Tls;
 using StreamHouse.Storage.Metadata.Sqlite;
@@ -28,21 +25,13 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
     /// <summary>Nodes that start together need this long to find each other, whatever StartTimeout says.</summary>
     private static readonly TimeSpan WaitMin = TimeSpan.FromSeconds(5);
 
-    /// <summary>The engine's share of the peer port. Null without TLS, because the engines then use their gRPC ports.</summary>
-    public SharedPort? EnginePort { get; private set; }
+    /// <summary>Null before the start, and on an API server.</summary>
+    public BoundPeerPort? Port { get; private set; }
+
+    public ClusterSecret Secret => secret;
 
     /// <summary>Creates the node. Tests change its options or its ports here.</summary>
     public Func<NodeOptions, NodePorts, ReplicatedNode> CreateNode { get; init; } = static (options, ports) => new(options, ports);
-
-    private WebEndpoint Endpoint =>
-        new("peer", "--set Peers:Port", new(host.Options.BindAddress, host.Settings.Get<PeerOptions>().Port), NodePort.ConnectionsMax) { Tls = tls };
-
-    /// <exception cref="StartupException">The peer port cannot be bound.</exception>
-    public Task CheckPortAsync()
-    {
-        BindFailures.Check(Endpoint.Name, Endpoint.Setting, Endpoint.Address);
-        return Task.CompletedTask;
-    }
 
     /// <summary>Returns a node whose cluster serves.</summary>
     /// <param name="data">The data folder. Null for an API server, which has no peer port either.</param>
@@ -52,7 +41,8 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
     {
         NodeFolder? folder = data is null ? null : OpenFolder(data);
         NodeLinks links = undo.Keep(new NodeLinks(secret, tls));
-        (NodePort? port, int number) = folder is null ? (null, 0) : await OpenPortAsync(ct);
+        Port = folder is null ? null : await BoundPeerPort.OpenAsync(host, secret, tls, undo, ct);
+        (NodePort? port, int number) = (Port?.Port, Port?.Number ?? 0);
         NodeOptions options = ClusterSettings.OptionsOf(host.Settings, number);
         NodePorts ports = PortsOf(links, folder) with { Raft = port?.CreateRaftPorts(links.Access) };
         long began = Stopwatch.GetTimestamp();
@@ -85,7 +75,7 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
     {
         RecoveryReport report = await ExplainAsync(async () =>
         {
-            NodeOptions options = ClusterSettings.OptionsOf(host.Settings, Math.Max(1, Endpoint.Address.Port));
+            NodeOptions options = ClusterSettings.OptionsOf(host.Settings, Math.Max(1, host.Settings.Get<PeerOptions>().Port));
             await using ReplicatedNode node = CreateNode(options, PortsOf(undo.Keep(new NodeLinks(secret, tls)), OpenFolder(data)));
             return await node.RecoverAsync(ct);
         });
@@ -124,9 +114,6 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
         }
     }
 
-    [LoggerMessage(LogLevel.Information, "The peer port listens on {address}{protection}")]
-    private static partial void Listening(ILogger logger, IPEndPoint address, string protection);
-
     [LoggerMessage(LogLevel.Warning, "Another node has recovered the cluster. This one gives up its own metadata, and follows that node")]
     private static partial void FollowsRecovery(ILogger logger);
 
@@ -134,24 +121,6 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
 
     private NodeFolder OpenFolder(DataFolder data) =>
         undo.Keep(new NodeFolder(data, host.Settings.Get<FolderStoreOptions>(), host.Settings.Get<SqliteOptions>(), host.Clock));
-
-    private async Task<(NodePort, int)> OpenPortAsync(CancellationToken ct)
-    {
-        WebEndpoint endpoint = Endpoint;
-        if (tls is not null)
-        {
-            PortSplitter splitter = await PortSplitter.OpenAsync(endpoint with { ConnectionsMax = 2 * NodePort.ConnectionsMax }, host.Logs);
-            undo.Add(splitter.DisposeAsync);
-            (endpoint, EnginePort) = (endpoint with { Connections = splitter.Node }, new(BoundListener.Peers, splitter.Engine));
-        }
-        NodePort port = new(endpoint, secret, host.Logs);
-        undo.Add(port.DisposeAsync);
-        IPEndPoint address = await port.StartAsync(ct);
-        Listening(
-            host.Log, address,
-            tls is not null ? " with TLS" : IPAddress.IsLoopback(address.Address) ? "" : " in clear text. On a network that others can read, set Peers:TlsCertificatePath");
-        return (port, address.Port);
-    }
 
     private async Task AwaitClusterAsync(ReplicatedNode node, TimeSpan used, CancellationToken ct)
     {

@@ -42,6 +42,9 @@ internal sealed class ClusterSecret
         }
     }
 
+    /// <summary>The secret of a fleet's holders. It is derived from the secret in the fleet's metadata.</summary>
+    public static ClusterSecret OfFleet(string peerSecret) => new(peerSecret);
+
     public bool IsIn(HttpRequest request) => CryptographicOperations.FixedTimeEquals(
         MemoryMarshal.AsBytes(request.Headers[Header].ToString().AsSpan()), MemoryMarshal.AsBytes(Value.AsSpan()));
 }

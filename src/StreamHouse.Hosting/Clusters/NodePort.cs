@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using Grpc.AspNetCore.Server.Model;
 using Microsoft.AspNetCore.Connections;
@@ -18,6 +19,9 @@ internal sealed partial class NodePort : IAsyncDisposable
 {
     public const string CallsPath = "/streamhouse.cluster.v1";
 
+    /// <summary>The gRPC service of the second Raft host, which runs the quorum partitions.</summary>
+    public const string ReplicasService = "streamhouse.replicas.v1.Peer";
+
     public const int ConnectionsMax = 1024;
 
     public const int MessageBytesMax = int.MaxValue - 1024;
@@ -34,7 +38,7 @@ internal sealed partial class NodePort : IAsyncDisposable
     private readonly ILogger _log;
     private readonly LogThrottle _strangers = new(TimeProvider.System);
     private readonly WebListener _listener;
-    private volatile ITransportEvents? _raft;
+    private readonly ConcurrentDictionary<string, ITransportEvents> _hosts = [];
     private long _requestBytes;
 
     public NodePort(WebEndpoint endpoint, ClusterSecret secret, ILoggerFactory logs)
@@ -50,7 +54,7 @@ internal sealed partial class NodePort : IAsyncDisposable
     public Task<IPEndPoint> StartAsync(CancellationToken ct) => _listener.StartAsync(ct);
 
     /// <summary>Creates the ports of a Raft host whose streams arrive here.</summary>
-    public IHostPorts CreateRaftPorts(PeerAccess access) => new RaftPorts(this, access);
+    public IHostPorts CreateRaftPorts(PeerAccess access) => new RaftPorts(this, access, access.Service);
 
     public async ValueTask DisposeAsync()
     {
@@ -85,8 +89,11 @@ internal sealed partial class NodePort : IAsyncDisposable
             (kestrel.Limits.Http2.KeepAlivePingDelay, kestrel.Limits.Http2.KeepAlivePingTimeout) = (TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(20));
             kestrel.Limits.Http2.MaxFrameSize = 256 << 10;
         });
-        PeerService raft = new(() => _raft);
-        services.AddSingleton(raft).AddSingleton<IServiceMethodProvider<PeerService>>(raft);
+        foreach (string name in (string[])[PeerProtocol.Service, ReplicasService])
+        {
+            PeerService raft = new(() => _hosts.GetValueOrDefault(name), name);
+            services.AddSingleton(raft).AddSingleton<IServiceMethodProvider<PeerService>>(raft);
+        }
         services.AddGrpc(grpc => (grpc.MaxReceiveMessageSize, grpc.CompressionProviders) = (PeerProtocol.FrameBytesMax(Recorder.EntryBytesMax), []));
     }
 
@@ -153,17 +160,17 @@ internal sealed partial class NodePort : IAsyncDisposable
         }
     }
 
-    private sealed class RaftPorts(NodePort port, PeerAccess access) : SystemPorts(access), IAsyncDisposable
+    private sealed class RaftPorts(NodePort port, PeerAccess access, string service) : SystemPorts(access), IAsyncDisposable
     {
         public override Task<IAsyncDisposable> ListenAsync(RaftHostOptions options, ITransportEvents events, CancellationToken ct)
         {
-            port._raft = events;
+            port._hosts[service] = events;
             return Task.FromResult<IAsyncDisposable>(this);
         }
 
         public ValueTask DisposeAsync()
         {
-            port._raft = null;
+            port._hosts.TryRemove(service, out _);
             return ValueTask.CompletedTask;
         }
     }

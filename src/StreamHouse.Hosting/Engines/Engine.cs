@@ -140,6 +140,8 @@ internal sealed class Engine : IAsyncDisposable
         {
             FreeMemory = MemoryPages.Release,
             Tracer = tracer,
+            Replicas = host.CreateReplicas is { } create ? await create(peers.Secret, undo, ct) : null,
+            ClusterSize = host.Node is { } node ? node.MeasureCluster : null,
 
             // A host with a clock of its own moves it on purpose.
             TrustsClock = clock != TimeProvider.System,

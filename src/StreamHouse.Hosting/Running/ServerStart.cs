@@ -4,6 +4,7 @@ using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Hosting.Clusters;
 using StreamHouse.Hosting.Engines;
 using StreamHouse.Hosting.Peers;
+using StreamHouse.Hosting.Settings;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Replication.Nodes;
 using StreamHouse.Services.Browsing;
@@ -24,6 +25,7 @@ internal sealed class ServerStart(Surroundings host)
     private readonly Undo _undo = new();
     private StartPatience _patience = new(host.Options, TimeProvider.System, host.Log);
     private ClusterHost? _cluster;
+    private ReplicaHolding? _holding;
 
     /// <summary>Starts a server. If that fails, it closes what it has opened.</summary>
     /// <exception cref="StartupException">The operator can fix the cause. With <see cref="ExitCode.Success"/>: the start was cancelled.</exception>
@@ -41,6 +43,7 @@ internal sealed class ServerStart(Surroundings host)
             DataFolder? folder = await OpenFolderAsync(ct);
             await _patience.RunAsync(listeners.CheckPortsAsync, ct);
             await JoinClusterAsync(folder, ct);
+            await PrepareReplicasAsync(folder, tls, ct);
             Engine engine = await StartEngineAsync(folder, peerTls, ct);
             _undo.Add(listeners.DisposeAsync);
             server = new RunningServer(host, engine, listeners, tls, EndpointsFile.Of(host.Options, folder), _undo);
@@ -103,11 +106,27 @@ internal sealed class ServerStart(Surroundings host)
         }
         if (folder is not null)
         {
-            await _patience.RunAsync(_cluster.CheckPortAsync, ct);
+            await _patience.RunAsync(() => BoundPeerPort.CheckAsync(host), ct);
             await DrainSingleServerAsync(folder, ct);
         }
         ReplicatedNode node = await _cluster.StartAsync(folder, ct);
         (host, _patience) = (host with { Node = node, Nodes = node.Admin }, new(host.Options, TimeProvider.System, host.Log));
+    }
+
+    // An agent of a fleet keeps only its replicas in the data folder, so its other parts do not learn of that folder.
+    private async Task PrepareReplicasAsync(DataFolder? folder, ServerTls tls, CancellationToken ct)
+    {
+        if (_cluster is null ? !host.Settings.Get<ClusterOptions>().HoldsReplicas : folder is null)
+        {
+            return;
+        }
+        if (folder is null)
+        {
+            folder = await LockFolderAsync(ct);
+            await _patience.RunAsync(() => BoundPeerPort.CheckAsync(host), ct);
+        }
+        _holding = new(host, folder, tls.Peers, _cluster);
+        host = host with { CreateReplicas = _holding.CreateAsync };
     }
 
     // A cluster has no node log. So a single server that grows into one must first write all its records to objects.
@@ -172,7 +191,7 @@ internal sealed class ServerStart(Surroundings host)
         }
         DataFolder? folder = !host.Options.HasFolder || host.OpenStores is not null
             ? null
-            : _undo.Keep(await _patience.RunAsync(() => Task.FromResult(DataFolder.Open(host.Options.DataDir, host.Options.Platform)), ct));
+            : await LockFolderAsync(ct);
         if (folder is not null && !host.Options.IsCluster && NodeFolder.IsOfNode(folder))
         {
             throw new StartupException(
@@ -194,6 +213,9 @@ internal sealed class ServerStart(Surroundings host)
         }
         return folder;
     }
+
+    private async Task<DataFolder> LockFolderAsync(CancellationToken ct) =>
+        _undo.Keep(await _patience.RunAsync(() => Task.FromResult(DataFolder.Open(host.Options.DataDir, host.Options.Platform)), ct));
 
     private async Task<Engine> StartEngineAsync(DataFolder? folder, PeerTls? tls, CancellationToken ct)
     {
@@ -219,7 +241,7 @@ internal sealed class ServerStart(Surroundings host)
         ServerIdentity identity = new(folder?.Path) { Warnings = host.Settings.Warnings, NodeId = engine.Broker.NodeId };
         ConnectionLimits connections = FitConnections();
         identity.Listeners = await listeners.StartAsync(
-            PartsOf(engine).Add(identity).Add(_cluster?.EnginePort).Add(peerTls).Add(peerTls is null ? connections : connections.WithPeers()));
+            PartsOf(engine).Add(identity).Add(_holding?.Port?.EnginePort).Add(peerTls).Add(peerTls is null ? connections : connections.WithPeers()));
         ServerTls.ObserveExpiry(engine.Metrics.Meter, identity.Listeners);
         if (host.Options.IsDistributed)
         {

@@ -2,7 +2,7 @@ using System.ComponentModel.DataAnnotations;
 
 namespace StreamHouse.Hosting.Settings;
 
-/// <summary>The settings of a Raft cluster in the section <c>Cluster</c>. Other modes ignore them.</summary>
+/// <summary>The settings of a Raft cluster in the section <c>Cluster</c>. A fleet uses only those for replicas.</summary>
 internal sealed record ClusterOptions
 {
     /// <summary>The peer ports of the first nodes, with commas between them. The first one founds the cluster.</summary>
@@ -18,11 +18,22 @@ internal sealed record ClusterOptions
     [Range(typeof(TimeSpan), "00:00:00.001", "00:00:00.2")]
     public TimeSpan Tick { get; init; } = TimeSpan.FromMilliseconds(25);
 
+    /// <summary>Whether an agent of a fleet keeps replicas of quorum partitions in its data folder. The nodes of a cluster always do.</summary>
+    public bool HoldsReplicas { get; init; }
+
+    /// <summary>The unit of Raft's time-outs for quorum partitions.</summary>
+    [Range(typeof(TimeSpan), "00:00:00.001", "00:00:00.05")]
+    public TimeSpan ReplicaTick { get; init; } = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>The silence that the leader of a quorum partition is always allowed. The end of its process is noticed at once.</summary>
+    [Range(typeof(TimeSpan), "00:00:00", "00:00:10")]
+    public TimeSpan ReplicaPause { get; init; } = TimeSpan.FromMilliseconds(250);
+
     /// <summary>A node that is silent for this long loses its seat to a spare node, and its copies are made again.</summary>
     [Range(typeof(TimeSpan), "00:00:05", "365.00:00:00")]
     public TimeSpan ReplaceAfter { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>The disk space that copies of objects leave to the log and the metadata.</summary>
+    /// <summary>The disk space that appends and copies of objects leave to the logs and the metadata.</summary>
     [Range(typeof(long), "16777216", "1099511627776")]
     public long ReservedBytes { get; init; } = 256L << 20;
 }

@@ -28,7 +28,7 @@ internal static class ClusterSettings
                 : [];
         }
         string[] seeds = Split(cluster.Seeds);
-        int port = settings.Get<PeerOptions>().Port;
+        string? clash = FindPortClash(settings);
         (bool IsWrong, string Problem)[] rules =
         [
             (seeds.Length == 0 && cluster.Dns.Length == 0,
@@ -41,8 +41,7 @@ internal static class ClusterSettings
                 $"Cluster:Voters: it is {cluster.Voters}, but must be 1, 3 or 5. An even number survives no more losses than the odd one below it."),
             (settings.Get<PeerOptions>().SecretPath.Length == 0,
                 "Peers:SecretPath: the servers of a cluster need a file with the same secret. Make one with 'openssl rand -hex 32 > secret'."),
-            (port != 0 && server.Role != ServerRole.Api && (port == server.GrpcPort || port == server.HttpPort || port == server.KafkaPort),
-                $"Peers:Port: {port} is also the port of another listener. Choose another."),
+            (clash is not null && server.Role != ServerRole.Api, clash ?? ""),
             (settings.Get<PostgresOptions>().Url.Length > 0,
                 "Postgres:Url: a Raft cluster holds its metadata itself. Remove DATABASE_URL, or set Mode=Distributed for a fleet."),
             (settings.Get<BrokerOptions>() is { AcceptOldMetadata: true } or { DatabaseMoved: true },
@@ -62,7 +61,7 @@ internal static class ClusterSettings
         {
             Name = settings.Get<ClusterMembership>().AgentId,
             Zone = settings.Get<ClusterMembership>().Zone,
-            Address = port == 0 ? "" : Join(server.AdvertisedHost.Length > 0 ? server.AdvertisedHost : server.BindAddress.ToString(), port),
+            Address = port == 0 ? "" : AddressOf(server, port),
             Seeds = [.. Split(cluster.Seeds).Select(seed => Normalize(seed)!)],
             Dns = Normalize(cluster.Dns) ?? "",
             Shape = new(cluster.Voters, Buckets.Of(settings) is null ? copies.Copies ?? cluster.Voters : 0),
@@ -74,6 +73,19 @@ internal static class ClusterSettings
             Version = ServerIdentity.Version,
         };
     }
+
+    /// <summary>Returns the problem if the peer port is also the port of another listener.</summary>
+    public static string? FindPortClash(ServerSettings settings)
+    {
+        (ServerOptions server, int port) = (settings.Get<ServerOptions>(), settings.Get<PeerOptions>().Port);
+        return port != 0 && (port == server.GrpcPort || port == server.HttpPort || port == server.KafkaPort)
+            ? $"Peers:Port: {port} is also the port of another listener. Choose another."
+            : null;
+    }
+
+    /// <summary>Host and port at which the other servers reach the peer port.</summary>
+    public static string AddressOf(ServerOptions server, int port) =>
+        Join(server.AdvertisedHost.Length > 0 ? server.AdvertisedHost : server.BindAddress.ToString(), port);
 
     public static string Join(string host, int port) => string.Create(
         CultureInfo.InvariantCulture,

@@ -21,6 +21,10 @@ internal static class FleetSettings
         {
             yield return "S3:Bucket, Azure:Container: a server has one object store. Set only STREAMHOUSE_BUCKET or STREAMHOUSE_CONTAINER.";
         }
+        if (settings.Get<ClusterOptions>().HoldsReplicas && settings.Get<ServerOptions>() is { IsDistributed: false } or { Role: ServerRole.Api })
+        {
+            yield return "Cluster:HoldsReplicas: only the agents of a fleet and the nodes of a cluster hold replicas. Remove it from this server.";
+        }
         if (!settings.Get<ServerOptions>().IsDistributed)
         {
             yield break;
@@ -36,6 +40,10 @@ internal static class FleetSettings
         if (settings.Get<ServerOptions>().IsCluster)
         {
             yield break;
+        }
+        if (settings.Get<ClusterOptions>().HoldsReplicas && ClusterSettings.FindPortClash(settings) is { } clash)
+        {
+            yield return clash;
         }
         if (settings.Get<PostgresOptions>().Url.Length == 0)
         {

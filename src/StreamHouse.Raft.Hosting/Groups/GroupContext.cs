@@ -15,5 +15,16 @@ internal sealed record GroupContext(
 
     public RequestBudget Budget { get; } = new(Options.PendingBytesMax);
 
-    public RaftOptions Core { get; } = new() { ClusterId = PeerNetwork.CoreClusterId, EntryBytesMax = Options.EntryBytesMax };
+    public bool IsManaged => Options.Managed is not null;
+
+    /// <summary>Whether a leader has shown that this node lacks entries that it has acknowledged.</summary>
+    public bool HasLostLog { get; set; }
+
+    public RaftOptions Core { get; } = CoreOf(Options);
+
+    private static RaftOptions CoreOf(RaftHostOptions options)
+    {
+        RaftOptions core = new() { ClusterId = PeerNetwork.CoreClusterId, EntryBytesMax = options.EntryBytesMax };
+        return options.Managed is null ? core : core with { DefersCommits = true, UnappliedBytesMax = long.MaxValue, InFlightBytesMax = 4 << 20 };
+    }
 }

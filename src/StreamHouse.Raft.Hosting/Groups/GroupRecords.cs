@@ -6,6 +6,21 @@ namespace StreamHouse.Raft.Hosting.Groups;
 /// <summary>Converts between the core's state and the records of the log.</summary>
 internal static class GroupRecords
 {
+    /// <summary>The term of a managed group before its first election.</summary>
+    public const long FoundingTerm = 1;
+
+    /// <summary>A managed group begins with a snapshot at index 1. So a joining replica always gets one, and can compact at any later index.</summary>
+    public static StoredState Founding(Membership founders) => founders.HasVoters
+        ? new() { Snapshot = Snapshot.Create(1, FoundingTerm, founders, default), HardState = new(FoundingTerm, ReplicaId.None, 1) }
+        : new() { Snapshot = Snapshot.Founding(founders) };
+
+    /// <summary>The records that delete a group, and leave only the tombstone if there is one.</summary>
+    public static LogRecord[] OfRemoval(long group, GroupLabel? tombstone)
+    {
+        LogRecord removal = new(group, LogRecordKind.Removal, 0, 0, 0, default);
+        return tombstone is null ? [removal] : [removal, removal with { Kind = LogRecordKind.Snapshot }, tombstone.ToRecord()];
+    }
+
     public static LogRecord Of(long group, in Entry entry) =>
         new(group, LogRecordKind.Entry, entry.Term, entry.Index, entry.Checksum | ((long)entry.Kind << 32), entry.Data);
 

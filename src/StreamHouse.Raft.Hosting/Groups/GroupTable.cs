@@ -10,6 +10,9 @@ internal sealed class GroupTable(Dictionary<long, StoredGroup> stored) : IGroupI
 {
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<long, Replica> _replicas = [];
+    private readonly Dictionary<long, GroupLabel> _labels =
+        stored.Values.Where(g => g.Label.Kind != LogRecordKind.None).ToDictionary(g => g.Id, g => GroupLabel.Of(g.Label));
+
     private Worker[] _workers = [];
     private Snapshot? _founding;
 
@@ -37,9 +40,7 @@ internal sealed class GroupTable(Dictionary<long, StoredGroup> stored) : IGroupI
             {
                 throw new ArgumentException($"Founder {strangers[0]} of group {id} is not a peer. Add it to Peers.");
             }
-            Span<byte> seed = stackalloc byte[sizeof(ulong)];
-            context.Ports.FillRandom(seed);
-            RaftNode node = new(context.Options.Node.Replica, context.Core, state, BitConverter.ToUInt64(seed));
+            RaftNode node = CreateNode(context.Options.Node.Replica, context, state);
             if (state.Snapshot!.Index > 0)
             {
                 machine.Restore(state.Snapshot.Data);
@@ -48,6 +49,57 @@ internal sealed class GroupTable(Dictionary<long, StoredGroup> stored) : IGroupI
             stored.Remove(id);
             worker.Add(replica, isNew, () => _replicas[id] = replica);
             return new(replica);
+        }
+    }
+
+    /// <summary>The replicas and tombstones of a managed host, by group.</summary>
+    public GroupLabel[] ListLabels()
+    {
+        lock (_lock)
+        {
+            return [.. _labels.Values.OrderBy(label => label.Group)];
+        }
+    }
+
+    /// <summary>Runs a stored replica of a managed host, or creates one. A new one replaces a tombstone, or a replica with a lower number.</summary>
+    /// <param name="founders">Empty for a replica that joins. The first one should lead.</param>
+    public ManagedGroup Add(GroupLabel label, IReadOnlyList<ReplicaId> founders, IManagedStateMachine machine)
+    {
+        long id = label.Group;
+        lock (_lock)
+        {
+            if (_labels.TryGetValue(id, out GroupLabel? known) && (known.IsTombstone || known.Number < label.Number))
+            {
+                Remove(id, leavesTombstone: false);
+                known = null;
+            }
+            if (known is not null && (_replicas.ContainsKey(id) || known.Number != label.Number || !known.Name.Span.SequenceEqual(label.Name.Span)))
+            {
+                throw new ArgumentException($"This node already has replica {known.Number} of group {id}. Remove it first.");
+            }
+            Worker worker = WorkerOf(id);
+            StoredState state = known is null ? GroupRecords.Founding(new(founders)) : GroupRecords.ToState(stored[id]);
+            RaftNode node = CreateNode(worker.Context.Options.Node.Replica with { Disk = label.Number }, worker.Context, state);
+            Replica replica = new(id, node, machine, worker, _labels[id] = known ?? label with { First = founders.Count > 0 ? founders[0] : default });
+            stored.Remove(id);
+            worker.Add(replica, isNew: known is null, () => _replicas[id] = replica);
+            return new(replica);
+        }
+    }
+
+    /// <summary>Deletes the replica or the tombstone of a managed group, running or not.</summary>
+    public void Remove(long id, bool leavesTombstone)
+    {
+        lock (_lock)
+        {
+            if (!_labels.Remove(id, out GroupLabel? label))
+            {
+                return;
+            }
+            stored.Remove(id);
+            _replicas.TryRemove(id, out Replica? replica);
+            GroupLabel? tombstone = leavesTombstone ? _labels[id] = label with { IsTombstone = true } : null;
+            WorkerOf(id).Remove(replica, GroupRecords.OfRemoval(id, tombstone));
         }
     }
 
@@ -83,4 +135,14 @@ internal sealed class GroupTable(Dictionary<long, StoredGroup> stored) : IGroupI
     public void OnPeerChanged(NodeId peer) => Array.ForEach(_workers, w => w.OnPeerChanged(peer));
 
     public void OnAdmitted() => Array.ForEach(_workers, w => w.OnPeerChanged(null));
+
+    private static RaftNode CreateNode(ReplicaId id, GroupContext context, StoredState state)
+    {
+        Span<byte> seed = stackalloc byte[sizeof(ulong)];
+        context.Ports.FillRandom(seed);
+        return new(id, context.Core, state, BitConverter.ToUInt64(seed));
+    }
+
+    // All replicas that a group ever has here share one worker, so that their records keep their order. The hash spreads ids with a common stride.
+    private Worker WorkerOf(long id) => _workers[(int)(((ulong)id * 0x9E3779B97F4A7C15) >> 40) % _workers.Length];
 }

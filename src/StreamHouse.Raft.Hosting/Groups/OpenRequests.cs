@@ -39,7 +39,7 @@ internal sealed class OpenRequests(RaftNode node, GroupContext context)
                 AddChange(request, (Membership)request.Target!);
                 break;
             default:
-                AddTransfer(request, (NodeId)request.Target!);
+                AddTransfer(request, (ReplicaId)request.Target!);
                 break;
         }
     }
@@ -95,7 +95,7 @@ internal sealed class OpenRequests(RaftNode node, GroupContext context)
             Budget.Complete(_change);
             _change = null;
         }
-        if (_transfer is not null && Leader == (NodeId)_transfer.Target!)
+        if (_transfer is not null && (context.IsManaged ? !node.IsTransferring : node.Leader == (ReplicaId)_transfer.Target!))
         {
             Budget.Complete(_transfer);
             _transfer = null;
@@ -126,7 +126,12 @@ internal sealed class OpenRequests(RaftNode node, GroupContext context)
 
     private void AddChange(Request request, Membership target)
     {
-        foreach (ReplicaId member in target.Members)
+        if (context.IsManaged && !IsLeaderOf(request))
+        {
+            Budget.Fail(request, ReplicaError.NotLeader, "The leadership that planned this change has ended.", Leader);
+            return;
+        }
+        foreach (ReplicaId member in context.IsManaged ? [] : target.Members)
         {
             if (member != node.Id && !node.Membership.Contains(member) && context.Network.Find(NodeId.Of(member)) is null)
             {
@@ -140,19 +145,19 @@ internal sealed class OpenRequests(RaftNode node, GroupContext context)
         }
     }
 
-    private void AddTransfer(Request request, NodeId target)
+    private void AddTransfer(Request request, ReplicaId target)
     {
         bool isLeader = node.Role == Role.Leader;
-        if (isLeader && target.Replica == node.Id)
+        if (isLeader && target == node.Id)
         {
             Budget.Complete(request);
         }
-        else if (isLeader && node.Membership.IsVoter(target.Replica) && !context.Network.IsReachable(target))
+        else if (isLeader && node.Membership.IsVoter(target) && !context.Network.IsReachable(NodeId.Of(target)))
         {
             // The group would refuse all proposals while it waits for the target.
-            Budget.Fail(request, ReplicaError.Busy, $"Node {target} seems down. Retry when it is back, or choose another voter.");
+            Budget.Fail(request, ReplicaError.Busy, $"Node {target.Node} seems down. Retry when it is back, or choose another voter.");
         }
-        else if (IsAccepted(request, new(_transfer is null ? node.TransferLeadership(target.Replica) : ProposalStatus.Transferring)))
+        else if (IsAccepted(request, new(_transfer is null ? node.TransferLeadership(target) : ProposalStatus.Transferring)))
         {
             (_transfer, _transferTicks) = (request, PatienceTicks);
         }

@@ -8,7 +8,8 @@ namespace StreamHouse.Raft.Hosting.Groups;
 /// The heartbeats of the nodes find dead leaders. So a group with a leader ticks slowly, only to repeat lost messages, and sleeps when it is idle.
 /// A group without a leader ticks fast at first, and sleeps if it cannot win an election. Safety never depends on any of this.
 /// </remarks>
-internal sealed class Pace(long group, RaftNode node, GroupContext context)
+/// <param name="first">The founder that should lead, if the application has named one.</param>
+internal sealed class Pace(long group, RaftNode node, GroupContext context, ReplicaId first = default)
 {
     /// <summary>A group with a leader ticks once in this many ticks of the node.</summary>
     private const int SlowPeriod = 10;
@@ -22,6 +23,11 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context)
     /// <summary>A leader answers at most this many nudges between two of its ticks.</summary>
     private const int NudgesPerTickMax = 3;
 
+    /// <summary>The founders do not create a group at the same moment. The others wait this long for the first one.</summary>
+    private static readonly TimeSpan FoundingPatience = TimeSpan.FromSeconds(2);
+
+    private readonly long _startedAt = first.IsNone ? 0 : context.Ports.Clock.GetTimestamp();
+    private MemberSilence _silence;
     private int _nudges;
     private int _period;
     private int _countdown;
@@ -29,8 +35,14 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context)
 
     private PeerNetwork Network => context.Network;
 
+    private bool WaitsForFirst => !first.IsNone && first != node.Id && node.Term == GroupRecords.FoundingTerm
+        && Network.Find(NodeId.Of(first)) is not { Liveness.IsDown: true } && context.Ports.Clock.GetElapsedTime(_startedAt) < FoundingPatience;
+
     /// <summary>Whether the core needs ticks. Pending requests can keep the replica awake even if it does not.</summary>
     public bool NeedsTicks { get; private set; }
+
+    /// <summary>Whether this is a managed replica that is no member as far as it knows.</summary>
+    public bool IsJoining => context.IsManaged && !node.Membership.Contains(node.Id);
 
     /// <summary>Counts a tick of the node, and returns whether the replica takes it.</summary>
     public bool IsDue() => --_countdown <= 0;
@@ -39,7 +51,8 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context)
     {
         _nudges = 0;
         _quietTicks = Math.Min(_quietTicks + 1, SlowPeriod * BackoffTicks);
-        if (Network.IsAdmitted)
+        _silence.Tick();
+        if (Network.IsAdmitted && !WaitsForFirst)
         {
             node.Tick();
         }
@@ -56,6 +69,8 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context)
         _countdown = _period;
     }
 
+    public void OnMessage(ReplicaId from) => _silence.OnHeard(node.Membership, from);
+
     public void OnRequest(bool needsLeader)
     {
         if (!node.Leader.IsNone)
@@ -71,6 +86,7 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context)
     public void OnLeadershipChanged(bool hasLeaderChanged, bool hasResigned)
     {
         _quietTicks = hasLeaderChanged ? 0 : _quietTicks;
+        _silence = default;
         if (hasResigned)
         {
             NudgeMembers();
@@ -85,9 +101,10 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context)
     /// <summary>Reacts to the start of the replica, to a new membership, or to a change of a member's node.</summary>
     public void OnMembersChanged(NodeId? member)
     {
+        _silence = default;
         if (node.Role == Role.Leader)
         {
-            ReportMembers(member?.Replica);
+            ReportMembers(member);
         }
         else if (node.Leader.IsNone)
         {
@@ -107,6 +124,10 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context)
         if (node.Role == Role.Leader)
         {
             node.Wake();
+            if (context.IsManaged)
+            {
+                ProbeAgain(from);
+            }
 
             // The extra tick sends a heartbeat, but also counts as silence of the followers. Without a limit, a burst would depose the leader.
             if (_nudges < NudgesPerTickMax)
@@ -115,7 +136,7 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context)
                 node.Tick(context.Core.HeartbeatTicks);
             }
         }
-        else if (node.Leader == from.Replica)
+        else if (NodeId.Of(node.Leader) == from)
         {
             node.ForgetLeader();
         }
@@ -149,21 +170,38 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context)
         }
     }
 
-    private void ReportMembers(ReplicaId? only = null)
+    private void ReportMembers(NodeId? only = null)
     {
         foreach (ReplicaId member in node.Membership.Members)
         {
-            if (member == node.Id || (only ?? member) != member)
+            if (member == node.Id || (only is not null && only != NodeId.Of(member)))
             {
                 continue;
             }
-            if (Network.IsReachable(NodeId.Of(member)))
+            if (Network.IsReachable(NodeId.Of(member)) && !(context.IsManaged && _silence.IsSilent(node.Membership, member)))
             {
                 node.ReportReachable(member);
             }
             else
             {
                 node.ReportUnreachable(member);
+            }
+        }
+    }
+
+    /// <summary>A replica that has just started has missed its probe. The two reports make the leader repeat it after the next response.</summary>
+    private void ProbeAgain(NodeId from)
+    {
+        foreach (ReplicaId member in node.Membership.Members)
+        {
+            if (NodeId.Of(member) == from)
+            {
+                OnMessage(member);
+                if (node.ProgressOf(member) is { Mode: ReplicationMode.Probe })
+                {
+                    node.ReportUnreachable(member);
+                }
+                node.ReportReachable(member);
             }
         }
     }
@@ -176,11 +214,12 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context)
         }
     }
 
-    /// <summary>The group's id picks the voter that campaigns without a time-out. That spreads the leaders of new groups evenly.</summary>
+    /// <summary>One voter campaigns without a time-out: the first founder, or else one that the group's id picks, to spread the leaders.</summary>
     private bool TryCampaignFirst()
     {
         IReadOnlyList<ReplicaId> voters = node.Membership.Voters;
-        if (voters.Count == 0 || voters[(int)(group % voters.Count)] != node.Id || node.Role == Role.Candidate || !ReachesQuorum())
+        ReplicaId chosen = node.Membership.IsVoter(first) ? first : voters.Count == 0 ? ReplicaId.None : voters[(int)(group % voters.Count)];
+        if (chosen != node.Id || node.Role == Role.Candidate || !ReachesQuorum())
         {
             return false;
         }
@@ -188,8 +227,17 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context)
         return true;
     }
 
-    private void NudgeMembers()
+    /// <summary>Tells the members that this replica knows no leader. A joining replica does not know them, so it tells all peers.</summary>
+    public void NudgeMembers()
     {
+        if (IsJoining)
+        {
+            foreach (Peer peer in Network.All)
+            {
+                Network.TrySend(peer.Id, Lane.Control, new OutgoingNudge(group));
+            }
+            return;
+        }
         foreach (ReplicaId member in node.Membership.Members)
         {
             Network.TrySend(NodeId.Of(member), Lane.Control, new OutgoingNudge(group));

@@ -37,7 +37,7 @@ public sealed class RaftGroup
         SubmitAsync(new(RequestKind.ChangeMembership, target: new Membership(voters.Select(v => v.Replica), learners.Select(l => l.Replica))), ct);
 
     /// <summary>Hands the leadership to a voter. Call it on the leader. It completes when this node has heard from the new leader.</summary>
-    public Task TransferLeadershipAsync(NodeId target, CancellationToken ct) => SubmitAsync(new(RequestKind.Transfer, target: target), ct);
+    public Task TransferLeadershipAsync(NodeId target, CancellationToken ct) => SubmitAsync(new(RequestKind.Transfer, target: target.Replica), ct);
 
     /// <summary>Returns this node's view of the group. It does not wake the group.</summary>
     public async Task<GroupStatus> GetStatusAsync(CancellationToken ct) => (GroupStatus)(await SubmitAsync(new(RequestKind.Status), ct))!;

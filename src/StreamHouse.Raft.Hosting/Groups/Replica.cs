@@ -3,12 +3,17 @@ using StreamHouse.Raft.Hosting.Transport;
 namespace StreamHouse.Raft.Hosting.Groups;
 
 /// <summary>Drives the core of one group: it stores, sends and applies what the core asks for. Only its worker's thread changes it.</summary>
-internal sealed class Replica(long group, RaftNode node, IStateMachine machine, Worker worker)
+internal sealed class Replica(long group, RaftNode node, IStateMachine machine, Worker worker, GroupLabel? label = null)
 {
     /// <summary>A larger append travels in the bulk lane.</summary>
     private const int ControlBytesMax = 16 << 10;
 
-    private readonly Pace _pace = new(group, node, worker.Context);
+    /// <summary>A full disk still takes commands up to this size, because a state machine needs them to free space.</summary>
+    private const int SmallCommandBytesMax = 60;
+
+    private readonly Pace _pace = new(group, node, worker.Context, label?.First ?? default);
+    private readonly IManagedStateMachine? _managed = machine as IManagedStateMachine;
+    private Membership? _linked;
     private OpenRequests? _requests;
     private volatile int _leader;
     private long _term;
@@ -24,7 +29,10 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
 
     public NodeId? Leader => _leader is var leader and > 0 ? new NodeId(leader) : null;
 
-    public bool NeedsTicks => _pace.NeedsTicks || _requests is { IsEmpty: false };
+    public bool NeedsTicks => !IsRemoved && (_pace.NeedsTicks || _requests is { IsEmpty: false });
+
+    /// <summary>Whether the replica is deleted. Work that is still queued for it has no effect.</summary>
+    public bool IsRemoved { get; private set; }
 
     /// <summary>Whether the replica is in its worker's list of replicas with work.</summary>
     public bool IsDirty { get; set; }
@@ -41,11 +49,44 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
         {
             worker.Batch.Records.Add(GroupRecords.Of(group, node.Snapshot, replacesLog: true));
         }
-        _pace.OnMembersChanged(null);
+        if (isNew && label is not null)
+        {
+            worker.Batch.Records.AddRange(GroupRecords.Of(group, new HardState(node.Term, ReplicaId.None, node.CommitIndex)), label.ToRecord());
+        }
+        _managed?.Restore(node.Snapshot.Data);
+        OnMembershipChanged();
+    }
+
+    public void Remove()
+    {
+        IsRemoved = true;
+        Stop();
+        if (node.Role == Role.Leader)
+        {
+            _pace.NudgeMembers();
+            _managed?.OnLeadershipChanged(leads: false, node.Term);
+        }
+        Context.Network.Partners?.Replace(_linked, null);
+    }
+
+    public void Propose(ReadOnlyMemory<byte> command, long term)
+    {
+        _pace.OnRequest(needsLeader: false);
+        if (IsRemoved || node.Term != term || !node.Propose(command).IsAccepted)
+        {
+            _managed!.OnRefused(command);
+        }
     }
 
     public void Step(in Message message)
     {
+        // While a replica moves, messages for its predecessor or its successor on this node are normal.
+        if (IsRemoved || message.To != node.Id || LacksSpaceFor(message))
+        {
+            return;
+        }
+        _pace.OnMessage(message.From);
+
         // The leaders limit their appends only for each group, and resend snapshots. A slow disk would let the writer's queue grow without bound.
         if ((!message.Entries.IsEmpty || message.Snapshot is not null) && Context.Log.QueuedBytes / 2 >= Context.Options.PendingBytesMax)
         {
@@ -58,6 +99,7 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
         StepResult result = node.Step(message);
         if (result == StepResult.LogLost)
         {
+            Context.HasLostLog = true;
             throw new InvalidDataException(
                 $"Group {group} lacks entries that this node has acknowledged, so its log is an old copy. " +
                 "Start the node with a new id and an empty folder.");
@@ -66,7 +108,7 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
         {
             _pace.OnNudge(NodeId.Of(message.From));
         }
-        else if (result != StepResult.Accepted && result != _lastRefusal)
+        else if (result != StepResult.Accepted && result != _lastRefusal && !(Context.IsManaged && result == StepResult.UnknownSender))
         {
             _lastRefusal = result;
             Context.Logger.MessageRefused(group, message.From.Node, result);
@@ -75,7 +117,7 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
 
     public void OnNudge(NodeId from)
     {
-        if (node.Membership.Contains(from.Replica))
+        if (!IsRemoved && HasMemberOn(from))
         {
             _pace.OnNudge(from);
         }
@@ -84,7 +126,7 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
     /// <summary>Returns whether the change concerns this group. Null stands for all peers.</summary>
     public bool OnPeerChanged(NodeId? peer)
     {
-        if (peer is { Replica: var member } && member != node.Leader && !node.Membership.Contains(member))
+        if (peer is { } other && other != NodeId.Of(node.Leader) && !HasMemberOn(other) && !_pace.IsJoining)
         {
             return false;
         }
@@ -108,6 +150,17 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
 
     public void Submit(Request request)
     {
+        if (IsRemoved)
+        {
+            Context.Budget.Fail(request, ReplicaError.Stopped, "The replica has been removed.");
+            return;
+        }
+        if (request.Kind == RequestKind.Inspect)
+        {
+            ((Action<RaftNode>)request.Target!)(node);
+            Context.Budget.Complete(request);
+            return;
+        }
         if (request.Kind == RequestKind.Status)
         {
             Context.Budget.Complete(request, Describe());
@@ -120,7 +173,7 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
     /// <summary>Does all the work that the core has.</summary>
     public void Drive(Ready ready)
     {
-        while (node.TakeReady(ready))
+        while (!IsRemoved && node.TakeReady(ready))
         {
             Store(ready);
             foreach (ref readonly Message message in ready.Messages)
@@ -138,7 +191,7 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
             }
             if (ready.MembershipChanged)
             {
-                _pace.OnMembersChanged(null);
+                OnMembershipChanged();
             }
         }
         _requests?.Settle();
@@ -170,6 +223,28 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
         };
     }
 
+    private bool HasMemberOn(NodeId peer)
+    {
+        foreach (ReplicaId member in node.Membership.Members)
+        {
+            if (NodeId.Of(member) == peer)
+            {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private bool LacksSpaceFor(in Message message) => !message.Entries.IsEmpty && Context.Options.Managed?.IsDiskFull() == true
+        && message.Entries.ToArray().Any(static e => e is { Kind: EntryKind.Command, Data.Length: > SmallCommandBytesMax });
+
+    private void OnMembershipChanged()
+    {
+        Context.Network.Partners?.Replace(_linked, node.Membership);
+        _linked = node.Membership;
+        _pace.OnMembersChanged(null);
+    }
+
     private bool HasStateOf(Message snapshot) => machine is not IStoredStateMachine stored
         || stored.TryReach(snapshot.Snapshot!.Data, NodeId.Of(snapshot.From), () => worker.OnMessage(this, snapshot, bytes: 1));
 
@@ -179,6 +254,7 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
         (_leader, _term) = ((int)node.Leader.Node, node.Term);
         _pace.OnLeadershipChanged(before != _leader, hasResigned: before == node.Id.Node && node.Leader.IsNone && termBefore == _term);
         (machine as IStoredStateMachine)?.OnLeadershipChanged(Leader, _term);
+        _managed?.OnLeadershipChanged(node.Role == Role.Leader, _term);
         if (node.Role == Role.Leader)
         {
             Context.Logger.Leading(group, _term);
@@ -207,6 +283,10 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
 
     private void Send(in Message message)
     {
+        if (node.Role == Role.Leader)
+        {
+            Context.Network.Find(NodeId.Of(message.To))?.Plan?.OnLed();
+        }
         bool carriesLog = message.Kind is MessageKind.Append or MessageKind.Snapshot;
         _usesBulk = _usesBulk || (carriesLog && IsLarge(message));
         Lane lane = carriesLog && _usesBulk ? Lane.Bulk : Lane.Control;
@@ -222,14 +302,14 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
         }
     }
 
-    private static bool IsLarge(in Message message)
+    private bool IsLarge(in Message message)
     {
-        long bytes = 0;
+        long bytes = message.Snapshot?.Data.Length ?? 0;
         foreach (ref readonly Entry entry in message.Entries.Span)
         {
             bytes += entry.SizeBytes;
         }
-        return bytes > ControlBytesMax || message.Snapshot is not null;
+        return bytes > ControlBytesMax || (message.Snapshot is not null && !Context.IsManaged);
     }
 
     private void Apply(Ready ready)
@@ -256,6 +336,14 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
 
     private void CompactIfDue()
     {
+        if (_managed is not null)
+        {
+            if (_managed.IsSnapshotDue(out long index))
+            {
+                node.Compact(index, machine.TakeSnapshot());
+            }
+            return;
+        }
         if (_sinceSnapshot.Bytes < Math.Max(worker.SnapshotAfterBytes, node.Snapshot.Data.Length)
             || machine is IStoredStateMachine { MayCompact: false })
         {

@@ -7,6 +7,7 @@ internal enum RequestKind : byte
     ChangeMembership,
     Transfer,
     Status,
+    Inspect,
 }
 
 /// <summary>A call of the application, on its way through a worker.</summary>
@@ -17,7 +18,7 @@ internal sealed class Request(RequestKind kind, ReadOnlyMemory<byte> command = d
 
     public ReadOnlyMemory<byte> Command => command;
 
-    /// <summary>The membership of a change, or the node of a transfer.</summary>
+    /// <summary>The membership of a change, the replica of a transfer, or the action of an inspection.</summary>
     public object? Target => target;
 
     /// <summary>What the request counts against <see cref="RaftHostOptions.PendingBytesMax"/>.</summary>
@@ -33,6 +34,9 @@ internal sealed class Request(RequestKind kind, ReadOnlyMemory<byte> command = d
 internal sealed class RequestBudget(long bytesMax)
 {
     private long _bytes;
+
+    /// <summary>Counts a request of a caller that bounds its requests itself.</summary>
+    public void Take(Request request) => Interlocked.Add(ref _bytes, request.Bytes);
 
     public bool TryTake(Request request)
     {

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using StreamHouse.Raft.Hosting.Logs;
 using StreamHouse.Raft.Hosting.Loops;
 
 namespace StreamHouse.Raft.Hosting.Groups;
@@ -37,6 +38,7 @@ internal sealed class Worker
     private List<Work> _round = [];
     private long _inboxBytes;
     private volatile int _awakeCount;
+    private bool _hasRemoved;
     private bool _isTickDue;
     private bool _isWaiting;
     private bool _isStopped;
@@ -51,6 +53,8 @@ internal sealed class Worker
     private enum WorkKind : byte
     {
         Start,
+        Remove,
+        Proposal,
         Request,
         Message,
         Nudge,
@@ -75,6 +79,12 @@ internal sealed class Worker
             TryPost(new(WorkKind.Start, replica, isNew));
         }
     }
+
+    /// <summary>Stops a replica if it runs, and writes the records of its removal after all its other records.</summary>
+    public void Remove(Replica? replica, LogRecord[] records) => TryPost(new(WorkKind.Remove, replica, records));
+
+    public void Propose(Replica replica, ReadOnlyMemory<byte> command, long term) =>
+        TryPost(new(WorkKind.Proposal, replica, null, new() { Term = term }, command));
 
     public void Submit(Replica replica, Request request)
     {
@@ -156,6 +166,11 @@ internal sealed class Worker
                 work = default;
             }
             _round.Clear();
+            if (_hasRemoved)
+            {
+                _hasRemoved = false;
+                _replicas.RemoveAll(static r => r.IsRemoved);
+            }
             Array.ForEach(changedPeers, Announce);
             if (isTickDue)
             {
@@ -217,6 +232,14 @@ internal sealed class Worker
             case WorkKind.Start:
                 _replicas.Add(work.Replica!);
                 Touch(work.Replica!).Start(isNew: (bool)work.Item!);
+                break;
+            case WorkKind.Remove:
+                _hasRemoved = true;
+                work.Replica?.Remove();
+                Batch.Records.AddRange((LogRecord[])work.Item!);
+                break;
+            case WorkKind.Proposal:
+                Touch(work.Replica!).Propose(work.Command, work.Message.Term);
                 break;
             case WorkKind.Request:
                 Touch(work.Replica!).Submit((Request)work.Item!);
@@ -311,5 +334,5 @@ internal sealed class Worker
         Batch = _spareBatches.TryPop(out WriteBatch? spare) ? spare : new(this);
     }
 
-    private readonly record struct Work(WorkKind Kind, Replica? Replica, object? Item, Message Message = default);
+    private readonly record struct Work(WorkKind Kind, Replica? Replica, object? Item, Message Message = default, ReadOnlyMemory<byte> Command = default);
 }

@@ -31,6 +31,10 @@ internal sealed class NodeIdentity
             Stored = Store();
             return;
         }
+        if (stored.Label.Kind != LogRecordKind.None)
+        {
+            throw new InvalidDataException(Encoding.UTF8.GetString(stored.Label.Payload.Span));
+        }
         using BinaryReader reader = new(new MemoryStream(stored.Snapshot.Payload.ToArray()), Encoding.UTF8);
         (string storedCluster, NodeId storedSelf, _isAdmitted) = (reader.ReadString(), new NodeId(reader.ReadInt32()), reader.ReadBoolean());
         if (storedCluster != cluster || storedSelf != self)
@@ -51,6 +55,22 @@ internal sealed class NodeIdentity
     /// <summary>Completes when the latest change is durable. A node neither sends nor accepts a greeting before that.</summary>
     public Task Stored { get; private set; } = Task.CompletedTask;
 
+    /// <summary>The node that a log belongs to.</summary>
+    public static NodeId NodeOf(StoredGroup stored)
+    {
+        using BinaryReader reader = new(new MemoryStream(stored.Snapshot.Payload.ToArray()), Encoding.UTF8);
+        reader.ReadString();
+        return new(reader.ReadInt32());
+    }
+
+    /// <summary>The record that makes every later start of this log fail with the reason.</summary>
+    public static LogRecord Verdict(string reason) => new(Group, LogRecordKind.Label, 0, 0, 0, Encoding.UTF8.GetBytes(reason));
+
+    /// <summary>Returns null if the greeting is meant for this node.</summary>
+    public Refusal? CheckAddress(Greeting greeting) => greeting.Cluster == _cluster && greeting.To == _self
+        ? null
+        : new($"This address belongs to node {_self} of cluster '{_cluster}'. Check the cluster id and the addresses of the peers.");
+
     public Greeting GreetingFor(NodeId peer)
     {
         lock (_lock)
@@ -62,9 +82,9 @@ internal sealed class NodeIdentity
     /// <summary>Returns null if the greeting is accepted. The sender's disk id is durable then.</summary>
     public async Task<Refusal?> CheckAsync(Greeting greeting, bool isPeer)
     {
-        if (greeting.Cluster != _cluster || greeting.To != _self)
+        if (CheckAddress(greeting) is { } refusal)
         {
-            return new($"This address belongs to node {_self} of cluster '{_cluster}'. Check the cluster id and the addresses of the peers.");
+            return refusal;
         }
         if (!isPeer)
         {

@@ -1,9 +1,13 @@
 namespace StreamHouse.Raft.Hosting.Liveness;
 
 /// <summary>Decides whether one peer is alive. The result affects only timing. It never grants a vote or a read.</summary>
-/// <remarks>A peer whose heartbeats were late recently gets more time. So a busy machine causes one needless election, and not a series.</remarks>
+/// <remarks>
+/// Suspicion accrues with the silence, by <see cref="PhiAccrual"/>. Pauses of a process follow no normal distribution, so the longest recent one is
+/// allowed twice over first. A busy machine then causes one needless election, and not a series.
+/// </remarks>
 /// <param name="changed">Called after <see cref="IsAlive"/> has changed.</param>
-internal sealed class PeerLiveness(TimeSpan tick, Action changed)
+/// <param name="pause">The pause that is always allowed.</param>
+internal sealed class PeerLiveness(TimeSpan tick, Action changed, TimeSpan pause = default)
 {
     /// <summary>A longer silence was an outage, and says nothing about the next heartbeat.</summary>
     private const int LatenessTicksMax = 100;
@@ -11,14 +15,21 @@ internal sealed class PeerLiveness(TimeSpan tick, Action changed)
     private static readonly TimeSpan LatenessHalfLife = TimeSpan.FromSeconds(30);
 
     private readonly Lock _lock = new();
+    private readonly PhiAccrual _accrual = new();
     private TimeSpan _interval;
     private TimeSpan _silence;
     private TimeSpan _lateness;
     private bool _isSilenceExplained = true;
     private volatile bool _isAlive;
     private volatile bool _wasHeard;
+    private volatile bool _isKnown;
 
     public bool IsAlive => _isAlive;
+
+    /// <summary>Whether there is evidence against the peer. A peer that has just been added is neither alive nor down.</summary>
+    public bool IsDown => _isKnown && !_isAlive;
+
+    private double Phi => _accrual.PhiOf(_silence - _interval - (2 * _lateness > pause ? 2 * _lateness : pause), _interval);
 
     /// <summary>Any frame counts as a sign of life, because a heartbeat can wait behind other messages.</summary>
     public void OnFrame() => _wasHeard = true;
@@ -27,9 +38,14 @@ internal sealed class PeerLiveness(TimeSpan tick, Action changed)
     {
         lock (_lock)
         {
+            if (_isAlive)
+            {
+                _accrual.Add(_silence - _interval);
+            }
             EndSilence();
             (_interval, _wasHeard) = (TimeSpan.FromMilliseconds(heartbeat.NextMilliseconds), true);
             Set(heartbeat.IsAble);
+            _isKnown = true;
         }
     }
 
@@ -37,7 +53,7 @@ internal sealed class PeerLiveness(TimeSpan tick, Action changed)
     {
         lock (_lock)
         {
-            (_isSilenceExplained, _wasHeard) = (true, false);
+            (_isSilenceExplained, _wasHeard, _isKnown) = (true, false, true);
             Set(false);
         }
     }
@@ -54,17 +70,15 @@ internal sealed class PeerLiveness(TimeSpan tick, Action changed)
                 EndSilence();
                 return;
             }
-
-            // The peer may miss one heartbeat, and be late with the next.
             _silence += elapsed;
-            Set(_isAlive && _silence <= (_interval * 8 / 3) + (2 * _lateness));
+            Set(_isAlive && Phi <= PhiAccrual.Threshold);
         }
     }
 
     private void EndSilence()
     {
         TimeSpan late = _silence - _interval;
-        _lateness = !_isSilenceExplained && late > _lateness && late <= tick * LatenessTicksMax ? late : _lateness;
+        _lateness = !_isSilenceExplained && late > _lateness && late <= (tick * LatenessTicksMax) + (2 * pause) ? late : _lateness;
         (_silence, _isSilenceExplained) = (TimeSpan.Zero, false);
     }
 

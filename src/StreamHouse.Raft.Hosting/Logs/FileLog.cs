@@ -8,8 +8,8 @@ namespace StreamHouse.Raft.Hosting.Logs;
 
 /// <summary>A log in the files of one folder. Each write is one frame and one sync, for any number of groups.</summary>
 /// <remarks>
-/// Each snapshot is stored as an image: the snapshot, the state and all later entries. A group needs no record from before its newest image. The
-/// oldest file is deleted when it holds no newest image. The images of slow groups are copied forward, so that they pin no file.
+/// Each snapshot is stored together with the group's state and label. So a group needs no earlier record, except the entries that follow the
+/// snapshot. The oldest file is deleted when no group needs it. The live records of slow groups are copied forward, so that they pin no file.
 /// </remarks>
 public sealed class FileLog : IRaftLog
 {
@@ -17,13 +17,15 @@ public sealed class FileLog : IRaftLog
 
     private readonly string _folder;
     private readonly int _fileBytes;
-    private readonly Dictionary<long, (StoredGroup Group, FileUse Image)> _groups = [];
+    private readonly Dictionary<long, StoredGroup> _groups = [];
+    private readonly FilePins _pins = new();
     private readonly List<FileUse> _files = [];
     private ArrayBufferWriter<byte> _body = new();
     private SafeFileHandle? _lock;
     private LogFile? _current;
     private long _liveBytes;
     private bool _isWritable;
+    private bool _isFileOutdated;
 
     /// <summary>Creates a log. <see cref="Recover"/> creates the folder if necessary, and locks it.</summary>
     /// <param name="folder">A folder for this log alone.</param>
@@ -40,9 +42,16 @@ public sealed class FileLog : IRaftLog
     {
         LockFolder();
         File.Delete(Path.Combine(_folder, LogFile.UnfinishedName));
-        _current = ReadFiles() is { } last ? Reopen(last) : StartFile(1);
+        LogReplay replay = new();
+        ScannedFile? last = ReadFiles(replay);
+        foreach (LogRecord record in replay.ListLive())
+        {
+            Apply(record);
+        }
+        _current = last is null ? StartFile(1) : Reopen(last);
+        _isFileOutdated = last is { Version: < FrameHeader.CurrentVersion };
         _isWritable = true;
-        return [.. _groups.Values.Select(g => g.Group)];
+        return [.. _groups.Values];
     }
 
     /// <inheritdoc/>
@@ -55,8 +64,9 @@ public sealed class FileLog : IRaftLog
 
         // After a failed sync the system may drop the data and report success for the next sync. So a failure is final.
         _isWritable = false;
-        if (_current!.Position >= _fileBytes - FrameHeader.AlignmentBytes)
+        if (_current!.Position >= _fileBytes - FrameHeader.AlignmentBytes || _isFileOutdated)
         {
+            _isFileOutdated = false;
             using LogFile full = _current;
             _current = StartFile(_files[^1].Number + 1);
             full.MarkContinued();
@@ -66,19 +76,16 @@ public sealed class FileLog : IRaftLog
         foreach (ref readonly LogRecord record in records)
         {
             StoredGroup group = Apply(record);
+            Add(record);
             if (record.Kind is LogRecordKind.Snapshot or LogRecordKind.Compaction)
             {
-                WriteImage(group);
-            }
-            else
-            {
-                RecordFormat.Write(_body, record);
+                AddStateAndLabel(group);
             }
         }
         CopySlowGroupsForward();
 
         // The body begins with the number of the oldest file that is still needed, so that recovery notices the loss of that file.
-        int unused = _files.FindIndex(f => f.Images.Count > 0) is var used and >= 0 ? used : _files.Count - 1;
+        int unused = (int)((_pins.Oldest ?? _files[^1].Number) - _files[0].Number);
         BinaryPrimitives.WriteInt64LittleEndian(MemoryMarshal.AsMemory(_body.WrittenMemory).Span, _files[unused].Number);
         _current.Append(_body.WrittenMemory);
         _files[^1].Bytes = _current.Position;
@@ -111,7 +118,7 @@ public sealed class FileLog : IRaftLog
     }
 
     /// <summary>Replays all files, and returns the last one.</summary>
-    private ScannedFile? ReadFiles()
+    private ScannedFile? ReadFiles(LogReplay replay)
     {
         long[] numbers = [.. Directory.EnumerateFiles(_folder, "*.log").Select(NumberOf).Where(n => n > 0).Order()];
         long oldestNeeded = 1;
@@ -136,7 +143,11 @@ public sealed class FileLog : IRaftLog
             }
             _files.Add(new(number));
             ScannedFile? previous = last;
-            last = ScannedFile.Read(path, number, Replay);
+            last = ScannedFile.Read(path, number, record =>
+            {
+                replay.Apply(record);
+                _pins.Note(record, number);
+            });
             if (previous is not null && last.IsEmpty)
             {
                 // The crash may have come before the sync of the mark, so the mark may exist only in the page cache.
@@ -155,19 +166,6 @@ public sealed class FileLog : IRaftLog
             throw ScannedFile.Damage(LogFile.PathOf(_folder, _files[0].Number - 1), "is missing");
         }
         return last;
-    }
-
-    /// <summary>Skips the records of a group whose image was in a deleted file. A newer image follows them.</summary>
-    private void Replay(LogRecord record)
-    {
-        if (record.Kind == LogRecordKind.Snapshot)
-        {
-            MoveImage(Apply(record));
-        }
-        else if (_groups.ContainsKey(record.Group))
-        {
-            Apply(record);
-        }
     }
 
     private LogFile Reopen(ScannedFile last)
@@ -198,33 +196,45 @@ public sealed class FileLog : IRaftLog
 
     private StoredGroup Apply(in LogRecord record)
     {
-        if (!_groups.TryGetValue(record.Group, out (StoredGroup Group, FileUse Image) known))
+        if (!_groups.TryGetValue(record.Group, out StoredGroup? group))
         {
-            _groups.Add(record.Group, known = (new(record.Group), _files[^1]));
-            _liveBytes += known.Group.Bytes;
+            _groups.Add(record.Group, group = new(record.Group));
+            _liveBytes += group.Bytes;
         }
-        _liveBytes -= known.Group.Bytes;
-        known.Group.Apply(record);
-        _liveBytes += known.Group.Bytes;
-        return known.Group;
+        _liveBytes -= group.Bytes;
+        if (record.Kind == LogRecordKind.Removal)
+        {
+            _groups.Remove(record.Group);
+            return group;
+        }
+        group.Apply(record);
+        _liveBytes += group.Bytes;
+        return group;
+    }
+
+    private void Add(in LogRecord record)
+    {
+        RecordFormat.Write(_body, record);
+        _pins.Note(record, _files[^1].Number);
+    }
+
+    private void AddStateAndLabel(StoredGroup group)
+    {
+        Add(group.State);
+        if (group.Label.Kind != LogRecordKind.None)
+        {
+            Add(group.Label);
+        }
     }
 
     private void WriteImage(StoredGroup group)
     {
-        RecordFormat.Write(_body, group.Snapshot);
-        RecordFormat.Write(_body, group.State);
+        Add(group.Snapshot);
+        AddStateAndLabel(group);
         for (int i = 0; i < group.Entries.Count; i++)
         {
-            RecordFormat.Write(_body, group.Entries[i]);
+            Add(group.Entries[i]);
         }
-        MoveImage(group);
-    }
-
-    private void MoveImage(StoredGroup group)
-    {
-        _groups[group.Id].Image.Images.Remove(group);
-        _groups[group.Id] = (group, _files[^1]);
-        _files[^1].Images.Add(group);
     }
 
     /// <summary>Copies images only when over half of the log is garbage. Each write copies a limited amount, so that it stays short.</summary>
@@ -235,9 +245,9 @@ public sealed class FileLog : IRaftLog
             return;
         }
         long limit = _body.WrittenCount + (long)Math.Max(_body.WrittenCount, CopiedBytesPerWriteMin);
-        foreach (StoredGroup group in _files[0].Images.ToArray())
+        foreach (long group in _pins.GroupsOf(_files[0].Number))
         {
-            WriteImage(group);
+            WriteImage(_groups[group]);
             if (_body.WrittenCount >= limit)
             {
                 break;
@@ -260,13 +270,11 @@ public sealed class FileLog : IRaftLog
         Path.GetFileNameWithoutExtension(path) is { Length: 16 } name
         && long.TryParse(name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long number) ? number : 0;
 
-    /// <summary>A file, and the groups whose newest image it holds.</summary>
+    /// <summary>A file, and how much of it is written.</summary>
     private sealed class FileUse(long number)
     {
         public long Number => number;
 
         public long Bytes { get; set; }
-
-        public HashSet<StoredGroup> Images { get; } = [];
     }
 }

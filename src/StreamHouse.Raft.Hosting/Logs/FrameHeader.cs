@@ -24,7 +24,7 @@ internal enum FrameKind : byte
 internal readonly record struct FrameHeader(FrameKind Kind, long Salt, int Position, int BodyBytes, uint BodyChecksum)
 {
     public const int Bytes = 32;
-    public const byte CurrentVersion = 1;
+    public const byte CurrentVersion = 2;
 
     /// <summary>Frames start at multiples of this, so that a write never touches a sector with acknowledged records.</summary>
     public const int AlignmentBytes = 4096;

@@ -26,4 +26,10 @@ public enum LogRecordKind : byte
 
     /// <summary>A snapshot that replaces the entries up to its index, and keeps the later ones.</summary>
     Compaction = 4,
+
+    /// <summary>What the host knows about the replica besides Raft's state. Only StreamHouse's own server writes it.</summary>
+    Label = 5,
+
+    /// <summary>Deletes all records of the group. Only StreamHouse's own server writes it.</summary>
+    Removal = 6,
 }

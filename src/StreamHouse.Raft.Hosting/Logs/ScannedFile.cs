@@ -9,6 +9,8 @@ namespace StreamHouse.Raft.Hosting.Logs;
 /// <param name="Unproven">The last frame, if no header follows it. Its sync may have failed, so it may exist only in the page cache.</param>
 internal sealed record ScannedFile(long Salt, int End, bool IsContinued, long? OldestNeeded, (int Position, byte[] Body)? Unproven)
 {
+    public byte Version { get; private init; }
+
     public bool IsEmpty => End == FrameHeader.AlignmentBytes;
 
     /// <summary>Passes the records of all intact frames to <paramref name="apply"/>.</summary>
@@ -16,7 +18,7 @@ internal sealed record ScannedFile(long Salt, int End, bool IsContinued, long? O
     public static ScannedFile Read(string path, long number, Action<LogRecord> apply)
     {
         byte[] file = File.ReadAllBytes(path);
-        long salt = ReadStart(file, path, number);
+        (long salt, byte version) = ReadStart(file, path, number);
         int position = FrameHeader.AlignmentBytes;
         FrameHeader? last = null;
         FrameHeader? header;
@@ -41,7 +43,10 @@ internal sealed record ScannedFile(long Salt, int End, bool IsContinued, long? O
             }
         }
         return new(salt, position, header?.Kind == FrameKind.Continued, oldestNeeded,
-            header is null && last is { } open ? (open.Position, file.AsSpan(open.Position + FrameHeader.Bytes, open.BodyBytes).ToArray()) : null);
+            header is null && last is { } open ? (open.Position, file.AsSpan(open.Position + FrameHeader.Bytes, open.BodyBytes).ToArray()) : null)
+        {
+            Version = version,
+        };
 
         FrameHeader? HeaderAt(int at) => FrameHeader.ReadAt(file, at) is { } found && found.Salt == salt ? found : null;
     }
@@ -50,13 +55,13 @@ internal sealed record ScannedFile(long Salt, int End, bool IsContinued, long? O
         $"{path} {problem}. This node may have lost acknowledged entries, so it must not vote. " +
         "Start a node with a new id and an empty folder, and let it replace this one in its groups.");
 
-    private static long ReadStart(byte[] file, string path, long number)
+    private static (long Salt, byte Version) ReadStart(byte[] file, string path, long number)
     {
         if (FrameHeader.ReadAt(file, 0) is not { Kind: FrameKind.Start } start || !start.TryReadBody(file, out ReadOnlySpan<byte> body))
         {
             throw Damage(path, "has a damaged first frame");
         }
-        if (start.Version != FrameHeader.CurrentVersion)
+        if (start.Version is 0 or > FrameHeader.CurrentVersion)
         {
             throw new InvalidDataException($"{path} has format version {start.Version}. Start the newer program that wrote it.");
         }
@@ -64,6 +69,8 @@ internal sealed record ScannedFile(long Salt, int End, bool IsContinued, long? O
         {
             throw Damage(path, "was written under another name");
         }
-        return BinaryPrimitives.ReadInt64LittleEndian(body[sizeof(long)..]) <= file.Length ? start.Salt : throw Damage(path, "was cut short");
+        return BinaryPrimitives.ReadInt64LittleEndian(body[sizeof(long)..]) <= file.Length
+            ? (start.Salt, start.Version)
+            : throw Damage(path, "was cut short");
     }
 }

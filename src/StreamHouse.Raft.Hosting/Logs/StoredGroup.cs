@@ -19,8 +19,12 @@ public sealed class StoredGroup(long id)
     /// <summary>The entries after the snapshot, without gaps.</summary>
     public IReadOnlyList<LogRecord> Entries => _entries;
 
+    /// <summary>The newest label. Its kind is <see cref="LogRecordKind.None"/> if the group has none.</summary>
+    internal LogRecord Label { get; private set; }
+
     /// <summary>The size of these records in a file.</summary>
-    internal long Bytes => (2 * RecordFormat.HeaderBytes) + Snapshot.Payload.Length + _entryBytes;
+    internal long Bytes => (2 * RecordFormat.HeaderBytes) + Snapshot.Payload.Length + _entryBytes
+        + (Label.Kind == LogRecordKind.None ? 0 : RecordFormat.SizeOf(Label));
 
     /// <summary>Applies the next record of this group.</summary>
     /// <exception cref="InvalidDataException">The record does not fit the earlier ones.</exception>
@@ -36,6 +40,13 @@ public sealed class StoredGroup(long id)
                 break;
             case LogRecordKind.State when Snapshot.Kind != LogRecordKind.None:
                 State = record;
+                break;
+            case LogRecordKind.Label when Snapshot.Kind != LogRecordKind.None:
+                Label = record;
+                break;
+            case LogRecordKind.Removal:
+                Remove(0, _entries.Count);
+                (Snapshot, Label, State) = (default, default, new(id, LogRecordKind.State, 0, 0, 0, default));
                 break;
             case LogRecordKind.Snapshot:
             case LogRecordKind.Compaction when record.Index >= Snapshot.Index:

@@ -17,6 +17,17 @@ internal sealed class Peer(EndPoint address, Greeting greeting, IHostPorts ports
 
     public PeerLiveness Liveness => liveness;
 
+    public EndPoint Address => address;
+
+    /// <summary>Null if the peer gets all heartbeats of this node.</summary>
+    public HeartbeatPlan? Plan { get; init; }
+
+    /// <summary>The interval that the last regular heartbeat to the peer has announced.</summary>
+    public int HeartbeatMilliseconds { get; set; }
+
+    /// <summary>What its last heartbeat has said.</summary>
+    public bool CanServe { get; set; }
+
     public string? Refusal { get; set; }
 
     public async ValueTask DisposeAsync()

@@ -20,10 +20,21 @@ internal sealed class PeerNetwork(
     private readonly Lock _lock = new();
     private readonly Lock _heartbeatLock = new();
     private readonly List<Task> _closing = [];
+    private readonly long _startedAt = ports.Clock.GetTimestamp();
     private ImmutableArray<Peer> _peers = [];
     private volatile int _heartbeatMilliseconds = (int)(options.Tick * Pacemaker.IdleHeartbeatTicks).TotalMilliseconds;
     private volatile bool _isStalled;
-    private bool _isDisposed;
+    private volatile bool _isDisposed;
+    private volatile bool _isLeaving;
+    private volatile bool _hasNews;
+
+    /// <summary>Raised on any thread when a peer's liveness has changed, or whether it can serve. Handlers must not wait.</summary>
+    public event Action? Changed;
+
+    /// <summary>Null unless the host is managed.</summary>
+    public Partners? Partners { get; private set; }
+
+    public ImmutableArray<Peer> All => _peers;
 
     public IHostPorts Ports => ports;
 
@@ -32,10 +43,11 @@ internal sealed class PeerNetwork(
     public IReadOnlyList<PeerStatus> Status => [.. _peers.Select(p => new PeerStatus(p.Id, p.Control.IsOpen, p.Liveness.IsAlive, p.Refusal))];
 
     /// <summary>False before admission and while the disk hangs. The node then sends only heartbeats, so that other nodes take over.</summary>
-    private bool IsAble => identity.IsAdmitted && !_isStalled;
+    private bool IsAble => identity.IsAdmitted && !_isStalled && !_isLeaving;
 
     public void Start()
     {
+        Partners = options.Managed is null ? null : new(options.Node, Link);
         Add(options.Peers);
         if (!identity.TryAdmit(acceptedBy: null, options.Peers.Count) && !IsAdmitted)
         {
@@ -49,8 +61,7 @@ internal sealed class PeerNetwork(
         lock (_lock)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
-            Peer[] added =
-                [.. addresses.Select(a => new Peer(a.Value, identity.GreetingFor(a.Key), ports, this, new(options.Tick, () => OnLivenessChanged(a.Key))))];
+            Peer[] added = [.. addresses.Select(a => CreatePeer(a.Key, a.Value))];
             if (added.Any(p => p.Id.Value <= 0 || p.Id == options.Node || Find(p.Id) is not null))
             {
                 throw new ArgumentException("The id of a new peer must be at least 1, and differ from the ids of this node and its other peers.");
@@ -74,6 +85,22 @@ internal sealed class PeerNetwork(
             _closing.Add(peer.DisposeAsync().AsTask());
         }
         groups.OnPeerChanged(node);
+    }
+
+    /// <summary>Sends all peers a heartbeat at once, because its content has changed.</summary>
+    public void AnnounceNow()
+    {
+        foreach (Peer peer in _peers)
+        {
+            SendHeartbeat(peer);
+        }
+    }
+
+    /// <summary>Tells the peers that this node takes no further part. A port that the host shares with others does not close with it.</summary>
+    public void Leave()
+    {
+        _isLeaving = true;
+        AnnounceNow();
     }
 
     public Peer? Find(NodeId node)
@@ -117,9 +144,13 @@ internal sealed class PeerNetwork(
         {
             logger.DiskStalled();
         }
+        Partners?.Advance(elapsed);
+        TimeSpan now = ports.Clock.GetElapsedTime(_startedAt);
         foreach (Peer peer in _peers)
         {
-            if (nextHeartbeat is not null || hasChanged)
+            TimeSpan? interval = nextHeartbeat is { } next && peer.Plan is { } plan ? plan.Choose(now, next) : nextHeartbeat;
+            peer.HeartbeatMilliseconds = (int?)interval?.TotalMilliseconds ?? peer.HeartbeatMilliseconds;
+            if (interval is not null || hasChanged)
             {
                 SendHeartbeat(peer);
             }
@@ -129,33 +160,35 @@ internal sealed class PeerNetwork(
             }
             peer.Liveness.Advance(elapsed);
         }
+        RaiseChanged();
     }
 
     public async Task<Refusal?> OnGreetingAsync(Greeting greeting)
     {
         Peer? peer = Find(greeting.From);
-        Refusal? refusal = await identity.CheckAsync(greeting, isPeer: peer is not null);
+        Refusal? refusal = options.Managed is null ? await identity.CheckAsync(greeting, isPeer: peer is not null) : identity.CheckAddress(greeting);
         if (refusal is null)
         {
-            peer!.Control.RetryNow();
-            peer.Bulk.RetryNow();
+            peer?.Control.RetryNow();
+            peer?.Bulk.RetryNow();
         }
         return refusal;
     }
 
     public bool OnFrame(NodeId from, ReadOnlySpan<byte> frame)
     {
-        if (Find(from) is not { } peer)
+        Peer? peer = Find(from);
+        if (peer is null && (options.Managed is null || _isDisposed))
         {
             return false;
         }
-        peer.Liveness.OnFrame();
+        peer?.Liveness.OnFrame();
         for (FrameReader reader = new(frame); reader.RemainingBytes is var before and > 0;)
         {
             ItemKind kind = reader.ReadKind();
             if (kind == ItemKind.Heartbeat)
             {
-                peer.Liveness.OnHeartbeat(reader.ReadHeartbeat());
+                OnHeartbeat(from, reader.ReadHeartbeat());
                 continue;
             }
             long group = reader.ReadNumber();
@@ -164,7 +197,12 @@ internal sealed class PeerNetwork(
                 groups.OnNudge(group, from);
                 continue;
             }
-            Message message = reader.ReadMessage() with { ClusterId = CoreClusterId, From = from.Replica, To = options.Node.Replica };
+            Message message = reader.ReadMessage() with
+            {
+                ClusterId = CoreClusterId,
+                From = reader.ReadReplica(kind, from),
+                To = reader.ReadReplica(kind, options.Node),
+            };
             if (IsAdmitted)
             {
                 groups.OnMessage(group, message, before - reader.RemainingBytes);
@@ -207,7 +245,11 @@ internal sealed class PeerNetwork(
         }
     }
 
-    public void OnPortClosed(NodeId peer) => Find(peer)?.Liveness.OnPortClosed();
+    public void OnPortClosed(NodeId peer)
+    {
+        Find(peer)?.Liveness.OnPortClosed();
+        RaiseChanged();
+    }
 
     public void OnFailed(Exception failure) => fail(failure);
 
@@ -222,18 +264,72 @@ internal sealed class PeerNetwork(
         await Task.WhenAll(_closing);
     }
 
+    private Peer CreatePeer(NodeId node, EndPoint address) =>
+        new(address, identity.GreetingFor(node), ports, this, new(options.Tick, () => OnLivenessChanged(node), options.Managed?.Pause ?? default))
+        {
+            Plan = options.Managed is null ? null : new(options.Tick),
+            HeartbeatMilliseconds = _heartbeatMilliseconds,
+        };
+
+    private void Link(NodeId node, EndPoint? address)
+    {
+        lock (_lock)
+        {
+            if (Find(node) is { } known && !known.Address.Equals(address))
+            {
+                Remove(node);
+                _hasNews = true;
+            }
+            if (address is not null && !_isDisposed && Find(node) is null)
+            {
+                Add([new(node, address)]);
+            }
+        }
+    }
+
+    private void OnHeartbeat(NodeId from, Heartbeat heartbeat)
+    {
+        if (heartbeat.SharesGroup)
+        {
+            Partners?.OnWanted(from);
+        }
+        if (Find(from) is not { } peer)
+        {
+            return;
+        }
+        if (peer.CanServe != heartbeat.CanServe)
+        {
+            (peer.CanServe, _hasNews) = (heartbeat.CanServe, true);
+        }
+        peer.Liveness.OnHeartbeat(heartbeat);
+        RaiseChanged();
+    }
+
+    // Changes happen under locks. The handlers run later, so that they may take locks of their own.
+    private void RaiseChanged()
+    {
+        if (Interlocked.Exchange(ref _hasNews, false))
+        {
+            Changed?.Invoke();
+        }
+    }
+
     private void SendHeartbeat(Peer peer)
     {
+        bool sharesGroup = Partners?.SharesGroup(peer.Id) ?? false;
+
         // Several threads send heartbeats. Without the lock, an outdated one could follow a newer one, and make the peer suspect this node.
         lock (_heartbeatLock)
         {
-            peer.Control.TrySend(new OutgoingHeartbeat(new(IsAble, _heartbeatMilliseconds)));
+            bool canServe = options.Managed?.CanServe() ?? false;
+            peer.Control.TrySend(new OutgoingHeartbeat(new(IsAble, peer.HeartbeatMilliseconds) { CanServe = canServe, SharesGroup = sharesGroup }));
         }
         peer.Control.Flush();
     }
 
     private void OnLivenessChanged(NodeId peer)
     {
+        _hasNews = true;
         groups.OnPeerChanged(peer);
         if (IsAlive(peer))
         {

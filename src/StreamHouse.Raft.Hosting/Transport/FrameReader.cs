@@ -14,12 +14,20 @@ internal ref struct FrameReader(ReadOnlySpan<byte> frame)
     public readonly int RemainingBytes => _rest.Length;
 
     public ItemKind ReadKind() =>
-        (ItemKind)Take(1)[0] is var kind and >= ItemKind.Heartbeat and <= ItemKind.Message ? kind : throw Malformed("an unknown item");
+        (ItemKind)Take(1)[0] is var kind and >= ItemKind.Heartbeat and <= ItemKind.NumberedMessage ? kind : throw Malformed("an unknown item");
 
     public long ReadNumber() => ReadInt64LittleEndian(Take(sizeof(long)));
 
-    public Heartbeat ReadHeartbeat() =>
-        new(Take(1)[0] == 1, ReadInt() is var next and > 0 and <= HeartbeatMillisecondsMax ? next : throw Malformed("an impossible interval"));
+    public Heartbeat ReadHeartbeat()
+    {
+        byte flags = Take(1)[0];
+        int next = ReadInt() is var interval and > 0 and <= HeartbeatMillisecondsMax ? interval : throw Malformed("an impossible interval");
+        return new((flags & 1) != 0, next) { CanServe = (flags & 2) != 0, SharesGroup = (flags & 4) != 0 };
+    }
+
+    /// <summary>Reads the number of a node's replica, if this kind of item has one.</summary>
+    public ReplicaId ReadReplica(ItemKind kind, NodeId node) =>
+        kind == ItemKind.NumberedMessage ? new((uint)node.Value, (uint)ReadInt()) : node.Replica;
 
     /// <summary>Reads a message without its addresses. The core checks what the fields mean.</summary>
     public Message ReadMessage()

@@ -10,6 +10,9 @@ internal enum ItemKind : byte
     Heartbeat = 1,
     Nudge = 2,
     Message = 3,
+
+    /// <summary>A message, followed by the numbers of the sending and the receiving replica. In a plain message both are 1.</summary>
+    NumberedMessage = 4,
 }
 
 /// <summary>An item that writes itself into the queue of a link.</summary>
@@ -23,7 +26,8 @@ internal readonly struct OutgoingHeartbeat(Heartbeat heartbeat) : IOutgoing
     public void WriteTo(ArrayBufferWriter<byte> queue)
     {
         Span<byte> bytes = queue.GetSpan(6);
-        (bytes[0], bytes[1]) = ((byte)ItemKind.Heartbeat, (byte)(heartbeat.IsAble ? 1 : 0));
+        bytes[0] = (byte)ItemKind.Heartbeat;
+        bytes[1] = (byte)((heartbeat.IsAble ? 1 : 0) | (heartbeat.CanServe ? 2 : 0) | (heartbeat.SharesGroup ? 4 : 0));
         WriteInt32LittleEndian(bytes[2..], heartbeat.NextMilliseconds);
         queue.Advance(6);
     }
@@ -50,7 +54,8 @@ internal readonly struct OutgoingMessage(long group, Message message) : IOutgoin
     public void WriteTo(ArrayBufferWriter<byte> queue)
     {
         Span<byte> bytes = queue.GetSpan(HeaderBytes);
-        (bytes[0], bytes[9]) = ((byte)ItemKind.Message, (byte)message.Kind);
+        bool isNumbered = message.From.Disk > 1 || message.To.Disk > 1;
+        (bytes[0], bytes[9]) = ((byte)(isNumbered ? ItemKind.NumberedMessage : ItemKind.Message), (byte)message.Kind);
         WriteInt64LittleEndian(bytes[1..], group);
         WriteInt64LittleEndian(bytes[10..], message.Term);
         WriteInt64LittleEndian(bytes[18..], message.Index);
@@ -79,6 +84,13 @@ internal readonly struct OutgoingMessage(long group, Message message) : IOutgoin
             queue.Advance(20);
             WriteBlock(queue, snapshot.Membership.Encode());
             WriteBlock(queue, snapshot.Data.Span);
+        }
+        if (isNumbered)
+        {
+            bytes = queue.GetSpan(8);
+            WriteUInt32LittleEndian(bytes, message.From.Disk);
+            WriteUInt32LittleEndian(bytes[4..], message.To.Disk);
+            queue.Advance(8);
         }
     }
 

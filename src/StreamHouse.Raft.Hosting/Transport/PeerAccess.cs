@@ -7,6 +7,9 @@ namespace StreamHouse.Raft.Hosting.Transport;
 /// <param name="Secret">Its value.</param>
 internal sealed record PeerAccess(string Header, string Secret)
 {
+    /// <summary>The gRPC service. Hosts that share a port have different ones.</summary>
+    public string Service { get; init; } = PeerProtocol.Service;
+
     /// <summary>Encrypts a new connection, or throws <see cref="IOException"/>. Null for clear text.</summary>
     public Func<Stream, EndPoint, CancellationToken, Task<Stream>>? Encrypt { get; init; }
 }

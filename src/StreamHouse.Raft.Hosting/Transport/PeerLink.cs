@@ -126,7 +126,7 @@ internal sealed class PeerLink : IPeerLink
             headers.Add(Access.Header, Access.Secret);
         }
         using AsyncDuplexStreamingCall<Frame, Frame> call = channel.CreateCallInvoker().AsyncDuplexStreamingCall(
-            PeerProtocol.MethodOf(_lane), null, new CallOptions(headers, cancellationToken: session.Token));
+            PeerProtocol.MethodOf(_lane, Access?.Service ?? PeerProtocol.Service), null, new CallOptions(headers, cancellationToken: session.Token));
         if (!await call.ResponseStream.MoveNext(CancellationToken.None))
         {
             return;

@@ -18,7 +18,7 @@ internal static class PeerProtocol
     /// <summary>A lane drops messages while this much waits in its queue. Raft sends them again.</summary>
     public const int QueueBytesMax = 8 << 20;
 
-    private const string Service = "streamhouse.raft.v1.Peer";
+    public const string Service = "streamhouse.raft.v1.Peer";
 
     // A received frame is in a pooled array. The receiver returns it.
     private static readonly Marshaller<Frame> Frames = new(
@@ -35,13 +35,11 @@ internal static class PeerProtocol
             return new(new(bytes, 0, context.PayloadLength));
         });
 
-    private static readonly Method<Frame, Frame>[] Methods =
-        [.. Enum.GetNames<Lane>().Select(lane => new Method<Frame, Frame>(MethodType.DuplexStreaming, Service, lane, Frames, Frames))];
-
     /// <summary>A queue takes one more message while it is below its limit. An append has at most 1 MiB, unless it has a single entry.</summary>
     public static int FrameBytesMax(int itemBytesMax) => QueueBytesMax + itemBytesMax + (2 << 20);
 
-    public static Method<Frame, Frame> MethodOf(Lane lane) => Methods[(int)lane];
+    public static Method<Frame, Frame> MethodOf(Lane lane, string service = Service) =>
+        new(MethodType.DuplexStreaming, service, lane.ToString(), Frames, Frames);
 
     public static Metadata ToHeaders(Greeting greeting) => new()
     {

@@ -8,7 +8,7 @@ namespace StreamHouse.Raft.Hosting.Transport;
 
 /// <summary>Receives the streams of the peers. It reads no frame before it has accepted the greeting.</summary>
 /// <param name="host">Returns the host for a new stream. Null while none runs.</param>
-internal sealed class PeerService(Func<ITransportEvents?> host) : IServiceMethodProvider<PeerService>
+internal sealed class PeerService(Func<ITransportEvents?> host, string service = PeerProtocol.Service) : IServiceMethodProvider<PeerService>
 {
     private readonly Dictionary<(NodeId, Lane), HttpContext> _streams = [];
 
@@ -17,7 +17,7 @@ internal sealed class PeerService(Func<ITransportEvents?> host) : IServiceMethod
         foreach (Lane lane in Enum.GetValues<Lane>())
         {
             context.AddDuplexStreamingMethod(
-                PeerProtocol.MethodOf(lane), [], (service, frames, responses, call) => service.ReceiveAsync(lane, frames, responses, call));
+                PeerProtocol.MethodOf(lane, service), [], (_, frames, responses, call) => ReceiveAsync(lane, frames, responses, call));
         }
     }
 

@@ -33,6 +33,8 @@ internal sealed class Leadership
 
     public Peers Peers { get; }
 
+    public bool IsTransferring => _successor is not null;
+
     public bool HasAppliedOwnEntry => Log.Applied >= _firstIndex;
 
     /// <summary>Whether no other leader can exist, because a quorum has promised not to vote.</summary>
@@ -220,7 +222,7 @@ internal sealed class Leadership
         foreach (Peer peer in Peers.All)
         {
             Peers.Replicate(peer);
-            if (_heartbeatIsDue || peer.SentCommit < Peers.CommitFor(peer))
+            if (_heartbeatIsDue || (peer.SentCommit < Peers.CommitFor(peer) && (!Options.DefersCommits || peer.SentCommit < _changeIndex)))
             {
                 Peers.SendCommit(peer, MessageKind.Heartbeat, _rounds.Round, _tick);
             }

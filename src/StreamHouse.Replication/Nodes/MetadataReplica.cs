@@ -10,6 +10,7 @@ using StreamHouse.Replication.Leading;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Replication.Recordings;
 using StreamHouse.Replication.Rosters;
+using static StreamHouse.Replication.RaftTexts;
 
 namespace StreamHouse.Replication.Nodes;
 
@@ -126,10 +127,6 @@ internal sealed class MetadataReplica : IAsyncDisposable
     private static bool IsDamage(Exception e) =>
         e is InvalidDataException or DamagedStateException or BrokerException { Code: BrokerErrorCode.DataDamaged or BrokerErrorCode.Internal };
 
-    // The library's own advice names ids and groups, which an operator of a cluster does not choose.
-    private static string Explain(Exception e) =>
-        e.Message.Split([" Start a node with", " Start the node with", " Empty this replica's", " Restore it from"], StringSplitOptions.None)[0];
-
     private static RaftHostOptions OptionsOf(NodeParts node) => new()
     {
         ClusterId = $"{node.Book.Cluster.Id:N}.{node.Book.Cluster.Generation}.{node.Book.Cluster.Recoverer}",
@@ -145,9 +142,6 @@ internal sealed class MetadataReplica : IAsyncDisposable
         Loggers = node.Ports.Loggers,
         LogsRefusals = false,
     };
-
-    private static DnsEndPoint EndPointOf(string address) =>
-        new(address[..address.LastIndexOf(':')].Trim('[', ']'), int.Parse(address.AsSpan(address.LastIndexOf(':') + 1), provider: null));
 
     private void Start()
     {

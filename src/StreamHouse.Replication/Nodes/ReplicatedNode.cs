@@ -50,6 +50,9 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
     /// <summary>What <see cref="StartAsync"/> waits for, as a sentence.</summary>
     public string WaitsFor => _start.WaitsFor;
 
+    /// <summary>See <see cref="BrokerPorts.ClusterSize"/>. Call it after the start.</summary>
+    public (int Nodes, int Copies) MeasureCluster() => (_book.Roster!.Nodes.Count(n => n.State == NodeState.Member), _book.Roster.Shape.Copies);
+
     /// <summary>For tests that inspect the node.</summary>
     internal (RosterBook Book, MetadataReplica? Replica) Inside => (_book, _replica);
 

@@ -63,7 +63,7 @@ public sealed class FileLogTests : IDisposable
         }
         byte[] frame = File.ReadAllBytes(Files[0])[Slot..];
 
-        Convert.ToHexString(frame, 0, 8).ShouldBe("5348524C01020000");
+        Convert.ToHexString(frame, 0, 8).ShouldBe("5348524C02020000");
         Convert.ToHexString(frame, 16, 8).ShouldBe("00100000" + "79000000");
         Convert.ToHexString(frame, 32, 8).ShouldBe("0100000000000000");
         Convert.ToHexString(frame, 114, 39).ShouldBe(
@@ -193,6 +193,59 @@ public sealed class FileLogTests : IDisposable
         using FileLog again = new(_folder, FileBytes);
         StoredGroup slow = again.Recover().Single(g => g.Id == 2);
         (slow.Entries.Single().Payload.Length, slow.State.Term, slow.State.Detail).ShouldBe((9, 5, 3));
+    }
+
+    [Fact]
+    public void Compaction_writes_the_documented_bytes_and_none_of_the_remaining_entries()
+    {
+        using (FileLog log = Open())
+        {
+            log.Write([Image(1), new(1, LogRecordKind.Label, 0, 7, 0, "n"u8.ToArray()), Entry(1, 500), Entry(2, 500), Image(2)]);
+            log.Write([new(1, LogRecordKind.Compaction, 1, 1, 9, "s"u8.ToArray()), Image(2) with { Kind = LogRecordKind.Removal }]);
+        }
+        byte[] frame = File.ReadAllBytes(Files[0])[(2 * Slot)..];
+
+        const string Zero = "0000000000000000", One = "0100000000000000";
+        Convert.ToHexString(frame, 32, BitConverter.ToInt32(frame, 20)).ShouldBe(
+            $"{One}0100000004{One}{One}{One}090000000000000073" + $"0000000002{One}{Zero}{Zero}{Zero}" +
+            $"0100000005{One}{Zero}0700000000000000{Zero}6E" + $"00000000060200000000000000{Zero}{Zero}{Zero}");
+        Recover().Entries.Single().Index.ShouldBe(2);
+    }
+
+    [Fact]
+    public void Entries_outlive_the_file_with_the_snapshot_that_came_before_them()
+    {
+        WriteEntries(8, payloadBytes: 5000);
+        using (FileLog log = Open())
+        {
+            log.Write([new(1, LogRecordKind.State, 5, 1, 3, default), new(1, LogRecordKind.Compaction, 1, 4, 0, default)]);
+        }
+
+        Path.GetFileName(Files[0]).ShouldBe("0000000000000002.log");
+        Recover().Entries.Select(e => e.Index).ShouldBe([5, 6, 7, 8]);
+        Recover().State.Term.ShouldBe(5);
+    }
+
+    /// <summary>Version 1 has the same frames, and only the kinds of records that this test writes first.</summary>
+    [Fact]
+    public void Log_of_version_1_opens_and_continues_in_a_file_of_version_2()
+    {
+        WriteEntries(2, payloadBytes: 3);
+        Change(Files[0], bytes =>
+        {
+            for (int at = 0; FrameHeader.ReadAt(bytes, at) is { } header; at += Slot)
+            {
+                (header with { Version = 1 }).WriteTo(bytes.AsSpan(at));
+            }
+        });
+
+        using (FileLog log = Open())
+        {
+            log.Write([new(1, LogRecordKind.Compaction, 1, 1, 0, default), Entry(3, 3)]);
+        }
+
+        Files.Select(file => (int)File.ReadAllBytes(file)[4]).ShouldBe([1, 2]);
+        Recover().Entries.Select(e => e.Index).ShouldBe([2, 3]);
     }
 
     [Fact]

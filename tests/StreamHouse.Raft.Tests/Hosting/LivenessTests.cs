@@ -51,6 +51,61 @@ public sealed class LivenessTests
     }
 
     [Fact]
+    public void Phi_grows_with_the_silence_and_more_slowly_for_an_irregular_peer()
+    {
+        (PhiAccrual punctual, PhiAccrual irregular) = (new(), new());
+        for (int beat = 0; beat < 1000; beat++)
+        {
+            punctual.Add(TimeSpan.Zero);
+            irregular.Add(beat % 2 * 4 * Tick);
+        }
+
+        // The mean and the deviation are 10 ms. The normal distribution has half of its values above the mean, and 2.3 % above two deviations.
+        irregular.PhiOf(2 * Tick, 3 * Tick).ShouldBe(-Math.Log10(0.5), 0.02);
+        irregular.PhiOf(6 * Tick, 3 * Tick).ShouldBe(-Math.Log10(0.0228), 0.02);
+        punctual.PhiOf(6 * Tick, 3 * Tick).ShouldBeGreaterThan(PhiAccrual.Threshold);
+    }
+
+    [Fact]
+    public void Allowed_pause_delays_suspicion_but_not_the_news_of_a_closed_port()
+    {
+        PeerLiveness peer = new(Tick, () => { }, pause: 50 * Tick);
+        peer.IsDown.ShouldBeFalse();
+        peer.OnHeartbeat(new(IsAble: true, NextMilliseconds: 15));
+        peer.Advance(Tick);
+
+        peer.Advance(58 * Tick);
+        peer.IsAlive.ShouldBeTrue();
+        peer.Advance(Tick);
+        peer.IsDown.ShouldBeTrue();
+
+        peer.OnHeartbeat(new(IsAble: true, NextMilliseconds: 15));
+        peer.OnPortClosed();
+        peer.IsDown.ShouldBeTrue();
+    }
+
+    [Fact]
+    public void Only_a_follower_gets_fast_heartbeats_and_every_announced_interval_is_kept()
+    {
+        HeartbeatPlan plan = new(Tick);
+        List<(TimeSpan At, TimeSpan Next)> sent = [];
+        for (int beat = 0; beat < 120; beat++)
+        {
+            if (beat == 40)
+            {
+                plan.OnLed();
+            }
+            if (plan.Choose(3 * beat * Tick, 3 * Tick) is { } next)
+            {
+                sent.Add((3 * beat * Tick, next));
+            }
+        }
+
+        sent.Select(s => s.Next.Milliseconds).ShouldBe([.. Enumerable.Repeat(200, 4), .. Enumerable.Repeat(15, 27), .. Enumerable.Repeat(200, 5)]);
+        sent.Zip(sent.Skip(1)).ShouldAllBe(pair => pair.Second.At <= pair.First.At + pair.First.Next);
+    }
+
+    [Fact]
     public void Any_frame_keeps_a_peer_alive_but_only_a_heartbeat_revives_it()
     {
         _peer.OnFrame();
