@@ -7,6 +7,7 @@ using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
+using StreamHouse.Broker.Replicas;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Broker.Transactions;
@@ -60,6 +61,9 @@ public sealed record BrokerOptions
 
     /// <summary>Upload settings of object topics.</summary>
     public UploadOptions ObjectUploads { get; init; } = UploadOptions.ForObject;
+
+    /// <summary>Settings of quorum topics.</summary>
+    public QuorumOptions Quorum { get; init; } = new();
 
     /// <summary>Merging of small objects.</summary>
     public MergeOptions Merging { get; init; } = new();

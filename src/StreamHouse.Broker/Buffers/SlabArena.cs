@@ -35,4 +35,16 @@ internal sealed class SlabArena(BufferPool pool)
         bytes.CopyTo(slice.Span);
         return slice;
     }
+
+    /// <summary>Copies a batch of any size. The caller owns one reference to the buffer.</summary>
+    public BufferSlice Copy(ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.Length < SmallBatchBytesMax)
+        {
+            return Store(bytes);
+        }
+        BufferSlice slice = new(pool.Rent(bytes.Length), 0, bytes.Length);
+        bytes.CopyTo(slice.Span);
+        return slice;
+    }
 }

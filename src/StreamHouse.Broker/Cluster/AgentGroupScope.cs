@@ -27,6 +27,7 @@ internal sealed record AgentGroupScope(string Name)
         return changes with
         {
             Nodes = [.. changes.Nodes.Where(n => n.Session.AgentGroup == Name)],
+            Holders = [.. (changes.Holders ?? []).Where(h => h.AgentGroup == Name)],
             Topics = [.. changes.Topics.Where(t => isOwn[t.Id])],
 
             // During an upgrade, an older server can give a topic to another group.

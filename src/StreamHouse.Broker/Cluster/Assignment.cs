@@ -36,6 +36,13 @@ internal static class Assignment
                 Assign([.. group], reachable.Count > 0 ? reachable : nodes, partition => ignorePreferences ? null : view.FindLease(partition)?.PreferredAgent, assigned);
             }
         }
+        foreach (Lease lease in view.Holders.Count > 0 ? view.Leases : [])
+        {
+            if (ReplicaViews.ChooseLeader(view, lease, ignorePreferences) is { } replica)
+            {
+                assigned[lease.Partition] = replica;
+            }
+        }
         return assigned;
     }
 

@@ -58,6 +58,7 @@ internal sealed class AssignmentHistory(TimeProvider clock)
                 ClusterNode? successor = lease.Successor is { } reserved ? view.Find(reserved) : null;
                 ClusterNode? next = successor ?? assigned.GetValueOrDefault(lease.Partition);
                 AssignmentState state = leader is null && successor is null ? AssignmentState.Offline
+                    : lease.Replicas is { Step: not MoveStep.None } ? AssignmentState.Moving
                     : next is null || next.Incarnation == leader?.Incarnation ? AssignmentState.Active
                     : AssignmentState.Moving;
 

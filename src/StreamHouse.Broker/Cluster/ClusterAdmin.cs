@@ -68,6 +68,11 @@ internal sealed class ClusterAdmin(
         if (agentId is not null && view.FindLease(partition)?.PreferredAgent != agentId)
         {
             ThrowIfCannotLead(view, agentId);
+            if (view.ReplicasOf(partition)?.Replicas.Any(r => r.Holder.AgentId == agentId && !r.IsRemoving) == false)
+            {
+                throw new BrokerException(
+                    BrokerErrorCode.InvalidRequest, $"Agent '{agentId}' has no replica of the partition. See 'streamctl partition reassign'.");
+            }
         }
         await StorageFaults.TranslateAsync(() => store.PreferAgentAsync(partition, agentId, ct));
         await AwaitMoveAsync(topic, partition, agentId, ct);

@@ -19,6 +19,9 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, s
     private TaskCompletionSource<ClusterChanges>? _soon;
     private long _readAt;
 
+    /// <summary>Raised when there is a new view. Handlers must be short.</summary>
+    public event Action? Changed;
+
     /// <summary>The last view.</summary>
     public ClusterView View => _view;
 
@@ -140,6 +143,10 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, s
         {
             ClusterChanges changes = Scope.Filter(all, _view);
             _view = _view.Apply(changes);
+            if (changes.Nodes is not null)
+            {
+                Changed?.Invoke();
+            }
             return changes;
         }
     }

@@ -91,7 +91,7 @@ public sealed record ClusterMembership
     /// <summary>The registration of a process with these settings.</summary>
     internal Session Describe(Guid incarnation, IReadOnlyDictionary<string, string> endpoints) => new(incarnation, AgentId, endpoints)
     {
-        Zone = Zone, AgentGroup = AgentGroup, Capacity = Capacity, Version = Version, IsAlone = IsAlone,
+        Zone = Zone, AgentGroup = AgentGroup, Capacity = Capacity, Version = Version, IsAlone = IsAlone, KnowsQuorums = true,
         SharedSettings = new Dictionary<string, string>(SharedSettings) { ["Cluster:SessionTimeToLive"] = SessionTimeToLive.ToString("c") },
     };
 }

@@ -95,13 +95,18 @@ internal sealed record ClusterState(ClusterView View, IReadOnlyDictionary<TopicP
     {
         AssignmentMark mark = Marks[lease.Partition];
         ClusterNode? leader = View.LeaderOf(lease.Partition).Node;
+        PartitionReplicas? replicas = View.ReplicasOf(lease.Partition);
         return new PartitionAssignment(NameOf(lease), mark.State, leader?.AgentId, lease.Epoch, mark.Since, mark.MayBeOlder)
         {
-            Target = mark.State == AssignmentState.Active ? null : mark.Next?.AgentId,
+            Replicas = replicas,
+            Target = mark.State == AssignmentState.Active || (replicas is not null && (leader is null || leader == mark.Next))
+                ? null
+                : mark.Next?.AgentId,
             PinnedTo = lease.PreferredAgent,
             Reason = mark.State switch
             {
                 AssignmentState.Offline => (mark.LastLeader is { } last ? $"Its last leader was '{last}'. " : "") + ExplainOffline(lease, mark.Next),
+                AssignmentState.Moving when replicas is { Step: not MoveStep.None } => ReplicaViews.ExplainMove(replicas),
                 AssignmentState.Moving => ExplainMove(lease, leader, mark.Next!),
                 _ when leader!.IsDraining => "Its leader is draining, but no other agent can take it.",
                 _ when lease.PreferredAgent is { } pinned && pinned != leader.AgentId => $"It is pinned to '{pinned}', which cannot lead now.",
@@ -123,7 +128,8 @@ internal sealed record ClusterState(ClusterView View, IReadOnlyDictionary<TopicP
         TopicDescription topic = View.Topics[lease.Partition.Topic];
         string[] agents = [.. View.Nodes.Where(n => n.Session.AgentGroup == topic.AgentGroup && n.Session.Capacity > 0).Select(n => n.AgentId)];
         string of = topic.AgentGroup.Length > 0 ? $" of {GroupText(topic.AgentGroup)}" : "";
-        return next is not null ? $"Agent '{next.AgentId}' is taking it over."
+        return DurabilityRules.Of(topic.Durability).IsReplicated ? ReplicaViews.ExplainOffline(View.ReplicasOf(lease.Partition))
+            : next is not null ? $"Agent '{next.AgentId}' is taking it over."
             : !DurabilityRules.Of(topic.Durability).CanMove ? "The topic has the durability local, so only a unified server can lead it."
             : agents.Length == 0 ? $"No agent{of} is running. Start one."
             : $"All agents{of} are draining: {string.Join(", ", agents)}. Undo a drain, or start another agent.";

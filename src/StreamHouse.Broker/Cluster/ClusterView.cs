@@ -9,11 +9,14 @@ namespace StreamHouse.Broker.Cluster;
 public sealed class ClusterView : IClusterView
 {
     private readonly ImmutableDictionary<TopicPartition, Lease> _leases;
+    private readonly Dictionary<int, (ReplicaHolder Holder, ClusterNode? Server)> _holders;
 
     private ClusterView(
         long version, IReadOnlyList<ClusterNode> nodes, ImmutableDictionary<TopicId, TopicDescription> topics,
-        ImmutableDictionary<TopicPartition, Lease> leases, ClusterSettings settings)
+        ImmutableDictionary<TopicPartition, Lease> leases, ClusterSettings settings, IReadOnlyList<ReplicaHolder> holders)
     {
+        _holders = holders.ToDictionary(h => h.Id, h => (h, nodes.FirstOrDefault(n => n.Session.Holder == h.Id)));
+        (AllHolders, Holders) = (holders, [.. holders.Where(h => h.State != HolderState.Lost)]);
         Settings = settings;
         Version = version;
         Nodes = nodes;
@@ -24,7 +27,7 @@ public sealed class ClusterView : IClusterView
 
     /// <summary>The view before the first read.</summary>
     public static ClusterView Unknown { get; } = new(
-        0, [], ImmutableDictionary<TopicId, TopicDescription>.Empty, ImmutableDictionary<TopicPartition, Lease>.Empty, ClusterSettings.None);
+        0, [], ImmutableDictionary<TopicId, TopicDescription>.Empty, ImmutableDictionary<TopicPartition, Lease>.Empty, ClusterSettings.None, []);
 
     /// <summary>The cluster's version. The view includes all changes up to it.</summary>
     public long Version { get; }
@@ -43,6 +46,24 @@ public sealed class ClusterView : IClusterView
 
     /// <summary>The leases of live topics. Their offsets date from the last change of the holder. Never open a partition with them.</summary>
     public IEnumerable<Lease> Leases => _leases.Values;
+
+    /// <inheritdoc/>
+    public IReadOnlyList<ReplicaHolder> Holders { get; }
+
+    /// <summary>The holders with the lost ones.</summary>
+    internal IReadOnlyList<ReplicaHolder> AllHolders { get; }
+
+    /// <summary>Whether no process has a version without quorum topics.</summary>
+    internal bool AllKnowQuorums => Nodes.All(static n => n.Session.KnowsQuorums);
+
+    /// <inheritdoc/>
+    public PartitionReplicas? ReplicasOf(TopicPartition partition) =>
+        FindLease(partition) is { Replicas: { } replicas } lease ? ReplicaViews.Describe(this, lease, replicas) : null;
+
+    internal ReplicaHolder? FindHolder(int id) => _holders.GetValueOrDefault(id).Holder;
+
+    /// <summary>Finds the registered process that has a holder's log.</summary>
+    internal ClusterNode? FindServerOf(int holder) => _holders.GetValueOrDefault(holder).Server;
 
     /// <summary>Finds a process.</summary>
     public ClusterNode? Find(Guid incarnation)
@@ -80,6 +101,6 @@ public sealed class ClusterView : IClusterView
         return new ClusterView(
             changes.Version, changes.Nodes, Topics.RemoveRange(deleted).SetItems(changes.Topics.Select(t => KeyValuePair.Create(t.Id, t))),
             leases.SetItems(changes.Leases.Select(l => KeyValuePair.Create(l.Partition, l))),
-            changes.Settings is { } settings ? ClusterSettings.Read(settings) : Settings);
+            changes.Settings is { } settings ? ClusterSettings.Read(settings) : Settings, changes.Holders ?? []);
     }
 }

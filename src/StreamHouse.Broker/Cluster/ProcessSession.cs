@@ -20,6 +20,9 @@ internal sealed class ProcessSession(
     private bool _wasRegistered;
     private Guid? _givenUp;
 
+    /// <summary>This process's log of replicas, if it has one. Set it before the registration.</summary>
+    public (int Id, string Address) Holder { get; set; } = (0, "");
+
     /// <summary>True while the session cannot have expired. The time counts from when the last successful renewal was sent.</summary>
     public bool IsSure
     {
@@ -122,7 +125,10 @@ internal sealed class ProcessSession(
 
     private async Task RegisterAsync(CancellationToken ct)
     {
-        Session session = options.Describe(leadership.Incarnation, _endpoints) with { IsContinued = _wasRegistered };
+        Session session = options.Describe(leadership.Incarnation, _endpoints) with
+        {
+            IsContinued = _wasRegistered, Holder = Holder.Id, HolderAddress = Holder.Address,
+        };
         Renewed(await Registration.RunAsync(store, session, options, clock, logger, ct));
         _wasRegistered = true;
         _unreachableTold = [];

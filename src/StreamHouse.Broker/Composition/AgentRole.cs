@@ -2,6 +2,7 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Leases;
 using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Quorums;
 using StreamHouse.Broker.Remote;
 
 namespace StreamHouse.Broker.Composition;
@@ -10,6 +11,7 @@ namespace StreamHouse.Broker.Composition;
 internal sealed class AgentRole : IRole
 {
     private readonly ClusterMember _member;
+    private readonly QuorumKeeper? _quorums;
     private readonly FollowedPartitions? _followed;
 
     public AgentRole(EngineSetup setup, ClusterMembership membership)
@@ -22,7 +24,7 @@ internal sealed class AgentRole : IRole
         _followed = core.Ports.PeerCalls is { } peers ? fleet.Follow(led, peers) : null;
         FleetParts shared = new(
             fleet, Leader.Writes, reads, _followed is null ? null : reads.Follow(_followed), core.Start.Milestones.ProbeAsync, agents: null);
-        _member = shared.Member;
+        (_member, _quorums) = (shared.Member, shared.Quorums.Keeper);
         Engine = new Engine(core, shared.Parts);
         FleetGauges.ObserveMember(core.Ports.Metrics, membership, fleet.Follower, led, forwarder: null);
     }
@@ -33,7 +35,11 @@ internal sealed class AgentRole : IRole
 
     public int? NodeId => _member.NodeId;
 
-    public Task OpenAsync(CancellationToken ct) => _member.StartAsync(ct);
+    public async Task OpenAsync(CancellationToken ct)
+    {
+        await _member.StartAsync(ct);
+        await (_quorums?.OpenAsync(Engine.Core.Start.ClusterId, ct) ?? Task.CompletedTask);
+    }
 
     public void Start() => Leader.Start(Engine.Core.Leadership);
 
@@ -43,11 +49,18 @@ internal sealed class AgentRole : IRole
 
     public async Task StopWorkAsync(StopSteps steps)
     {
+        await steps.RunAsync("leading replicas", () => _quorums?.StopLeadingAsync() ?? Task.CompletedTask);
         await Leader.StopAsync(steps);
         await steps.RunAsync("taking leases", _member.StopTakingAsync);
     }
 
-    public ValueTask DisposeAsync() => _member.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await using (_member)
+        {
+            await (_quorums?.DisposeAsync() ?? ValueTask.CompletedTask);
+        }
+    }
 
     public void DropUnused() => _followed?.DropUnused();
 }

@@ -6,6 +6,8 @@ using StreamHouse.Broker.Topics;
 using StreamHouse.Broker.Transactions;
 using StreamHouse.Broker.Uploads;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Composition;
 
@@ -16,7 +18,7 @@ internal sealed class Engine
     {
         (Core, Parts) = (core, parts);
         Gauges = new EngineGauges(core.Memory, core.NodeLog, core.Cache, core.Damaged, Uploads, core.Catalog, Led, parts.Follower);
-        Peer = new PeerRequests(parts.Led.AppendForPeer, Led, core.Slices, core.Ports.Clock) { Witness = parts.Witness, Tails = parts.Reads.Tails };
+        Peer = new PeerRequests(parts.Led.AppendForPeer, Led, core.Slices, core.Ports.Clock) { Witness = parts.Witness, Replicas = parts.AnswerSurvey, Tails = parts.Reads.Tails };
         Coordinator = ComposeTransactions();
         parts.Writes.TransactionCheck.Connect(Coordinator);
         (Monitor, Server) = ComposeReports();
@@ -47,9 +49,13 @@ internal sealed class Engine
             ports.Metadata, Parts.AgentGroup ?? "", Core.Options.Transactions, ports.Clock, ports.Metrics, Core.Loops,
             Core.Logger<TransactionCoordinator>());
         return new TransactionCoordinator(
-            services, new TransactionShards(Parts.Groups, Led.Find, Parts.Follower, Parts.ForwardsAll), new OpenPartitions(ports.Metadata, Led.Find),
+            services, new TransactionShards(Parts.Groups, Led.Find, Parts.Follower, Parts.ForwardsAll), new OpenPartitions(ports.Metadata, Led.Find, ListRemoteProducersAsync),
+           
             Parts.Groups, Core.Catalog.Find, Parts.Partitions.WriteMarkerAsync, Parts.Partitions.NewProducerIdAsync);
     }
+
+    private Task<IReadOnlyList<ProducerEntry>>? ListRemoteProducersAsync(TopicPartition partition, CancellationToken ct) =>
+        Parts.Follower?.View.LeaderOf(partition).Node is { } leader ? Core.Ports.PeerCalls?.ListProducersAsync(leader, partition, ct) : null;
 
     private (EngineMonitor, LocalServer) ComposeReports()
     {

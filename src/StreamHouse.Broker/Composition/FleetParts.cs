@@ -10,6 +10,7 @@ using StreamHouse.Broker.Requests;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Broker.Witnesses;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Composition;
 
@@ -42,6 +43,7 @@ internal sealed class FleetParts
         {
             Absent = guard.Absent, IsViewBorrowed = () => guard.LacksMetadata,
         };
+        Quorums = new QuorumParts(fleet, writes.Led);
         Markers = new MarkerSender(writes.Led, ports.Metadata, follower, ports.PeerCalls);
         LocalPartitions led = new(
             core.Start.ClusterId, me.AgentGroup, ports, core.Catalog, writes.Led, reads.Fetches, followerReads, reads.Linearizable, reads.Offsets,
@@ -51,7 +53,8 @@ internal sealed class FleetParts
             Access = fleet.Access, Writes = writes, Reads = reads, Led = led, Partitions = led, Groups = Shards, GroupStore = groups,
             AgentId = me.AgentId, AgentGroup = me.AgentGroup, Zones = fleet.Zones, Follower = follower, Witness = guard.Witness,
             Topics = ComposeTopics(fleet, writes.Led, settings),
-            Cluster = new LocalCluster(follower, Member, admin, settings),
+            Cluster = new LocalCluster(follower, Member, admin, settings) { Replicas = Quorums.Admin },
+            AnswerSurvey = Quorums.Survey.AnswerAsync,
             Health = new HealthMonitor(
                 ports, fleet.Access.CheckAsync, core.Storage, core.Memory, core.Catalog, agents,
                 () => follower.View.Find(core.Leadership.Incarnation))
@@ -64,6 +67,8 @@ internal sealed class FleetParts
     public GroupShards Shards { get; }
 
     public ClusterMember Member { get; }
+
+    public QuorumParts Quorums { get; }
 
     public MarkerSender Markers { get; }
 
@@ -102,8 +107,16 @@ internal sealed class FleetParts
             ports.Metadata, core.Catalog, led, core.Options.Topics, settings, core.Leadership, fleet.Follower, ports.Random, ports.Clock,
             ports.Metrics, core.Loops, core.TopicGate, fleet.Access.CheckTakenAsync)
         {
-            AwaitLeaders = Member.AwaitLeadersAsync,
+            Replicas = Quorums.Rules,
+            AwaitLeaders = AwaitLeadersAsync,
             Announce = ports.PeerCalls is { } peers ? new TopicAnnouncer(peers, fleet.Follower, fleet.Membership).AnnounceAsync : null,
         };
+    }
+
+    // A group elects its leader when a majority of its founders know it.
+    private async Task AwaitLeadersAsync(TopicDescription topic)
+    {
+        await (topic.Durability == Durability.Quorum ? Quorums.Announce() : Task.CompletedTask);
+        await Member.AwaitLeadersAsync(topic);
     }
 }

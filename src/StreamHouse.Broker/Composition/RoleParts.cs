@@ -52,4 +52,7 @@ internal sealed record RoleParts
 
     /// <summary>Whether the process serves every partition, group and transaction, by forwarding the requests.</summary>
     public bool ForwardsAll { get; init; }
+
+    /// <summary>Answers the questions of other processes about replicas. Null if there are none.</summary>
+    public Func<byte[], Task<byte[]>>? AnswerSurvey { get; init; }
 }

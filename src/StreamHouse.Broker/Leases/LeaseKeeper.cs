@@ -70,7 +70,7 @@ internal sealed class LeaseKeeper(
         Follow();
         ClusterView view = _applied;
         Guid me = leadership.Incarnation;
-        List<HeldLease> wanted = [.. view.Leases.Where(l => IsDue(view, l, me)).Select(l => new HeldLease(l.Partition, l.Epoch))];
+        List<HeldLease> wanted = [.. view.Leases.Where(l => l.Replicas is null && IsDue(view, l, me)).Select(l => new HeldLease(l.Partition, l.Epoch))];
         if (wanted.Count > 0)
         {
             long began = clock.GetTimestamp();
@@ -84,7 +84,7 @@ internal sealed class LeaseKeeper(
             groups.Follow();
             await cluster.ReadAsync();
         }
-        _expects = view.Leases.Any(l => IsAssigned(l.Partition, me) && l.Holder != me);
+        _expects = view.Leases.Any(l => l.Replicas is null && IsAssigned(l.Partition, me) && l.Holder != me);
     }
 
     /// <summary>Hands over the partitions that other processes should lead.</summary>
@@ -100,7 +100,7 @@ internal sealed class LeaseKeeper(
         }
         Guid me = leadership.Incarnation;
         Dictionary<TopicPartition, ClusterNode> assigned = _assigned;
-        ILookup<ClusterNode, PartitionWriter> moving = OpenPartitions
+        ILookup<ClusterNode, PartitionWriter> moving = LeasedPartitions
             .Where(p => assigned.TryGetValue(p.Partition, out ClusterNode? node) && node.Incarnation != me && !handOver.HasMissed(node.Incarnation))
             .ToLookup(p => assigned[p.Partition]);
         return await handOver.RunAsync(moving, me, canWrite, ct);
@@ -117,6 +117,9 @@ internal sealed class LeaseKeeper(
     }
 
     private IEnumerable<PartitionWriter> OpenPartitions => partitions.All.Where(p => p.IsOpen);
+
+    // The replica of a quorum partition moves and closes its writer itself.
+    private IEnumerable<PartitionWriter> LeasedPartitions => OpenPartitions.Where(p => !p.Durability.IsReplicated);
 
     private TopicDescription? Find(TopicId topic) => catalog.Find(topic) ?? hidden.Find(topic);
 
@@ -143,7 +146,7 @@ internal sealed class LeaseKeeper(
     private void CloseLost(ClusterView view)
     {
         Guid me = leadership.Incarnation;
-        foreach (PartitionWriter partition in OpenPartitions)
+        foreach (PartitionWriter partition in LeasedPartitions)
         {
             if (view.FindLease(partition.Partition) is { } lease && lease.Holder != me && lease.Epoch >= partition.Epoch && !handOver.IsMoving(partition))
             {

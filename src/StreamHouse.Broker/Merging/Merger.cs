@@ -6,7 +6,7 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Merging;
 
 /// <summary>
-/// Decides when to merge the small slices of the object topics that this process leads. Uploaded slices become slices of the first level, and these
+/// Decides when to merge the small slices of the object and quorum topics that this process leads. Uploaded slices become slices of the first level, and these
 /// become slices of the last level. So a record is written at most three times. An idle process sends no query. See docs/internals/decisions/0014.
 /// </summary>
 internal sealed class Merger(LedPartitions led, NewUploads uploads, MergeOptions options, MergeServices services) : IAsyncDisposable
@@ -19,7 +19,7 @@ internal sealed class Merger(LedPartitions led, NewUploads uploads, MergeOptions
     private Task _loop = Task.CompletedTask;
 
     private IEnumerable<PartitionWriter> Mergeable =>
-        led.Visible.Where(w => w.Durability.WaitsForUpload && w.IsOpen && w.Describe().TieredEndOffset > 0);
+        led.Visible.Where(w => !w.Durability.UsesNodeLog && w.IsOpen && w.Describe().TieredEndOffset > 0);
 
     /// <summary>Starts to merge in the background.</summary>
     public void Start(BackgroundLoops loops) => _loop = loops.RunAsync(BackgroundLoop.Merging, RunAsync, _stop.Token);

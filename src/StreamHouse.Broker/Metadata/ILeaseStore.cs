@@ -64,7 +64,7 @@ public interface ILeaseStore
 
 /// <summary>One row of <c>partition_leases</c>.</summary>
 /// <param name="Partition">The partition.</param>
-/// <param name="GroupId">The partition's number in node logs; never reused.</param>
+/// <param name="GroupId">The partition's number in node logs, or that of its Raft group; never reused.</param>
 /// <param name="Epoch">The current epoch.</param>
 /// <param name="Holder">The incarnation that holds the lease, or null.</param>
 /// <param name="NodeLog">The node log with the tail that is not yet in objects, or null.</param>
@@ -90,6 +90,12 @@ public sealed record Lease(
     /// Null except after a restore, until a leader has ended all open transactions. It commits those that are listed here, and aborts the others.
     /// </summary>
     public IReadOnlyList<CommitVerdict>? Verdicts { get; init; }
+
+    /// <summary>The replicas of a quorum partition. Null for other durabilities, and until a grown server's partitions are placed.</summary>
+    public ReplicaSet? Replicas { get; init; }
+
+    /// <summary>The Raft term of the last leader that has taken the lease of a quorum partition.</summary>
+    public long Term { get; init; }
 
     /// <summary>The first offset of the oldest open transaction. Null if there is none.</summary>
     public long? FirstOpenOffset => OpenTransactions.Count == 0 ? null : OpenTransactions.Min(static t => t.FirstOffset);

@@ -60,5 +60,5 @@ public sealed record NodeLogTails(Guid? NodeLog, IReadOnlyDictionary<long, long>
 /// <param name="ProducerId">Its producer.</param>
 /// <param name="Number">See <see cref="StoredTransaction.Number"/>.</param>
 /// <param name="Epoch">The producer's epoch in its records.</param>
-/// <param name="CopiedEnd">The end of the partition in the copy.</param>
+/// <param name="CopiedEnd">The end of the partition in the copy. -1 if the partition may lack several transactions before this one.</param>
 public readonly record struct CommitVerdict(long ProducerId, int Number, short Epoch, long CopiedEnd);

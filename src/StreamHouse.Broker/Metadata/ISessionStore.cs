@@ -98,6 +98,9 @@ public sealed record ClusterChanges(long Version, bool HasExpiredSessions)
     /// <summary>All sessions. Null if the version has not changed; then there are no other changes either.</summary>
     public IReadOnlyList<ClusterNode>? Nodes { get; init; }
 
+    /// <summary>All holders of replicas. Null if the version has not changed.</summary>
+    public IReadOnlyList<ReplicaHolder>? Holders { get; init; }
+
     /// <summary>Topics that were created or changed.</summary>
     public IReadOnlyList<TopicDescription> Topics { get; init; } = [];
 

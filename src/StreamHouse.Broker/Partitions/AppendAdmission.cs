@@ -29,6 +29,12 @@ internal sealed class AppendAdmission(NodeLog nodeLog, TailMemory memory, Storag
     /// <summary>Refuses a batch that is too large for the node log or for the buffers that read it. Null if it fits.</summary>
     public AppendResult? RefuseSize(DurabilityRules durability, int bytes)
     {
+        if (durability.IsReplicated && bytes > durability.BatchBytesMax(nodeLog))
+        {
+            return AppendResult.Refused(
+                BrokerErrorCode.BatchTooLarge,
+                $"The batch has {bytes} bytes, but a quorum topic accepts at most {durability.BatchBytesMax(nodeLog)}. Send smaller batches.");
+        }
         if (bytes > durability.BatchBytesMax(nodeLog))
         {
             return AppendResult.Refused(
@@ -108,7 +114,9 @@ internal sealed class AppendAdmission(NodeLog nodeLog, TailMemory memory, Storag
             return AdmissionOutcome.Wait;
         }
         refusal = logged == NodeLogAdmission.NoSpace
-            ? AppendResult.Refused(BrokerErrorCode.NoSpace, "The disk of the node log is full. Free some space, then retry. Reads still work.")
+            ? AppendResult.Refused(
+                BrokerErrorCode.NoSpace,
+                $"The disk of the {(durability.IsReplicated ? "leader" : "node log")} is full. Free some space, then retry. Reads still work.")
             : AppendResult.Refused(BrokerErrorCode.ShuttingDown, "The server is shutting down. Retry after its restart.");
         return AdmissionOutcome.Refused;
     }

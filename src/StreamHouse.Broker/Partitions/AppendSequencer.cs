@@ -57,6 +57,14 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         {
             return outcome == AdmissionOutcome.Refused;
         }
+        if (request.Acks == Acks.All && !view.IsControl && !partition.Durability.HasInSync(partition.Config.MinInSyncReplicas))
+        {
+            answer = partition.RefuseForNow(request, AppendResult.Refused(
+                BrokerErrorCode.NotEnoughReplicas,
+                $"Too few replicas of {partition.Name} are in sync for min.insync.replicas={partition.Config.MinInSyncReplicas}. Nothing was written. "
+                + "Start the missing servers, or lower the setting."));
+            return true;
+        }
         switch (services.Admission.Admit(partition.Durability, request.Batch.Length, out AppendResult refusal))
         {
             case AdmissionOutcome.Wait:

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Producers;
@@ -64,9 +65,25 @@ internal sealed class LedPartitions(
     }
 
     /// <summary>Opens a partition whose lease this process has just taken. A former writer passes on the appends that it holds.</summary>
-    public void Open(TopicDescription topic, Lease lease)
+    public void Open(TopicDescription topic, Lease lease) => Replace(lease, Create(topic, lease, []));
+
+    /// <summary>Opens a quorum partition with a copy of its committed tail.</summary>
+    public PartitionWriter Open(
+        TopicDescription topic, Lease lease, IEnumerable<(long Epoch, ReadOnlyMemory<byte> Batch)> tail, DurabilityRules durability)
     {
-        PartitionWriter next = Create(topic, lease, []);
+        List<RecoveredBatch> recovered = [];
+        foreach ((long epoch, ReadOnlyMemory<byte> batch) in tail)
+        {
+            RecordBatchView view = new(batch.Span);
+            recovered.Add(new RecoveredBatch(epoch, view.BaseOffset, view.RecordCount, services.Slabs.Copy(batch.Span)));
+        }
+        PartitionWriter next = Create(topic, lease, recovered, durability);
+        Replace(lease, next);
+        return next;
+    }
+
+    private void Replace(Lease lease, PartitionWriter next)
+    {
         if (Find(lease.Partition) is { } before)
         {
             before.PassHeldTo(next);
@@ -150,9 +167,9 @@ internal sealed class LedPartitions(
         return [.. recovered.Skip(committed)];
     }
 
-    private PartitionWriter Create(TopicDescription topic, Lease lease, IReadOnlyList<RecoveredBatch> recovered)
+    private PartitionWriter Create(TopicDescription topic, Lease lease, IReadOnlyList<RecoveredBatch> recovered, DurabilityRules? durability = null)
     {
-        PartitionWriter partition = new(topic, lease, recovered, RefusedOf(lease.Partition), services)
+        PartitionWriter partition = new(topic, lease, recovered, RefusedOf(lease.Partition), services, durability)
         {
             ReadyForUpload = readyForUpload,
             ReadyForCommit = readyForCommit,

@@ -33,15 +33,17 @@ internal sealed partial class PartitionWriter : IReadablePartition
     /// <param name="recovered">Batches recovered from the node log, in offset order. The writer takes over one reference to each.</param>
     /// <param name="refused">The partition's refused batches. They outlive its writers.</param>
     /// <param name="services">What partitions share.</param>
+    /// <param name="durability">The rules with this writer's Raft log. Null for the other durabilities.</param>
     public PartitionWriter(
-        TopicDescription topic, Lease lease, IReadOnlyList<RecoveredBatch> recovered, RefusedSequences refused, PartitionServices services)
+        TopicDescription topic, Lease lease, IReadOnlyList<RecoveredBatch> recovered, RefusedSequences refused, PartitionServices services,
+        DurabilityRules? durability = null)
     {
         Refused = refused;
         _services = services;
         Partition = lease.Partition;
         Topic = topic.Name;
         IsHidden = topic.IsHidden;
-        Durability = DurabilityRules.Of(topic.Durability);
+        Durability = durability ?? DurabilityRules.Of(topic.Durability);
         Epoch = lease.Epoch;
         Holder = lease.Holder ?? Guid.Empty;
         Group = lease.GroupId;
@@ -126,6 +128,7 @@ internal sealed partial class PartitionWriter : IReadablePartition
     private bool IsUnreadable => _closed is { } closed && EndsReads(closed.Error);
 
     // Why reads and appends are refused now, or null. No other process can take the lease of a local topic, because this one has its newest records.
+    // Raft fences the writer of a quorum topic.
     private AppendResult? Refusal => IsUnreadable ? _closed
         : !Durability.CanMove || _services.LeasesAreSure() ? null
         : AppendResult.Refused(BrokerErrorCode.NotLeader,
@@ -142,7 +145,10 @@ internal sealed partial class PartitionWriter : IReadablePartition
             prepared.Trace?.EndWith(Task.FromResult(refusal));
             return Refuse(refusal.Error is BrokerErrorCode.InvalidRecord or BrokerErrorCode.InvalidTimestamp ? WithLogStart(refusal) : refusal);
         }
-        prepared = prepared with { ArrivedAt = arrivedAt };
+
+        // If a failover lost an acknowledged batch, the next leader would commit half a transaction.
+        bool mustWait = Durability.IsReplicated && new RecordBatchView(prepared.Batch.Span).IsTransactional;
+        prepared = prepared with { ArrivedAt = arrivedAt, Acks = mustWait ? Acks.All : prepared.Acks };
         try
         {
             Task<AppendResult> answer = AppendPrepared(prepared.Transaction is { } claim ? StartCheck(prepared, claim) : prepared);
@@ -227,7 +233,7 @@ internal sealed partial class PartitionWriter : IReadablePartition
         }
     }
 
-    /// <summary>Completes a batch that the node log has synced.</summary>
+    /// <summary>Completes a batch that the node log or a majority of the replicas has synced.</summary>
     public void OnLogged(PendingAppend append)
     {
         lock (_lock)

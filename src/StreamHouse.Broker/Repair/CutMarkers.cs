@@ -80,6 +80,10 @@ internal sealed class CutMarkers(BrokerPorts ports, TieredReader tiered)
         {
             return false;
         }
+        if (verdict.CopiedEnd < 0)
+        {
+            return verdict.Number == ended + 1;
+        }
 
         // The partition may have forgotten the producer, and the marker with it. A later transaction then continues the producer's sequences.
         return ended > 0 || open.FirstOffset < verdict.CopiedEnd || await HasFirstSequenceAsync(partition, open.FirstOffset);

@@ -17,6 +17,8 @@ internal sealed class LocalCluster(ClusterFollower? follower, ClusterMember? mem
 
     public IClusterAdmin Admin => admin;
 
+    public IReplicaAdmin? Replicas { get; init; }
+
     public ClusterSettings Settings => settings.Current;
 
     // Without the metadata, other processes keep the view up to date.

@@ -3,6 +3,7 @@ using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Replicas;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
@@ -31,6 +32,9 @@ internal sealed class TopicAdmin(
     /// <summary>Makes the API servers read a change. Null for a unified server.</summary>
     public Func<Task>? Announce { get; init; }
 
+    /// <summary>Places the replicas of new partitions. Null for a unified server.</summary>
+    public ReplicaRules? Replicas { get; init; }
+
     public Durability DurabilityDefault => options.DurabilityDefault;
 
     public TopicDescription CheckNew(string name, int? partitionCount, Durability? durability, TopicConfig config)
@@ -53,18 +57,40 @@ internal sealed class TopicAdmin(
                 $"Topic '{name}' collides with topic '{similar.Name}': names must differ in more than '.' and '_'.");
         }
         ThrowIfTooMany(count, count);
-        TopicDescription topic = new(
-            default, name, count, durability ?? (cluster is not null ? Durability.Object : options.DurabilityDefault), Claim(config), default);
+        durability ??= Replicas is null ? options.DurabilityDefault : Replicas.IsDefault ? Durability.Quorum : Durability.Object;
+        TopicDescription topic = new(default, name, count, durability.Value, Claim(config), default);
         DurabilityRules rules = DurabilityRules.Of(topic.Durability);
-        return cluster is not null && !rules.CanMove
+        if (Replicas is null && rules.IsReplicated)
+        {
+            throw new BrokerException(
+                BrokerErrorCode.InvalidConfig,
+                "Durability 'quorum' needs a cluster, or a fleet with Cluster:HoldsReplicas. On a single server, use 'local' or 'object'.");
+        }
+        return cluster is not null && rules.UsesNodeLog
             ? throw new BrokerException(
                 BrokerErrorCode.InvalidConfig,
                 "Durability 'local' needs a single server (Mode=Unified), because other servers cannot take over its node log. Use 'object'.")
             : topic;
     }
 
-    public Task<TopicDescription> CreateAsync(string name, int? partitionCount, Durability? durability, TopicConfig config, CancellationToken ct) =>
-        AnswerAsync(LedAsync(ChangeAsync(() => CreateAsync(name, partitionCount, durability, config))), ct);
+    public async Task<TopicDescription> CreateAsync(string name, int? partitionCount, Durability? durability, TopicConfig config, CancellationToken ct) =>
+        (await CreateAsync(name, partitionCount, durability, config, replicas: default, dryRun: false, ct)).Topic;
+
+    public async Task<CreatedTopic> CreateAsync(
+        string name, int? partitionCount, Durability? durability, TopicConfig config, ReplicaRequest replicas, bool dryRun, CancellationToken ct)
+    {
+        await (Replicas?.AwaitHoldersAsync(durability, replicas.Factor, ct) ?? Task.CompletedTask);
+        List<ReplicaSet>? placed = null;
+        TopicDescription created = dryRun ? Plan() : await AnswerAsync(LedAsync(ChangeAsync(() => StoreAsync(Plan(), placed))), ct);
+        return new CreatedTopic(created, placed?[0].Wanted.Count);
+
+        TopicDescription Plan()
+        {
+            TopicDescription topic = CheckNew(name, partitionCount ?? replicas.Lists?.Count, durability, config);
+            placed = DurabilityRules.Of(topic.Durability).IsReplicated ? Replicas!.PlaceTopic(topic.Partitions, replicas) : null;
+            return topic;
+        }
+    }
 
     public Task DeleteAsync(TopicId topic, CancellationToken ct) => AnswerAsync(
         ChangeAsync(async () =>
@@ -92,17 +118,18 @@ internal sealed class TopicAdmin(
 
     public void CheckAddedPartitions(TopicId topic, int partitions) => CheckAdded(Require(topic), partitions);
 
-    public Task<TopicDescription> AddPartitionsAsync(TopicId topic, int partitions, CancellationToken ct) => AnswerAsync(
-        LedAsync(ChangeAsync(async () =>
+    public Task<TopicDescription> AddPartitionsAsync(TopicId topic, int partitions, CancellationToken ct) =>
+        AnswerAsync(LedAsync(ChangeAsync(() => StoreAddedAsync(topic, partitions, lists: null))), ct);
+
+    public async Task AddPartitionsAsync(TopicId topic, int partitions, IReadOnlyList<IReadOnlyList<int>>? lists, bool dryRun, CancellationToken ct)
+    {
+        if (dryRun)
         {
-            TopicDescription present = Require(topic);
-            CheckAdded(present, partitions);
-            await metadata.AddPartitionsAsync(topic, partitions, CancellationToken.None);
-            TopicDescription changed = present with { Partitions = partitions };
-            await _sync.OpenAsync(changed);
-            return changed;
-        })),
-        ct);
+            PlanAdded(Require(topic), partitions, lists);
+            return;
+        }
+        await AnswerAsync(LedAsync(ChangeAsync(() => StoreAddedAsync(topic, partitions, lists))), ct);
+    }
 
     /// <summary>Stops retrying to read the metadata.</summary>
     public void Dispose()
@@ -113,15 +140,31 @@ internal sealed class TopicAdmin(
 
     private TopicConfig Claim(TopicConfig config) => cluster?.Scope.Claim(config) ?? config;
 
-    private async Task<TopicDescription> CreateAsync(string name, int? partitionCount, Durability? durability, TopicConfig config)
+    private async Task<TopicDescription> StoreAsync(TopicDescription planned, List<ReplicaSet>? placed)
     {
-        TopicDescription topic = CheckNew(name, partitionCount, durability, config) with
-        {
-            Id = new TopicId(random.NextGuid()), CreatedAt = clock.GetUtcNow(),
-        };
-        await metadata.CreateTopicAsync(topic, CancellationToken.None);
+        TopicDescription topic = planned with { Id = new TopicId(random.NextGuid()), CreatedAt = clock.GetUtcNow() };
+        await (placed is null
+            ? metadata.CreateTopicAsync(topic, CancellationToken.None)
+            : metadata.CreateQuorumTopicAsync(topic, placed, CancellationToken.None));
         await _sync.OpenAsync(topic);
         return topic;
+    }
+
+    private List<ReplicaSet>? PlanAdded(TopicDescription topic, int count, IReadOnlyList<IReadOnlyList<int>>? lists)
+    {
+        CheckAdded(topic, count);
+        return DurabilityRules.Of(topic.Durability).IsReplicated ? Replicas!.PlaceAdded(topic.Id, count - topic.Partitions, lists) : null;
+    }
+
+    private async Task<TopicDescription> StoreAddedAsync(TopicId topic, int count, IReadOnlyList<IReadOnlyList<int>>? lists)
+    {
+        TopicDescription present = Require(topic);
+        await (PlanAdded(present, count, lists) is { } placed
+            ? metadata.AddQuorumPartitionsAsync(topic, count, placed, CancellationToken.None)
+            : metadata.AddPartitionsAsync(topic, count, CancellationToken.None));
+        TopicDescription changed = present with { Partitions = count };
+        await _sync.OpenAsync(changed);
+        return changed;
     }
 
     private Task<TopicDescription> ChangeConfigAsync(TopicId id, Func<TopicConfig, TopicConfig> change, CancellationToken ct) => AnswerAsync(

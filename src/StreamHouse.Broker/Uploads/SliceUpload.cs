@@ -98,7 +98,7 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
                 services.Metrics.UploadSucceeded(services.Clock.GetElapsedTime(started), segment.Bytes);
                 services.Health.Objects.WriteSucceeded();
                 Trace(slices, AppendStep.Upload, started, segment.Bytes, null);
-                if (slices[0].Partition.Durability.WaitsForUpload)
+                if (!slices[0].Partition.Durability.UsesNodeLog)
                 {
                     services.Stored(segment);
                 }
@@ -221,7 +221,9 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
                 committed++;
                 continue;
             }
-            if (!slice.Partition.IsBeingDeleted)
+
+            // The next leader of a quorum partition has the records too, so that fence is no fault.
+            if (!slice.Partition.IsBeingDeleted && !slice.Partition.Durability.IsReplicated)
             {
                 (rejected ??= []).Add(slice);
             }

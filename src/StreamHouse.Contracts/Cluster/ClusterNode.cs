@@ -29,6 +29,15 @@ public sealed record Session(Guid Incarnation, string AgentId, IReadOnlyDictiona
     /// <summary>Whether the program knows transactions and their markers. False for older versions.</summary>
     public bool KnowsTransactions { get; init; } = true;
 
+    /// <summary>Whether the program knows quorum topics. False by default, because an older node of a cluster leaves the field out.</summary>
+    public bool KnowsQuorums { get; init; }
+
+    /// <summary>See <see cref="ReplicaHolder.Id"/>. 0 for a process that holds no replicas.</summary>
+    public int Holder { get; init; }
+
+    /// <summary>See <see cref="ReplicaHolder.Address"/>. Only the registration has it.</summary>
+    public string HolderAddress { get; init; } = "";
+
     /// <summary>Settings in which all processes must agree, by name.</summary>
     public IReadOnlyDictionary<string, string> SharedSettings { get; init; } = ImmutableDictionary<string, string>.Empty;
 

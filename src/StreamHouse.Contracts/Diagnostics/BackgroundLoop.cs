@@ -86,4 +86,7 @@ public enum BackgroundLoop
 
     /// <summary>Checks that the database still owns the bucket, and that the bucket still has the cluster.</summary>
     Ownership,
+
+    /// <summary>Runs, leads and moves the replicas of quorum partitions.</summary>
+    Replicas,
 }

@@ -48,6 +48,7 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
         MaxCompactionLagMs = Number("max.compaction.lag.ms");
         MinCleanableDirtyRatio = double.Parse(this["min.cleanable.dirty.ratio"], CultureInfo.InvariantCulture);
         SegmentMs = Number("segment.ms");
+        MinInSyncReplicas = (int)Number("min.insync.replicas");
         MaxMessageBytes = (int)Number("max.message.bytes");
         MaxDecompressedMessageBytes = (int)Number("max.decompressed.message.bytes");
         TimestampType = Enum.Parse<TimestampType>(this["message.timestamp.type"]);
@@ -96,6 +97,9 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
 
     /// <summary><c>segment.ms</c>: the longest time for which compaction waits for more dirty records.</summary>
     public long SegmentMs { get; }
+
+    /// <summary><c>min.insync.replicas</c>: a quorum partition with fewer replicas in sync refuses acks=all. Its factor caps the number.</summary>
+    public int MinInSyncReplicas { get; }
 
     /// <summary><c>max.message.bytes</c>: largest accepted record batch, including its header.</summary>
     public int MaxMessageBytes { get; }

@@ -12,7 +12,7 @@ public static class TopicSettings
 {
     private const string Never = "9223372036854775807";
     private const string Layout = "The server chooses the layout of its files and objects.";
-    private const string Replication = "Each partition has one broker, and the object store replicates.";
+    private const string Throttles = "The throttled rates of the brokers limit all moves of replicas.";
     private const string Tiering = "The server moves all records to the object store.";
     private const string Format = "There is one message format, version 2.";
     private const string Synced = "Records are always synced before they are acknowledged.";
@@ -45,9 +45,9 @@ public static class TopicSettings
         NoEffect("file.delete.delay.ms", Long, "60000", 0, Layout, "log.segment.delete.delay.ms"),
         NoEffect("flush.messages", Long, Never, 1, Synced, "log.flush.interval.messages"),
         NoEffect("flush.ms", Long, Never, 0, Synced, "log.flush.interval.ms"),
-        NoEffect("follower.replication.throttled.replicas", Replicas, "", 0, Replication),
+        NoEffect("follower.replication.throttled.replicas", Replicas, "", 0, Throttles),
         NoEffect("index.interval.bytes", Int, "4096", 0, Layout, "log.index.interval.bytes"),
-        NoEffect("leader.replication.throttled.replicas", Replicas, "", 0, Replication),
+        NoEffect("leader.replication.throttled.replicas", Replicas, "", 0, Throttles),
         NoEffect("local.retention.bytes", Long, "-2", -2, Tiering, "log.local.retention.bytes"),
         NoEffect("local.retention.ms", Long, "-2", -2, Tiering, "log.local.retention.ms"),
         new("max.compaction.lag.ms", Long, Never, "Age in milliseconds above which records are compacted, whatever the dirty ratio is.")
@@ -90,7 +90,10 @@ public static class TopicSettings
         {
             Min = 0, BrokerName = "log.cleaner.min.compaction.lag.ms",
         },
-        NoEffect("min.insync.replicas", Int, "1", 1, Replication, "min.insync.replicas"),
+        new("min.insync.replicas", Int, "1", "A quorum topic with fewer replicas in sync refuses acks=all. It always needs a majority.")
+        {
+            Min = 1, BrokerName = "min.insync.replicas",
+        },
         NoEffect("preallocate", Flag, "false", 0, Layout, "log.preallocate"),
         NoEffect("remote.copy.lag.bytes", Long, "-1", -1, Tiering),
         NoEffect("remote.copy.lag.ms", Long, "0", -1, Tiering),
@@ -113,7 +116,7 @@ public static class TopicSettings
             Min = 1, BrokerName = "log.roll.ms",
         },
         new("streamhouse.agent.group", Text, "", "The Cluster:AgentGroup of the server that created the topic. A fleet refuses to change it."),
-        NoEffect("unclean.leader.election.enable", Flag, "false", 0, Replication, "unclean.leader.election.enable"),
+        NoEffect("unclean.leader.election.enable", Flag, "false", 0, "Only an operator can give up records.", "unclean.leader.election.enable"),
     ];
 
     private static readonly ImmutableArray<string> NeverUsed = [.. All.Where(s => !s.HasEffect).Select(s => s.Name)];
@@ -136,6 +139,13 @@ public static class TopicSettings
             CleanupPolicy.Compact => [.. NeverUsed, .. OfRetention],
             _ => [.. NeverUsed, .. OfCompaction, .. OfRetention],
         };
+    }
+
+    /// <summary>Returns the names of the settings that have no effect on a topic with its configuration and its durability.</summary>
+    public static IReadOnlyList<string> UnusedIn(TopicDescription topic)
+    {
+        ArgumentNullException.ThrowIfNull(topic);
+        return topic.Durability == Durability.Quorum ? UnusedIn(topic.Config) : [.. UnusedIn(topic.Config), "min.insync.replicas"];
     }
 
     /// <summary>Finds a setting by name, or returns null.</summary>

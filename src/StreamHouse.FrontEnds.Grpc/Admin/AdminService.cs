@@ -60,7 +60,7 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
         if (context.Caller().May(Right.DescribeTopicSettings, topic.Name))
         {
             response.EffectiveConfigs.Add(topic.Config.Effective().ToDictionary());
-            response.UnusedConfigs.AddRange(TopicSettings.UnusedIn(topic.Config));
+            response.UnusedConfigs.AddRange(TopicSettings.UnusedIn(topic));
         }
         string self = broker.Server.Incarnation.ToString("D");
         foreach (PartitionStatus partition in await broker.Partitions.ReadAsync(topic.Id, context.CancellationToken, needsOffsets: false))

@@ -51,15 +51,20 @@ internal sealed class NodeDesk(ISqlExecutor sql, Greeter greeter, RollCall rollC
                 : remaining < Math.Max(roster.Shape.Voters, roster.Shape.Copies)
                     ? $"Without '{node.Name}' the cluster would have {remaining} nodes, but it needs {roster.Shape.Voters} voters"
                         + (roster.Shape.HasBucket ? "" : $" and {roster.Shape.Copies} copies of each object") + ". Start a new node first."
+                : ReplicaSql.List(session).Exists(replicas => replicas.Wanted.Count > remaining)
+                    ? $"Without '{node.Name}' the cluster would have {remaining} nodes, but a topic has more replicas. "
+                        + "Start a new node, or lower its replication factor."
                     : null;
             return problem is null
-                ? RosterSql.Store(session, node with { State = NodeState.Leaving, Successor = successor?.Id ?? 0, IsForced = request.Force })
+                ? HolderSql.SetState(session, node.Name, HolderState.Leaving, successor?.Name)
+                    && RosterSql.Store(session, node with { State = NodeState.Leaving, Successor = successor?.Id ?? 0, IsForced = request.Force })
                 : throw new BrokerException(BrokerErrorCode.InvalidRequest, problem);
         },
         ct);
 
     public Task<bool> KeepAsync(string name, CancellationToken ct) => sql.WriteAsync(
         session => RosterSql.Read(session) is var roster && (roster.Find(name) ?? throw Unknown(roster, name)) is { State: NodeState.Leaving } node
+            && HolderSql.SetState(session, name, HolderState.Active)
             && RosterSql.Store(session, node with { State = NodeState.Member, Successor = 0, IsForced = false }),
         ct);
 

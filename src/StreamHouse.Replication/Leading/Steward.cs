@@ -113,6 +113,14 @@ internal sealed class Steward(
         {
             return false;
         }
+
+        // Its engine may have registered after the request to leave.
+        HolderSql.SetState(session, node.Name, HolderState.Leaving, roster.Find(node.Successor)?.Name);
+        if (!givesUp && HolderSql.HasReplicas(session, node.Name))
+        {
+            return false;
+        }
+        HolderSql.SetState(session, node.Name, HolderState.Lost, roster.Find(node.Successor)?.Name);
         CopySql.ForgetNode(session, id);
         return RosterSql.Store(session, node with { State = NodeState.Left });
     }

@@ -50,6 +50,7 @@ internal sealed class Founding(INodeFolder folder, RosterBook book)
         }
         tables.Restart(session =>
         {
+            session.Execute("UPDATE topics SET durability = 'quorum' WHERE durability = 'local'");
             FleetMigration.ForgetUnifiedServer(session);
             RosterSql.Found(session, EntryOf(book), book.Options.Shape);
         });

@@ -21,7 +21,7 @@ internal sealed class TopicBrowser(IBroker broker, TimeProvider clock)
     /// <summary>Lists all settings of a topic, by name.</summary>
     public static IReadOnlyList<SettingRow> ListSettings(TopicDescription topic)
     {
-        IReadOnlyList<string> unused = TopicSettings.UnusedIn(topic.Config);
+        IReadOnlyList<string> unused = TopicSettings.UnusedIn(topic);
         return
         [
             .. TopicSettings.All.Select(s => new SettingRow(

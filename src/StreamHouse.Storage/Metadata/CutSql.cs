@@ -1,5 +1,6 @@
 using System.Globalization;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Transactions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 
@@ -33,11 +34,36 @@ internal static class CutSql
         RepairSql.LockMilestone(session, milestone);
         DropTails(session, tails);
         Store(
-            session, LeaseSql.List(session).FindAll(l => !l.TopicDeleted && (l.OpenTransactions.Count > 0 || tails.Ends.ContainsKey(l.GroupId))),
+            session, LeaseSql.List(session).FindAll(
+                l => !l.TopicDeleted && (l.OpenTransactions.Count > 0 || l.Replicas is not null || tails.Ends.ContainsKey(l.GroupId))),
             lease => lease.Verdicts ?? []);
         session.Execute("DELETE FROM transactional_ids");
         session.Execute("DELETE FROM staged_offsets");
         return LowerOffsets(session, tails);
+    }
+
+    /// <summary>Cuts one partition that may have lost its last records and markers, while the rest of the cluster runs.</summary>
+    public static void CutPartition(SqlSession session, Refounding plan)
+    {
+        TopicPartition partition = plan.Lease.Partition;
+        string group = session.Query(
+            "SELECT coalesce(agent_group, '') FROM topics WHERE id = @id", row => row.Text(0), ("@id", partition.Topic.Value))[0];
+        foreach (StoredTransaction listed in TransactionSql.List(session, group, onlyUnfinished: true))
+        {
+            // Otherwise it could commit without its records in this partition.
+            while (TransactionSql.Find(session, group, listed.Id) is { State: TransactionState.Ongoing } open && open.Partitions.Contains(partition))
+            {
+                TransactionSql.TryChange(session, group, ForcedAbort.Of(open));
+            }
+        }
+        HashSet<long> producers = [.. plan.Producers];
+        IEnumerable<CommitVerdict> verdicts = TransactionSql.List(session, group, onlyUnfinished: false)
+            .Where(row => row.IsCommitted && producers.Contains(row.Producer.Id))
+            .Select(row => new CommitVerdict(row.Producer.Id, row.Number, (row.Previous ?? row.Producer).Epoch, CopiedEnd: -1));
+        Store(session, LeaseSql.Read(session, [partition]), _ => verdicts);
+        session.Execute(
+            $"""UPDATE group_offsets SET "offset" = @end, leader_epoch = -1 WHERE {OnePartition} AND "offset" > @end""",
+            ("@topic", partition.Topic.Value), ("@partition", partition.Partition), ("@end", plan.EndOffset));
     }
 
     public static bool Finish(SqlSession session, HeldLease lease, Guid holder) => session.Execute(
@@ -59,7 +85,8 @@ internal static class CutSql
     // Without a tail, the copy has all records of a decided transaction. If it is not open there, the partition needs no verdict.
     // The end of a transaction may have raised the epoch.
     private static IEnumerable<CommitVerdict> VerdictsOf(Lease lease, IEnumerable<StoredTransaction> decided) => decided
-        .Where(row => lease.NodeLog is not null || lease.OpenTransactions.Any(open => open.ProducerId == row.Producer.Id))
+        .Where(row => lease.NodeLog is not null || lease.Replicas is not null
+            || lease.OpenTransactions.Any(open => open.ProducerId == row.Producer.Id))
         .Select(row => new CommitVerdict(row.Producer.Id, row.Number, (row.Previous ?? row.Producer).Epoch, lease.EndOffset));
 
     private static string Format(IEnumerable<CommitVerdict> verdicts) =>
@@ -95,13 +122,13 @@ internal static class CutSql
         }
     }
 
-    // The record that a lowered offset follows may have another epoch.
+    // The record that a lowered offset follows may have another epoch. Replicas keep their tails, so their offsets stay.
     private static int LowerOffsets(SqlSession session, NodeLogTails tails) => session.ExecuteMany(
         $"""UPDATE group_offsets SET "offset" = @end, leader_epoch = -1 WHERE group_id = @group AND {OnePartition} AND "offset" > @end""",
         session.Query(
             """
             SELECT o.group_id, o.topic_id, o.partition, l.group_id, l.end_offset
-              FROM group_offsets o JOIN partition_leases l ON l.topic_id = o.topic_id AND l.partition = o.partition WHERE o."offset" > l.end_offset
+              FROM group_offsets o JOIN partition_leases l ON l.topic_id = o.topic_id AND l.partition = o.partition WHERE o."offset" > l.end_offset AND l.replicas IS NULL
             """,
             row => (Group: row.Text(0), Topic: row.Guid(1), Partition: row.Int(2), End: tails.Ends.GetValueOrDefault(row.Long(3), row.Long(4)))),
         ["@group", "@topic", "@partition", "@end"],

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
@@ -9,12 +10,15 @@ internal static class LeaseSql
 {
     private const string Columns =
         "topic_id, partition, group_id, epoch, holder, node_log, end_offset, log_start_offset, successor, preferred_agent, "
-        + "open_transactions, aborted_end_offset, verdicts";
+        + "open_transactions, aborted_end_offset, verdicts, replicas, raft_term";
 
     private const string LiveTopic = "topic_id IN (SELECT id FROM topics WHERE deleted_at IS NULL)";
 
     private const string Take =
         "UPDATE partition_leases AS l SET epoch = epoch + 1, holder = @me, successor = NULL, reserved_until = NULL, changed = @version";
+
+    // A taker without the tail would give its offsets to other records.
+    private const string NoQuorum = "topic_id NOT IN (SELECT id FROM topics WHERE durability = 'quorum')";
 
     // Only local topics keep a tail in the node log.
     private const string TakeWithTail =
@@ -31,13 +35,17 @@ internal static class LeaseSql
     private const string WithTopic =
         """
         SELECT l.topic_id, l.partition, l.group_id, l.epoch, l.holder, l.node_log, l.end_offset, l.log_start_offset, l.successor, l.preferred_agent,
-               l.open_transactions, l.aborted_end_offset, l.verdicts, t.deleted_at
+               l.open_transactions, l.aborted_end_offset, l.verdicts, l.replicas, l.raft_term, t.deleted_at
           FROM partition_leases l JOIN topics t ON t.id = l.topic_id
         """;
 
     /// <summary>Locks all lease rows of a topic.</summary>
     public static void Lock(SqlSession session, TopicId topic) =>
         session.Lock("SELECT 1 FROM partition_leases WHERE topic_id = @topic ORDER BY partition", ("@topic", topic.Value));
+
+    /// <summary>Locks some lease rows.</summary>
+    public static void Lock(SqlSession session, IEnumerable<TopicPartition> partitions) =>
+        Lock(session, SqlJson.Write(partitions.Select(p => new HeldLease(p, 0))));
 
     public static List<Lease> TakeAll(SqlSession session, Guid incarnation, Guid nodeLog)
     {
@@ -63,7 +71,7 @@ internal static class LeaseSql
         // End all other sessions. Their processes have stopped, and sessions of killed processes may never expire.
         session.Execute("DELETE FROM sessions WHERE incarnation <> @me", ("@me", incarnation));
         return session.Query(
-            $"{TakeWithTail} WHERE {LiveTopic} RETURNING {Columns}", Live,
+            $"{TakeWithTail} WHERE {LiveTopic} AND {NoQuorum} RETURNING {Columns}", Live,
             ("@me", incarnation), ("@nodeLog", nodeLog), ("@version", version));
     }
 
@@ -73,7 +81,7 @@ internal static class LeaseSql
         Lock(session, topic);
         return session.Query(
             $"""
-            {TakeWithTail} WHERE topic_id = @topic AND {IsFree(session)} AND {MayLead} AND (node_log IS NULL OR node_log = @nodeLog)
+            {TakeWithTail} WHERE topic_id = @topic AND {IsFree(session)} AND {MayLead} AND {NoQuorum} AND (node_log IS NULL OR node_log = @nodeLog)
             RETURNING {Columns}
             """,
             Live, ("@me", incarnation), ("@nodeLog", nodeLog), ("@topic", topic.Value), ("@version", version));
@@ -88,10 +96,25 @@ internal static class LeaseSql
             $"""
             {Take} FROM {Observed(session)} AS o
              WHERE l.topic_id = o.t AND l.partition = o.p AND l.epoch = o.e AND (l.holder = @me OR {IsFree(session)}) AND {MayLead}
-               AND l.topic_id IN (SELECT id FROM topics WHERE durability <> 'local')
+               AND l.topic_id IN (SELECT id FROM topics WHERE durability = 'object')
             RETURNING {Columns}
             """,
             Live, ("@me", incarnation), ("@version", version), ("@rows", rows));
+    }
+
+    // The term keeps a deposed leader from fencing its successor.
+    public static List<Lease> TakeAsLeader(SqlSession session, Guid incarnation, IReadOnlyList<LeaderClaim> claims)
+    {
+        long version = ClusterVersion.Raise(session);
+        Lock(session, claims.Select(c => c.Partition));
+        return session.Query(
+            $"""
+            {Take}, raft_term = o.r FROM {session.Dialect.RowsOf("@rows", ("g", "bigint"), ("r", "bigint"))} AS o
+             WHERE l.group_id = o.g AND l.raft_term <= o.r AND l.replicas IS NOT NULL AND {MayLead}
+            RETURNING {Columns}
+            """,
+            Live, ("@me", incarnation), ("@version", version),
+            ("@rows", JsonSerializer.Serialize([.. claims.Select(c => new[] { c.Group, c.Term })], SqlJson.Default.Int64ArrayArray)));
     }
 
     public static List<TopicPartition> Release(
@@ -146,7 +169,7 @@ internal static class LeaseSql
         return true;
     }
 
-    private static Lease Any(SqlRow row) => Map(row, deleted: !row.IsNull(13));
+    private static Lease Any(SqlRow row) => Map(row, deleted: !row.IsNull(15));
 
     private static Lease Live(SqlRow row) => Map(row, deleted: false);
 
@@ -156,6 +179,8 @@ internal static class LeaseSql
     {
         Successor = row.GuidOrNull(8), PreferredAgent = row.TextOrNull(9),
         OpenTransactions = PartitionTransactionSql.Parse(row.Text(10)), AbortedEndOffset = row.Long(11), Verdicts = CutSql.Parse(row.TextOrNull(12)),
+        Replicas = ReplicaSql.Parse(row.TextOrNull(13)),
+        Term = row.Long(14),
     };
 
     // A lease is free if it has no holder or its holder's session has ended, and if it is not reserved for another process.

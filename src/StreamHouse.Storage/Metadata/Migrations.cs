@@ -13,7 +13,7 @@ internal static class Migrations
     [
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
         DeletedObjects, Merging, SessionFaults, Usage, References, Access, PartitionTransactions,
-        TransactionalIds, Compaction, OffsetTurns, Owner, Repairs, ImplicitTransactions, BrokerIds, RaftClusters,
+        TransactionalIds, Compaction, OffsetTurns, Owner, Repairs, ImplicitTransactions, BrokerIds, RaftClusters, Quorums,
     ];
 
     /// <summary>The schema version of this program.</summary>
@@ -436,5 +436,30 @@ internal static class Migrations
         """,
         "CREATE INDEX object_copies_unsound ON object_copies (node_id, key) WHERE state <> 0",
         $"CREATE TABLE control_objects (key {d.NameType} PRIMARY KEY, content {d.BytesType} NOT NULL, stored_at bigint NOT NULL)",
+    ];
+
+    // SQLite cannot change a constraint, so the durability moves to a new column. See ReplicaSql and HolderSql for the rest.
+    private static string[] Quorums(SqlDialect d) =>
+    [
+        "ALTER TABLE topics ADD COLUMN any_durability text NOT NULL DEFAULT 'object' CHECK (any_durability IN ('local', 'quorum', 'object'))",
+        "UPDATE topics SET any_durability = durability",
+        "ALTER TABLE topics DROP COLUMN durability",
+        "ALTER TABLE topics RENAME COLUMN any_durability TO durability",
+        "ALTER TABLE partition_leases ADD COLUMN replicas text",
+        "ALTER TABLE partition_leases ADD COLUMN replicas_revision bigint NOT NULL DEFAULT 0",
+        "ALTER TABLE partition_leases ADD COLUMN raft_term bigint NOT NULL DEFAULT 0",
+        "ALTER TABLE sessions ADD COLUMN knows_quorums integer NOT NULL DEFAULT 0",
+        "ALTER TABLE sessions ADD COLUMN holder_id integer NOT NULL DEFAULT 0",
+        """
+        CREATE TABLE replica_holders (
+          id          integer PRIMARY KEY,
+          agent_id    text NOT NULL,
+          agent_group text NOT NULL,
+          zone        text NOT NULL,
+          address     text NOT NULL,
+          endpoints   text NOT NULL,
+          state       integer NOT NULL,
+          successor   text)
+        """,
     ];
 }

@@ -16,7 +16,7 @@ namespace StreamHouse.Storage.Metadata;
 /// Stores a cluster's metadata in an SQL database. The transactions of each port have their own file (<c>TopicSql</c>, <c>LeaseSql</c>, …). The
 /// dialect covers the differences between databases; the executor owns connections and threads.
 /// </summary>
-public sealed class SqlMetadataStore : IMetadataStore, IOwnerStore, IAccessStore, IAsyncDisposable
+public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAccessStore, IAsyncDisposable
 {
     private ISqlExecutor _sql;
 

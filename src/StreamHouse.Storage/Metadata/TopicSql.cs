@@ -152,6 +152,7 @@ internal static class TopicSql
     {
         Contracts.Topics.Durability.Local => "local",
         Contracts.Topics.Durability.Object => "object",
+        Contracts.Topics.Durability.Quorum => "quorum",
         _ => throw new ArgumentOutOfRangeException(nameof(durability), durability, "Not a durability."),
     };
 
@@ -159,6 +160,7 @@ internal static class TopicSql
     {
         "local" => Contracts.Topics.Durability.Local,
         "object" => Contracts.Topics.Durability.Object,
+        "quorum" => Contracts.Topics.Durability.Quorum,
         _ => throw new BrokerException(BrokerErrorCode.DataDamaged, $"The metadata contains an unknown durability '{name}'."),
     };
 
@@ -167,6 +169,8 @@ internal static class TopicSql
 
 /// <summary>Converts values from and to JSON columns and parameters.</summary>
 [JsonSerializable(typeof(Dictionary<string, string>))]
+[JsonSerializable(typeof(ReplicaSet))]
+[JsonSerializable(typeof(long[][]))]
 [JsonSerializable(typeof(string[][]))]
 internal sealed partial class SqlJson : JsonSerializerContext
 {

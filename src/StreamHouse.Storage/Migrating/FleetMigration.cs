@@ -149,7 +149,7 @@ public static class FleetMigration
     // A cost report begins when its database was created. It would take the usage of earlier days for that of a few minutes.
     internal static void ForgetUnifiedServer(SqlSession fleet) => fleet.ExecuteOnce(
         """
-        UPDATE topics SET durability = 'object';
+        UPDATE topics SET durability = 'object' WHERE durability = 'local';
         UPDATE partition_leases SET holder = NULL, node_log = NULL, successor = NULL, reserved_until = NULL, preferred_agent = NULL;
         DELETE FROM deleted_groups;
         DELETE FROM sessions;

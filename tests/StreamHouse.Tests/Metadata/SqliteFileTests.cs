@@ -73,6 +73,8 @@ public sealed class SqliteFileTests : IDisposable
                 "sessions.shared_settings", "segments.level", "segments.committed_at", "sessions.fault",
                 "sessions.knows_transactions", "partition_leases.open_transactions", "partition_leases.aborted_end_offset",
                 "segments.producers", "objects.shared_until", "sessions.reads_references", "sessions.sends_secret", "sessions.broker_ids",
+                "partition_leases.replicas", "partition_leases.replicas_revision", "partition_leases.raft_term", "sessions.knows_quorums",
+                "sessions.holder_id",
             ];
             string[] undo =
             [
@@ -80,7 +82,7 @@ public sealed class SqliteFileTests : IDisposable
                 "DROP TABLE cluster_settings", "DROP INDEX objects_deleted", "DROP TABLE maintenance",
                 "DROP TABLE transactional_ids", "DROP TABLE staged_offsets", "DROP TABLE aborted_transactions",
                 "DROP TABLE topic_usage", "DROP TABLE usage_reports", "DROP INDEX objects_shared", "DROP TABLE access_rules",
-                "DROP TABLE access_version", "DROP TABLE broker_ids", "DROP TABLE replayed_objects",
+                "DROP TABLE access_version", "DROP TABLE broker_ids", "DROP TABLE replayed_objects", "DROP TABLE replica_holders",
                 "DROP TABLE raft_cluster", "DROP TABLE raft_nodes", "DROP TABLE object_copies", "DROP TABLE control_objects",
                 .. added.Select(column => column.Split('.')).Select(c => $"ALTER TABLE {c[0]} DROP COLUMN {c[1]}"),
                 "INSERT INTO consumer_groups (group_id, generation, protocol_type) VALUES ('g', 3, 'consumer')",

@@ -68,7 +68,9 @@ internal sealed class AuditTopic(
         await broker.LearnAsync(Name);
         try
         {
-            return new TopicPartition((broker.Topics.Find(Name) ?? await broker.TopicAdmin.CreateAsync(Name, 1, null, Config, ct)).Id, 0);
+            // In objects, the log needs no recovery after a lost majority.
+            Durability? durability = broker.Cluster.View is null ? null : Durability.Object;
+            return new TopicPartition((broker.Topics.Find(Name) ?? await broker.TopicAdmin.CreateAsync(Name, 1, durability, Config, ct)).Id, 0);
         }
         catch (BrokerException e) when (e.Code == BrokerErrorCode.TopicAlreadyExists)
         {

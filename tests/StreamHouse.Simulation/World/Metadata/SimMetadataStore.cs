@@ -132,6 +132,27 @@ internal sealed class SimMetadataStore(SimDatabase database, SimProcess process,
         Guid incarnation, IReadOnlyCollection<HeldLease> held, Guid? successor, TimeSpan reservation, CancellationToken ct) =>
         CallAsync(nameof(ReleaseLeasesAsync), s => s.ReleaseLeasesAsync(incarnation, held, successor, reservation, ct), ct);
 
+    public Task CreateQuorumTopicAsync(TopicDescription topic, IReadOnlyList<ReplicaSet> replicas, CancellationToken ct) =>
+        CallAsync(nameof(CreateQuorumTopicAsync), s => s.CreateQuorumTopicAsync(topic, replicas, ct), ct);
+
+    public Task AddQuorumPartitionsAsync(TopicId topic, int partitions, IReadOnlyList<ReplicaSet> replicas, CancellationToken ct) =>
+        CallAsync(nameof(AddQuorumPartitionsAsync), s => s.AddQuorumPartitionsAsync(topic, partitions, replicas, ct), ct);
+
+    public Task<IReadOnlyList<Lease>> TakeQuorumLeasesAsync(Guid incarnation, IReadOnlyList<LeaderClaim> claims, CancellationToken ct) =>
+        CallAsync(nameof(TakeQuorumLeasesAsync), s => s.TakeQuorumLeasesAsync(incarnation, claims, ct), ct);
+
+    public Task<IReadOnlyList<bool>> ChangeReplicasAsync(IReadOnlyList<ReplicaChange> changes, CancellationToken ct) =>
+        CallAsync(nameof(ChangeReplicasAsync), s => s.ChangeReplicasAsync(changes, ct), ct);
+
+    public Task<bool> RefoundAsync(Refounding plan, CancellationToken ct) =>
+        CallAsync(nameof(RefoundAsync), s => s.RefoundAsync(plan, ct), ct);
+
+    public Task ForgetHolderAsync(int holder, CancellationToken ct) =>
+        CallAsync(nameof(ForgetHolderAsync), s => s.ForgetHolderAsync(holder, ct), ct);
+
+    public Task<IReadOnlyList<TopicId>> FilterDeletedTopicsAsync(IReadOnlyList<TopicId> topics, CancellationToken ct) =>
+        CallAsync(nameof(FilterDeletedTopicsAsync), s => s.FilterDeletedTopicsAsync(topics, ct), ct);
+
     public Task<bool> PreferAgentAsync(TopicPartition partition, string? agentId, CancellationToken ct) =>
         CallAsync(nameof(PreferAgentAsync), s => s.PreferAgentAsync(partition, agentId, ct), ct);
 

@@ -1,0 +1,60 @@
+namespace StreamHouse.Broker.Async;
+
+/// <summary>Joins requests into calls, one call at a time. Requests that arrive during a call form the next one. Thread-safe.</summary>
+/// <param name="call">Returns a result for each request, in their order. Its exception fails them all.</param>
+internal sealed class SharedCalls<TRequest, TResult>(Func<IReadOnlyList<TRequest>, Task<IReadOnlyList<TResult>>> call)
+{
+    private const int RequestsMax = 2000;
+
+    private readonly Lock _lock = new();
+    private readonly List<(TRequest Request, TaskCompletionSource<TResult> Result)> _waiting = [];
+    private bool _isCalling;
+
+    public Task<TResult> AddAsync(TRequest request)
+    {
+        TaskCompletionSource<TResult> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_lock)
+        {
+            _waiting.Add((request, result));
+            if (_isCalling)
+            {
+                return result.Task;
+            }
+            _isCalling = true;
+        }
+        _ = CallAllAsync();
+        return result.Task;
+    }
+
+    private async Task CallAllAsync()
+    {
+        // One event often wakes many callers. Let those that are ready join the first call.
+        await Task.Yield();
+        while (Take() is { Count: > 0 } taken)
+        {
+            try
+            {
+                IReadOnlyList<TResult> results = await call(taken.ConvertAll(t => t.Request));
+                for (int i = 0; i < taken.Count; i++)
+                {
+                    taken[i].Result.SetResult(results[i]);
+                }
+            }
+            catch (Exception e)
+            {
+                taken.ForEach(t => t.Result.TrySetException(e));
+            }
+        }
+    }
+
+    private List<(TRequest Request, TaskCompletionSource<TResult> Result)> Take()
+    {
+        lock (_lock)
+        {
+            var taken = _waiting.GetRange(0, Math.Min(_waiting.Count, RequestsMax));
+            _waiting.RemoveRange(0, taken.Count);
+            _isCalling = taken.Count > 0;
+            return taken;
+        }
+    }
+}

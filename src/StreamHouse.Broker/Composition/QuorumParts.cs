@@ -1,0 +1,47 @@
+using Microsoft.Extensions.Logging;
+using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Quorums;
+using StreamHouse.Broker.Remote;
+using StreamHouse.Broker.Replicas;
+
+namespace StreamHouse.Broker.Composition;
+
+/// <summary>The parts of quorum topics. Every server of a fleet places and shows replicas, and an agent with a Raft host also runs some.</summary>
+internal sealed class QuorumParts
+{
+    public QuorumParts(FleetBase fleet, LedPartitions led)
+    {
+        (CoreParts core, BrokerPorts ports, ClusterFollower cluster) = (fleet.Core, fleet.Core.Ports, fleet.Follower);
+        ILogger logger = core.Logger<QuorumKeeper>();
+        QuorumOptions options = core.Options.Quorum;
+        Announce = ports.PeerCalls is { } peers ? new TopicAnnouncer(peers, cluster, fleet.Membership).AnnounceToAllAsync : () => Task.CompletedTask;
+        Rules = new ReplicaRules(cluster, options, ports.ClusterSize, ports.Clock);
+        ReplicaTable? table = null;
+        if (ports.Replicas is { } host && fleet.Membership.Capacity > 0)
+        {
+            CancellationTokenSource stop = new();
+            QuorumServices services = new(
+                host, cluster, core.Leadership, led, core.Memory, new LeaderCalls(ports, cluster, core.Leadership, core.Start.Guard, stop.Token), options,
+                fleet.Membership.HandOverTimeout, () => fleet.Session.IsSure && !stop.IsCancellationRequested && !core.Latch.Failed.IsCompleted,
+                core.Loops, ports.Clock, logger);
+            table = new ReplicaTable(services, ports.Metadata);
+            ReplicaPlanner planner = new(ports.Metadata, cluster, Rules, options, Announce, ports.Clock, logger);
+            Keeper = new QuorumKeeper(services, table, planner, fleet.Session, Announce, stop);
+        }
+        Survey = new ReplicaSurvey(table, ports.PeerCalls);
+        Admin = new ReplicaAdmin(ports.Metadata, cluster, Rules, Survey, table, Announce, ports.Clock, logger);
+    }
+
+    /// <summary>Makes all other servers read the cluster.</summary>
+    public Func<Task> Announce { get; }
+
+    public ReplicaRules Rules { get; }
+
+    public ReplicaSurvey Survey { get; }
+
+    public ReplicaAdmin Admin { get; }
+
+    /// <summary>Null if this server holds no replicas.</summary>
+    public QuorumKeeper? Keeper { get; }
+}
