@@ -1,5 +1,6 @@
 using System.Net;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.FrontEnds.Kafka.Listeners;
@@ -42,7 +43,8 @@ internal static class KafkaFeature
         };
         return KafkaFrontEnd.Create(
             parts.Get<IBroker>(), parts.Get<AccessControl>(), parts.Get<FrontEndMetrics>(), parts.Get<BackgroundLoops>(), parts.Get<TimeProvider>(),
-            options, endpoints, parts.Get<ILoggerFactory>(), parts.Get<FetchMemory>(), parts.Settings.Get<ServerOptions>().Platform);
+            options, endpoints, parts.Get<ILoggerFactory>(), parts.Get<FetchMemory>(), parts.Settings.Get<ServerOptions>().Platform,
+            parts.Find<INodeAdmin>());
     }
 
     private sealed class Ports(KafkaListener listener) : IListener

@@ -1,4 +1,5 @@
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.FrontEnds.Kafka.Cluster;
@@ -31,26 +32,27 @@ internal static class KafkaFrontEnd
     /// <remarks>Without <paramref name="fetchMemory"/>, the listener must be the only front end of its broker.</remarks>
     public static KafkaListener Create(
         IBroker broker, AccessControl access, FrontEndMetrics metrics, BackgroundLoops loops, TimeProvider clock, KafkaOptions options,
-        IReadOnlyList<KafkaEndpoint> endpoints, ILoggerFactory logs, FetchMemory? fetchMemory = null, Platform platform = Platform.Native)
+        IReadOnlyList<KafkaEndpoint> endpoints, ILoggerFactory logs, FetchMemory? fetchMemory = null, Platform platform = Platform.Native,
+        INodeAdmin? nodes = null)
     {
         ILogger log = logs.CreateLogger("StreamHouse.Kafka");
         KafkaMetrics kafkaMetrics = new(metrics, clock);
         KafkaHandlers handlers = new(kafkaMetrics, log);
-        handlers.Add(ApiKey.Produce, new ProduceApi(broker, metrics, kafkaMetrics, clock));
         BrokerDirectory directory = new(broker.Cluster, options);
+        handlers.Add(ApiKey.Produce, new ProduceApi(broker, directory, metrics, kafkaMetrics, clock));
         fetchMemory ??= new FetchMemory(options.FetchesBytesMax, clock);
         handlers.Add(ApiKey.Fetch, new FetchApi(broker, directory, fetchMemory, metrics, kafkaMetrics, clock, options));
         handlers.Add(new ApiVersionsHandler(handlers));
         MetadataHandler metadata = new(broker, options, directory);
         handlers.Add(metadata);
         handlers.Add(new DescribeTopicPartitionsHandler(broker, metadata));
-        handlers.Add(new ListOffsetsHandler(broker));
+        handlers.Add(new ListOffsetsHandler(broker, options));
         handlers.Add(new OffsetForLeaderEpochHandler(broker));
         handlers.Add(new InitProducerIdHandler(broker));
         AddGroups(handlers, broker, clock, directory);
         AddTransactions(handlers, broker, clock, directory);
         AddAdministration(handlers, broker, clock, options, directory);
-        AddOperatorTools(handlers, broker, clock, options);
+        AddOperatorTools(handlers, broker, nodes, clock, options);
         AddSecurity(handlers);
         RequestMemory memory = new(options.RequestsBytesMax, FrameAssembler.WholeBytesMax);
         KafkaServices services = new(options, handlers, broker.Buffers, memory, kafkaMetrics, clock, log)
@@ -105,16 +107,16 @@ internal static class KafkaFrontEnd
         handlers.Add(new AlterConfigsHandler(broker, options));
         handlers.Add(new IncrementalAlterConfigsHandler(broker, options));
         handlers.Add(new DescribeClusterHandler(broker, directory));
-        handlers.Add(new DescribeLogDirsHandler(broker));
+        handlers.Add(new DescribeLogDirsHandler(broker, options));
         handlers.Add(new ListConfigResourcesHandler(broker, options));
     }
 
-    private static void AddOperatorTools(KafkaHandlers handlers, IBroker broker, TimeProvider clock, KafkaOptions options)
+    private static void AddOperatorTools(KafkaHandlers handlers, IBroker broker, INodeAdmin? nodes, TimeProvider clock, KafkaOptions options)
     {
-        handlers.Add(new ListPartitionReassignmentsHandler());
+        handlers.Add(new ListPartitionReassignmentsHandler(broker));
         handlers.Add(new AlterPartitionReassignmentsHandler(broker, options));
         handlers.Add(new ElectLeadersHandler(broker));
-        handlers.Add(new DescribeQuorumHandler(broker.Cluster, options, clock));
+        handlers.Add(new DescribeQuorumHandler(broker.Cluster, nodes, options, clock));
         handlers.Add(new DescribeProducersHandler(broker));
     }
 

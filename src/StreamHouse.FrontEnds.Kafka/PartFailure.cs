@@ -8,6 +8,9 @@ namespace StreamHouse.FrontEnds.Kafka;
 /// <param name="Message">The error message; null for success.</param>
 internal readonly record struct PartFailure(KafkaErrorCode Code, string? Message)
 {
+    /// <summary>The result of a part that the engine has refused, or success for null.</summary>
+    public static PartFailure From(BrokerException? refusal) => refusal is null ? default : new(KafkaErrors.Of(refusal.Code), refusal.Message);
+
     /// <summary>Processes one part and turns its exceptions into a result.</summary>
     public static async ValueTask<PartFailure> OfAsync(Func<Task> work)
     {

@@ -8,6 +8,9 @@ public sealed record NodesReport(string? Leader, IReadOnlyList<NodeReport> Nodes
     /// <summary>The Raft term, which each election raises.</summary>
     public long Term { get; init; }
 
+    /// <summary>The index of the last entry in the leader's log. 0 if the leader is too old to report it.</summary>
+    public long LastIndex { get; init; }
+
     /// <summary>How many voters the cluster should have.</summary>
     public int VotersWanted { get; init; }
 

@@ -1,6 +1,8 @@
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka.Dispatch;
+using StreamHouse.FrontEnds.Kafka.Metadata;
 using StreamHouse.FrontEnds.Kafka.Topics;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
@@ -10,7 +12,9 @@ using StreamHouse.Services.Security.Rights;
 
 namespace StreamHouse.FrontEnds.Kafka.Cluster;
 
-/// <summary>Moves partitions between brokers. A server that runs alone only accepts itself.</summary>
+/// <summary>
+/// Starts moves of the replicas of quorum partitions, and moves the leaders of other partitions. A server that runs alone only accepts itself.
+/// </summary>
 internal sealed class AlterPartitionReassignmentsHandler(IBroker broker, KafkaOptions options)
     : IKafkaHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>
 {
@@ -21,11 +25,17 @@ internal sealed class AlterPartitionReassignmentsHandler(IBroker broker, KafkaOp
         (string Topic, AlterPartitionReassignmentsRequest.Partition Partition)[] asked =
             [.. request.Topics.SelectMany(t => t.Partitions.Select(p => (t.Name, p)))];
 
+        ReplicaMove?[] moves = Array.ConvertAll(asked, a => broker.FindQuorum(a.Topic, a.Partition.PartitionIndex) is { } partition
+            ? new ReplicaMove(partition, a.Partition.Replicas, request.AllowReplicationFactorChange) : null);
+        Queue<BrokerException?> ofReplicas = new(Array.TrueForAll(moves, m => m is null) ? []
+            : await new CheckedReplicas(broker, call.Caller).MoveAsync([.. moves.OfType<ReplicaMove>()], CancellationToken.None));
+
         // All move at the same time.
         CheckedBroker changes = new(broker, call.Caller);
-        PartFailure[] results = await Task.WhenAll(asked.Select(a => PartFailure.OfAsync(() => MoveAsync(changes, a.Topic, a.Partition)).AsTask()));
+        Queue<PartFailure> ofLeaders = new(await Task.WhenAll(
+            asked.Where((_, i) => moves[i] is null).Select(a => PartFailure.OfAsync(() => MoveAsync(changes, a.Topic, a.Partition)).AsTask())));
         int next = 0;
-        return Answer(request, () => results[next++]);
+        return Answer(request, () => moves[next++] is null ? ofLeaders.Dequeue() : PartFailure.From(ofReplicas.Dequeue()));
     }
 
     public AlterPartitionReassignmentsResponse Refuse(AlterPartitionReassignmentsRequest request, KafkaErrorCode error, string message)

@@ -22,15 +22,19 @@ internal sealed class DescribeClusterHandler(IBroker broker, BrokerDirectory dir
                 "This address belongs to a broker. Use endpoint type 1.");
         }
         BrokerList brokers = await directory.ListAsync(call.Client);
+        IEnumerable<KafkaBroker> stopped = request.IncludeFencedBrokers ? brokers.FindStopped(call.Client.Listener) : [];
         return new DescribeClusterResponse
         {
             ClusterId = MetadataHandler.ClusterIdOf(broker.Server.Status.ClusterId),
             ControllerId = brokers.Controller.Id,
-            Brokers = [.. brokers.Brokers.Select(b => new DescribeClusterResponse.Broker { BrokerId = b.Id, Host = b.Host, Port = b.Port, Rack = b.Zone })],
+            Brokers = [.. brokers.Brokers.Select(b => Describe(b, isFenced: false)), .. stopped.Select(b => Describe(b, isFenced: true))],
             ClusterAuthorizedOperations = AuthorizedOperations.OnCluster(call.Caller, request.IncludeClusterAuthorizedOperations),
         };
     }
 
     public DescribeClusterResponse Refuse(DescribeClusterRequest request, KafkaErrorCode error, string message) =>
         new() { ErrorCode = error, ErrorMessage = message };
+
+    private static DescribeClusterResponse.Broker Describe(KafkaBroker known, bool isFenced) =>
+        new() { BrokerId = known.Id, Host = known.Host, Port = known.Port, Rack = known.Zone, IsFenced = isFenced };
 }

@@ -1,6 +1,9 @@
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka.Dispatch;
+using StreamHouse.FrontEnds.Kafka.Metadata;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Services.Security.Rights;
@@ -8,19 +11,31 @@ using StreamHouse.Services.Security.Rights;
 namespace StreamHouse.FrontEnds.Kafka.Cluster;
 
 /// <summary>
-/// Reports the size of partitions: objects plus the local tail. There is one log directory, named after the location of the objects.
+/// Reports the size of partitions: objects plus the tail. There is one log directory, named after the location of the objects.
 /// </summary>
-internal sealed class DescribeLogDirsHandler(IBroker broker) : IKafkaHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>
+internal sealed class DescribeLogDirsHandler(IBroker broker, KafkaOptions options) : IKafkaHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>
 {
     public async ValueTask<DescribeLogDirsResponse> HandleAsync(DescribeLogDirsRequest request, KafkaCall call)
     {
         call.Caller.Demand(Right.DescribeCluster);
         IReadOnlyDictionary<TopicPartition, long> tiered = await broker.Partitions.ReadTieredBytesAsync(call.Client.Closed);
-        List<DescribeLogDirsResponse.Topic> topics = [];
-        foreach ((TopicDescription topic, HashSet<int>? partitions) in TopicsOf(request))
+        IClusterView? view = broker.Cluster.HasHolders() ? await broker.Cluster.ReadAsync() : broker.Cluster.View;
+        (TopicDescription Topic, PartitionStatus[] Held)[] found =
+        [
+            .. TopicsOf(request).Select(t => (t.Topic, Held: FindHeld(t.Topic, t.Partitions, view)))
+                .Where(t => t.Held.Length > 0 || t.Topic.Durability != Durability.Quorum),
+        ];
+        Dictionary<TopicPartition, long> tails = await ReadTailsAsync(
+            [.. found.SelectMany(t => t.Held).Where(p => !p.Online && view is not null).Select(p => p.Partition)], call.Client.Closed);
+        IEnumerable<DescribeLogDirsResponse.Topic> topics = found.Select(t => new DescribeLogDirsResponse.Topic
         {
-            topics.Add(new DescribeLogDirsResponse.Topic { Name = topic.Name, Partitions = Describe(topic, partitions, tiered) });
-        }
+            Name = t.Topic.Name,
+            Partitions = [.. t.Held.Select(p => new DescribeLogDirsResponse.Partition
+            {
+                PartitionIndex = p.Partition.Partition,
+                PartitionSize = tails.GetValueOrDefault(p.Partition, p.TailBytes) + tiered.GetValueOrDefault(p.Partition),
+            })],
+        });
         return new DescribeLogDirsResponse { Results = [new DescribeLogDirsResponse.Result { LogDir = broker.Server.Status.ObjectStore, Topics = [.. topics] }] };
     }
 
@@ -39,18 +54,26 @@ internal sealed class DescribeLogDirsHandler(IBroker broker) : IKafkaHandler<Des
             .Select(t => (t.Topic!, t.Partitions));
     }
 
-    private DescribeLogDirsResponse.Partition[] Describe(
-        TopicDescription topic, HashSet<int>? partitions, IReadOnlyDictionary<TopicPartition, long> tiered)
+    // A follower reports the size of its leader's tail.
+    private async Task<Dictionary<TopicPartition, long>> ReadTailsAsync(TopicPartition[] followed, CancellationToken ct)
     {
         try
         {
-            return [.. broker.Partitions.Describe(topic.Id)
-                .Where(p => (partitions?.Contains(p.Partition.Partition) ?? true) && (p.Online || broker.Cluster.View is null))
-                .Select(p => new DescribeLogDirsResponse.Partition
-                {
-                    PartitionIndex = p.Partition.Partition,
-                    PartitionSize = p.TailBytes + tiered.GetValueOrDefault(p.Partition),
-                })];
+            return followed.Length == 0 ? [] : (await broker.Partitions.ReadAsync(followed, ct)).ToDictionary(p => p.Partition, p => p.TailBytes);
+        }
+        catch (BrokerException)
+        {
+            // Tools need the list of replicas to plan a move, also while a leader is missing.
+            return [];
+        }
+    }
+
+    private PartitionStatus[] FindHeld(TopicDescription topic, HashSet<int>? partitions, IClusterView? view)
+    {
+        try
+        {
+            return [.. broker.Partitions.Describe(topic.Id).Where(p => (partitions?.Contains(p.Partition.Partition) ?? true)
+                && (p.Online || view is null || view.HasReplica(p.Partition, options.NodeId)))];
         }
         catch (BrokerException)
         {

@@ -1,4 +1,5 @@
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka.Dispatch;
 using StreamHouse.FrontEnds.Kafka.Metadata;
@@ -43,10 +44,11 @@ internal sealed class AlterConfigsHandler(IBroker broker, KafkaOptions options) 
         {
             // Settings that the request does not name are removed.
             HashSet<string> named = [.. asked.Configs.Select(c => c.Name)];
+            IEnumerable<string> present = broker.Cluster.Settings.Values.Keys.Concat(MoveThrottles.Names);
             await ConfigResource.ChangeBrokersAsync(
-                changes, asked.ResourceName, options.BrokerIdFor(call.Client, broker.Cluster),
+                changes, broker.Cluster, asked.ResourceName, options.BrokerIdFor(call.Client, broker.Cluster),
                 [
-                    .. broker.Cluster.Settings.Values.Keys.Where(name => !named.Contains(name)).Select(name => KeyValuePair.Create(name, (string?)null)),
+                    .. present.Where(name => !named.Contains(name)).Select(name => KeyValuePair.Create(name, (string?)null)),
                     .. asked.Configs.Select(c => KeyValuePair.Create(c.Name, c.Value)),
                 ],
                 validateOnly);

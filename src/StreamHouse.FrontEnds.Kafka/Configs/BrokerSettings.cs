@@ -5,22 +5,35 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.FrontEnds.Kafka.Configs;
 
-/// <summary>This server's settings with Kafka's names. Only settings of the whole cluster can change at runtime.</summary>
+/// <summary>This server's settings with Kafka's names. Only settings of the whole cluster and throttles can change at runtime.</summary>
 internal sealed class BrokerSettings(ServerLimits limits, KafkaOptions kafka)
 {
     // The Kafka release whose protocol is closest to this server's. Tools decide by it which features they can use.
     private const string ProtocolVersion = "3.7-IV4";
 
-    private readonly IReadOnlyList<SettingInfo> _all = [.. List(limits, kafka).OrderBy(s => s.Name, StringComparer.Ordinal)];
+    private readonly IReadOnlyList<SettingInfo> _all = [.. List(limits, kafka)];
 
     /// <summary>Lists all settings by name, with the values that this server uses.</summary>
     public IEnumerable<SettingInfo> Effective(ClusterSettings cluster) => _all.Select(own =>
         cluster.Values.TryGetValue(own.Name, out string? value)
             ? own with { Value = value, Source = SettingSource.Cluster, Synonyms = [new SettingSynonym(own.Name, value, SettingSource.Cluster), .. own.Synonyms] }
-            : own);
+            : own).Concat(ThrottlesOf(cluster)).OrderBy(s => s.Name, StringComparer.Ordinal);
 
     /// <summary>Lists the settings that were set for the whole cluster.</summary>
     public IEnumerable<SettingInfo> OfCluster(ClusterSettings cluster) => Effective(cluster).Where(s => s.Source == SettingSource.Cluster);
+
+    // As in Kafka, a throttle appears only while it is set.
+    private IEnumerable<SettingInfo> ThrottlesOf(ClusterSettings cluster)
+    {
+        foreach (string name in MoveThrottles.Names)
+        {
+            if (cluster.Throttles.Find(kafka.NodeId, name) is { } rate)
+            {
+                SettingInfo throttle = Of(name, SettingType.Long, Text(rate), "Bytes per second for moves of replicas.", SettingSource.Broker);
+                yield return throttle with { ReadOnly = false };
+            }
+        }
+    }
 
     private static IEnumerable<SettingInfo> List(ServerLimits limits, KafkaOptions kafka)
     {

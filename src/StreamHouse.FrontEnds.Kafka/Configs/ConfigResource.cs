@@ -2,6 +2,7 @@ using System.Globalization;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka.Metadata;
 using StreamHouse.Kafka;
 using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
@@ -60,35 +61,43 @@ internal static class ConfigResource
         type is Topic or Group ? name : Acl.ClusterName);
 
     /// <summary>
-    /// Changes settings of the cluster, if the request names no broker. The settings of a single broker cannot be changed at runtime, so removing one succeeds
-    /// without effect.
+    /// Changes settings of the cluster, if the request names no broker. Of a single broker, only the throttles of moves can change at runtime.
+    /// Removing another setting succeeds without effect.
     /// </summary>
     /// <param name="broker">Makes the changes.</param>
+    /// <param name="cluster">Only a cluster with replicas has throttles.</param>
     /// <param name="name">The broker's id, or empty for all brokers.</param>
     /// <param name="nodeId">The id of this broker.</param>
     /// <param name="changes">The changes. Null values remove settings.</param>
     /// <param name="validateOnly">Whether to check the changes only.</param>
     /// <exception cref="BrokerException">
-    /// <see cref="BrokerErrorCode.InvalidRequest"/>: the request sets something of one broker, or names another one. For all brokers see
+    /// <see cref="BrokerErrorCode.InvalidRequest"/>: the request sets something else of one broker, or names another one. For all brokers see
     /// <see cref="ClusterSettings.Check"/>.
     /// </exception>
     public static async Task ChangeBrokersAsync(
-        CheckedBroker broker, string name, int nodeId, IReadOnlyCollection<KeyValuePair<string, string?>> changes, bool validateOnly)
+        CheckedBroker broker, ICluster cluster, string name, int nodeId, IReadOnlyCollection<KeyValuePair<string, string?>> changes,
+        bool validateOnly)
     {
-        if (!IsThisBroker(name, nodeId))
+        if (IsThisBroker(name, nodeId))
         {
-            ClusterSettings.Check(changes);
-            if (!validateOnly)
+            ILookup<bool, KeyValuePair<string, string?>> areThrottles = changes.ToLookup(c => MoveThrottles.Names.Contains(c.Key) && cluster.HasHolders());
+            if (areThrottles[false].Any(c => c.Value is not null))
             {
-                await broker.ChangeSettingsAsync(changes, CancellationToken.None);
+                throw new BrokerException(
+                    BrokerErrorCode.InvalidRequest,
+                    "The settings of one broker cannot be changed at runtime. Change the server's configuration and restart it. "
+                    + "'streamhouse --settings' lists all settings. To change a setting of all brokers at once, name no broker.");
+            }
+            changes = [.. areThrottles[true].Select(c => KeyValuePair.Create(MoveThrottles.RowOf(nodeId, c.Key), c.Value))];
+            if (changes.Count == 0)
+            {
+                return;
             }
         }
-        else if (changes.Any(c => c.Value is not null))
+        ClusterSettings.Check(changes);
+        if (!validateOnly)
         {
-            throw new BrokerException(
-                BrokerErrorCode.InvalidRequest,
-                "The settings of one broker cannot be changed at runtime. Change the server's configuration and restart it. "
-                + "'streamhouse --settings' lists all settings. To change a setting of all brokers at once, name no broker.");
+            await broker.ChangeSettingsAsync(changes, CancellationToken.None);
         }
     }
 

@@ -44,7 +44,7 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker, KafkaOption
         if (asked.ResourceType == ConfigResource.Broker)
         {
             await ConfigResource.ChangeBrokersAsync(
-                new CheckedBroker(broker, caller), asked.ResourceName, options.BrokerIdFor(call.Client, broker.Cluster),
+                new CheckedBroker(broker, caller), broker.Cluster, asked.ResourceName, options.BrokerIdFor(call.Client, broker.Cluster),
                 [.. asked.Configs.Select(BrokerChangeOf)], validateOnly);
             return;
         }

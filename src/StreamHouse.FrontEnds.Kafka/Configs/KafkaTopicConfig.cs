@@ -107,7 +107,7 @@ internal static class KafkaTopicConfig
         "local" => Durability.Local,
         "object" => Durability.Object,
         "quorum" => Durability.Quorum,
-        _ => throw Invalid($"Setting '{DurabilityName}' is '{value}'. It must be local, object or quorum."),
+        _ => throw Invalid($"Setting '{DurabilityName}' is '{value}'. It must be quorum, local or object."),
     };
 
     private static string NameOf(Durability durability) => durability switch

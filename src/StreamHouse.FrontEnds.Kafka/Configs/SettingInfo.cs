@@ -18,6 +18,7 @@ internal enum SettingType : sbyte
 internal enum SettingSource : sbyte
 {
     Topic = 1,
+    Broker = 2,
     Cluster = 3,
     BrokerFile = 4,
     Default = 5,

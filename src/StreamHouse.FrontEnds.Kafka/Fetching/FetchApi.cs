@@ -27,6 +27,7 @@ internal sealed class FetchApi(
     private const int ShortPartitionsMax = 32;
 
     private readonly ConcurrentBag<FetchRequestView> _views = [];
+    private readonly FetchDetours _detours = new(broker);
     private readonly FetchServices _services = new(new FetchSessions(options, clock), memory, new FetchFrames(), frontEndMetrics, metrics, clock);
 
     public override PendingReply Begin(in RequestFrame frame) => Begin(frame, mustBeShort: false)!;
@@ -84,16 +85,21 @@ internal sealed class FetchApi(
             wanted.Clear();
             Resolve(plan.Partitions, fetch, outcome.Errors, wanted);
         }
+        if (FetchDetours.NamesEpochs(plan.Partitions) && broker.Cluster.HasHolders())
+        {
+            await EventLoop.LeaveAsync();
+            outcome = await _detours.CompareAsync(outcome, wanted, plan.Partitions, client.Closed);
+        }
         if (limits.Rack.Length > 0 && !isFromThisZone && directory.FindIn(limits.Rack, client) is { } brokers)
         {
-            outcome = outcome with { PreferredReaders = Redirect(brokers, limits.Rack, outcome.Errors, wanted) };
+            outcome = _detours.Redirect(outcome, wanted, brokers, limits.Rack);
         }
         if (wanted.Count == 0)
         {
             return outcome;
         }
         int bytesMax = caller.FitFetch(Math.Min(limits.BytesMax, options.FetchBytesMax));
-        TimeSpan wait = client.Ending.IsCancellationRequested || outcome.PreferredReaders is not null ? TimeSpan.Zero : limits.Wait;
+        TimeSpan wait = client.Ending.IsCancellationRequested || outcome.Detours is not null ? TimeSpan.Zero : limits.Wait;
         FetchRequest request = new(wanted, Math.Min(limits.BytesMin, bytesMax), bytesMax, wait)
         {
             Budget = _services.Memory,
@@ -117,7 +123,7 @@ internal sealed class FetchApi(
             }
             FetchResult result = await ReadAsync(fetch, request, client);
             EventLoop.StayNoMore();
-            return outcome with { Result = result };
+            return outcome with { Result = result, Hints = NeedsHints(result) ? await TryReadHintsAsync(client) : null };
         }
         catch (BrokerException e) when (e.Code is BrokerErrorCode.TopicNotAuthorized or BrokerErrorCode.ClusterNotAuthorized)
         {
@@ -175,34 +181,25 @@ internal sealed class FetchApi(
         }
     }
 
-    // Sends the client to the servers of its zone (KIP-392). Null if all partitions are read here.
-    private static int[]? Redirect(BrokerList brokers, string zone, KafkaErrorCode[] errors, List<FetchPartition> wanted)
+    private bool NeedsHints(FetchResult result)
     {
-        int[]? preferred = null;
-        int kept = 0;
-        for (int i = 0, next = 0; i < errors.Length; i++)
+        for (int i = 0; i < result.Partitions.Count; i++)
         {
-            if (errors[i] != KafkaErrorCode.None)
+            if (result.Partitions[i] is { Error: not BrokerErrorCode.None } refused && broker.IsQuorum(refused.Partition)
+                && KafkaErrors.OfFetch(refused.Error) is KafkaErrorCode.NotLeaderOrFollower or KafkaErrorCode.FencedLeaderEpoch)
             {
-                continue;
-            }
-            FetchPartition partition = wanted[next++];
-            if (brokers.FindReader(partition.Partition, zone) is { } reader)
-            {
-                if (preferred is null)
-                {
-                    preferred = new int[errors.Length];
-                    Array.Fill(preferred, -1);
-                }
-                preferred[i] = reader.Id;
-            }
-            else
-            {
-                wanted[kept++] = partition;
+                return true;
             }
         }
-        wanted.RemoveRange(kept, wanted.Count - kept);
-        return preferred;
+        return false;
+    }
+
+    // Never throws, because only the reply releases the records of the other partitions.
+    private async Task<LeaderHints?> TryReadHintsAsync(KafkaClient client)
+    {
+        Task<LeaderHints> read = LeaderHints.ReadAsync(directory, client);
+        await ((Task)read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return read.IsCompletedSuccessfully ? await read : null;
     }
 
     // False if a topic is unknown.
@@ -282,11 +279,14 @@ internal readonly record struct FetchLimits(int BytesMin, int BytesMax, TimeSpan
 /// <param name="Result">The broker's answer for the partitions that were read, in order. Null if there are none.</param>
 internal readonly record struct FetchOutcome(KafkaErrorCode[] Errors, FetchResult? Result)
 {
-    /// <summary>For each partition of the plan, the broker that the client should read from instead, or -1. Null if there is none.</summary>
-    public int[]? PreferredReaders { get; init; }
+    /// <summary>For each partition of the plan, the answer of <see cref="FetchDetours"/>, or null. Null if there is none.</summary>
+    public FetchPartitionResult?[]? Detours { get; init; }
+
+    /// <summary>The leaders, if the broker has refused a quorum partition.</summary>
+    public LeaderHints? Hints { get; init; }
 
     /// <summary>Whether <see cref="Result"/> contains a partition of the plan.</summary>
-    public bool IsRead(int index) => Errors[index] == KafkaErrorCode.None && !(PreferredReaders?[index] >= 0);
+    public bool IsRead(int index) => Errors[index] == KafkaErrorCode.None && Detours?[index] is null;
 }
 
 /// <summary>The objects that all fetches share.</summary>

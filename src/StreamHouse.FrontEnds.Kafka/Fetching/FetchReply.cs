@@ -1,10 +1,12 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.FrontEnds.Kafka.Metadata;
 using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.FrontEnds.Kafka.Replies;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Fetch;
+using StreamHouse.Kafka.Messages;
 using StreamHouse.Services.Metrics;
 
 namespace StreamHouse.FrontEnds.Kafka.Fetching;
@@ -12,6 +14,8 @@ namespace StreamHouse.FrontEnds.Kafka.Fetching;
 /// <summary>The answer to a fetch. It holds the records until they are sent.</summary>
 internal sealed class FetchReply : PendingReply
 {
+    private const short HintVersionMin = 16;
+
     private readonly FetchPlan _plan;
     private readonly FetchLimits _limits;
     private readonly RequestHeader _header;
@@ -124,8 +128,14 @@ internal sealed class FetchReply : PendingReply
         for (int i = 0; i < fetched.Length; i++)
         {
             SessionPartition partition = _plan.Partitions[i].State;
-            _results[i] = _outcome.PreferredReaders is { } preferred && preferred[i] >= 0
-                ? Redirect(partition.Key.Partition, preferred[i]) : Describe(partition.Key.Partition, fetched[i], _outcome.Errors[i]);
+            _results[i] = _outcome.Detours?[i] is { } detour
+                ? detour with { AbortedTransactions = _limits.IsReadCommitted ? [] : null }
+                : Describe(partition.Key.Partition, fetched[i], _outcome.Errors[i]);
+            if (_outcome.Hints is { } hints && _results[i].ErrorCode is KafkaErrorCode.NotLeaderOrFollower or KafkaErrorCode.FencedLeaderEpoch
+                && fetched[i] is { } refused)
+            {
+                _results[i] = WithHint(_results[i], refused, _plan.Partitions[i].Wanted.CurrentLeaderEpoch, hints);
+            }
             bool isNews = _plan.Session is null || _plan.Session.Tell(partition, _results[i]);
             told[i] = isNews || !_plan.IsIncremental;
             if (_results[i].ErrorCode != KafkaErrorCode.None)
@@ -136,9 +146,17 @@ internal sealed class FetchReply : PendingReply
         return told;
     }
 
-    // Contains no offsets. The client keeps those that it has until it has read from the other broker.
-    private FetchPartitionResult Redirect(int partition, int reader) =>
-        new() { PartitionIndex = partition, PreferredReadReplica = reader, AbortedTransactions = _limits.IsReadCommitted ? [] : null };
+    // As in Kafka, every replica compares the client's epoch first.
+    private FetchPartitionResult WithHint(FetchPartitionResult result, PartitionFetch refused, int knownEpoch, LeaderHints hints)
+    {
+        bool isFenced = refused.Error == BrokerErrorCode.FencedLeaderEpoch;
+        if (!isFenced && knownEpoch >= 0 && hints.FindOwnEpoch(refused.Partition) is { } own && own != knownEpoch)
+        {
+            result = result with { ErrorCode = knownEpoch < own ? KafkaErrorCode.FencedLeaderEpoch : KafkaErrorCode.UnknownLeaderEpoch };
+        }
+        return _header.ApiVersion >= HintVersionMin && hints.Name(refused.Partition, isFenced ? knownEpoch + 1 : knownEpoch, isFenced) is var (id, epoch)
+            ? result with { CurrentLeader = new() { LeaderId = id, LeaderEpoch = epoch } } : result;
+    }
 
     private FetchPartitionResult Describe(int partition, PartitionFetch? fetched, KafkaErrorCode error)
     {
@@ -191,7 +209,8 @@ internal sealed class FetchReply : PendingReply
             }
             frame.EndTopic();
         }
-        frame.End();
+        frame.End(_outcome.Hints?.Named
+            .Select(static b => new FetchResponse.NodeEndpoint { NodeId = b.Id, Host = b.Host, Port = b.Port, Rack = b.Zone }).ToArray());
     }
 
     private static void Splice(FetchResponseFrame frame, ReplyBuffer output, PartitionFetch?[] fetched, bool[] told)

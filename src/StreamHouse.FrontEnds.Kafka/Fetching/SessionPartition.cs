@@ -34,7 +34,7 @@ internal sealed class SessionPartition(FetchKey key)
     /// <returns>Whether this is news to the client: records, an error, or a changed mark.</returns>
     public bool Tell(in FetchPartitionResult result)
     {
-        bool isNews = result.RecordsBytes > 0 || result.ErrorCode != 0 || result.PreferredReadReplica >= 0
+        bool isNews = result.RecordsBytes > 0 || result.ErrorCode != 0 || result.PreferredReadReplica >= 0 || result.DivergingEpoch is not null
             || result.HighWatermark != _toldHighWatermark || result.LogStartOffset != _toldLogStart;
         // After an error the client must always get the next answer.
         _toldHighWatermark = result.ErrorCode == 0 ? result.HighWatermark : Unknown;

@@ -91,7 +91,7 @@ internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options)
     {
         List<KafkaBroker> brokers = [];
         Dictionary<string, int> byAddress = new(StringComparer.OrdinalIgnoreCase);
-        string endpoint = $"kafka-{listener}";
+        string endpoint = KafkaBroker.EndpointOf(listener);
         int own = -1;
         foreach (ClusterNode node in nodes)
         {

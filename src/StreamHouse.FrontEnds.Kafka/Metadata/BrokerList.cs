@@ -79,31 +79,16 @@ internal sealed record BrokerList(IClusterView? Cluster, KafkaBroker Self, IRead
         _zones.Length < 2 ? [leader.Id]
         : [leader.Id, .. _zones.Where(z => z != leader.Zone).Select(z => FindInZone(partition, z)).OfType<KafkaBroker>().Select(r => r.Id)];
 
-    private KafkaBroker? FindInZone(TopicPartition partition, string zone)
-    {
-        Session? leader = Cluster?.LeaderOf(partition).Node?.Session;
-        if (Forwarders is null && (leader is null || leader.Zone == zone))
-        {
-            return null;
-        }
-        KafkaBroker? best = null;
-        ulong order = StableHash.Of(partition);
-        ulong highest = 0;
-        for (int i = 0; i < Brokers.Count; i++)
-        {
-            if (Brokers[i] is { IsLive: true } reader && reader.Zone == zone)
-            {
-                ulong score = StableHash.Mix(order ^ StableHash.Mix((ulong)reader.Id + 1));
-                if (best is null || score > highest)
-                {
-                    (best, highest) = (reader, score);
-                }
-            }
-        }
-        return best;
-    }
+    /// <summary>The replicas of a quorum partition. Null for other durabilities, and if clients see only API servers.</summary>
+    public PartitionReplicas? FindReplicas(TopicPartition partition) => Forwarders is null ? Cluster?.ReplicasOf(partition) : null;
 
-    private KafkaBroker? Find(int id)
+    /// <summary>Lists the holders of replicas that are stopped. Kafka calls such brokers fenced.</summary>
+    public IEnumerable<KafkaBroker> FindStopped(string listener) => Forwarders is not null || Cluster is null ? []
+        : Cluster.Holders.Where(h => Find(h.NodeId) is null).DistinctBy(h => h.NodeId)
+            .Select(h => KafkaBroker.Find(h.NodeId, h.Endpoints, listener, h.Zone)).OfType<KafkaBroker>();
+
+    /// <summary>Finds a broker by its id. Null if the client cannot reach it.</summary>
+    public KafkaBroker? Find(int id)
     {
         for (int i = 0; i < Brokers.Count; i++)
         {
@@ -113,6 +98,33 @@ internal sealed record BrokerList(IClusterView? Cluster, KafkaBroker Self, IRead
             }
         }
         return null;
+    }
+
+    private KafkaBroker? FindInZone(TopicPartition partition, string zone)
+    {
+        Session? leader = Cluster?.LeaderOf(partition).Node?.Session;
+        if (Forwarders is null && (leader is null || leader.Zone == zone))
+        {
+            return null;
+        }
+
+        // Consumers read only from the replicas that the metadata lists.
+        int[]? replicas = FindReplicas(partition)?.IdsOf(static r => r.IsInSync && !r.IsRemoving);
+        KafkaBroker? best = null;
+        ulong order = StableHash.Of(partition);
+        ulong highest = 0;
+        for (int i = 0; i < Brokers.Count; i++)
+        {
+            if (Brokers[i] is { IsLive: true } reader && reader.Zone == zone && (replicas is null || replicas.Contains(reader.Id)))
+            {
+                ulong score = StableHash.Mix(order ^ StableHash.Mix((ulong)reader.Id + 1));
+                if (best is null || score > highest)
+                {
+                    (best, highest) = (reader, score);
+                }
+            }
+        }
+        return best;
     }
 
     // Servers with the same list make the same choice. The partitions of a topic are spread over the API servers.

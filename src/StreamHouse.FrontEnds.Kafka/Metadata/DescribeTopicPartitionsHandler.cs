@@ -24,6 +24,11 @@ internal sealed class DescribeTopicPartitionsHandler(IBroker broker, MetadataHan
             return Refuse(request, KafkaErrorCode.InvalidRequest, "The cursor must name a partition of a topic of the request.");
         }
         await broker.LearnAsync(request.Topics.Select(t => t.Name));
+        if (broker.Cluster.HasHolders())
+        {
+            // Tools verify a move with this request as soon as another server has stopped listing it.
+            await broker.Cluster.ReadAsync(isFresh: true);
+        }
         Request.Position from = request.Cursor ?? new();
         ILookup<bool, string> names = (wantsAll ? broker.Topics.List().Select(t => t.Name) : request.Topics.Select(t => t.Name).Distinct())
             .Where(name => string.CompareOrdinal(name, from.TopicName) >= 0).Order(StringComparer.Ordinal)

@@ -18,16 +18,27 @@ internal sealed record KafkaBroker(int Id, string Host, int Port)
     /// <summary>Describes a process.</summary>
     /// <param name="node">The process.</param>
     /// <param name="address">The address that it advertises: <c>host:port</c>.</param>
-    public static KafkaBroker Of(ClusterNode node, string address)
+    public static KafkaBroker Of(ClusterNode node, string address) => At(node.NodeId, address, node.Session.Zone) with
     {
-        int colon = address.LastIndexOf(':');
-        return new KafkaBroker(node.NodeId, address[..colon].Trim('[', ']'), int.Parse(address.AsSpan(colon + 1), CultureInfo.InvariantCulture))
-        {
-            Zone = node.Session.Zone.Length > 0 ? node.Session.Zone : null,
-            IsLive = !node.HasExpired && !node.IsDraining && !node.Session.Version.StartsWith(VersionWithoutReads, StringComparison.Ordinal),
-        };
-    }
+        IsLive = !node.HasExpired && !node.IsDraining && !node.Session.Version.StartsWith(VersionWithoutReads, StringComparison.Ordinal),
+    };
+
+    /// <summary>Describes a server that may be stopped. Null if it has no such listener.</summary>
+    public static KafkaBroker? Find(int id, IReadOnlyDictionary<string, string> endpoints, string listener, string zone = "") =>
+        endpoints.TryGetValue(EndpointOf(listener), out string? address) ? At(id, address, zone) : null;
+
+    /// <summary>The key of a listener in <see cref="Session.Endpoints"/>.</summary>
+    public static string EndpointOf(string listener) => $"kafka-{listener}";
 
     /// <summary>This broker together with another one at the same address.</summary>
     public KafkaBroker With(KafkaBroker other) => this with { Zone = Zone == other.Zone ? Zone : null, IsLive = IsLive || other.IsLive };
+
+    private static KafkaBroker At(int id, string address, string zone)
+    {
+        int colon = address.LastIndexOf(':');
+        return new KafkaBroker(id, address[..colon].Trim('[', ']'), int.Parse(address.AsSpan(colon + 1), CultureInfo.InvariantCulture))
+        {
+            Zone = zone.Length > 0 ? zone : null,
+        };
+    }
 }

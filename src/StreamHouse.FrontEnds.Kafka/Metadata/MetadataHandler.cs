@@ -1,4 +1,5 @@
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka.Clients;
@@ -30,7 +31,7 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
         if (wantsAll)
         {
             response.Topics = [.. broker.Topics.List().Where(t => call.Caller.May(Right.DescribeTopic, t.Name)).Select(t => Describe(t, brokers))];
-            return WithOperations(response, request, call.Caller);
+            return Complete(response, request, call);
         }
         // Deduplicate topics. Otherwise a small request could demand an unbounded response.
         List<MetadataResponse.Topic> topics = [];
@@ -44,7 +45,7 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
             }
         }
         response.Topics = [.. topics];
-        return WithOperations(response, request, call.Caller);
+        return Complete(response, request, call);
     }
 
     /// <summary>Reads the leaders that a client must see, and returns a function that describes a topic with them.</summary>
@@ -63,13 +64,28 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
     private static MetadataResponse.Topic Unknown(MetadataRequest.Topic asked, KafkaErrorCode error) =>
         new() { ErrorCode = error, Name = IsById(asked) ? null : asked.Name, TopicId = asked.TopicId };
 
-    private static MetadataResponse WithOperations(MetadataResponse response, MetadataRequest request, Caller caller)
+    private static MetadataResponse Complete(MetadataResponse response, MetadataRequest request, KafkaCall call)
     {
         foreach (MetadataResponse.Topic topic in response.Topics.Where(t => t.Partitions.Length > 0))
         {
-            topic.TopicAuthorizedOperations = AuthorizedOperations.OnTopic(caller, topic.Name!, request.IncludeTopicAuthorizedOperations);
+            topic.TopicAuthorizedOperations = AuthorizedOperations.OnTopic(call.Caller, topic.Name!, request.IncludeTopicAuthorizedOperations);
+            if (call.Version == 0)
+            {
+                Array.ForEach(topic.Partitions, OmitOffline);
+            }
         }
         return response;
+    }
+
+    // Clients of version 0 expect an address for each replica.
+    private static void OmitOffline(MetadataResponse.Partition partition)
+    {
+        if (partition is { LeaderId: >= 0, OfflineReplicas: { Length: > 0 } offline })
+        {
+            partition.ErrorCode = KafkaErrorCode.ReplicaNotAvailable;
+            partition.ReplicaNodes = [.. partition.ReplicaNodes.Except(offline)];
+            partition.IsrNodes = [.. partition.IsrNodes.Except(offline)];
+        }
     }
 
     // Java sends an empty name with the id.
@@ -197,7 +213,9 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
     private static MetadataResponse.Partition Describe(PartitionStatus partition, BrokerList brokers)
     {
         (KafkaBroker? leader, long epoch) = brokers.LeaderOf(partition);
-        int[] replicas = leader is null ? [brokers.Self.Id] : brokers.ReplicasOf(partition.Partition, leader);
+        PartitionReplicas? quorum = brokers.FindReplicas(partition.Partition);
+        int[] replicas = quorum is not null ? quorum.IdsOf(static _ => true)
+            : leader is null ? [brokers.Self.Id] : brokers.ReplicasOf(partition.Partition, leader);
         return new MetadataResponse.Partition
         {
             ErrorCode = leader is null ? KafkaErrorCode.LeaderNotAvailable : KafkaErrorCode.None,
@@ -205,8 +223,9 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
             LeaderId = leader?.Id ?? -1,
             LeaderEpoch = (int)epoch,
             ReplicaNodes = replicas,
-            IsrNodes = replicas,
-            OfflineReplicas = leader is null ? replicas : [],
+            IsrNodes = quorum?.IdsOf(static r => r.IsInSync) ?? replicas,
+            OfflineReplicas = quorum?.IdsOf(r => r.Role == ReplicaRole.Offline || brokers.Find(r.Holder.NodeId) is null)
+                ?? (leader is null ? replicas : []),
         };
     }
 }

@@ -1,5 +1,7 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka.Metadata;
 
 namespace StreamHouse.FrontEnds.Kafka.Offsets;
 
@@ -8,12 +10,18 @@ internal static class LeaderEpochs
 {
     /// <summary>Refuses requests with another leader epoch.</summary>
     /// <param name="believed">The client's epoch, or -1 if unknown.</param>
-    /// <param name="status">The partition's state.</param>
+    /// <param name="broker">The broker.</param>
+    /// <param name="partition">The partition.</param>
     /// <exception cref="BrokerException">
     /// <see cref="BrokerErrorCode.FencedLeaderEpoch"/> or <see cref="BrokerErrorCode.UnknownLeaderEpoch"/>.
     /// </exception>
-    public static void Check(int believed, PartitionStatus status)
+    public static void Check(int believed, IBroker broker, TopicPartition partition)
     {
+        PartitionStatus status = broker.Partitions.Describe(partition);
+        if (!status.Online && broker.IsQuorum(partition) && broker.Cluster.View is { } view)
+        {
+            status = status with { LeaderEpoch = view.LeaderOf(partition).Epoch };
+        }
         if (believed < 0 || believed == status.LeaderEpoch)
         {
             return;

@@ -2,6 +2,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka.Dispatch;
+using StreamHouse.FrontEnds.Kafka.Metadata;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Services.Security.Rights;
@@ -12,8 +13,11 @@ namespace StreamHouse.FrontEnds.Kafka.Offsets;
 /// Finds offsets by timestamp, or by a special value for a position in the log. For a reader of committed records, the log ends at the last
 /// stable offset.
 /// </summary>
-internal sealed class ListOffsetsHandler(IBroker broker) : IKafkaHandler<ListOffsetsRequest, ListOffsetsResponse>
+internal sealed class ListOffsetsHandler(IBroker broker, KafkaOptions options) : IKafkaHandler<ListOffsetsRequest, ListOffsetsResponse>
 {
+    // The replica id with which tools ask a follower.
+    private const int DebuggingReplica = -2;
+
     private const sbyte ReadCommitted = 1;
     private const long FirstPendingUpload = -6;
 
@@ -40,7 +44,7 @@ internal sealed class ListOffsetsHandler(IBroker broker) : IKafkaHandler<ListOff
         }
         OffsetPatience patience = new();
         ListOffsetsResponse.Partition[] found = await PartitionQuestions.AnswerAsync(
-            questions, q => FindAsync(q, request.IsolationLevel == ReadCommitted, patience, call), call.Client.Closed);
+            questions, q => FindAsync(q, request, patience, call), call.Client.Closed);
         return new ListOffsetsResponse
         {
             Topics = [.. questions.Zip(found).GroupBy(a => a.First.Name, a => a.Second).Select(t => new ListOffsetsResponse.Topic
@@ -61,7 +65,7 @@ internal sealed class ListOffsetsHandler(IBroker broker) : IKafkaHandler<ListOff
     private static ListOffsetsResponse.Partition Failed(int partition, KafkaErrorCode error) =>
         new() { PartitionIndex = partition, ErrorCode = error };
 
-    private async ValueTask<ListOffsetsResponse.Partition> FindAsync(Question asked, bool isReadCommitted, OffsetPatience patience, KafkaCall call)
+    private async ValueTask<ListOffsetsResponse.Partition> FindAsync(Question asked, ListOffsetsRequest request, OffsetPatience patience, KafkaCall call)
     {
         if (asked.TopicError == KafkaErrorCode.TopicAuthorizationFailed)
         {
@@ -82,10 +86,13 @@ internal sealed class ListOffsetsHandler(IBroker broker) : IKafkaHandler<ListOff
         try
         {
             TopicPartition partition = new(topic, asked.Partition);
+            bool asksReplica = request.ReplicaId == DebuggingReplica && broker.Cluster.View.HasReplica(partition, options.NodeId);
+            bool isReadCommitted = request.IsolationLevel == ReadCommitted && !asksReplica;
             query = isReadCommitted && query == OffsetQuery.Latest ? OffsetQuery.LatestStable : query;
-            LeaderEpochs.Check(asked.CurrentLeaderEpoch, broker.Partitions.Describe(partition));
-            OffsetResult found = await broker.Partitions.FindOffsetAsync(
-                partition, query, asked.Timestamp, ReadConsistency.Strong, patience, call.Client.Closed);
+            LeaderEpochs.Check(asked.CurrentLeaderEpoch, broker, partition);
+            OffsetResult found = await (asksReplica
+                ? broker.Partitions.FindOffsetAsFollowerAsync(partition, query, asked.Timestamp, patience, call.Client.Closed)
+                : broker.Partitions.FindOffsetAsync(partition, query, asked.Timestamp, ReadConsistency.Strong, patience, call.Client.Closed));
             if (isReadCommitted && query is OffsetQuery.ByTimestamp or OffsetQuery.MaxTimestamp
                 && found.Offset >= broker.Partitions.Describe(partition).LastStableOffset)
             {

@@ -54,7 +54,7 @@ internal sealed class OffsetForLeaderEpochHandler(IBroker broker) : IKafkaHandle
         try
         {
             TopicPartition partition = new(topic, asked.Partition);
-            LeaderEpochs.Check(asked.CurrentLeaderEpoch, broker.Partitions.Describe(partition));
+            LeaderEpochs.Check(asked.CurrentLeaderEpoch, broker, partition);
             EpochEnd end = asked.LeaderEpoch < 0
                 ? EpochEnd.Unknown : await broker.Partitions.FindEpochEndAsync(partition, asked.LeaderEpoch, call.Client.Closed);
             return new OffsetForLeaderEpochResponse.Partition

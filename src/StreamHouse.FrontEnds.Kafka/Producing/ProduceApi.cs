@@ -5,6 +5,7 @@ using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka.Dispatch;
+using StreamHouse.FrontEnds.Kafka.Metadata;
 using StreamHouse.FrontEnds.Kafka.Replies;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Produce;
@@ -17,7 +18,8 @@ using StreamHouse.Services.Security.Limits;
 namespace StreamHouse.FrontEnds.Kafka.Producing;
 
 /// <summary>Serves Produce. Passes each batch to the broker in the order of arrival, without copying it out of the request's buffer.</summary>
-internal sealed class ProduceApi(IBroker broker, FrontEndMetrics frontEndMetrics, KafkaMetrics metrics, TimeProvider clock) : KafkaApi
+internal sealed class ProduceApi(IBroker broker, BrokerDirectory directory, FrontEndMetrics frontEndMetrics, KafkaMetrics metrics, TimeProvider clock)
+    : KafkaApi
 {
     private const short VersionMin = 3;
 
@@ -45,7 +47,12 @@ internal sealed class ProduceApi(IBroker broker, FrontEndMetrics frontEndMetrics
             _views.Add(request);
             return null;
         }
-        ProduceReply reply = new(frame.Header, frame.Arrived, request, broker, clock, frontEndMetrics, metrics) { RequestBytes = frame.Bytes.Length };
+        ProduceReply reply = new(frame.Header, frame.Arrived, request, broker, clock, frontEndMetrics, metrics)
+        {
+            RequestBytes = frame.Bytes.Length,
+            Directory = directory,
+            Client = frame.Client,
+        };
         Append(frame, request, reply, refusal);
         frame.Client.Pace.Charge(QuotaKind.ProducedBytes, frame.Bytes.Length);
         reply.Begin();

@@ -1,6 +1,8 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka.Clients;
+using StreamHouse.FrontEnds.Kafka.Metadata;
 using StreamHouse.FrontEnds.Kafka.Replies;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
@@ -13,6 +15,7 @@ namespace StreamHouse.FrontEnds.Kafka.Producing;
 /// <summary>The answer to a produce request. Complete once the broker has answered all batches.</summary>
 internal sealed class ProduceReply : PendingReply
 {
+    private const short HintVersionMin = 10;
     private const short AbortableVersionMin = 11;
 
     private readonly RequestHeader _header;
@@ -28,6 +31,7 @@ internal sealed class ProduceReply : PendingReply
     private Action? _continuation;
     private Action? _step;
     private int _waitingFor;
+    private Task<LeaderHints>? _hints;
     private volatile bool _completed;
 
     public ProduceReply(
@@ -44,6 +48,12 @@ internal sealed class ProduceReply : PendingReply
             _parts[i].Index = request.Partitions[i].Index;
         }
     }
+
+    /// <summary>Finds the leaders of refused partitions.</summary>
+    public required BrokerDirectory Directory { get; init; }
+
+    /// <summary>The client, whose listener decides the leaders' addresses.</summary>
+    public required KafkaClient Client { get; init; }
 
     public override ApiKey Api => ApiKey.Produce;
 
@@ -95,7 +105,7 @@ internal sealed class ProduceReply : PendingReply
             // The request expired just before this call.
             continuation();
         }
-        _parts[_waitingFor].Append!.GetAwaiter().UnsafeOnCompleted(_step);
+        AwaitNext();
     }
 
     public override ReplyKind Write(ReplyBuffer output)
@@ -110,17 +120,20 @@ internal sealed class ProduceReply : PendingReply
             return outcome.Failed ? ReplyKind.Close : ReplyKind.Silence;
         }
         ProduceResponseWriter writer = new(output.Fields, _header.ApiVersion, _header.CorrelationId, _topics.Length);
+        LeaderHints? hints = _hints is { IsCompletedSuccessfully: true } read ? read.Result : null;
         int next = 0;
         foreach (ProduceTopicView topic in _topics)
         {
             writer.BeginTopic(topic.Name, topic.TopicId, topic.PartitionCount);
             for (int end = next + topic.PartitionCount; next < end; next++)
             {
-                writer.WritePartition(_parts[next].Result(_header.ApiVersion));
+                writer.WritePartition(_parts[next].Result(_header.ApiVersion, hints));
             }
             writer.EndTopic();
         }
-        writer.End(ThrottleTimeMs);
+        writer.End(
+            ThrottleTimeMs,
+            hints?.Named.Select(static b => new ProduceResponse.NodeEndpoint { NodeId = b.Id, Host = b.Host, Port = b.Port, Rack = b.Zone }).ToArray());
         return ReplyKind.Answer;
     }
 
@@ -138,8 +151,31 @@ internal sealed class ProduceReply : PendingReply
         {
             _waitingFor++;
         }
-        return _waitingFor == _parts.Length;
+        if (_waitingFor < _parts.Length)
+        {
+            return false;
+        }
+        _hints ??= NeedsHints() ? LeaderHints.ReadAsync(Directory, Client) : null;
+        return _hints is null or { IsCompleted: true };
     }
+
+    private bool NeedsHints()
+    {
+        if (_header.ApiVersion < HintVersionMin || _acks == Acks.None)
+        {
+            return false;
+        }
+        foreach (ref readonly Part part in _parts.AsSpan())
+        {
+            if (part.Append is { IsCompletedSuccessfully: true } && part.Code == KafkaErrorCode.NotLeaderOrFollower && _broker.IsQuorum(part.Target))
+            {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void AwaitNext() => (_hints ?? (Task)_parts[_waitingFor].Append!).GetAwaiter().UnsafeOnCompleted(_step!);
 
     private void Step()
     {
@@ -150,7 +186,7 @@ internal sealed class ProduceReply : PendingReply
         }
         else
         {
-            _parts[_waitingFor].Append!.GetAwaiter().UnsafeOnCompleted(_step!);
+            AwaitNext();
         }
     }
 
@@ -188,7 +224,7 @@ internal sealed class ProduceReply : PendingReply
         public readonly KafkaErrorCode Code =>
             HasTimedOut ? KafkaErrorCode.RequestTimedOut : Append is null ? Refusal : KafkaErrors.OfProduce(Append.Result.Error);
 
-        public readonly ProducePartitionResult Result(short version)
+        public readonly ProducePartitionResult Result(short version, LeaderHints? hints)
         {
             if (HasTimedOut)
             {
@@ -213,6 +249,8 @@ internal sealed class ProduceReply : PendingReply
                 LogStartOffset = result.LogStartOffset,
                 ErrorMessage = result.Message,
                 RecordErrors = result.InvalidRecords is { } invalid ? [.. invalid.Select(ErrorOf)] : null,
+                CurrentLeader = hints is not null && Code == KafkaErrorCode.NotLeaderOrFollower && hints.Name(Target) is var (id, epoch)
+                    ? new() { LeaderId = id, LeaderEpoch = epoch } : null,
             };
         }
 

@@ -39,21 +39,19 @@ internal sealed class CreatePartitionsHandler(IBroker broker, KafkaOptions optio
         call.Caller.Demand(Right.AddPartitions, asked.Name);
         TopicDescription topic = broker.RequireTopic(asked.Name);
         broker.TopicAdmin.CheckAddedPartitions(topic.Id, asked.Count);
-        IReadOnlyList<string>? agents = null;
-        if (asked.Assignments is { } assignments)
+        int[][]? lists = asked.Assignments?.Select(a => a.BrokerIds).ToArray();
+        int added = asked.Count - topic.Partitions;
+        if (lists is not null && lists.Length != added)
         {
-            int added = asked.Count - topic.Partitions;
-            if (assignments.Length != added)
-            {
-                throw new PartRefusedException(
-                    KafkaErrorCode.InvalidReplicaAssignment, $"The request adds {added} partitions, but assigns {assignments.Length} to brokers.");
-            }
-            agents = ReplicaAssignments.FindAgents(broker, assignments.Select(a => a.BrokerIds), options.NodeId);
+            throw new PartRefusedException(
+                KafkaErrorCode.InvalidReplicaAssignment, $"The request adds {added} partitions, but assigns {lists.Length} to brokers.");
         }
+        bool isQuorum = topic.Durability == Durability.Quorum;
+        IReadOnlyList<string>? agents = isQuorum || lists is null ? null : ReplicaAssignments.FindAgents(broker, lists, options.NodeId);
+        CheckedBroker changes = new(broker, call.Caller) { IsLenient = call.Version < QuotaVersion };
+        await changes.AddPartitionsAsync(topic, asked.Count, isQuorum ? lists : null, validateOnly, CancellationToken.None);
         if (!validateOnly)
         {
-            CheckedBroker changes = new(broker, call.Caller) { IsLenient = call.Version < QuotaVersion };
-            await changes.AddPartitionsAsync(topic, asked.Count, CancellationToken.None);
             await ReplicaAssignments.MoveAsync(changes, topic, topic.Partitions, agents);
         }
     }

@@ -1,4 +1,5 @@
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka.Configs;
 using StreamHouse.FrontEnds.Kafka.Dispatch;
@@ -49,10 +50,13 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaOptions options) 
             throw new BrokerException(BrokerErrorCode.TopicAlreadyExists, $"Topic '{asked.Name}' already exists.");
         }
         (TopicConfig config, Durability? durability) = KafkaTopicConfig.ForNewTopic(asked.Configs.Select(c => KeyValuePair.Create(c.Name, c.Value)));
-        int? partitions = PartitionsOf(asked, out IReadOnlyList<string>? agents);
-        TopicDescription topic = validateOnly
-            ? broker.TopicAdmin.CheckNew(asked.Name, partitions, durability, config)
-            : await changes.CreateTopicAsync(asked.Name, partitions, durability, config, CancellationToken.None);
+        int? partitions = PartitionsOf(asked, out int[][]? lists);
+        bool isQuorum = (durability ?? broker.TopicAdmin.DurabilityDefault) == Durability.Quorum;
+        IReadOnlyList<string>? agents = isQuorum || lists is null ? null : ReplicaAssignments.FindAgents(broker, lists, options.NodeId);
+        int? factor = !isQuorum || asked.ReplicationFactor == -1 ? null
+            : durability is null ? await CapFactorAsync(asked, partitions, config) : asked.ReplicationFactor;
+        (TopicDescription topic, factor) = await changes.CreateTopicAsync(
+            asked.Name, partitions, durability, config, new ReplicaRequest(factor, isQuorum ? lists : null), validateOnly, CancellationToken.None);
         if (!validateOnly)
         {
             await ReplicaAssignments.MoveAsync(changes, topic, 0, agents);
@@ -65,17 +69,32 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaOptions options) 
             return;
         }
         answer.NumPartitions = topic.Partitions;
-        answer.ReplicationFactor = ReplicaAssignments.ReplicationFactor;
+        answer.ReplicationFactor = (short)(factor ?? ReplicaAssignments.ReplicationFactor);
         answer.Configs = [.. KafkaTopicConfig.Describe(topic, broker.TopicAdmin.DurabilityDefault).Select(s => new CreateTopicsResponse.Setting
         {
             Name = s.Name, Value = s.Value, ReadOnly = s.ReadOnly, ConfigSource = (sbyte)s.Source,
         })];
     }
 
-    // Returns null for the server's default.
-    private int? PartitionsOf(CreateTopicsRequest.Topic asked, out IReadOnlyList<string>? agents)
+    // Topics of the default durability have always accepted any factor, and many programs ask for three. They get the most that the cluster can give.
+    private async Task<int> CapFactorAsync(CreateTopicsRequest.Topic asked, int? partitions, TopicConfig config)
     {
-        agents = null;
+        for (int factor = Math.Min((int)asked.ReplicationFactor, PartitionReplicas.FactorMax); factor > 1; factor--)
+        {
+            PartFailure trial = await PartFailure.OfAsync(() => broker.TopicAdmin.CreateAsync(
+                asked.Name, partitions, durability: null, config, new ReplicaRequest(factor), dryRun: true, CancellationToken.None));
+            if (trial.Code != KafkaErrorCode.InvalidReplicationFactor)
+            {
+                return factor;
+            }
+        }
+        return 1;
+    }
+
+    // Returns null for the server's default.
+    private static int? PartitionsOf(CreateTopicsRequest.Topic asked, out int[][]? lists)
+    {
+        lists = null;
         if (asked.Assignments.Length == 0)
         {
             ReplicaAssignments.CheckFactor(asked.ReplicationFactor);
@@ -97,7 +116,7 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaOptions options) 
                     $"Assigned partitions must be numbered from 0 without gaps or duplicates, but {ordered[i].PartitionIndex} is in place of {i}.");
             }
         }
-        agents = ReplicaAssignments.FindAgents(broker, ordered.Select(a => a.BrokerIds), options.NodeId);
+        lists = Array.ConvertAll(ordered, a => a.BrokerIds);
         return ordered.Length;
     }
 }

@@ -6,12 +6,12 @@ using StreamHouse.Services.Security;
 namespace StreamHouse.FrontEnds.Kafka.Topics;
 
 /// <summary>
-/// Validates replica assignments, and moves each partition to the first assigned broker. The other brokers need no data of their own, because the
-/// object store replicates it.
+/// Validates replica assignments of topics without replicas, and moves each partition to the first assigned broker. The other brokers need no data of
+/// their own, because the object store replicates it.
 /// </summary>
 internal static class ReplicaAssignments
 {
-    /// <summary>The replication factor of every topic.</summary>
+    /// <summary>The replication factor of every topic without replicas.</summary>
     public const short ReplicationFactor = 1;
 
     /// <summary>

@@ -16,6 +16,7 @@ internal sealed class NodesReports(Roster roster, GroupStatus raft, SeatPlan? pl
     public NodesReport Describe(string leader, Func<RosterEntry, NodeStatus> statusOf) => new(leader, [.. roster.Nodes.Select(statusOf).Select(Describe)])
     {
         Term = raft.Term,
+        LastIndex = raft.LastIndex,
         VotersWanted = roster.Shape.Voters,
         CopiesWanted = roster.Shape.Copies,
         Objects = census?.Objects ?? 0,

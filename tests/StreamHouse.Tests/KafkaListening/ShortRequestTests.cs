@@ -48,7 +48,7 @@ public sealed class ShortRequestTests : IAsyncLifetime
         FrontEndMetrics metrics = new(_meter);
         KafkaMetrics kafkaMetrics = new(metrics, TimeProvider.System);
         _handlers = new KafkaHandlers(kafkaMetrics, NullLogger.Instance);
-        _handlers.Add(ApiKey.Produce, new ProduceApi(_engine.Broker, metrics, kafkaMetrics, TimeProvider.System));
+        _handlers.Add(ApiKey.Produce, new ProduceApi(_engine.Broker, new(_engine.Broker.Cluster, options), metrics, kafkaMetrics, TimeProvider.System));
         _handlers.Add(ApiKey.Fetch, new FetchApi(
             _engine.Broker, new BrokerDirectory(_engine.Broker.Cluster, options), new FetchMemory(options.FetchesBytesMax, TimeProvider.System),
             metrics, kafkaMetrics, TimeProvider.System, options));
