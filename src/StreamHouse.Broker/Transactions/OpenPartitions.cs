@@ -11,7 +11,7 @@ namespace StreamHouse.Broker.Transactions;
 /// <param name="askLeader">Lists the producers of a partition that another process leads. Returns null if none does.</param>
 internal sealed class OpenPartitions(
     ILeaseStore leases, Func<TopicPartition, PartitionWriter?> findLed,
-    Func<TopicPartition, CancellationToken, Task<IReadOnlyList<ProducerEntry>>?> askLeader)
+    Func<TopicPartition, CancellationToken, Task<IReadOnlyList<ProducerEntry>>?>? askLeader = null)
 {
     /// <summary>Returns the partitions, each with the epoch of its transaction.</summary>
     public async Task<Dictionary<TopicPartition, short>> FindAsync(long producerId, CancellationToken ct)
@@ -21,7 +21,7 @@ internal sealed class OpenPartitions(
         {
             short? epoch = findLed(lease.Partition) is { IsOpen: true } led
                 ? led.FindOpenEpoch(producerId)
-                : lease.Replicas is not null && askLeader(lease.Partition, ct) is { } asked
+                : lease.Replicas is not null && askLeader?.Invoke(lease.Partition, ct) is { } asked
                     ? (await asked).Where(p => p.ProducerId == producerId && p.OpenOffset is not null).Select(p => (short?)p.Epoch).FirstOrDefault()
                 : lease.OpenTransactions.Where(t => t.ProducerId == producerId).Select(t => (short?)t.Epoch).FirstOrDefault();
             if (epoch is { } open && !lease.TopicDeleted)
