@@ -127,7 +127,7 @@ public sealed class BrokerDirectoryTests
         Dictionary<string, int> ids = new() { ["kafka-internal"] = 3 };
         ClusterNode[] nodes = [Agent(agent, "a"), Api(4, "a", "lb:9092") with { BrokerIds = ids }, Api(5, "a", "lb:9092") with { BrokerIds = ids }];
         FixedCluster cluster = new(ClusterView.Unknown.Apply(new ClusterChanges(1, false) { Nodes = nodes }));
-        DescribeQuorumHandler handler = new(cluster, new KafkaOptions { NodeId = 5, Leaders = leaders }, TimeProvider.System);
+        DescribeQuorumHandler handler = new(cluster, nodes: null, new KafkaOptions { NodeId = 5, Leaders = leaders }, TimeProvider.System);
         using KafkaClient client = NewClient();
 
         DescribeQuorumResponse response = await handler.HandleAsync(
