@@ -9,8 +9,8 @@ case "$#:${1:-}" in
   *) echo "usage: ./demo.sh cluster [--keep]" >&2; exit 2 ;;
 esac
 
-# shellcheck source=demo/servers.sh
-. demo/servers.sh
+# shellcheck source=demo/nodes.sh
+. demo/nodes.sh
 audit=
 stop_all() {
   [ -z "$audit" ] || kill "$audit" 2>/dev/null || true
@@ -19,40 +19,39 @@ stop_all() {
 }
 trap stop_all EXIT
 
-# The ports stay the same, so that the clients find the nodes again after all have been killed.
-declare -A peer_port kafka_port
-for name in node-1 node-2 node-3 node-4; do
-  peer_port[$name]=$(free_port)
-  kafka_port[$name]=$(free_port)
-done
-seeds=127.0.0.1:${peer_port[node-1]},127.0.0.1:${peer_port[node-2]},127.0.0.1:${peer_port[node-3]}
 brokers=$(printf '127.0.0.1:%s,' "${kafka_port[@]}")
-(umask 077; od -An -N32 -tx1 /dev/urandom | tr -d ' \n' >"$folder/secret")
-
-node() {
-  rm -f "$folder/$1.json"
-  AGENT_ID=$1 setsid artifacts/streamhouse --set Mode=Cluster --set "Cluster:Seeds=$seeds" --set "Peers:SecretPath=$folder/secret" \
-    --set "Peers:Port=${peer_port[$1]}" --data-dir "$folder/$1" --kafka-port "${kafka_port[$1]}" --grpc-port 0 --http-port 0 \
-    --set "EndpointsFile=$folder/$1.json" >>"$folder/$1.log" 2>&1 &
-  pids[$1]=$!
-}
-crash() {
-  local name
-  for name in "$@"; do kill -9 "${pids[$name]}"; done
-  for name in "$@"; do wait "${pids[$name]}" 2>/dev/null || true; done
-}
-ctl() { artifacts/streamctl "${@:2}" -a "$(address "$1" grpc)"; }
 
 say "Starting three nodes of StreamHouse, and nothing else"
 node node-1; node node-2; node node-3
 ready node-1 node-2 node-3
-ctl node-1 topic create orders --partitions 6
 ctl node-1 node list
+
+say "Creating quorum topics: a majority of three replicas syncs each record"
+ctl node-1 topic create orders --partitions 6
+ctl node-1 topic create payments --partitions 1 --replication-factor 3
+leader=$(leader_of node-1 payments/0)
+ctl node-1 partition replicas payments
+
+say "Writing and reading at each level. Every response names the level that it reached"
+for acks in 1 all; do
+  curl -fsSL --retry 5 "$(address "$leader" http)/v1/topics/payments/records?acks=$acks" --json '{"records":[{"value":"paid"}]}' |
+    jq -r --arg acks "$acks" '.records[0] | "  acks=\($acks): offset \(.offset), durability \(.durability)"'
+done
+for level in eventual strong linearizable; do
+  curl -fsSL --retry 5 "$(address "$leader" http)/v1/topics/payments/partitions/0/records?consistency=$level" |
+    jq -r '"  \(.consistency) read: \(.records | length) records"'
+done
 
 say "Writing with an idempotent Kafka producer from now on"
 /usr/bin/python3 demo/load.py audit "${brokers%,}" "$folder/stop" orders=6 &
 audit=$!
 sleep 2
+
+leader=$(leader_of node-1 payments/0)
+say "Killing $leader, which leads payments/0 (SIGKILL), and starting it again"
+{ /usr/bin/python3 demo/failover.py "${brokers%,}" payments "${pids[$leader]}" 2>&1; wait "${pids[$leader]}" || true; } 2>/dev/null
+node "$leader"
+ready "$leader"
 
 leader=$(curl -fsS "$(address node-1 http)/v1/cluster/nodes" | jq -r .leader)
 say "Killing $leader, which leads the metadata (SIGKILL), and starting it again"
@@ -68,9 +67,14 @@ node node-2
 ready node-2
 ctl node-1 node join node-2 --timeout 60s
 
-say "Adding node-4, and letting node-3 leave"
+say "Adding node-4, moving a replica of orders/0 to it, and rolling that back"
 node node-4
 ready node-4
+leader_of node-1 orders/0 >/dev/null
+ctl node-1 partition reassign orders/0 --to node-4,node-1,node-2 --timeout 60s
+ctl node-1 partition rollback orders/0 --timeout 60s
+
+say "Letting node-3 leave"
 ctl node-1 node leave node-3 --timeout 60s
 wait "${pids[node-3]}" || { echo "node-3 did not stop cleanly." >&2; exit 1; }
 unset 'pids[node-3]'

@@ -341,3 +341,54 @@ tests:
             exp_annotations:
               summary: A node refuses copies, because its disk is full.
               runbook: docs/operate/monitoring.md#streamhousenodefull
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_partitions_under_replicated{job="bad",instance="a"}', values: 0x4 2x35 }
+      - { series: 'streamhouse_partitions_under_replicated{job="good",instance="a"}', values: 0x4 2 0x35 }
+      - { series: 'streamhouse_replica_lag{job="bad",replica="b",zone="z",role="follower",in_sync="false"}', values: 70x40 }
+      - { series: 'streamhouse_replicas{job="bad",replica="b",zone="z",role="follower",in_sync="false"}', values: 2x40 }
+      - { series: 'streamhouse_replicas{job="bad",replica="c",zone="z",role="offline",in_sync="false"}', values: 2x40 }
+      - { series: 'streamhouse_replica_lag{job="bad",replica="d",zone="z",role="follower",in_sync="true"}', values: 9x40 }
+      - { series: 'streamhouse_replica_lag{job="good",replica="b",zone="z",role="learner",in_sync="false"}', values: 70x40 }
+    alert_rule_test:
+      - { alertname: StreamHouseUnderReplicated, eval_time: 9m, exp_alerts: [] }
+      - alertname: StreamHouseUnderReplicated
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: bad, replica: b, zone: z, role: follower }
+            exp_annotations:
+              summary: Replicas on b are out of sync. The largest known lag is 70 records.
+              runbook: docs/operate/monitoring.md#streamhouseunderreplicated
+          - exp_labels: { severity: warning, job: bad, replica: c, zone: z, role: offline }
+            exp_annotations:
+              summary: Replicas on c are out of sync. The largest known lag is 0 records.
+              runbook: docs/operate/monitoring.md#streamhouseunderreplicated
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_partitions_under_min_insync{job="bad",instance="a"}', values: 0x4 2x35 }
+      - { series: 'streamhouse_partitions_under_min_insync{job="good",instance="a"}', values: 0x4 2 0x35 }
+    alert_rule_test:
+      - { alertname: StreamHouseUnderMinInSync, eval_time: 5m, exp_alerts: [] }
+      - alertname: StreamHouseUnderMinInSync
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: bad }
+            exp_annotations:
+              summary: Some partitions refuse appends, because too few replicas are in sync.
+              runbook: docs/operate/monitoring.md#streamhouseundermininsync
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_partitions_migrating{step="waiting",job="bad",instance="a"}', values: 0x4 2x35 }
+      - { series: 'streamhouse_partitions_migrating{step="waiting",job="good",instance="a"}', values: 0x4 2 0x35 }
+    alert_rule_test:
+      - { alertname: StreamHouseMoveStuck, eval_time: 34m, exp_alerts: [] }
+      - alertname: StreamHouseMoveStuck
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: bad }
+            exp_annotations:
+              summary: Replicas have been moving for half an hour.
+              runbook: docs/operate/monitoring.md#streamhousemovestuck

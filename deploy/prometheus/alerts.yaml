@@ -184,3 +184,30 @@ groups:
         annotations:
           summary: "A node refuses copies, because its disk is full."
           runbook: docs/operate/monitoring.md#streamhousenodefull
+
+      - alert: StreamHouseUnderReplicated
+        expr: >-
+          (max by (job, replica, zone, role) (streamhouse_replica_lag{in_sync="false"})
+          or 0 * max by (job, replica, zone, role) (streamhouse_replicas{in_sync="false"}))
+          and on (job) sum by (job) (streamhouse_partitions_under_replicated) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Replicas on {{ $labels.replica }} are out of sync. The largest known lag is {{ $value }} records."
+          runbook: docs/operate/monitoring.md#streamhouseunderreplicated
+
+      - alert: StreamHouseUnderMinInSync
+        expr: sum by (job) (streamhouse_partitions_under_min_insync) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Some partitions refuse appends, because too few replicas are in sync."
+          runbook: docs/operate/monitoring.md#streamhouseundermininsync
+
+      - alert: StreamHouseMoveStuck
+        expr: sum by (job) (streamhouse_partitions_migrating) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "Replicas have been moving for half an hour."
+          runbook: docs/operate/monitoring.md#streamhousemovestuck

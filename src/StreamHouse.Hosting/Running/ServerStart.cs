@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Monitoring;
 using StreamHouse.FrontEnds.Http;
 using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Hosting.Clusters;
@@ -12,6 +13,7 @@ using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Features;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Replicas;
 using StreamHouse.Services.Settings;
 using StreamHouse.Services.Starting;
 using StreamHouse.Services.Systems;
@@ -245,6 +247,7 @@ internal sealed class ServerStart(Surroundings host)
         ServerTls.ObserveExpiry(engine.Metrics.Meter, identity.Listeners);
         if (host.Options.IsDistributed)
         {
+            ReplicaMetrics.Observe(engine.Metrics.Meter, () => ReplicaBrowser.ListLed(engine.Broker), host.Settings.Get<MetricsOptions>().SeriesMax);
             IReadOnlyDictionary<string, string> addresses = AdvertisedAddresses.Of(host.Options, identity.Listeners, listeners.Ports);
             await _patience.RunAsync(() => engine.JoinAsync(addresses, ct), ct);
         }

@@ -12,6 +12,13 @@ internal static class ReplicaBrowser
     public static int? FactorOf(this IBroker broker, TopicDescription topic) =>
         broker.Cluster.View?.ReplicasOf(new TopicPartition(topic.Id, 0))?.Factor;
 
+    /// <summary>Lists the partitions that this server leads. Reads memory only.</summary>
+    public static IEnumerable<ReplicatedPartition> ListLed(IBroker broker) =>
+        from led in broker.Cluster.Replicas?.DescribeLed().AsEnumerable() ?? []
+        let topic = broker.Topics.Find(led.Key.Topic)
+        where topic is not null
+        select new ReplicatedPartition(topic, led.Key.Partition, led.Value);
+
     /// <summary>Returns a page of partitions. Only the leaders of that page are asked for the lags.</summary>
     public static async Task<ReplicaPage> ListAsync(IBroker broker, ReplicaScope scope, ReplicaFilter filter, Page page, CancellationToken ct)
     {

@@ -31,6 +31,8 @@ internal sealed record ReplicatedPartition(TopicDescription Topic, int Partition
     public ReplicationState State =>
         Leader is null ? ReplicationState.Offline : Replicas.Step == MoveStep.None ? ReplicationState.Active : ReplicationState.Migrating;
 
+    public bool IsUnderMinInSync => Replicas.Replicas.Count(r => r.IsInSync) < Math.Min(Topic.Config.MinInSyncReplicas, Replicas.Factor);
+
     public bool Matches(ReplicaFilter filter) => filter switch
     {
         ReplicaFilter.UnderReplicated => Replicas.IsUnderReplicated,

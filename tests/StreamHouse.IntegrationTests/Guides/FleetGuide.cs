@@ -11,7 +11,7 @@ internal static class FleetGuide
     public const string ClusterApi = "docs/reference/cluster-api.md";
     public const string Troubleshooting = "docs/operate/troubleshooting.md";
 
-    private const string Separator = "--- next block ---";
+    public const string Separator = "--- next block ---";
 
     // The examples end endless streams with --max-time, which is exit code 28. Moves can time out on a busy machine, so curl repeats them.
     private const string Prelude =
@@ -42,14 +42,20 @@ internal static class FleetGuide
             "env", [path, $"STREAMHOUSE_ADDR={server.Grpc}", .. environment.Select(e => $"{e.Key}={e.Value}"), "bash", "-c", Prelude + script], "",
             folder, TimeSpan.FromMinutes(5));
 
+        Check(run, all);
+        return run.Output;
+    }
+
+    /// <summary>Checks the run of a page whose script prints <see cref="Separator"/> between its blocks.</summary>
+    public static void Check(ToolRun run, IReadOnlyList<GuideBlock> all)
+    {
         run.ExitCode.ShouldBe(0, $"{run.Output}\n{run.Error}");
-        foreach ((GuideBlock block, string output) in blocks.Zip(run.Output.Split(Separator)))
+        foreach ((GuideBlock block, string output) in all.Where(b => b.IsRun).Zip(run.Output.Split(Separator)))
         {
             if (GuidePage.ResponseTo(block, all) is { } response)
             {
                 output.ShouldContain(response.Text.Trim(), customMessage: $"{response} is not in:\n{output}");
             }
         }
-        return run.Output;
     }
 }

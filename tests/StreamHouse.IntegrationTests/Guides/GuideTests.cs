@@ -31,7 +31,7 @@ public sealed partial class GuideTests
     public static TheoryData<string> Pages =>
     [
         .. GuidePages.All.Except(FleetGuide.Pages).Except(Deploying.Site.Pages)
-            .Where(p => p is not (InstallPage or DotnetPage or StorePage) && GuidePages.BlocksOf(p).Any(b => b.IsRun)),
+            .Where(p => p is not (InstallPage or DotnetPage or StorePage or ConsistencyGuideTests.Page) && GuidePages.BlocksOf(p).Any(b => b.IsRun)),
     ];
 
     public static TheoryData<string, int> CSharpBlocks => [.. BlocksIn("csharp").Where(b => b.Page != AspirePage).Select(b => (b.Page, b.Line))];

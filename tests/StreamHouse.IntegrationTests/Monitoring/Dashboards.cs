@@ -8,7 +8,12 @@ namespace StreamHouse.IntegrationTests.Monitoring;
 internal static class Dashboards
 {
     /// <summary>Checks the layout, and returns the queries of all variables and panels. Each has a result only if it has the labels in use.</summary>
-    public static List<string> ReadQueries() => [.. Directory.GetFiles(Path.Combine(GuidePages.Root, "deploy/grafana"), "*.json").SelectMany(Read)];
+    /// <param name="ofReplicas">Whether to read the dashboard that needs quorum topics, or all others.</param>
+    public static List<string> ReadQueries(bool ofReplicas = false) =>
+    [
+        .. Directory.GetFiles(Path.Combine(GuidePages.Root, "deploy/grafana"), "*.json")
+            .Where(file => Path.GetFileName(file) == "replicas.json" == ofReplicas).SelectMany(Read),
+    ];
 
     private static IEnumerable<string> Read(string file)
     {

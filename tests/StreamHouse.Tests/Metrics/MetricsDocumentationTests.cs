@@ -27,6 +27,7 @@ public sealed class MetricsDocumentationTests
         _ = new KafkaMetrics(new FrontEndMetrics(metrics.Meter), TimeProvider.System);
         _ = new SecurityMetrics(metrics.Meter);
         _ = new NodeMetrics(metrics.Meter, new ScriptedNodes());
+        ReplicaMetrics.Observe(metrics.Meter, () => [], 1);
         ServerTls.ObserveExpiry(metrics.Meter, []);
         using MetricsCollector collector = new(metrics);
         IEnumerable<string> rows = collector.Collect().Where(f => !f.Name.StartsWith("streamhouse_dotnet_", StringComparison.Ordinal))

@@ -177,6 +177,8 @@ public sealed class AuditTests
             """PUT /v1/topics/t/records/masks {"paths":["$.a"]}""", """PUT /v1/topics/t/records/schema {"type":"avro","text":"\"int\""}""",
             "DELETE /v1/groups/g/offsets", "DELETE /v1/groups/g", "DELETE /v1/topics/t/partitions/0/records?before=-1",
             "DELETE /v1/cluster/assignments/t/0/pin", "PUT /v1/cluster/agents/a/drain", """POST /v1/cluster/rebalance {"dryRun":false}""",
+            "DELETE /v1/cluster/replicas/t/0/move", """PUT /v1/cluster/replicas/t {"replicationFactor":3}""", "POST /v1/cluster/elections {}",
+            """POST /v1/cluster/replicas/t/0/recover {"dryRun":false}""",
             """PATCH /v1/cluster/settings {"settings":{"num.partitions":"2"}}""", "DELETE /v1/topics/t",
             "PUT /v1/cluster/nodes/a/leave?successor=b&force=true", "DELETE /v1/cluster/nodes/a/leave",
         ];

@@ -78,6 +78,7 @@ public sealed class RightsTableTests
         Regex direct = new(
             @"TopicAdmin\.\w+Async|Partitions\.DeleteRecordsAsync|Groups\.(Commit|Delete|Swap)\w+Async|Cluster\.ChangeSettingsAsync"
             + @"|Cluster\.Admin\.(Move|SetDraining|Rebalance)Async|Rules\.ChangeAsync|\.Acls\.Of\("
+            + @"|Cluster\.Replicas[!?]?\.(Move|RollBack|SetFactor|ElectPreferred|Recover)Async"
             + @"|Groups\.StageOffsetsAsync|\.Transactions\.(Init|AddPartitions|CommitOffsets|End)Async"
             + @"|(\bnodes[!?]?|(Require|NodesOf)\(.*\)[!?]?)\.(Join|Leave)Async");
 

@@ -1,0 +1,86 @@
+using System.Collections.Concurrent;
+using StreamHouse.Client;
+using StreamHouse.IntegrationTests.Cli;
+using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.Nodes;
+
+namespace StreamHouse.IntegrationTests.Replicas;
+
+/// <summary>
+/// The nodes a, b, c and d in this process, each in its own zone. Only a holds the metadata, so a partition on the others can lose its majority.
+/// </summary>
+public sealed class ReplicaCluster : IAsyncLifetime
+{
+    private readonly ClusterSite _site = new(voters: 1);
+    private readonly ConcurrentDictionary<string, NodeServer> _nodes = [];
+
+    /// <summary>A client that first asks a.</summary>
+    public StreamHouseClient Client { get; private set; } = null!;
+
+    internal NodeServer this[string name] => _nodes[name];
+
+    public async ValueTask InitializeAsync()
+    {
+        await StartAsync("a", "b", "c", "d");
+        Client = new(new StreamHouseClientOptions { Addresses = [this["a"].Grpc], CallTimeout = Eventually.Limit });
+        await Eventually.TrueAsync(async () => (await Client.Replicas.GetPageAsync(new(), 0, 1)).Agents.Count == 4);
+    }
+
+    public Task StartAsync(params string[] names) => Task.WhenAll(names.Except(_nodes.Keys).Select(async name =>
+    {
+        IDictionary<string, string> settings = _site.OptionsOf(name, $"Cluster:Zone=zone-{name}", "Objects:Copies=3").Settings;
+        _nodes[name] = await NodeServer.StartAsync(nodes: null, [.. settings.Select(setting => $"{setting.Key}={setting.Value}")]);
+    }));
+
+    public async Task StopAsync(params string[] names)
+    {
+        foreach (string name in names)
+        {
+            _nodes.TryRemove(name, out NodeServer? node).ShouldBeTrue();
+            await node.DisposeAsync();
+        }
+    }
+
+    /// <summary>Creates a topic with one partition on the given agents. The first one leads it.</summary>
+    public async Task<TopicPartition> CreateAsync(string topic, params string[] agents)
+    {
+        TopicPartition partition = new(topic, 0);
+        await Client.Admin.CreateTopicAsync(new(topic) { Partitions = 1 });
+        await Client.Replicas.MoveAsync(partition, agents);
+        await UntilOnAsync(partition, agents);
+        await Eventually.TrueAsync(async () => (await Client.Replicas.ElectPreferredAsync(topic)).Count == 0);
+        return partition;
+    }
+
+    public Task UntilOnAsync(TopicPartition partition, params string[] agents) => UntilAsync(
+        partition, p => p is { State: ReplicationState.Active, IsUnderReplicated: false } && p.Replicas.Select(r => r.Agent).SequenceEqual(agents));
+
+    public async Task UntilAsync(TopicPartition partition, Func<ReplicatedPartition, bool> condition)
+    {
+        ReplicatedPartition? last = null;
+        try
+        {
+            await Eventually.TrueAsync(async () => condition(last = await Client.Replicas.DescribeAsync(partition)));
+        }
+        finally
+        {
+            TestContext.Current.TestOutputHelper?.WriteLine($"{last}\n{string.Join('\n', last?.Replicas ?? [])}");
+        }
+    }
+
+    /// <summary>Runs streamctl, and checks its exit code.</summary>
+    internal async Task<CliRun> RunAsync(string line, int exitCode = 0)
+    {
+        CliRun run = await CliRun.RunAsync(new Uri(this["a"].Grpc), [.. line.Split(' '), "--timeout", "60s"]);
+        TestContext.Current.TestOutputHelper?.WriteLine($"streamctl {line}\n{run.Error}{run.Output}");
+        run.ExitCode.ShouldBe(exitCode, run.Error);
+        return run;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await (Client?.DisposeAsync() ?? default);
+        await Task.WhenAll(_nodes.Keys.Select(name => StopAsync(name)));
+        _site.Dispose();
+    }
+}
