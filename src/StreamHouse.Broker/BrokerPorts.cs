@@ -29,6 +29,9 @@ public sealed record BrokerPorts(
     /// <summary>Whether the clock is right even if it is days away from the last run. By default, such a gap pauses expiry for an hour.</summary>
     public bool TrustsClock { get; init; }
 
+    /// <summary>Whether <see cref="Objects"/> keeps objects with parked keys on the servers' disks, so that they need no bucket.</summary>
+    public bool CanPark { get; init; }
+
     /// <summary>Makes spans. Null if traces are off.</summary>
     public ITracer? Tracer { get; init; }
 

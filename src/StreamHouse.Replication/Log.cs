@@ -43,6 +43,12 @@ internal static partial class Log
     [LoggerMessage(LogLevel.Warning, "This node's copy of '{key}' is missing from its folder. Repair makes a new one if another copy exists")]
     public static partial void CopyMissing(this ILogger logger, string key);
 
+    [LoggerMessage(LogLevel.Information, "{count} objects that were parked on this server are in the bucket now")]
+    public static partial void Unparked(this ILogger logger, int count);
+
+    [LoggerMessage(LogLevel.Warning, "This server's copy of the parked object '{key}' is damaged, so another server must upload it. Check the disk")]
+    public static partial void ParkedCopyDamaged(this ILogger logger, string key);
+
     [LoggerMessage(LogLevel.Debug, "The cluster's {work} will be repeated: {reason}")]
     public static partial void WorkRepeats(this ILogger logger, string work, string reason);
 }

@@ -26,6 +26,7 @@ internal sealed class WriteParts
             ports.Clock, ports.Metrics, core.Loops, core.Logger<SegmentUploader>())
         {
             Leases = ports.Metadata, Committed = committed, Stored = stored,
+            Outage = ports.CanPark ? new BucketOutage(core.Start.Milestones.ProbeAsync, core.Storage.Objects, ports.Clock) : null,
         };
         Uploads = new Uploaders(options.LocalUploadsInForce, options.ObjectUploads, UploadServices, core.Latch.Fail);
         TransactionCheck = new LateTransactionCheck(core.Latch);

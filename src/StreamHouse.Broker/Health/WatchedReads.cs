@@ -44,6 +44,11 @@ internal sealed class WatchedReads(IObjectStore inner, TimeProvider clock) : IOb
 
     public async Task<int> ReadAsync(string key, long position, Memory<byte> destination, CancellationToken ct)
     {
+        // The servers' disks may answer this read, so it says nothing about the bucket.
+        if (SegmentKeys.IsParked(key))
+        {
+            return await inner.ReadAsync(key, position, destination, ct);
+        }
         CancellationToken allowed;
         lock (_lock)
         {

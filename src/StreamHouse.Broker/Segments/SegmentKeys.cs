@@ -9,6 +9,7 @@ public static class SegmentKeys
     private const string Extension = ".seg";
     private const string MilestoneExtension = ".json";
     private const string SharedFolder = "/data/shared/";
+    private const string ParkedFolder = "/data/parked/";
     private const int IdChars = 36;
     private const int NumberDigits = 20;
 
@@ -66,6 +67,15 @@ public static class SegmentKeys
         ArgumentNullException.ThrowIfNull(key);
         return key.Contains(SharedFolder, StringComparison.Ordinal);
     }
+
+    /// <summary>The prefix of the objects that were made during an outage of the bucket. They lie on the servers' disks until it is back.</summary>
+    internal static string ParkedPrefix(Guid clusterId) => $"{clusterId:D}{ParkedFolder}";
+
+    /// <summary>Key of an object under <see cref="ParkedPrefix"/>.</summary>
+    internal static string Parked(Guid clusterId, Guid objectId) => $"{ParkedPrefix(clusterId)}{objectId:D}{Extension}";
+
+    /// <summary>Whether a key is one of <see cref="Parked"/>.</summary>
+    internal static bool IsParked(string key) => key.Contains(ParkedFolder, StringComparison.Ordinal);
 
     /// <summary>Key of the object that a process stores and deletes to see whether it can write.</summary>
     public static string Probe(Guid clusterId, Guid incarnation) => $"{clusterId:D}/probes/{incarnation:D}.json";

@@ -23,6 +23,9 @@ internal sealed class SegmentPut(
     /// <summary>Receives the progress of all copies.</summary>
     public required IProgress<long> Progress { get; init; }
 
+    /// <summary>Whether the object gets a parked key, and so goes to the servers' disks.</summary>
+    public bool Parks { get; init; }
+
     /// <summary>Returns the stored object. Fails if all copies have failed.</summary>
     public async Task<SegmentObject> RunAsync()
     {
@@ -165,6 +168,7 @@ internal sealed class SegmentPut(
                 Producers = slice.Producers.Snapshot,
             });
         }
-        return builder.Build();
+        SegmentObject segment = builder.Build();
+        return Parks ? segment with { Key = SegmentKeys.Parked(services.ClusterId, segment.Id) } : segment;
     }
 }

@@ -94,9 +94,16 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
             long started = services.Clock.GetTimestamp();
             try
             {
-                SegmentObject segment = await new SegmentPut(slices, options, times, services, running, stopped) { Progress = pending }.RunAsync();
+                SegmentObject segment = await (services.Outage is { } outage && slices[0].Partition.Durability.IsReplicated
+                    ? PutOrParkAsync(slices, outage, pending, stopped)
+                    : PutAsync(slices, pending, parks: false, stopped));
                 services.Metrics.UploadSucceeded(services.Clock.GetElapsedTime(started), segment.Bytes);
-                services.Health.Objects.WriteSucceeded();
+
+                // A parked object says nothing about the bucket. It only ends the failure that this upload has reported.
+                if (attempt > 1 || !SegmentKeys.IsParked(segment.Key))
+                {
+                    services.Health.Objects.WriteSucceeded();
+                }
                 Trace(slices, AppendStep.Upload, started, segment.Bytes, null);
                 if (!slices[0].Partition.Durability.UsesNodeLog)
                 {
@@ -115,6 +122,59 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
                 UploadLog.UploadFailed(services.Logger, attempt, slices.Count, error.Message);
             }
             await BackOffAsync(attempt, stopped);
+        }
+    }
+
+    private Task<SegmentObject> PutAsync(IReadOnlyList<SealedSlice> slices, PendingUploads.Upload pending, bool parks, CancellationToken ct) =>
+        new SegmentPut(slices, options, times, services, running, ct) { Progress = pending, Parks = parks }.RunAsync();
+
+    // The replicas keep their tails in memory, so these uploads cannot wait for the bucket.
+    private async Task<SegmentObject> PutOrParkAsync(
+        IReadOnlyList<SealedSlice> slices, BucketOutage outage, PendingUploads.Upload pending, CancellationToken stopped)
+    {
+        if (!outage.IsOn)
+        {
+            try
+            {
+                return await PutUnlessStillAsync(slices, pending, stopped);
+            }
+            catch (IOException e)
+            {
+                outage.Begin(e, stopped);
+            }
+        }
+        try
+        {
+            return await PutAsync(slices, pending, parks: true, stopped);
+        }
+        catch (ObjectStoreFullException e)
+        {
+            // A bucket that is only slow must not stop the uploads of servers with full disks.
+            services.Health.Objects.SmallWriteFailed(e, services.Clock.GetTimestamp());
+            return await PutAsync(slices, pending, parks: false, stopped);
+        }
+    }
+
+    // A store repeats failed requests by itself for minutes, and reports each of them as progress. The pending upload knows better.
+    private async Task<SegmentObject> PutUnlessStillAsync(IReadOnlyList<SealedSlice> slices, PendingUploads.Upload pending, CancellationToken stopped)
+    {
+        using var abandon = CancellationTokenSource.CreateLinkedTokenSource(stopped);
+        long began = services.Clock.GetTimestamp();
+        Task<SegmentObject> put = PutAsync(slices, pending, parks: false, abandon.Token);
+        while (!put.IsCompleted
+            && BucketOutage.StallMax - services.Clock.GetElapsedTime(Math.Max(began, pending.MovedAt)) is { TotalMilliseconds: >= 1 } left)
+        {
+            using CancellationTokenSource late = new(left, services.Clock);
+            await put.EndsAsync(late.Token);
+        }
+        abandon.Cancel();
+        try
+        {
+            return await put;
+        }
+        catch (OperationCanceledException e) when (!stopped.IsCancellationRequested)
+        {
+            throw new ObjectStoreException($"An upload to {services.Objects.Location} has made no progress for {BucketOutage.StallMax.Seconds} s.", e);
         }
     }
 

@@ -31,6 +31,9 @@ internal sealed record UploadServices(
     /// <summary>Tells whether the topic of a rejected slice was deleted. Without it, every such slice has lost its lease.</summary>
     public ILeaseStore? Leases { get; init; }
 
+    /// <summary>Decides when uploads of quorum partitions are parked. Null if the store cannot park objects.</summary>
+    public BucketOutage? Outage { get; init; }
+
     /// <summary>Called for each committed slice.</summary>
     public required Action<SegmentRow> Committed { get; init; }
 

@@ -95,6 +95,7 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
                     + "To compare them, run --recover there too before you start any node. Compare the generation, then the term, then the entry, "
                     + "and keep the node with the higher one. On the other, move everything except 'objects' out of the folder.",
             "Start this node and all other survivors together, without --recover. Then start new nodes with empty folders in place of the lost ones.",
+            "Quorum partitions that have lost their majority stay offline until you run 'streamctl partition recover --all-offline'.",
         ];
         await host.Output.WriteLineAsync(string.Join(Environment.NewLine, lines.OfType<string>()));
     }

@@ -134,13 +134,16 @@ internal sealed class Engine : IAsyncDisposable
         GrpcPeerCalls peers = new(tls, host.Log) { Secret = isInFleet ? new PeerSecret(access).Value : "" };
         undo.Add(peers.DisposeAsync);
         EngineTracer? tracer = Spans.Source.HasListeners() ? new(Spans.Source, settings.Get<TelemetryOptions>(), clock) : null;
+        QuorumPorts? quorum = host.OpenQuorum is { } open ? await open(peers.Secret, stores.Objects as IBucket, undo, ct) : null;
         BrokerPorts ports = new(
             stores.Metadata, stores.Objects, stores.LogDevice, clock == TimeProvider.System ? LoopClock.Instance : clock, new SystemRandomSource(),
             metrics, logs)
         {
             FreeMemory = MemoryPages.Release,
             Tracer = tracer,
-            Replicas = host.CreateReplicas is { } create ? await create(peers.Secret, undo, ct) : null,
+            Replicas = quorum?.Replicas,
+            Objects = quorum?.Parking ?? stores.Objects,
+            CanPark = quorum?.Parking is not null,
             ClusterSize = host.Node is { } node ? node.MeasureCluster : null,
 
             // A host with a clock of its own moves it on purpose.
@@ -149,6 +152,7 @@ internal sealed class Engine : IAsyncDisposable
         LocalBroker broker = await StartBrokerAsync(ports, peers, host, ct);
         tracer?.Topics = broker.Topics;
         undo.Add(broker.DisposeAsync);
+        quorum?.OnStarted(broker);
         loops = new(metrics.BackgroundLoopFailed, clock, logs.CreateLogger<BackgroundLoops>()) { Latch = broker.Latch };
         if (stores.Objects is IBucket bucket)
         {

@@ -1,9 +1,9 @@
-using StreamHouse.Broker.Replicas;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Replication.Nodes;
 using StreamHouse.Services.Settings;
+using StreamHouse.Storage.Objects;
 
 namespace StreamHouse.Hosting.Engines;
 
@@ -35,8 +35,8 @@ internal sealed record Surroundings(ServerSettings Settings, ILoggerFactory Logs
     /// <summary>The nodes of the server's Raft cluster. Null in the other modes.</summary>
     public INodeAdmin? Nodes { get; init; }
 
-    /// <summary>Creates the host of the replicas for one start of the engine, given the secret in the metadata. Null if the server holds none.</summary>
-    public Func<string, Undo, CancellationToken, Task<IReplicaHost>>? CreateReplicas { get; init; }
+    /// <summary>Runs at each start of a distributed engine. It gets the secret in the metadata, and the bucket if there is one.</summary>
+    public Func<string, IBucket?, Undo, CancellationToken, Task<QuorumPorts>>? OpenQuorum { get; init; }
 
     /// <summary>Ends the process with an exit code, after a failure of the engine or a stop that hangs. Null for a server in another program.</summary>
     public Action<int>? EndProcess { get; init; }

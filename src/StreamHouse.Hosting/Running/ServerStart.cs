@@ -27,7 +27,7 @@ internal sealed class ServerStart(Surroundings host)
     private readonly Undo _undo = new();
     private StartPatience _patience = new(host.Options, TimeProvider.System, host.Log);
     private ClusterHost? _cluster;
-    private ReplicaHolding? _holding;
+    private QuorumHosting? _quorum;
 
     /// <summary>Starts a server. If that fails, it closes what it has opened.</summary>
     /// <exception cref="StartupException">The operator can fix the cause. With <see cref="ExitCode.Success"/>: the start was cancelled.</exception>
@@ -115,20 +115,20 @@ internal sealed class ServerStart(Surroundings host)
         (host, _patience) = (host with { Node = node, Nodes = node.Admin }, new(host.Options, TimeProvider.System, host.Log));
     }
 
-    // An agent of a fleet keeps only its replicas in the data folder, so its other parts do not learn of that folder.
+    // An agent of a fleet keeps only replicas and parked objects in the data folder, so its other parts do not learn of that folder.
     private async Task PrepareReplicasAsync(DataFolder? folder, ServerTls tls, CancellationToken ct)
     {
-        if (_cluster is null ? !host.Settings.Get<ClusterOptions>().HoldsReplicas : folder is null)
+        if (!host.Options.IsDistributed)
         {
             return;
         }
-        if (folder is null)
+        if (folder is null && host.Settings.Get<ClusterOptions>().HoldsReplicas)
         {
             folder = await LockFolderAsync(ct);
             await _patience.RunAsync(() => BoundPeerPort.CheckAsync(host), ct);
         }
-        _holding = new(host, folder, tls.Peers, _cluster);
-        host = host with { CreateReplicas = _holding.CreateAsync };
+        _quorum = new(host, folder, tls.Peers, _cluster);
+        host = host with { OpenQuorum = _quorum.OpenAsync };
     }
 
     // A cluster has no node log. So a single server that grows into one must first write all its records to objects.
@@ -243,7 +243,7 @@ internal sealed class ServerStart(Surroundings host)
         ServerIdentity identity = new(folder?.Path) { Warnings = host.Settings.Warnings, NodeId = engine.Broker.NodeId };
         ConnectionLimits connections = FitConnections();
         identity.Listeners = await listeners.StartAsync(
-            PartsOf(engine).Add(identity).Add(_holding?.Port?.EnginePort).Add(peerTls).Add(peerTls is null ? connections : connections.WithPeers()));
+            PartsOf(engine).Add(identity).Add(_quorum?.Port?.EnginePort).Add(peerTls).Add(peerTls is null ? connections : connections.WithPeers()));
         ServerTls.ObserveExpiry(engine.Metrics.Meter, identity.Listeners);
         if (host.Options.IsDistributed)
         {

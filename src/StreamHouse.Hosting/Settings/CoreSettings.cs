@@ -8,6 +8,7 @@ using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
+using StreamHouse.Broker.Replicas;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Broker.Transactions;
@@ -42,6 +43,7 @@ internal static class CoreSettings
         OptionSection.Of<SearchOptions>("Search"),
         OptionSection.Of<BrokerOptions>("Broker"),
         OptionSection.Of<TopicOptions>("Topics"),
+        OptionSection.Of<QuorumOptions>("Quorum"),
         OptionSection.Of<GroupOptions>("Groups"),
         OptionSection.Of<TransactionOptions>("Transactions"),
         OptionSection.Of<MetricsOptions>("Metrics"),

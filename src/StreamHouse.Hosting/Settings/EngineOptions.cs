@@ -7,6 +7,7 @@ using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
+using StreamHouse.Broker.Replicas;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Broker.Transactions;
@@ -28,6 +29,7 @@ internal static class EngineOptions
         SegmentCache = settings.Get<SegmentCacheOptions>(),
         Fetch = settings.Get<FetchOptions>(),
         Topics = settings.Get<TopicOptions>(),
+        Quorum = settings.Get<QuorumOptions>(),
         Groups = settings.Get<GroupOptions>(),
         Transactions = settings.Get<TransactionOptions>(),
         Merging = settings.Get<MergeOptions>(),

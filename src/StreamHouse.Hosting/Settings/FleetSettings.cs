@@ -1,4 +1,6 @@
 using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Topics;
+using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Services.Settings;
 using StreamHouse.Storage.Metadata.Postgres;
@@ -27,6 +29,10 @@ internal static class FleetSettings
         }
         if (!settings.Get<ServerOptions>().IsDistributed)
         {
+            if (settings.Get<TopicOptions>().DurabilityDefault == Durability.Quorum)
+            {
+                yield return "Topics:DurabilityDefault: a single server has no replicas. Choose Local or Object, or run a cluster (Mode=Cluster).";
+            }
             yield break;
         }
         if (settings.Get<ServerOptions>().Drain)

@@ -24,4 +24,7 @@ internal static class CallNames
     public const string ReadCopy = "read-copy";
     public const string CheckCopy = "check-copy";
     public const string FetchCopy = "fetch-copy";
+
+    /// <summary>Only the holders of a fleet take this call, because their copies have no rows.</summary>
+    public const string DeleteCopy = "delete-copy";
 }

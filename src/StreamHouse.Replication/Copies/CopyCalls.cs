@@ -38,17 +38,20 @@ internal sealed class CopyCalls(NodeCalls calls, ICopyStore rows, CopyHolder? ho
     }
 
     /// <summary>See <see cref="IObjectStore.ReadAsync"/>.</summary>
-    public async Task<int> ReadAsync(int node, string key, long position, Memory<byte> destination, CancellationToken ct)
+    public Task<int> ReadAsync(int node, string key, long position, Memory<byte> destination, CancellationToken ct) => IsHere(node)
+        ? holder!.Files.ReadAsync(key, position, destination, ct)
+        : ReadInRangesAsync(
+            key, position, destination,
+            range => calls.SendAsync(calls.Find(node), CallNames.ReadCopy, range, default, TimeFor(range.Bytes, ReadTimeout), ct));
+
+    /// <summary>Reads from another server with as many calls as the length needs.</summary>
+    public static async Task<int> ReadInRangesAsync(string key, long position, Memory<byte> destination, Func<CopyRange, Task<PooledBytes>> call)
     {
-        if (IsHere(node))
-        {
-            return await holder!.Files.ReadAsync(key, position, destination, ct);
-        }
         int done = 0;
         while (true)
         {
             CopyRange range = new(key, position + done, Math.Min(RangeBytesMax, destination.Length - done));
-            using PooledBytes reply = await calls.SendAsync(calls.Find(node), CallNames.ReadCopy, range, default, TimeFor(range.Bytes, ReadTimeout), ct);
+            using PooledBytes reply = await call(range);
             reply.Memory.CopyTo(destination[done..]);
             done += reply.Length;
             if (reply.Length < range.Bytes || done == destination.Length)
@@ -70,7 +73,7 @@ internal sealed class CopyCalls(NodeCalls calls, ICopyStore rows, CopyHolder? ho
     public Task<PooledBytes>? Answer(string call, Envelope request, CancellationToken ct) => holder is null ? null : call switch
     {
         CallNames.StoreCopy => AnswerStoreAsync(holder, request.Read<CopyRow>(), request.Body, ct),
-        CallNames.ReadCopy => AnswerReadAsync(holder, request.Read<CopyRange>(), ct),
+        CallNames.ReadCopy => AnswerReadAsync(holder.Files, request.Read<CopyRange>(), ct),
         CallNames.CheckCopy => AnswerCheckAsync(holder, request.Read<string>(), ct),
         CallNames.FetchCopy => AnswerFetchAsync(holder, request.Read<string>(), ct),
         _ => null,
@@ -83,8 +86,8 @@ internal sealed class CopyCalls(NodeCalls calls, ICopyStore rows, CopyHolder? ho
             ? Replies.Of(await holder.StoreAsync(copy, content, ct))
             : throw new IOException($"'{copy.Key}' has arrived with a wrong checksum.");
 
-    private static Task<PooledBytes> AnswerReadAsync(CopyHolder holder, CopyRange range, CancellationToken ct) =>
-        Replies.FillAsync(Math.Clamp(range.Bytes, 0, RangeBytesMax), reply => holder.Files.ReadAsync(range.Key, range.Position, reply, ct));
+    public static Task<PooledBytes> AnswerReadAsync(IObjectStore files, CopyRange range, CancellationToken ct) =>
+        Replies.FillAsync(Math.Clamp(range.Bytes, 0, RangeBytesMax), reply => files.ReadAsync(range.Key, range.Position, reply, ct));
 
     private static async Task<PooledBytes> AnswerCheckAsync(CopyHolder holder, string key, CancellationToken ct) =>
         Replies.Of(await holder.ReconcileAsync(key, ct) is { State: CopyState.Sound });

@@ -38,7 +38,7 @@ internal sealed class CopyRepair(
     /// <summary>Called after each census.</summary>
     public Action? Counted { get; set; }
 
-    private int Wanted => book.Roster!.Shape.Copies;
+    private int Wanted => book.Roster!.Shape.FolderCopies;
 
     public void Start() => tasks.Repeat("repair", _wake, StepAsync);
 
@@ -63,7 +63,7 @@ internal sealed class CopyRepair(
             {
                 page.ForEach(copies => census.Add(copies, PlanOf(copies, nodes)));
             }
-            census.Lost = await file.ReadAsync(session => CopySql.CountLost(session), ct);
+            census.Lost = book.Roster!.Shape.HasBucket ? 0 : await file.ReadAsync(session => CopySql.CountLost(session), ct);
             (Census, _counted) = (census, (tasks.Clock.GetTimestamp(), tasks.Clock.GetElapsedTime(began)));
             Counted?.Invoke();
         }

@@ -37,7 +37,7 @@ internal sealed class FolderKeeper(CopyHolder holder, ICopyStore rows, RosterBoo
 
     private async Task<TimeSpan> ScanAsync(CancellationToken ct)
     {
-        string prefix = $"{book.Cluster.Id:D}/";
+        string prefix = book.Options.Shape.HasBucket ? SegmentKeys.ParkedPrefix(book.Cluster.Id) : $"{book.Cluster.Id:D}/";
         long share = tasks.Clock.GetUtcNow().UtcTicks / book.Options.ScanInterval.Ticks % Shares;
         for (string? after = prefix; after is not null;)
         {

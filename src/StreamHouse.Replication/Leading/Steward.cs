@@ -11,7 +11,7 @@ namespace StreamHouse.Replication.Leading;
 
 /// <summary>The leader's loop over the nodes: seats, phases, leaves and the shape. Each step begins with stored state.</summary>
 internal sealed class Steward(
-    RaftGroup group, IMetadataFile file, ISqlExecutor sql, RosterBook book, RollCall rollCall, CopyRepair? repair, Newsroom news, NodeTasks tasks)
+    RaftGroup group, IMetadataFile file, ISqlExecutor sql, RosterBook book, RollCall rollCall, CopyRepair repair, Newsroom news, NodeTasks tasks)
 {
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(25);
@@ -25,7 +25,7 @@ internal sealed class Steward(
 
     public void Start()
     {
-        repair?.Counted = Wake;
+        repair.Counted = Wake;
         tasks.Repeat("care of the nodes", _wake, StepAsync);
     }
 
@@ -37,7 +37,7 @@ internal sealed class Steward(
         book.Adopt(await file.ReadAsync(RosterSql.Read, ct));
         GroupStatus raft = await group.GetStatusAsync(CancellationToken.None);
         Roster roster = book.Roster!;
-        NodesReport report = new NodesReports(roster, raft, _seats.Plan, repair?.Census).Describe(book.Options.Name, rollCall.StatusOf);
+        NodesReport report = new NodesReports(roster, raft, _seats.Plan, repair.Census).Describe(book.Options.Name, rollCall.StatusOf);
         news.Publish(roster, report);
         return (raft, report);
     }
@@ -61,7 +61,7 @@ internal sealed class Steward(
         if (situation != _situation)
         {
             _situation = situation;
-            repair?.Wake();
+            repair.Wake();
         }
     }
 
@@ -95,7 +95,7 @@ internal sealed class Steward(
         {
             // A live node can still hand over its only copies.
             bool givesUp = node.Entry.IsForced && !node.IsLive && rollCall.Age > RollCall.SilenceMax;
-            bool mayLeave = repair is null || (repair.Census?.Of(node.Entry) is { } counts && counts.Lacking <= (givesUp ? counts.Sole : 0));
+            bool mayLeave = repair.Census?.Of(node.Entry) is { } counts && counts.Lacking <= (givesUp ? counts.Sole : 0);
             if (mayLeave && await sql.WriteAsync(session => TryRemove(session, node.Id, givesUp), ct))
             {
                 tasks.Logger.NodeLeft(node.Entry.Name, node.Id);
@@ -109,7 +109,7 @@ internal sealed class Steward(
     private static bool TryRemove(SqlSession session, int id, bool givesUp)
     {
         Roster roster = RosterSql.Read(session);
-        if (roster.Find(id) is not { State: NodeState.Leaving } node || CopySql.IsNeeded(session, id, roster.Shape.Copies, givesUp))
+        if (roster.Find(id) is not { State: NodeState.Leaving } node || CopySql.IsNeeded(session, id, roster.Shape.FolderCopies, givesUp))
         {
             return false;
         }

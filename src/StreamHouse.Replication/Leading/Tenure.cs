@@ -20,7 +20,7 @@ internal sealed class Tenure
     private readonly RollCall _rollCall;
     private readonly NodeDesk _nodes;
     private readonly Newsroom _news;
-    private readonly CopyRepair? _repair;
+    private readonly CopyRepair _repair;
     private readonly Steward _steward;
 
     private Tenure(long term, RaftSqlExecutor sql, LeaderParts parts, NodeTasks tasks)
@@ -30,10 +30,10 @@ internal sealed class Tenure
         _rollCall = new(parts.Book, tasks.Clock);
         _nodes = new(sql, parts.Greeter, _rollCall, tasks);
         _news = new(term, tasks);
-        _repair = parts.Book.Roster!.Shape.HasBucket ? null : new(parts.Tables.File, sql, parts.Copies, parts.Book, _rollCall.List, tasks);
+        _repair = new(parts.Tables.File, sql, parts.Copies, parts.Book, _rollCall.List, tasks);
         _steward = new(parts.Group, parts.Tables.File, sql, parts.Book, _rollCall, _repair, _news, tasks);
         _steward.Start();
-        _repair?.Start();
+        _repair.Start();
     }
 
     public long Term { get; }
@@ -87,11 +87,8 @@ internal sealed class Tenure
     private async Task<NodesReport> ListAsync(CancellationToken ct)
     {
         await Sql.ReadAsync(static _ => true, ct);
-        if (_repair is not null)
-        {
-            using CancellationTokenSource patience = new(Newsroom.WaitMax, Tasks.Clock);
-            await Broker.Async.TaskWaits.EndsAsync(Tasks.Run("census", token => _repair.CountAsync(TimeSpan.Zero, token)), patience.Token);
-        }
+        using CancellationTokenSource patience = new(Newsroom.WaitMax, Tasks.Clock);
+        await Broker.Async.TaskWaits.EndsAsync(Tasks.Run("census", token => _repair.CountAsync(TimeSpan.Zero, token)), patience.Token);
         return (await _steward.PublishAsync(ct)).Report;
     }
 }

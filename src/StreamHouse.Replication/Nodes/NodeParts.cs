@@ -17,7 +17,7 @@ internal sealed class NodeParts
         Finder = new(Greeter, book, tasks);
         Leader = new(Calls, Finder, ports.Clock);
         Metadata = RemoteMetadataStore.Create(Leader, new WriteLane(Leader, Finder, book, tasks), failed, ports.Clock);
-        CopyHolder? holder = ports.Folder is null || book.Options.Shape.HasBucket ? null : new(ports.Folder, Metadata.Store, book, tasks.Logger);
+        CopyHolder? holder = ports.Folder is null ? null : new(ports.Folder, Metadata.Store, book, tasks.Logger);
         Copies = new(Calls, Metadata.Store, holder, book);
         Keeper = holder is null ? null : new(holder, Metadata.Store, book, tasks);
         Objects = new(new(Copies, book, ports.Random, tasks), new(Copies, Metadata.Store, book, tasks), holder, Metadata.Store, book);

@@ -33,8 +33,11 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
 
     public RemoteMetadataStore Metadata => _parts.Metadata;
 
-    /// <summary>The objects in the nodes' folders. A cluster with a bucket must not use them.</summary>
+    /// <summary>The objects in the nodes' folders. A cluster with a bucket keeps only parked objects there.</summary>
     public IObjectStore Objects => _parts.Objects;
+
+    /// <summary>The files of this node's copies. Null for an API server.</summary>
+    public IObjectStore? Files => _parts.Ports.Folder?.Objects;
 
     public INodeAdmin Admin { get; }
 

@@ -1,0 +1,84 @@
+using StreamHouse.Broker;
+using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Hosting.Engines;
+using StreamHouse.Hosting.Settings;
+using StreamHouse.Hosting.Stores;
+using StreamHouse.Raft.Hosting.Logs;
+using StreamHouse.Raft.Hosting.Ports;
+using StreamHouse.Replication;
+using StreamHouse.Replication.Holding;
+using StreamHouse.Replication.Parking;
+using StreamHouse.Services.Tls;
+using StreamHouse.Storage.Objects;
+
+namespace StreamHouse.Hosting.Clusters;
+
+/// <summary>Gives each start of a distributed engine a Raft host for its replicas, and the servers' disks as a place for parked objects.</summary>
+/// <param name="host">The settings, the log and the node.</param>
+/// <param name="folder">The data folder. Null if the server holds no replicas.</param>
+/// <param name="tls">TLS between servers, or null.</param>
+/// <param name="cluster">The node, whose port and secret the replicas share. Null in a fleet.</param>
+internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, ListenerTls? tls, ClusterHost? cluster)
+{
+    /// <summary>The peer port of the last start. Null if the server holds no replicas.</summary>
+    public BoundPeerPort? Port { get; private set; }
+
+    /// <summary>An agent of a fleet opens its peer port only now, because the secret comes from the metadata.</summary>
+    public async Task<QuorumPorts> OpenAsync(string fleetSecret, IBucket? bucket, Undo undo, CancellationToken ct)
+    {
+        ClusterSecret secret = cluster?.Secret ?? ClusterSecret.OfFleet(fleetSecret);
+        NodeLinks links = undo.Keep(new NodeLinks(secret, tls));
+        Port = folder is null ? null : cluster?.Port ?? await BoundPeerPort.OpenAsync(host, secret, tls, undo, ct);
+        RaftReplicaHost? replicas = folder is null ? null : CreateReplicas(folder, Port!, links, undo);
+        if (bucket is null)
+        {
+            return new(replicas, Parking: null, OnStarted: static _ => { });
+        }
+        LocalBroker? started = null;
+        IObjectStore disks = host.Node?.Objects ?? new FleetDisks(links, () => ListHolders(started?.Cluster.View), TimeProvider.System);
+        IObjectStore? files = folder is null ? null : host.Node?.Files ?? ServeFiles(folder, Port!, undo);
+        return new(replicas, new ParkingObjectStore(bucket, disks), broker =>
+        {
+            started = broker;
+            if (files is not null)
+            {
+                NodeTasks tasks = new(TimeProvider.System, host.Logs.CreateLogger<Unparking>(), broker.Latch.Fail);
+                undo.Add(() => new(tasks.StopAsync()));
+                new Unparking(broker.Server.Status.ClusterId, files, disks, bucket, new SystemRandomSource(), tasks).Start();
+            }
+        });
+    }
+
+    private static IEnumerable<(ReplicaHolder, bool)> ListHolders(IClusterView? view) =>
+        view?.Holders.Where(h => h.State != HolderState.Lost).Select(h => (h, view.Nodes.Any(n => n.AgentId == h.AgentId))) ?? [];
+
+    private FolderObjectStore ServeFiles(DataFolder folder, BoundPeerPort port, Undo undo)
+    {
+        FolderObjectStore files = undo.Keep(
+            new FolderObjectStore(host.Settings.Get<FolderStoreOptions>() with { Path = folder.PathOf("parked") }, folder.Platform));
+        (DriveInfo disk, long reserved) = (new(folder.Path), host.Settings.Get<ClusterOptions>().ReservedBytes);
+        port.Port.Service = new HolderFiles(files, bytes => disk.AvailableFreeSpace - bytes >= reserved);
+        return files;
+    }
+
+    private RaftReplicaHost CreateReplicas(DataFolder folder, BoundPeerPort port, NodeLinks links, Undo undo)
+    {
+        ClusterOptions settings = host.Settings.Get<ClusterOptions>();
+        HolderOptions options = new(Settings.ClusterSettings.AddressOf(host.Options, port.Number), folder.PathOf("replicas"))
+        {
+            Tick = settings.ReplicaTick,
+            Pause = settings.ReplicaPause,
+            ReservedBytes = settings.ReservedBytes,
+            Workers = Math.Clamp(Environment.ProcessorCount / 4, 1, 4),
+        };
+        IHostPorts raft = port.Port.CreateRaftPorts(links.Access with { Service = NodePort.ReplicasService });
+
+        // The next file must fit into a small reserve too.
+        int fileBytes = (int)Math.Min(16 << 20, settings.ReservedBytes / 16);
+        DriveInfo disk = new(folder.Path);
+        RaftReplicaHost replicas = new(options, new(raft, () => new FileLog(options.Path, fileBytes), () => disk.AvailableFreeSpace, host.Logs));
+        undo.Add(() => new(replicas.CloseAsync()));
+        return replicas;
+    }
+}

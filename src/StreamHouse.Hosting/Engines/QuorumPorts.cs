@@ -1,0 +1,11 @@
+using StreamHouse.Broker;
+using StreamHouse.Broker.Replicas;
+using StreamHouse.Broker.Segments;
+
+namespace StreamHouse.Hosting.Engines;
+
+/// <summary>What one start of a distributed engine gets for its quorum topics.</summary>
+/// <param name="Replicas">Null if the server holds none.</param>
+/// <param name="Parking">The bucket together with the objects that are parked on the servers' disks. Null without a bucket.</param>
+/// <param name="OnStarted">Called when the engine has verified its stores.</param>
+internal sealed record QuorumPorts(IReplicaHost? Replicas, IObjectStore? Parking, Action<LocalBroker> OnStarted);

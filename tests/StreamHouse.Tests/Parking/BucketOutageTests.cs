@@ -1,0 +1,84 @@
+using StreamHouse.Broker.Segments;
+using StreamHouse.Client;
+using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.Objects;
+using StreamHouse.Tests.Support;
+
+namespace StreamHouse.Tests.Parking;
+
+public sealed class BucketOutageTests
+{
+    private const int TailBytes = 1 << 20;
+    private const int RecordBytes = 32 << 10;
+
+    /// <summary>The store's client repeats a request after status 503, so that upload stands still. After 403 it fails at once.</summary>
+    [Theory]
+    [InlineData(false, 503, "SlowDown")]
+    [InlineData(true, 403, "AccessDenied")]
+    public async Task Quorum_topic_takes_many_tails_of_records_without_the_bucket(bool isFleet, int status, string code)
+    {
+        using S3Mock bucket = new();
+        await using TestCluster servers = new(voters: 3);
+        servers.Site.Shared.AddRange([.. ClusterSite.SettingsOf(bucket), $"Tail:UntieredBytesMax={TailBytes}", "Tail:RetainedBytesMax=0"]);
+        if (isFleet)
+        {
+            servers.Site.Shared.AddRange(
+                ["Mode=Distributed", "Cluster:Seeds", "Cluster:HoldsReplicas=true", $"Postgres:Url={await PostgresServer.CreateDatabaseAsync()}"]);
+        }
+        await servers.StartAllAsync("a", "b", "c");
+        await using StreamHouseClient client = servers.Connect("a");
+        await client.Admin.CreateTopicAsync(new(TestCluster.Topic) { Partitions = 1, Durability = RecordDurability.Quorum, ReplicationFactor = 3 });
+
+        bucket.Habit = _ => S3Mock.Error(status, code);
+        await WriteAsync(servers, "a", tails: 5);
+        ParkedFiles(servers).Sum(file => new FileInfo(file).Length).ShouldBeGreaterThan(2 * 3 * TailBytes);
+
+        // The next leader has nothing in its cache, and needs the producers' state from a parked object.
+        string leader = (await client.Replicas.DescribeAsync(new(TestCluster.Topic, 0))).Leader ?? "a";
+        string survivor = leader == "a" ? "b" : "a";
+        await servers.StopAsync(leader);
+        await WriteAsync(servers, survivor, tails: 3);
+        await ShouldReadAllAsync(servers, survivor);
+
+        bucket.Habit = _ => null;
+        await servers.StartAsync(leader);
+        await Eventually.TrueAsync(async () =>
+        {
+            await WriteAsync(servers, survivor, tails: 1);
+            return bucket.Keys.Any(key => key.EndsWith(".seg", StringComparison.Ordinal) && !SegmentKeys.IsParked(key));
+        });
+        await Eventually.TrueAsync(() => ParkedFiles(servers).Length == 0);
+        await servers.StartAsync("api", "Role=Api", "Cluster:HoldsReplicas");
+        await ShouldReadAllAsync(servers, "api");
+        bucket.Calls.ShouldContain(call => call.Method == "GET" && SegmentKeys.IsParked(call.Key));
+    }
+
+    private static string[] ParkedFiles(TestCluster servers) => Directory.GetFiles(servers.Site.PathOf(), "*.seg", SearchOption.AllDirectories);
+
+    private static byte[] ValueOf(int offset)
+    {
+        byte[] value = new byte[RecordBytes];
+        new Random(offset).NextBytes(value);
+        return value;
+    }
+
+    private static async Task WriteAsync(TestCluster servers, string name, int tails)
+    {
+        await using StreamHouseClient client = servers.Connect(name);
+        await using Producer producer = client.CreateProducer(new() { Linger = TimeSpan.Zero, DeliveryTimeout = Eventually.Limit });
+        for (int i = 0; i < tails * TailBytes / RecordBytes; i++)
+        {
+            (await producer.SendAsync(TestCluster.Topic, default, ValueOf(servers.Written))).Offset.ShouldBe(servers.Written++);
+        }
+    }
+
+    private static async Task ShouldReadAllAsync(TestCluster servers, string name)
+    {
+        using CancellationTokenSource late = new(Eventually.Limit);
+        await using StreamHouseClient client = servers.Connect(name);
+        await using Consumer consumer = client.CreateConsumer();
+        consumer.Assign(TestCluster.Topic, ConsumerStart.Earliest);
+        int sound = await consumer.Take(servers.Written).Where((record, i) => record.Value!.Value.Span.SequenceEqual(ValueOf(i))).CountAsync(late.Token);
+        sound.ShouldBe(servers.Written);
+    }
+}
