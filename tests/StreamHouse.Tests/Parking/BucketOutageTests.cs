@@ -8,8 +8,8 @@ namespace StreamHouse.Tests.Parking;
 
 public sealed class BucketOutageTests
 {
-    private const int TailBytes = 1 << 20;
-    private const int RecordBytes = 32 << 10;
+    private const int TailBytes = 16 << 20;
+    private const int RecordBytes = 512 << 10;
 
     /// <summary>The store's client repeats a request after status 503, so that upload stands still. After 403 it fails at once.</summary>
     [Theory]
@@ -20,6 +20,7 @@ public sealed class BucketOutageTests
         using S3Mock bucket = new();
         await using TestCluster servers = new(voters: 3);
         servers.Site.Shared.AddRange([.. ClusterSite.SettingsOf(bucket), $"Tail:UntieredBytesMax={TailBytes}", "Tail:RetainedBytesMax=0"]);
+        servers.Site.Shared.Add($"LocalUploads:FlushBytes={TailBytes / 4}");
         if (isFleet)
         {
             servers.Site.Shared.AddRange(
@@ -30,21 +31,21 @@ public sealed class BucketOutageTests
         await client.Admin.CreateTopicAsync(new(TestCluster.Topic) { Partitions = 1, Durability = RecordDurability.Quorum, ReplicationFactor = 3 });
 
         bucket.Habit = _ => S3Mock.Error(status, code);
-        await WriteAsync(servers, "a", tails: 5);
-        ParkedFiles(servers).Sum(file => new FileInfo(file).Length).ShouldBeGreaterThan(2 * 3 * TailBytes);
+        await WriteAsync(servers, "a", tails: 3);
+        ParkedFiles(servers).Sum(file => new FileInfo(file).Length).ShouldBeGreaterThan(3 * TailBytes);
 
         // The next leader has nothing in its cache, and needs the producers' state from a parked object.
         string leader = (await client.Replicas.DescribeAsync(new(TestCluster.Topic, 0))).Leader ?? "a";
         string survivor = leader == "a" ? "b" : "a";
         await servers.StopAsync(leader);
-        await WriteAsync(servers, survivor, tails: 3);
+        await WriteAsync(servers, survivor, tails: 1.25);
         await ShouldReadAllAsync(servers, survivor);
 
         bucket.Habit = _ => null;
         await servers.StartAsync(leader);
         await Eventually.TrueAsync(async () =>
         {
-            await WriteAsync(servers, survivor, tails: 1);
+            await WriteAsync(servers, survivor, tails: 0.3);
             return bucket.Keys.Any(key => key.EndsWith(".seg", StringComparison.Ordinal) && !SegmentKeys.IsParked(key));
         });
         await Eventually.TrueAsync(() => ParkedFiles(servers).Length == 0);
@@ -62,7 +63,7 @@ public sealed class BucketOutageTests
         return value;
     }
 
-    private static async Task WriteAsync(TestCluster servers, string name, int tails)
+    private static async Task WriteAsync(TestCluster servers, string name, double tails)
     {
         await using StreamHouseClient client = servers.Connect(name);
         await using Producer producer = client.CreateProducer(new() { Linger = TimeSpan.Zero, DeliveryTimeout = Eventually.Limit });
