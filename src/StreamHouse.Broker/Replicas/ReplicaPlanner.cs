@@ -32,7 +32,8 @@ internal sealed partial class ReplicaPlanner(
         {
             return;
         }
-        List<ReplicaChange> changes = MovePlan.Repair(view, Pauses(view, overdue) ? [] : overdue, situation.Factor);
+        overdue = Pauses(view, overdue) ? [] : overdue;
+        List<ReplicaChange> changes = MovePlan.Repair(view, overdue, situation.Factor);
         if (changes.Count > 0)
         {
             Repairs(logger, changes.Count);

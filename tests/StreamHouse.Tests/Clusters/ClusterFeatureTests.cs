@@ -13,11 +13,13 @@ public sealed class ClusterFeatureTests
 
     private static readonly string[] Admin = ["Security:CreateAdmin=true", "Security:AdminPassword=admin-secret"];
 
-    [Fact]
-    public async Task A_group_continues_on_another_node_after_the_offsets_of_a_transaction()
+    [Theory]
+    [InlineData(RecordDurability.Object)]
+    [InlineData(RecordDurability.Quorum)]
+    public async Task A_group_continues_on_another_node_after_the_offsets_of_a_transaction(RecordDurability durability)
     {
         await using TestCluster cluster = new(voters: 3);
-        await cluster.FoundAsync();
+        await cluster.FoundAsync(durability);
         await using StreamHouseClient one = cluster.Connect("b");
         await using StreamHouseClient other = cluster.Connect("c");
         await using Producer producer = one.CreateProducer(new() { TransactionalId = "copier", Linger = TimeSpan.Zero });
@@ -37,15 +39,18 @@ public sealed class ClusterFeatureTests
         (await one.Admin.FetchGroupOffsetsAsync("readers")).Single().Offset.ShouldBeGreaterThanOrEqualTo(4);
     }
 
-    [Fact]
-    public async Task Compaction_keeps_the_last_value_and_retention_removes_old_records()
+    [Theory]
+    [InlineData(RecordDurability.Object)]
+    [InlineData(RecordDurability.Quorum)]
+    public async Task Compaction_keeps_the_last_value_and_retention_removes_old_records(RecordDurability durability)
     {
         await using TestCluster cluster = new(voters: 3);
         cluster.Site.Shared.AddRange(["Compaction:Interval=200ms", "Compaction:DirtyBytesMin=0", "Lifecycle:RetentionInterval=200ms"]);
-        await cluster.FoundAsync();
+        cluster.Site.Shared.Add("LocalUploads:FlushInterval=100ms");
+        await cluster.FoundAsync(durability);
         await using StreamHouseClient client = cluster.Connect("b");
         Dictionary<string, string> compacted = new() { ["cleanup.policy"] = "compact", ["min.cleanable.dirty.ratio"] = "0" };
-        await client.Admin.CreateTopicAsync(new("prices") { Partitions = 1, Config = compacted });
+        await client.Admin.CreateTopicAsync(new("prices") { Partitions = 1, Config = compacted, Durability = durability });
         await using Producer producer = client.CreateProducer(new() { Linger = TimeSpan.Zero });
 
         await producer.SendAsync("prices", "tea"u8.ToArray(), "old"u8.ToArray());
@@ -61,12 +66,14 @@ public sealed class ClusterFeatureTests
         });
     }
 
-    [Fact]
-    public async Task An_API_server_serves_without_a_folder_and_knows_the_logins()
+    [Theory]
+    [InlineData(RecordDurability.Object)]
+    [InlineData(RecordDurability.Quorum)]
+    public async Task An_API_server_serves_without_a_folder_and_knows_the_logins(RecordDurability durability)
     {
         await using TestCluster cluster = new(voters: 3) { Login = new() { User = "admin", Password = "admin-secret" } };
         cluster.Site.Shared.AddRange(Admin);
-        await cluster.FoundAsync();
+        await cluster.FoundAsync(durability);
 
         await cluster.StartAsync("api", "Role=Api", "Security:CreateAdmin");
 
@@ -91,15 +98,17 @@ public sealed class ClusterFeatureTests
         await cluster.ShouldServeAsync("a");
     }
 
-    [Fact]
-    public async Task Nodes_and_engines_share_the_peer_port_with_TLS_and_a_node_without_a_certificate_stays_out()
+    [Theory]
+    [InlineData(RecordDurability.Object)]
+    [InlineData(RecordDurability.Quorum)]
+    public async Task Nodes_and_engines_share_the_peer_port_with_TLS_and_a_node_without_a_certificate_stays_out(RecordDurability durability)
     {
         await using TestCluster cluster = new(voters: 3);
         using TestAuthority authority = new(cluster.Site.PathOf(), "authority") { Address = System.Net.IPAddress.Loopback };
         (string certificate, string key) = authority.Issue("node");
         cluster.Site.Shared.AddRange(
             [$"Peers:TlsCertificatePath={certificate}", $"Peers:TlsKeyPath={key}", $"Peers:TlsAuthorityPath={authority.Path}"]);
-        await cluster.FoundAsync();
+        await cluster.FoundAsync(durability);
         await cluster.StartAsync("api", "Role=Api");
 
         // An API server leads nothing, so its engine must call another.
@@ -144,6 +153,7 @@ public sealed class ClusterFeatureTests
         await cluster.StartAllAsync("a", "b", "c");
 
         await cluster.AwaitWholeAsync("b");
+        await cluster.AwaitReplicasAsync("b", "a", "b", "c");
         await cluster.StopAsync("a");
         await cluster.ShouldServeAsync("b");
         await using StreamHouseClient after = cluster.Connect("c");

@@ -117,3 +117,11 @@ public sealed class RemoteObjectTests(SharedNodes nodes) : ObjectStoreContract
 {
     protected override IObjectStore Store { get; } = nodes.OpenObjects(ofHolder: false);
 }
+
+[Collection(nameof(SharedNodes))]
+public sealed class RaftReplicaTests(SharedNodes nodes) : ReplicaStoreContract
+{
+    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
+
+    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+}

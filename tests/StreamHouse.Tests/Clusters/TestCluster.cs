@@ -29,10 +29,10 @@ internal sealed class TestCluster(int voters) : IAsyncDisposable
     public StreamHouseServer this[string name] => _servers[name].Result;
 
     /// <summary>Starts the seeds, creates the topic, and writes the first records.</summary>
-    public async Task FoundAsync()
+    public async Task FoundAsync(RecordDurability durability = RecordDurability.Object)
     {
         await StartAllAsync(Site.Seeds);
-        await CreateTopicAsync();
+        await CreateTopicAsync(durability);
     }
 
     /// <summary>Leaves the folder of a single server with the topic and its first records in the place of node a.</summary>
@@ -48,10 +48,10 @@ internal sealed class TestCluster(int voters) : IAsyncDisposable
         }
     }
 
-    public async Task CreateTopicAsync()
+    public async Task CreateTopicAsync(RecordDurability? durability = null)
     {
         await using StreamHouseClient client = Connect("a");
-        await client.Admin.CreateTopicAsync(new(Topic) { Partitions = 1 });
+        await client.Admin.CreateTopicAsync(new(Topic) { Partitions = 1, Durability = durability });
         await WriteAsync("a");
     }
 
@@ -141,6 +141,26 @@ internal sealed class TestCluster(int voters) : IAsyncDisposable
             TestContext.Current.TestOutputHelper?.WriteLine($"{last}\n{string.Join('\n', last?.Nodes ?? [])}");
         }
     }
+
+    /// <summary>Waits until a node's description of the topic's partition meets a condition.</summary>
+    public async Task<ReplicatedPartition> AwaitPartitionAsync(string name, Func<ReplicatedPartition, bool> condition)
+    {
+        await using StreamHouseClient client = Connect(name);
+        ReplicatedPartition? last = null;
+        try
+        {
+            await Eventually.TrueAsync(async () => (last = await client.Replicas.ListAsync(new(Topic)).FirstOrDefaultAsync()) is not null && condition(last));
+            return last!;
+        }
+        finally
+        {
+            TestContext.Current.TestOutputHelper?.WriteLine($"{last}\n{string.Join('\n', last?.Replicas ?? [])}");
+        }
+    }
+
+    /// <summary>Waits until exactly these agents have the topic's replicas, all in sync.</summary>
+    public Task<ReplicatedPartition> AwaitReplicasAsync(string name, params string[] agents) => AwaitPartitionAsync(
+        name, p => p.State == ReplicationState.Active && p.Replicas.All(r => r.IsInSync) && p.Replicas.Select(r => r.Agent).ToHashSet().SetEquals(agents));
 
     /// <summary>Waits until all voters are live, and all objects have all their copies.</summary>
     public Task AwaitWholeAsync(string name) => AwaitNodesAsync(

@@ -81,3 +81,8 @@ internal static class PostgresStores
         public override string Now => $"CAST({clock.GetUtcNow().ToUnixTimeMilliseconds()} AS bigint)";
     }
 }
+
+public sealed class PostgresReplicaTests : ReplicaStoreContract
+{
+    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
+}

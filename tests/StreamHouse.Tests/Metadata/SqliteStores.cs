@@ -153,3 +153,8 @@ public sealed class SqliteMemorySharedObjectTests : SharedObjectContract
 {
     protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
 }
+
+public sealed class SqliteMemoryReplicaTests : ReplicaStoreContract
+{
+    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
+}
