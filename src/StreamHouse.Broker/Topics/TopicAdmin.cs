@@ -35,7 +35,7 @@ internal sealed class TopicAdmin(
     /// <summary>Places the replicas of new partitions. Null for a unified server.</summary>
     public ReplicaRules? Replicas { get; init; }
 
-    public Durability DurabilityDefault => options.DurabilityDefault;
+    public Durability DurabilityDefault => Replicas is null ? options.DurabilityDefault : Replicas.IsDefault ? Durability.Quorum : Durability.Object;
 
     public TopicDescription CheckNew(string name, int? partitionCount, Durability? durability, TopicConfig config)
     {
