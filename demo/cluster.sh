@@ -49,7 +49,8 @@ sleep 2
 
 leader=$(leader_of node-1 payments/0)
 say "Killing $leader, which leads payments/0 (SIGKILL), and starting it again"
-{ /usr/bin/python3 demo/failover.py "${brokers%,}" payments "${pids[$leader]}" 2>&1; wait "${pids[$leader]}" || true; } 2>/dev/null
+servers=("$(address node-1 http)" "$(address node-2 http)" "$(address node-3 http)")
+{ /usr/bin/python3 demo/failover.py payments "${pids[$leader]}" "${servers[@]}" 2>&1; wait "${pids[$leader]}" || true; } 2>/dev/null
 node "$leader"
 ready "$leader"
 

@@ -2,6 +2,9 @@
 # shellcheck source=demo/servers.sh
 . demo/servers.sh
 
+# With the job control of an interactive shell, setsid would fork, and the process ids would be wrong.
+set +m
+
 # The ports stay the same, so that the clients find the nodes again after all have been killed.
 declare -A peer_port kafka_port
 for name in node-1 node-2 node-3 node-4; do

@@ -23,8 +23,8 @@ public sealed class ConsoleSite : IAsyncDisposable
 {
     private static readonly string[] Roots =
     [
-        "/topics", "/groups", "/cluster", "/nodes", "/latency", "/audit", LoginEndpoints.LoginPath, LoginEndpoints.LogoutPath, Gate.Circuits,
-        Assets.Root,
+        "/topics", "/groups", "/cluster", "/nodes", "/replicas", "/latency", "/audit", LoginEndpoints.LoginPath, LoginEndpoints.LogoutPath,
+        Gate.Circuits, Assets.Root,
     ];
 
     private readonly ServiceProvider _services;

@@ -52,9 +52,9 @@ public sealed class ReplicaApiTests(ReplicaCluster cluster) : IClassFixture<Repl
         string[] before = [.. (await Client.Replicas.DescribeAsync(new("q", 0))).Replicas.Select(r => r.Agent)];
         (string Line, int ExitCode, string Words)[] commands =
         [
-            ("topic create x --replication-factor 5", 2, "5"), ("topic create x --replication-factor 0", 2, "factor"),
+            ("topic create x --replication-factor 5", 2, "5 replicas"), ("topic create x --replication-factor 0", 2, "1 to 5 replicas"),
             ("topic create x --durability object --replication-factor 3", 2, "Only quorum topics"),
-            ("topic alter q --replication-factor 6", 2, "6"), ("topic alter o --replication-factor 3", 2, "Only quorum topics"),
+            ("topic alter q --replication-factor 6", 2, "not 6"), ("topic alter o --replication-factor 3", 2, "Only quorum topics"),
             ("partition reassign q/0 --to a,b,z", 2, "no agent 'z'"), ("partition reassign q/0 --to a,b,a", 2, "'a' is listed twice"),
             ("partition reassign q/7 --to a", 3, "no partition 7"), ("partition reassign q/0 --cancel", 1, "move"),
             ("partition rollback q/0", 1, "move"), ("partition replicas x", 3, "'x'"), ("partition recover q/0 --yes", 1, "Nothing was changed"),
@@ -127,6 +127,16 @@ public sealed class ReplicaApiTests(ReplicaCluster cluster) : IClassFixture<Repl
         }
         JsonNode offsets = await SendAsync("GET /v1/topics/r/offsets?consistency=eventual");
         ((string?)offsets["consistency"], (long?)offsets["offsets"]![0]!["offset"]).ShouldBe(("eventual", 2));
+
+        await cluster.RunAsync("topic create plain -p 1 --durability object");
+        await cluster.RunAsync("produce plain one");
+        await cluster.StartAsync("api");
+        using HttpCalls api = new(cluster["api"].Http);
+        foreach ((string topic, string wait, string level) in new[] { ("r", "1s", "strong"), ("plain", "0s", "strong"), ("plain", "1s", "eventual") })
+        {
+            (await api.TextAsync($"/v1/topics/{topic}/partitions/0/records?wait={wait}")).ShouldContain($"\"consistency\":\"{level}\"");
+        }
+        (await api.TextAsync("/v1/cluster/replicas?topic=r")).ShouldContain("\"lag\":0");
     }
 
     [Fact]

@@ -26,9 +26,11 @@ public sealed class ReplicaCluster : IAsyncLifetime
         await Eventually.TrueAsync(async () => (await Client.Replicas.GetPageAsync(new(), 0, 1)).Agents.Count == 4);
     }
 
+    /// <summary>Starts the named servers that do not run. The name "api" makes an API server.</summary>
     public Task StartAsync(params string[] names) => Task.WhenAll(names.Except(_nodes.Keys).Select(async name =>
     {
-        IDictionary<string, string> settings = _site.OptionsOf(name, $"Cluster:Zone=zone-{name}", "Objects:Copies=3").Settings;
+        string role = name == "api" ? "Role=Api" : "Role";
+        IDictionary<string, string> settings = _site.OptionsOf(name, $"Cluster:Zone=zone-{name}", "Objects:Copies=3", role).Settings;
         _nodes[name] = await NodeServer.StartAsync(nodes: null, [.. settings.Select(setting => $"{setting.Key}={setting.Value}")]);
     }));
 

@@ -272,6 +272,41 @@ public sealed class RoutedTransportTests : IAsyncDisposable
         _time.Await(NewAdmin().ListGroupsAsync()).ShouldBe(["audit", "billing", "shipping"]);
     });
 
+    [Fact]
+    public void Producer_that_was_sent_to_a_dead_leader_follows_the_next_one_without_a_further_wait() => _time.Run(() =>
+    {
+        Producer producer = NewProducer();
+        Send(producer, 0);
+        _fleet.Lead("b", Topic, 0);
+        _fleet.Kill("b");
+        Task sent = SendAsync(producer, 0, "v");
+        _time.Settle();
+        sent.IsCompleted.ShouldBeFalse();
+
+        // This server is new to the client, so only a second redirect leads there.
+        _fleet.Lead("d", Topic, 0);
+        _time.Advance(TimeSpan.FromMilliseconds(130));
+
+        sent.IsCompletedSuccessfully.ShouldBeTrue();
+    });
+
+    [Fact]
+    public void Consumer_follows_a_moved_partition_without_a_wait() => _time.Run(() =>
+    {
+        Producer producer = NewProducer();
+        Consumer consumer = NewConsumer();
+        consumer.Assign(Topic, ConsumerStart.Earliest);
+        Send(producer, 1);
+        Task<List<int>> read = ReadAsync(consumer, 2);
+        _time.Settle();
+
+        _fleet.Lead("c", Topic, 1);
+        Send(producer, 1);
+        _time.Advance(TimeSpan.FromMilliseconds(1));
+
+        (read.IsCompletedSuccessfully, _fleet.Subscribed[1]).ShouldBe((true, "c"));
+    });
+
     private void GetNoResponse(string server)
     {
         PartitionStart start = new() { Partition = 1, Start = new StartPosition { Kind = StartPosition.Types.Kind.Offset } };
