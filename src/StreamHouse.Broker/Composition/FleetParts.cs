@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Health;
 using StreamHouse.Broker.Leases;
@@ -10,7 +11,6 @@ using StreamHouse.Broker.Requests;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Broker.Witnesses;
-using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Composition;
 
@@ -108,15 +108,9 @@ internal sealed class FleetParts
             ports.Metrics, core.Loops, core.TopicGate, fleet.Access.CheckTakenAsync)
         {
             Replicas = Quorums.Rules,
-            AwaitLeaders = AwaitLeadersAsync,
+            AwaitLeaders = topic =>
+                DurabilityRules.Of(topic.Durability).IsReplicated ? Quorums.Admin.AwaitFoundingAsync(topic) : Member.AwaitLeadersAsync(topic),
             Announce = ports.PeerCalls is { } peers ? new TopicAnnouncer(peers, fleet.Follower, fleet.Membership).AnnounceAsync : null,
         };
-    }
-
-    // A group elects its leader when a majority of its founders know it.
-    private async Task AwaitLeadersAsync(TopicDescription topic)
-    {
-        await (topic.Durability == Durability.Quorum ? Quorums.Announce() : Task.CompletedTask);
-        await Member.AwaitLeadersAsync(topic);
     }
 }

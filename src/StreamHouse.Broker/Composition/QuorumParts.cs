@@ -15,7 +15,8 @@ internal sealed class QuorumParts
         (CoreParts core, BrokerPorts ports, ClusterFollower cluster) = (fleet.Core, fleet.Core.Ports, fleet.Follower);
         ILogger logger = core.Logger<QuorumKeeper>();
         QuorumOptions options = core.Options.Quorum;
-        Announce = ports.PeerCalls is { } peers ? new TopicAnnouncer(peers, cluster, fleet.Membership).AnnounceToAllAsync : () => Task.CompletedTask;
+        Func<Task> announce =
+            ports.PeerCalls is { } peers ? new TopicAnnouncer(peers, cluster, fleet.Membership).AnnounceToAllAsync : () => Task.CompletedTask;
         Rules = new ReplicaRules(cluster, options, ports.ClusterSize, ports.Clock);
         ReplicaTable? table = null;
         if (ports.Replicas is { } host && fleet.Membership.Capacity > 0)
@@ -26,15 +27,12 @@ internal sealed class QuorumParts
                 fleet.Membership.HandOverTimeout, () => fleet.Session.IsSure && !stop.IsCancellationRequested && !core.Latch.Failed.IsCompleted,
                 core.Loops, ports.Clock, logger);
             table = new ReplicaTable(services, ports.Metadata);
-            ReplicaPlanner planner = new(ports.Metadata, cluster, Rules, options, Announce, ports.Clock, logger);
-            Keeper = new QuorumKeeper(services, table, planner, fleet.Session, Announce, stop);
+            ReplicaPlanner planner = new(ports.Metadata, cluster, Rules, options, announce, ports.Clock, logger);
+            Keeper = new QuorumKeeper(services, table, planner, fleet.Session, announce, stop);
         }
         Survey = new ReplicaSurvey(table, ports.PeerCalls);
-        Admin = new ReplicaAdmin(ports.Metadata, cluster, Rules, Survey, table, Announce, ports.Clock, logger);
+        Admin = new ReplicaAdmin(ports.Metadata, cluster, Rules, Survey, table, announce, ports.Clock, logger);
     }
-
-    /// <summary>Makes all other servers read the cluster.</summary>
-    public Func<Task> Announce { get; }
 
     public ReplicaRules Rules { get; }
 

@@ -38,7 +38,11 @@ internal sealed class WriteParts
         }
         PartitionServices services = new(
             ports.Clock, core.NodeLog, new SlabArena(core.Buffers), core.Memory,
-            new AppendAdmission(core.NodeLog, core.Memory, core.Storage, timeouts, Uploads.Flush), timeouts,
+            new AppendAdmission(core.NodeLog, core.Memory, core.Storage, timeouts, Uploads.Flush)
+            {
+                UnstoredBytesMax = ports.Replicas is null ? long.MaxValue : options.Tail.UntieredBytesMax / 3,
+            },
+            timeouts,
             new BatchIntake(new BatchValidator(ports.Clock, decompressedBytesMax), core.Buffers, decompressedBytesMax, ports.Tracer), ports.Metrics,
             new StoredProducers(ports.Metadata, core.Segments, core.Damaged), expiry, TransactionCheck, access.AreLeasesSure, barrier, core.Latch,
             core.Logger<PartitionWriter>());

@@ -26,6 +26,22 @@ internal enum AdmissionOutcome
 /// </summary>
 internal sealed class AppendAdmission(NodeLog nodeLog, TailMemory memory, StorageHealth storage, AppendTimeouts timeouts, Action requestFlush)
 {
+    private long _unstoredBytes;
+
+    /// <summary>
+    /// The limit for batches that wait for their upload. While the bucket is away, they must leave memory to quorum topics, which continue.
+    /// </summary>
+    public long UnstoredBytesMax { get; init; } = long.MaxValue;
+
+    /// <summary>Counts a sequenced batch, and with a negative size one that is durable or given up.</summary>
+    public void CountInFlight(DurabilityRules durability, int bytes)
+    {
+        if (durability.WaitsForUpload)
+        {
+            Interlocked.Add(ref _unstoredBytes, bytes);
+        }
+    }
+
     /// <summary>Refuses a batch that is too large for the node log or for the buffers that read it. Null if it fits.</summary>
     public AppendResult? RefuseSize(DurabilityRules durability, int bytes)
     {
@@ -97,6 +113,11 @@ internal sealed class AppendAdmission(NodeLog nodeLog, TailMemory memory, Storag
             memory.Entered(bytes);
             refusal = RefuseWaiting("The batch could not be stored in time");
             return AdmissionOutcome.Refused;
+        }
+        if (durability.WaitsForUpload && Volatile.Read(ref _unstoredBytes) >= UnstoredBytesMax)
+        {
+            memory.Entered(bytes);
+            return AdmissionOutcome.Wait;
         }
         NodeLogAdmission logged = durability.Admit(nodeLog, bytes, reserve);
         if (logged == NodeLogAdmission.Admitted)

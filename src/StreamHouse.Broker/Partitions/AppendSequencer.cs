@@ -315,6 +315,7 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
             log.AnsweredEarlyEnd = log.End;
         }
         CountSequenced(count, stored.Length);
+        services.Admission.CountInFlight(partition.Durability, stored.Length);
         partition.Durability.Write(services.NodeLog, append);
         if (partition.Durability.WaitsForUpload)
         {
@@ -377,6 +378,7 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
     // A referenced batch keeps its reservation until it is durable or given up, because no tail counts its memory.
     private void EndReservation(PendingAppend append)
     {
+        services.Admission.CountInFlight(partition.Durability, -append.Batch.Length);
         if (append.ReferencedBytes > 0)
         {
             services.Memory.Entered(ReferencedBatchBytes);

@@ -17,6 +17,14 @@ internal sealed class ReplicaAdmin(
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LeaderWait = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan FoundingWait = TimeSpan.FromSeconds(5);
+
+    /// <summary>Tells the founders of a topic's new groups, and waits a while until all its partitions take appends.</summary>
+    public async Task AwaitFoundingAsync(TopicDescription topic)
+    {
+        await announce();
+        await AwaitOpenAsync(PartitionsOf(topic), needsFirst: false, FoundingWait, CancellationToken.None);
+    }
 
     public async Task<IReadOnlyDictionary<TopicPartition, PartitionReplicas>> DescribeAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken ct)
     {
@@ -60,7 +68,7 @@ internal sealed class ReplicaAdmin(
         factor = rules.CheckFactor(view, factor);
         Placement placement = new(view);
         ThrowFirst(await ChangeAsync(
-            [.. Enumerable.Range(0, view.Topics[topic].Partitions).Select(p => new TopicPartition(topic, p))],
+            PartitionsOf(view.Topics[topic]),
             (_, row, _) => row.Replicas!.MoveTo(placement.Resize(row.Replicas.WantedHolders(), factor), row.Epoch) with { HasDefaultFactor = false },
             ct));
         return factor;
@@ -74,8 +82,8 @@ internal sealed class ReplicaAdmin(
         {
             await StorageFaults.TranslateAsync(() => store.PreferAgentAsync(pinned, agentId: null, ct));
         }
-        ClusterView last = await AwaitAsync(view => elected.All(p => IsLedByFirst(view, p)), ct);
-        return [.. partitions.Select((p, i) => refusals[i] ?? (IsLedByFirst(last, p) ? null : new BrokerException(
+        await AwaitOpenAsync(elected, needsFirst: true, LeaderWait, ct);
+        return [.. partitions.Select((p, i) => refusals[i] ?? (IsLedByFirst(cluster.View, p) ? null : new BrokerException(
             BrokerErrorCode.TimedOut, "The first replica does not lead yet. It takes over as soon as it can.")))];
     }
 
@@ -106,9 +114,13 @@ internal sealed class ReplicaAdmin(
         }
         Log.Recovered(logger, view.Topics[partition.Topic].Name, partition.Partition, plan.Report.EndOffset);
         await announce();
-        await AwaitAsync(now => now.LeaderOf(partition).Node is not null, ct);
+        await cluster.TryReadAsync();
+        await AwaitOpenAsync([partition], needsFirst: false, LeaderWait, ct);
         return plan.Report;
     });
+
+    private static TopicPartition[] PartitionsOf(TopicDescription topic) =>
+        [.. Enumerable.Range(0, topic.Partitions).Select(p => new TopicPartition(topic.Id, p))];
 
     private static PartitionReplicas WithLags(PartitionReplicas partition, ReplicaLag[]? lags) => partition with
     {
@@ -202,14 +214,17 @@ internal sealed class ReplicaAdmin(
         return refusals;
     }
 
-    private async Task<ClusterView> AwaitAsync(Func<ClusterView, bool> condition, CancellationToken ct)
+    // A leader has its lease a moment before its writer opens. It reports lags only after that.
+    private async Task AwaitOpenAsync(TopicPartition[] partitions, bool needsFirst, TimeSpan limit, CancellationToken ct)
     {
-        long began = clock.GetTimestamp();
-        while (await ReadAsync() is var view && !condition(view) && clock.GetElapsedTime(began) < LeaderWait)
+        for (long began = clock.GetTimestamp(); partitions.Length > 0 && clock.GetElapsedTime(began) < limit;)
         {
             await Task.Delay(LookInterval, clock, ct);
+            partitions = [.. (await DescribeAsync(partitions, ct)).Where(p => !IsOpen(p.Value.Replicas)).Select(p => p.Key)];
         }
-        return cluster.View;
+
+        bool IsOpen(IReadOnlyList<ReplicaInfo> replicas) =>
+            replicas.Take(needsFirst ? 1 : replicas.Count).Any(r => r is { Role: ReplicaRole.Leader, LagRecords: not null });
     }
 
     private async Task<ClusterView> ReadAsync()

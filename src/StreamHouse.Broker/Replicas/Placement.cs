@@ -51,8 +51,9 @@ internal sealed class Placement
         }
         while (holders.Count > factor)
         {
-            Drop(holders, holders.MaxBy(
-                h => _sites.GetValueOrDefault(h) is { Runs: true } site ? (h == holders[0] ? 0 : InZone(holders, site), site.Load) : (int.MaxValue, 0)));
+            Drop(holders, holders.MaxBy(h => _sites.GetValueOrDefault(h) is { Runs: true } site
+                ? (h == holders[0] ? 0 : CostOf(site, SitesOf(holders)).SharedZones, site.Load)
+                : (int.MaxValue, 0)));
         }
         return holders;
     }
@@ -81,18 +82,30 @@ internal sealed class Placement
     /// <summary>What a swap of two active holders would add: replicas that share a zone, and surplus partners.</summary>
     public (int SharedZones, int Partners) CostOfSwap(List<int> holders, int old, int next)
     {
-        List<int> others = holders.FindAll(h => h != old);
-        return (InZone(others, _sites[next]) - InZone(others, _sites[old]), SurplusPartners(others, _sites[next]));
+        Site[] others = SitesOf(holders.Where(h => h != old));
+        (int zones, int partners) = CostOf(_sites[next], others);
+        return (zones - CostOf(_sites[old], others).SharedZones, partners);
     }
 
-    private Site? Choose(List<int> holders, string? agent) => _active.Where(s => !holders.Contains(s.Holder.Id))
-        .MinBy(s => (!s.Runs, s.Holder.AgentId != agent, InZone(holders, s), SurplusPartners(holders, s), s.Load));
+    private static (int SharedZones, int Partners) CostOf(Site site, Site[] others)
+    {
+        (int zones, int partners) = (0, 0);
+        foreach (Site other in others)
+        {
+            zones += other.Holder.Zone == site.Holder.Zone ? 1 : 0;
+            partners += site.Partners.Contains(other.Holder.Id) ? 0
+                : (site.Partners.Count >= PartnersWanted ? 1 : 0) + (other.Partners.Count >= PartnersWanted ? 1 : 0);
+        }
+        return (zones, partners);
+    }
 
-    private int InZone(List<int> holders, Site site) => holders.Count(h => _sites.GetValueOrDefault(h)?.Holder.Zone == site.Holder.Zone);
+    private Site[] SitesOf(IEnumerable<int> holders) => [.. holders.Select(h => _sites.GetValueOrDefault(h)).OfType<Site>()];
 
-    private int SurplusPartners(List<int> holders, Site site) => holders.Sum(h =>
-        site.Partners.Contains(h) || !_sites.TryGetValue(h, out Site? other) ? 0
-        : (site.Partners.Count >= PartnersWanted ? 1 : 0) + (other.Partners.Count >= PartnersWanted ? 1 : 0));
+    private Site? Choose(List<int> holders, string? agent)
+    {
+        Site[] others = SitesOf(holders);
+        return _active.Where(s => !holders.Contains(s.Holder.Id)).MinBy(s => (!s.Runs, s.Holder.AgentId != agent, CostOf(s, others), s.Load));
+    }
 
     private void Add(List<int> holders, int holder)
     {

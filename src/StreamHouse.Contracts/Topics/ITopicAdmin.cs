@@ -6,6 +6,9 @@ public interface ITopicAdmin
     /// <summary>The durability of topics that are created without one.</summary>
     Durability DurabilityDefault { get; }
 
+    /// <summary>The replication factor of a topic that is created now without one, and without a durability.</summary>
+    int FactorDefault => 1;
+
     /// <summary>
     /// Checks a new topic like <c>CreateAsync</c>, and throws the same errors, except those of the metadata store. Returns the topic that
     /// would be created, without an id or a time. Reads memory only.

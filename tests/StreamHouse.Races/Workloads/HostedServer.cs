@@ -19,19 +19,27 @@ internal sealed record HostedServer(IPEndPoint Kafka, string Grpc, StreamHouseCl
     /// <summary>Starts the server, does the work, and stops the server.</summary>
     public static async Task RunAsync(string folder, Func<HostedServer, Task> work)
     {
-        using ILoggerFactory logs = LoggerFactory.Create(static logging => logging.SetMinimumLevel(LogLevel.Warning)
-            .AddFilter("Grpc", LogLevel.None).AddConsole(static console => console.LogToStandardErrorThreshold = LogLevel.Trace));
-        StreamHouseServerOptions options = new() { LoggerFactory = logs, Settings = { ["DataDir"] = folder } };
-        foreach (string[] setting in Settings.Select(s => s.Split('=')))
-        {
-            options.Settings[setting[0]] = setting[1];
-        }
-        StreamHouseServer server = await StreamHouseServer.StartAsync(options);
+        using ILoggerFactory logs = CreateLogs();
+        StreamHouseServer server = await StartAsync(logs, $"DataDir={folder}");
         await using (StreamHouseClient client = new(server.Endpoints.Grpc))
         {
             await await Task.WhenAny(work(new HostedServer(IPEndPoint.Parse(server.Endpoints.Kafka), server.Endpoints.Grpc, client)), server.Completion);
         }
         await server.StopAsync();
+    }
+
+    public static ILoggerFactory CreateLogs() => LoggerFactory.Create(static logging => logging.SetMinimumLevel(LogLevel.Warning)
+        .AddFilter("Grpc", LogLevel.None).AddConsole(static console => console.LogToStandardErrorThreshold = LogLevel.Trace));
+
+    /// <summary>Starts a server with the small limits, and with further settings as <c>key=value</c>.</summary>
+    public static Task<StreamHouseServer> StartAsync(ILoggerFactory logs, params string[] settings)
+    {
+        StreamHouseServerOptions options = new() { LoggerFactory = logs };
+        foreach (string[] setting in Settings.Concat(settings).Select(s => s.Split('=', 2)))
+        {
+            options.Settings[setting[0]] = setting[1];
+        }
+        return StreamHouseServer.StartAsync(options);
     }
 
     /// <summary>Creates a topic with one partition.</summary>

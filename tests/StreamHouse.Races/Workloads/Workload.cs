@@ -8,6 +8,7 @@ public enum Workload
     NodeLog,
     RaftHost,
     Client,
+    Quorum,
 
     /// <summary>One forced order instead of random pauses. See <see cref="Workloads.WriterChange"/>.</summary>
     WriterChange,

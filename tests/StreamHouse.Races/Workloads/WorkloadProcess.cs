@@ -23,6 +23,7 @@ internal static class WorkloadProcess
                 Workload.Kafka => HostedServer.RunAsync(folder, server => new KafkaWorkload(server, load).RunAsync()),
                 Workload.Grpc => HostedServer.RunAsync(folder, server => GrpcWorkload.RunAsync(server, load)),
                 Workload.Client => HostedServer.RunAsync(folder, server => new ClientWorkload(server.Client, load).RunAsync()),
+                Workload.Quorum => QuorumWorkload.RunAsync(folder, load),
                 Workload.NodeLog => NodeLogWorkload.RunAsync(folder, load),
                 Workload.RaftHost => new RaftWorkload(folder, load).RunAsync(),
                 Workload.WriterChange => HostedServer.RunAsync(folder, WriterChange.RunAsync),

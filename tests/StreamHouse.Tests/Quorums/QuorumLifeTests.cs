@@ -159,6 +159,30 @@ public sealed class QuorumLifeTests
         await fleet.ShouldServeAsync("plain");
     }
 
+    [Fact]
+    public async Task Object_topics_that_wait_for_the_bucket_leave_memory_to_quorum_topics()
+    {
+        using S3Mock bucket = new();
+        await using TestCluster cluster = new(voters: 1);
+        cluster.Site.Shared.AddRange([.. ClusterSite.SettingsOf(bucket), "Tail:UntieredBytesMax=16777216", "Tail:WaitTimeout=600s"]);
+        await cluster.FoundAsync(RecordDurability.Quorum);
+        await using StreamHouseClient client = cluster.Connect("a");
+        await client.Admin.CreateTopicAsync(new("stuck") { Partitions = 48, Durability = RecordDurability.Object });
+        await using Producer producer = client.CreateProducer(new() { Linger = TimeSpan.Zero });
+        byte[] value = new byte[400_000];
+        new Random(1).NextBytes(value);
+        using HttpClient http = new() { BaseAddress = new Uri(cluster["a"].Endpoints.Http.ToString()) };
+
+        bucket.Habit = _ => S3Mock.Error(403, "AccessDenied");
+        Task stuck = Task.WhenAll(Enumerable.Range(0, 48).Select(p => producer.SendAsync("stuck", default, value, partition: p).AsTask()));
+        await Eventually.TrueAsync(async () =>
+            (await http.GetStringAsync("/metrics")).Split('\n').Any(line => line.Split(' ') is ["streamhouse_append_waiting", not "0"]));
+
+        await cluster.ShouldServeAsync("a");
+        bucket.Habit = _ => null;
+        await stuck;
+    }
+
     private static TestCluster Create()
     {
         TestCluster cluster = new(voters: 3);
