@@ -37,6 +37,8 @@ internal sealed class TopicAdmin(
 
     public Durability DurabilityDefault => Replicas is null ? options.DurabilityDefault : Replicas.IsDefault ? Durability.Quorum : Durability.Object;
 
+    public int FactorDefault => Replicas is { IsDefault: true } ? Replicas.DefaultFactor(cluster!.View) : 1;
+
     public TopicDescription CheckNew(string name, int? partitionCount, Durability? durability, TopicConfig config)
     {
         TopicName.ThrowIfInvalid(name);
