@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Functions that start and kill the nodes of a Raft cluster on loopback. The demo and docs/use/consistency.md source this file.
 # shellcheck source=demo/servers.sh
 . demo/servers.sh

@@ -6,7 +6,6 @@ using StreamHouse.FrontEnds.Grpc.Groups;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Inspection;
-using StreamHouse.Services.Replicas;
 
 namespace StreamHouse.FrontEnds.Grpc.Inspection;
 

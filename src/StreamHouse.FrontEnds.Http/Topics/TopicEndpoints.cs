@@ -6,7 +6,6 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Services.Inspection;
 using StreamHouse.Services.Listening;
-using StreamHouse.Services.Replicas;
 using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security.Rights;
 using StreamHouse.Services.Security.Web;

@@ -1,9 +1,9 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Services.Inspection;
+using StreamHouse.Services.Replicas;
 
-namespace StreamHouse.Services.Replicas;
+namespace StreamHouse.Services.Inspection;
 
 /// <summary>Lists quorum partitions with their replicas.</summary>
 internal static class ReplicaBrowser
