@@ -28,8 +28,6 @@ internal sealed class SharedCalls<TRequest, TResult>(Func<IReadOnlyList<TRequest
 
     private async Task CallAllAsync()
     {
-        // One event often wakes many callers. Let those that are ready join the first call.
-        await Task.Yield();
         while (Take() is { Count: > 0 } taken)
         {
             try

@@ -59,8 +59,7 @@ internal sealed class TopicAdmin(
                 $"Topic '{name}' collides with topic '{similar.Name}': names must differ in more than '.' and '_'.");
         }
         ThrowIfTooMany(count, count);
-        durability ??= Replicas is null ? options.DurabilityDefault : Replicas.IsDefault ? Durability.Quorum : Durability.Object;
-        TopicDescription topic = new(default, name, count, durability.Value, Claim(config), default);
+        TopicDescription topic = new(default, name, count, durability ?? DurabilityDefault, Claim(config), default);
         DurabilityRules rules = DurabilityRules.Of(topic.Durability);
         if (Replicas is null && rules.IsReplicated)
         {

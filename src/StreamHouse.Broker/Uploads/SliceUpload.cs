@@ -287,8 +287,11 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
             {
                 (rejected ??= []).Add(slice);
             }
+
+            // A quorum partition is handed over with uploads in flight. The appends that it holds back were never written.
             slice.Partition.Close(
-                BrokerErrorCode.Fenced, "The lease of this partition is lost. Resend unacknowledged records to its new leader.");
+                slice.Partition.Durability.IsReplicated ? BrokerErrorCode.NotLeader : BrokerErrorCode.Fenced,
+                "The lease of this partition is lost. Resend unacknowledged records to its new leader.");
         }
         if (rejected is null)
         {

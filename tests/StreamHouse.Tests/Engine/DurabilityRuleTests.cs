@@ -13,7 +13,7 @@ public sealed partial class DurabilityRuleTests
             .ShouldBe(Enum.GetNames<Durability>().Select(n => $"{n}Durability"));
 
     [Theory]
-    [InlineData(2)]
+    [InlineData(3)]
     [InlineData(-1)]
     public async Task A_topic_with_an_unknown_durability_is_refused(int value)
     {
@@ -33,7 +33,7 @@ public sealed partial class DurabilityRuleTests
         TopicDescription topic = await rig.CreateTopicAsync();
         var leases = await rig.Store.ListLeasesAsync(TestContext.Current.CancellationToken);
 
-        Should.Throw<BrokerException>(() => rig.Broker.Engine.Led.Open(topic with { Durability = (Durability)2 }, leases.Single()))
+        Should.Throw<BrokerException>(() => rig.Broker.Engine.Led.Open(topic with { Durability = (Durability)3 }, leases.Single()))
             .Code.ShouldBe(BrokerErrorCode.InvalidConfig);
     }
 
