@@ -35,8 +35,8 @@ public sealed class PeerRequests
     internal Func<byte[], Task<byte[]>>? Replicas { get; init; }
 
     /// <summary>See <see cref="IPeerCalls.AskReplicasAsync"/>.</summary>
-    public Task<byte[]> AnswerForReplicasAsync(byte[] question) => Replicas?.Invoke(question)
-        ?? Task.FromException<byte[]>(new BrokerException(BrokerErrorCode.InvalidRequest, "This server holds no replicas."));
+    public async Task<byte[]> AnswerForReplicasAsync(byte[] question) => await (Replicas?.Invoke(question)
+        ?? throw new BrokerException(BrokerErrorCode.InvalidRequest, "This server holds no replicas."));
 
     /// <summary>See <see cref="IWitnessCalls.AskWitnessAsync"/>.</summary>
     public Task<WitnessAnswer> TestifyAsync(WitnessQuestion question, CancellationToken ct) =>
