@@ -26,7 +26,7 @@ internal abstract class Actor
 
     protected SimProcess Process { get; }
 
-    protected ClientLink Link { get; }
+    public ClientLink Link { get; }
 
     protected SimRandom Random => Process.Random;
 

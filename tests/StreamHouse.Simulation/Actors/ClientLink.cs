@@ -15,6 +15,12 @@ internal sealed class ClientLink(SimWorld world, SimProcess client)
     private SimConnection? _connection;
     private int _failures;
 
+    /// <summary>Chooses the node of each new connection. Null for any of <see cref="SimWorld.Servers"/>.</summary>
+    public Func<SimRandom, SimNode>? Route { get; set; }
+
+    /// <summary>Whether any failure of a call fails the run.</summary>
+    public bool ForbidsErrors { get; set; }
+
     /// <summary>The current connection. Opens a new one if the last one is broken.</summary>
     public SimConnection Connection => _connection is { IsOpen: true } open ? open : _connection = Open(_connection);
 
@@ -24,6 +30,10 @@ internal sealed class ClientLink(SimWorld world, SimProcess client)
     /// <summary>Waits a little and switches to another connection.</summary>
     public async Task AfterFailureAsync()
     {
+        if (ForbidsErrors)
+        {
+            throw new InvariantException($"{client.Name} has seen an error, although all changes were planned.");
+        }
         _failures = Math.Min(_failures + 1, 6);
         await Task.Delay(client.Random.Duration(TimeSpan.FromMilliseconds(1 << _failures), PauseMax), client.Clock);
         _connection = Open(null);
@@ -45,7 +55,8 @@ internal sealed class ClientLink(SimWorld world, SimProcess client)
         };
 
     private SimConnection Open(SimConnection? same) =>
-        new(world.Network, client, same is null || client.Random.Chance(0.3) ? client.Random.Pick(world.Servers) : same.Node);
+        new(world.Network, client,
+            Route is not null ? Route(client.Random) : same is null || client.Random.Chance(0.3) ? client.Random.Pick(world.Servers) : same.Node);
 
     /// <summary>Whether a failed call may be retried: it did not arrive, or the engine's error is retriable.</summary>
     public static bool IsFailure(Exception e) => e is SimNetworkException || (e is BrokerException known && known.Code.IsRetriable());

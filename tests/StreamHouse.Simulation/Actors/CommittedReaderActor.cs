@@ -15,6 +15,8 @@ internal sealed class CommittedReaderActor(SimWorld world, TransactionModel mode
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
 
+    public ReadConsistency Consistency { get; init; }
+
     protected override async Task RunAsync()
     {
         long position = 0;
@@ -24,7 +26,7 @@ internal sealed class CommittedReaderActor(SimWorld world, TransactionModel mode
             {
                 (long offset, int bytesMax) = (position, Random.Between(1, 2000));
                 Fetched fetched = await Link.Connection.CallAsync(
-                    b => Requests.FetchAsync(b, partition, offset, bytesMax, Wait, asFollower: true, isolation: IsolationLevel.ReadCommitted), CallTimeout);
+                    b => Requests.FetchAsync(b, partition, offset, bytesMax, Wait, -1, Consistency, asFollower: true, IsolationLevel.ReadCommitted), CallTimeout);
                 if (fetched.Error != BrokerErrorCode.None)
                 {
                     await Link.AfterFailureAsync();

@@ -39,6 +39,8 @@ internal sealed class ReaderActor : Actor
     /// <summary>Number of records read.</summary>
     public long Records { get; private set; }
 
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(20);
+
     protected override async Task RunAsync()
     {
         while (!Finishing && !_log.Deleted)
@@ -49,7 +51,7 @@ internal sealed class ReaderActor : Actor
                 (long offset, long epoch) = (_cursor.Offset, _cursor.Epoch);
                 TimeSpan began = World.Kernel.Now;
                 Fetched fetched = await connection.CallAsync(
-                    b => Requests.FetchAsync(b, _partition, offset, BytesMax, _wait, epoch, _consistency, _asFollower), TimeSpan.FromSeconds(20));
+                    b => Requests.FetchAsync(b, _partition, offset, BytesMax, _wait, epoch, _consistency, _asFollower), Timeout);
                 if (_consistency == ReadConsistency.Linearizable && fetched.Error == BrokerErrorCode.None)
                 {
                     _log.Ends.Add(new EndOperation(began, World.Kernel.Now, fetched.HighWatermark));

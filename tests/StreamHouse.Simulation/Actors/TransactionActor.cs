@@ -17,7 +17,6 @@ namespace StreamHouse.Simulation.Actors;
 internal sealed class TransactionActor(SimWorld world, TransactionModel model, string name, TopicDescription topic, Func<string> nextId)
     : Actor(world, name)
 {
-    private static readonly TimeSpan TransactionTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<string, ClientLink> _links = [];
@@ -27,6 +26,8 @@ internal sealed class TransactionActor(SimWorld world, TransactionModel model, s
     private bool _bumpsEpoch;
     private bool _hasLostCall;
     private long _nextRecord;
+
+    public TimeSpan TransactionTimeout { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>The pause between two transactions.</summary>
     public (TimeSpan First, TimeSpan Last) Pause { get; init; } = (TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(2));

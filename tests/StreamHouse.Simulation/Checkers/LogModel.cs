@@ -73,6 +73,9 @@ internal sealed class PartitionModel(TopicPartition partition)
     /// <summary>Answered queries for the end of the log.</summary>
     public List<EndOperation> Ends { get; } = [];
 
+    /// <summary>Sees the offset and the hash of each record that a client learns of.</summary>
+    public Action<long, ulong>? Learned { get; set; }
+
     /// <summary>Whether the topic was deleted. Nothing is guaranteed then.</summary>
     public bool Deleted { get; set; }
 
@@ -163,6 +166,7 @@ internal sealed class PartitionModel(TopicPartition partition)
         }
         before = new KnownRecord(record, acknowledged, who);
         End = Math.Max(End, offset + 1);
+        Learned?.Invoke(offset, record);
     }
 
     /// <summary>The offset of a record, if it is known.</summary>

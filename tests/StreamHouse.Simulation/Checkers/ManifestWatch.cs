@@ -67,7 +67,8 @@ internal sealed class ManifestWatch(SimWorld world, LogModel model)
         switch (transaction.Result)
         {
             case IReadOnlyList<Lease> leases when transaction.Name
-                is nameof(ILeaseStore.TakeAllLeasesAsync) or nameof(ILeaseStore.TakeTopicLeasesAsync) or nameof(ILeaseStore.TakeLeasesAsync):
+                is nameof(ILeaseStore.TakeAllLeasesAsync) or nameof(ILeaseStore.TakeTopicLeasesAsync) or nameof(ILeaseStore.TakeLeasesAsync)
+                or nameof(IReplicaStore.TakeQuorumLeasesAsync):
                 foreach (Lease lease in leases)
                 {
                     Taken(lease);
@@ -115,7 +116,7 @@ internal sealed class ManifestWatch(SimWorld world, LogModel model)
         {
             throw new InvariantException($"{lease.Partition}: the lease was taken at end {lease.EndOffset}, but what is committed ends at {state.End}.");
         }
-        _states[lease.Partition] = new State(lease.Epoch, lease.Holder, lease.EndOffset);
+        _states[lease.Partition] = new State(lease.Epoch, lease.Holder, lease.EndOffset, lease.Replicas is not null);
     }
 
     private void Committed(ObjectCommit commit, IReadOnlyList<SliceOutcome> outcomes)
@@ -143,6 +144,12 @@ internal sealed class ManifestWatch(SimWorld world, LogModel model)
             throw new InvariantException($"{slice.Partition}: {commit.Holder} committed a slice although the topic was deleted.");
         }
         State state = _states.GetValueOrDefault(slice.Partition);
+        if (state.IsReplicated && slice.Epoch < state.Epoch && slice.EndOffset <= state.End)
+        {
+            // The store confirms a slice of a quorum partition if a later leader has uploaded its records. The object stays an orphan.
+            CheckRecords(commit.Key, commit.Bytes, slice);
+            return;
+        }
         if (slice.Epoch != state.Epoch || commit.Holder != state.Holder)
         {
             throw new InvariantException(
@@ -180,5 +187,5 @@ internal sealed class ManifestWatch(SimWorld world, LogModel model)
         }
     }
 
-    private readonly record struct State(long Epoch, Guid? Holder, long End);
+    private readonly record struct State(long Epoch, Guid? Holder, long End, bool IsReplicated);
 }

@@ -299,4 +299,67 @@ internal enum EngineBreak
 
     /// <summary>Recovers without a new generation.</summary>
     RecoverInSameGeneration,
+
+    /// <summary>A server takes no new epoch after its writer has closed.</summary>
+    KeepClosedWriter,
+
+    /// <summary>A server opens its writer before its Open is applied.</summary>
+    OpenBeforeApplied,
+
+    /// <summary>A server completes an append when it applies its successor's batch.</summary>
+    AcknowledgeForeignBatch,
+
+    /// <summary>A server applies a batch that does not begin at the end of the tail.</summary>
+    ApplyBatchAfterGap,
+
+    /// <summary>A server applies an Open of an older epoch.</summary>
+    ApplyOldOpen,
+
+    /// <summary>A server uploads batches that no majority has.</summary>
+    UploadBeforeMajority,
+
+    /// <summary>A server proposes Tiered for batches that the manifest lacks.</summary>
+    TrimBeforeManifest,
+
+    /// <summary>A server does not repeat a refused Tiered.</summary>
+    ProposeTieredOnce,
+
+    /// <summary>A server stores the present epoch in a snapshot that older batches follow.</summary>
+    SnapshotPresentEpoch,
+
+    /// <summary>A server reuses the arrays of entries that Raft keeps.</summary>
+    ReuseEntryArrays,
+
+    /// <summary>A server admits a batch that fits into no entry.</summary>
+    ProposeOversizedBatch,
+
+    /// <summary>A server admits any number of batches without a majority.</summary>
+    IgnorePendingBytes,
+
+    /// <summary>A server counts the tails that it follows towards the limit of its own.</summary>
+    CountFollowedTails,
+
+    /// <summary>A server keeps Raft's leadership although it cannot take the lease.</summary>
+    LeadWithoutMetadata,
+
+    /// <summary>A server sends other servers no aborted transactions with its marks.</summary>
+    OmitAbortsOfTail,
+
+    /// <summary>A server takes the lease row for the end of another server's quorum partition.</summary>
+    TakeRowForEnd,
+
+    /// <summary>A server gives a returning replica its former number.</summary>
+    ReuseReplicaNumber,
+
+    /// <summary>A server founds a group with the wanted replicas when a move adds it.</summary>
+    FoundAsNewcomer,
+
+    /// <summary>A server deletes a replica as soon as a move begins to remove it.</summary>
+    DeleteUnwantedReplica,
+
+    /// <summary>A server acknowledges a batch after the time of its own sync.</summary>
+    AcknowledgeAfterOneSync,
+
+    /// <summary>A server answers a linearizable read whatever the lease row says.</summary>
+    ConfirmWithoutRow,
 }

@@ -42,6 +42,7 @@ public sealed class MutatedEngineTests
     [InlineData("group protocols")]
     [InlineData("local transactions")]
     [InlineData("raft nodes")]
+    [InlineData("quorum")]
     public void Without_a_break_the_mutated_engine_gives_the_trace_of_the_shipped_one(string scenario) =>
         MutatedEngine.Call<ulong>(HashOf, scenario).ShouldBe(SharedRuns.Get(scenario, 1).Hash);
 

@@ -37,6 +37,16 @@ internal sealed class MutatedMetadata(SqlMetadataStore store)
         : store.Executor.WriteAsync<IReadOnlyList<Lease>>(
             sql => [.. LeaseSql.TakeFree(sql, incarnation, observed).Select(taken => LowerEpoch(sql, taken))], CancellationToken.None);
 
+    public async Task<IReadOnlyList<Lease>> TakeAsLeaderAsync(Guid incarnation, IReadOnlyList<LeaderClaim> claims)
+    {
+        foreach (LeaderClaim claim in Mutation == Mutation.AcceptLowerTerm ? claims : [])
+        {
+            await store.Executor.WriteAsync(
+                sql => sql.Execute("UPDATE partition_leases SET raft_term = 0 WHERE group_id = @group", ("@group", claim.Group)), CancellationToken.None);
+        }
+        return await store.TakeQuorumLeasesAsync(incarnation, claims, CancellationToken.None);
+    }
+
     private static Lease LowerEpoch(SqlSession sql, Lease taken)
     {
         sql.Execute(

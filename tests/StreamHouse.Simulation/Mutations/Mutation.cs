@@ -58,4 +58,7 @@ internal enum Mutation
 
     /// <summary>The cut after a restore keeps the offsets of groups that exceed the end of their log.</summary>
     KeepOffsetsBeyondEnd,
+
+    /// <summary>The leader of an earlier term can take the lease of a quorum partition.</summary>
+    AcceptLowerTerm,
 }

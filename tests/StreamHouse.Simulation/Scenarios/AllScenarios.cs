@@ -1,4 +1,5 @@
 using StreamHouse.Simulation.Clusters.Runs;
+using StreamHouse.Simulation.Quorums;
 using StreamHouse.Simulation.Scenarios.Owners;
 
 namespace StreamHouse.Simulation.Scenarios;
@@ -12,7 +13,7 @@ internal static class AllScenarios
         new CompactedTopic(),
         new SingleNode(), new SharedCluster(), new ManyProducers(), new Moves(), new AbsentMetadata(), new ApiServers(), new ZoneReaders(),
         new Forwarding(), new References(), new Transactions(isLocal: false), new Transactions(isLocal: true),
-        new GroupProtocols(), new LostStores(), new RaftNodes(), new RaftEngines(),
+        new GroupProtocols(), new LostStores(), new RaftNodes(), new RaftEngines(), new QuorumTopics(), new PlannedQuorum(),
     ];
 
     /// <summary>Finds a scenario by name, including those that run only in tests or on request.</summary>
@@ -21,7 +22,7 @@ internal static class AllScenarios
             new UnsyncedBitFlips(), new ProvenBitFlips(), new LostLogFiles(), new Refusals(), new ForgottenProducers(), new SlowLine(),
             new UnnoticedMoves(), new FormerCoordinators(), new RestoredMetadata(isFleet: true), new RestoredMetadata(isFleet: false),
             .. OwnerScenarios.All,
-            new RecoveredCluster(), .. NodeIncident.All,
+            new RecoveredCluster(), .. NodeIncident.All, .. QuorumIncident.All, QuorumScale.Small, QuorumScale.Large,
         ])
         .FirstOrDefault(s => s.Name == name);
 }

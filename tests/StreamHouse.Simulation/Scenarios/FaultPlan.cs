@@ -79,7 +79,7 @@ internal static class FaultPlan
         return new Fault(at, $"disk of node{node} {what} for {time}", w => During(w, time, () => w.Nodes[node].Disk.Faults = faults, () => w.Nodes[node].Disk.Faults = new DiskFaults()));
     }
 
-    private static Fault OnObjects(SimRandom random, TimeSpan at, TimeSpan time)
+    public static Fault OnObjects(SimRandom random, TimeSpan at, TimeSpan time)
     {
         (ObjectFaults faults, string what) = random.Next(5) switch
         {
@@ -92,7 +92,7 @@ internal static class FaultPlan
         return new Fault(at, $"bucket {what} for {time}", w => During(w, time, () => w.Bucket.Faults = faults, () => w.Bucket.Faults = new ObjectFaults()));
     }
 
-    private static Fault OnMetadata(SimRandom random, TimeSpan at, TimeSpan time)
+    public static Fault OnMetadata(SimRandom random, TimeSpan at, TimeSpan time)
     {
         (Func<TimeSpan, MetadataFaults> faults, string what) = random.Next(4) switch
         {
@@ -136,7 +136,7 @@ internal static class FaultPlan
         });
     }
 
-    private static async Task EndSessionAsync(SimMetadataStore metadata, Guid incarnation)
+    public static async Task EndSessionAsync(SimMetadataStore metadata, Guid incarnation)
     {
         try
         {
@@ -158,7 +158,7 @@ internal static class FaultPlan
         });
     }
 
-    private static void During(SimWorld world, TimeSpan time, Action begin, Action end)
+    public static void During(SimWorld world, TimeSpan time, Action begin, Action end)
     {
         begin();
         world.Kernel.Schedule(world.Kernel.World, time, _ => end(), null);

@@ -88,9 +88,9 @@ internal sealed class SharedCluster : Scenario
     }
 
     /// <summary>Checks the records and the manifest of every partition.</summary>
-    public static async Task CheckLogsAsync(SimRun run, Func<string, int?>? bytesOf = null)
+    public static async Task CheckLogsAsync(SimRun run, Func<string, int?>? bytesOf = null, TopicPartition[]? except = null)
     {
-        foreach (PartitionModel model in run.Model.Partitions.Values.Where(p => !p.Deleted))
+        foreach (PartitionModel model in run.Model.Partitions.Values.Where(p => !p.Deleted && except?.Contains(p.Partition) != true))
         {
             (long start, List<ulong> records) = await ReadFromLeaderAsync(run, model.Partition);
             FinalAudit.Check(run.Model, model, start, records);
@@ -125,10 +125,10 @@ internal sealed class SharedCluster : Scenario
         process.Clock.Rate = 1 + ((random.NextDouble() - 0.5) * 0.04);
     }
 
-    public static async Task AddTopicAsync(SimRun run, string name)
+    public static async Task AddTopicAsync(SimRun run, string name, Durability durability = Durability.Object)
     {
         LocalBroker broker = run.World.Nodes[0].Broker!;
-        TopicDescription topic = await broker.TopicAdmin.CreateAsync(name, run.Random.Between(1, 3), Durability.Object, EngineOptions.Topic, CancellationToken.None);
+        TopicDescription topic = await broker.TopicAdmin.CreateAsync(name, run.Random.Between(1, 3), durability, EngineOptions.Topic, CancellationToken.None);
         run.Model.Topics.Add(new TopicModel(topic));
         for (int p = 0; p < topic.Partitions; p++)
         {

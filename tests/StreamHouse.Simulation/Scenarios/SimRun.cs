@@ -106,6 +106,12 @@ internal sealed class SimRun(SimWorld world, SimRandom random, IReadOnlySet<int>
     {
         // Faults that end by themselves have ended after this time.
         await Kernel.DelayAsync(TimeSpan.FromSeconds(45));
+        Heal();
+    }
+
+    /// <summary>Ends the faults of the stores, the network and the nodes now.</summary>
+    public void Heal()
+    {
         Kernel.Trace.Add("world", $"heals");
         world.IsHealed = true;
         world.Network.Heal();

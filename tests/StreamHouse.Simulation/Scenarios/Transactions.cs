@@ -57,7 +57,13 @@ internal sealed class Transactions(bool isLocal) : Scenario
         Array.ForEach(producers, p => p.Finishing = true);
         await run.HealAsync();
         await run.FinishAsync(TimeSpan.FromMinutes(3));
+        await AuditAsync(run, model, partitions, producers);
+    }
 
+    /// <summary>Waits until no transaction is open, and compares the logs and the offsets with what the clients know.</summary>
+    public static async Task AuditAsync(
+        SimRun run, TransactionModel model, IEnumerable<TopicPartition> partitions, IEnumerable<TransactionActor> producers)
+    {
         // The logs come first, because a request for stable offsets writes missing markers.
         Dictionary<TopicPartition, List<(long, ulong)>> logs = [];
         foreach (TopicPartition partition in partitions)

@@ -20,6 +20,8 @@ internal sealed class SimFolder(SimMachine machine, SimRandom random, SimImages 
 
     public SimFiles Files => field ??= new(this, machine);
 
+    public SimReplicaLog Replicas => field ??= new(machine);
+
     public IObjectStore Objects => Files;
 
     public SimMetadataFile? Metadata { get; private set; }

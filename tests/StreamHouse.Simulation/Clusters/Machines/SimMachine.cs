@@ -1,5 +1,8 @@
+using StreamHouse.Broker.Replicas;
+using StreamHouse.Raft.Hosting.Logs;
 using StreamHouse.Raft.Hosting.Transport;
 using StreamHouse.Replication;
+using StreamHouse.Replication.Holding;
 using StreamHouse.Replication.Nodes;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Simulation.Kernel;
@@ -59,7 +62,8 @@ internal sealed class SimMachine : IDisposable
     /// <summary>Why the last process has ended by itself.</summary>
     public Exception? Failure { get; private set; }
 
-    public ITransportEvents? RaftEvents { get; set; }
+    /// <summary>The Raft hosts of the running process that accept streams.</summary>
+    public Dictionary<RaftService, ITransportEvents> RaftEvents { get; } = [];
 
     /// <summary>Tell the other ends of its connections that the process has ended.</summary>
     public List<Action> Resets { get; } = [];
@@ -72,6 +76,9 @@ internal sealed class SimMachine : IDisposable
 
     /// <summary>Sees each file that is written.</summary>
     public Action<string, byte[]>? Wrote { get; set; }
+
+    /// <summary>Sees each record that the log of its replicas has synced.</summary>
+    public Action<LogRecord>? Synced { get; set; }
 
     public void Start()
     {
@@ -115,6 +122,12 @@ internal sealed class SimMachine : IDisposable
         }
     }
 
+    /// <summary>Creates the real host of the present process's quorum partitions.</summary>
+    public IReplicaHost CreateReplicaHost(TimeSpan tick) => new RaftReplicaHost(
+        new HolderOptions(Address, Name) { Tick = tick, Pause = 2 * tick, ReservedBytes = Options.ReservedBytes },
+        new HolderPorts(
+            new SimRaftPorts(_wires, this, Process, RaftService.Replicas), () => Folder.Replicas, () => Folder.FreeBytes, new SimLoggers(Process)));
+
     /// <summary>Runs <c>--recover</c> on the stopped machine.</summary>
     public Task<RecoveryReport> RecoverAsync()
     {
@@ -141,7 +154,7 @@ internal sealed class SimMachine : IDisposable
         }
         Engine?.Kill();
         Process.Kill();
-        RaftEvents = null;
+        RaftEvents.Clear();
         Resets.Concat(Endings).ToList().ForEach(ended => ended());
         Resets.Clear();
         Endings.Clear();
@@ -168,7 +181,7 @@ internal sealed class SimMachine : IDisposable
     private NodePorts Ports() => new(new SimNodeLinks(_wires, this), Process.Clock, Process.Random, new SimLoggers(Process))
     {
         Folder = Folder,
-        Raft = new SimRaftPorts(_wires, this, Process),
+        Raft = new SimRaftPorts(_wires, this, Process, RaftService.Metadata),
     };
 
     private void End(Exception cause)

@@ -16,6 +16,8 @@ internal sealed class SimRaftLink(SimWires wires, SimMachine machine, SimProcess
     private Connection? _open;
     private bool _isDisposed;
 
+    public required RaftService Service { get; init; }
+
     public bool IsOpen => _open is not null;
 
     public void Start() => process.Start(RunAsync);
@@ -103,7 +105,7 @@ internal sealed class SimRaftLink(SimWires wires, SimMachine machine, SimProcess
 
     private async Task<Connection?> AcceptAsync(SimMachine to)
     {
-        if (to.RaftEvents is not { } receiver || await receiver.OnGreetingAsync(greeting) is not null)
+        if (to.RaftEvents.GetValueOrDefault(Service) is not { } receiver || await receiver.OnGreetingAsync(greeting) is not null)
         {
             return null;
         }

@@ -8,8 +8,15 @@ using StreamHouse.Simulation.Kernel;
 
 namespace StreamHouse.Simulation.Clusters.Machines;
 
-/// <summary>Runs the real Raft host of one process in virtual time.</summary>
-internal sealed class SimRaftPorts(SimWires wires, SimMachine machine, SimProcess process) : IHostPorts, IAsyncDisposable
+/// <summary>The two Raft hosts of a process.</summary>
+internal enum RaftService
+{
+    Metadata,
+    Replicas,
+}
+
+/// <summary>Runs a real Raft host of one process in virtual time.</summary>
+internal sealed class SimRaftPorts(SimWires wires, SimMachine machine, SimProcess process, RaftService service) : IHostPorts, IAsyncDisposable
 {
     public TimeProvider Clock => process.Clock;
 
@@ -22,17 +29,20 @@ internal sealed class SimRaftPorts(SimWires wires, SimMachine machine, SimProces
         new Loop(process, step, () => kind == HostLoopKind.Log ? machine.Folder.DrawSyncTime() : TimeSpan.Zero);
 
     public IPeerLink CreateLink(EndPoint address, Lane lane, Greeting greeting, ITransportEvents events) =>
-        new SimRaftLink(wires, machine, process, $"{((DnsEndPoint)address).Host}:{((DnsEndPoint)address).Port}", greeting, events);
+        new SimRaftLink(wires, machine, process, $"{((DnsEndPoint)address).Host}:{((DnsEndPoint)address).Port}", greeting, events)
+        {
+            Service = service,
+        };
 
     public Task<IAsyncDisposable> ListenAsync(RaftHostOptions options, ITransportEvents events, CancellationToken ct)
     {
-        machine.RaftEvents = events;
+        machine.RaftEvents[service] = events;
         return Task.FromResult<IAsyncDisposable>(this);
     }
 
     public ValueTask DisposeAsync()
     {
-        machine.RaftEvents = null;
+        machine.RaftEvents.Remove(service);
         return ValueTask.CompletedTask;
     }
 

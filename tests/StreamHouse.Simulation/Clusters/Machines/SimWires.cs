@@ -19,6 +19,8 @@ internal sealed class SimWires(SimKernel kernel, SimRandom random, IReadOnlyList
 
     public void Cut(SimMachine from, SimMachine to, TimeSpan time) => _cuts[(from, to)] = kernel.Now + time;
 
+    public bool IsCut(SimMachine from, SimMachine to) => _cuts.Count > 0 && _cuts.GetValueOrDefault((from, to)) > kernel.Now;
+
     public void Isolate(SimMachine machine, TimeSpan time)
     {
         foreach (SimMachine other in machines.Where(m => m != machine))
@@ -36,7 +38,7 @@ internal sealed class SimWires(SimKernel kernel, SimRandom random, IReadOnlyList
 
     /// <summary>The travel time of a message. Null if it never arrives.</summary>
     public TimeSpan? Travel(SimMachine from, SimMachine to) =>
-        from != to && (_cuts.GetValueOrDefault((from, to)) > kernel.Now || to.IsDark || random.Chance(Loss))
+        from != to && (IsCut(from, to) || to.IsDark || random.Chance(Loss))
             ? null
             : random.Duration(TimeSpan.FromMicroseconds(100), DelayMax);
 

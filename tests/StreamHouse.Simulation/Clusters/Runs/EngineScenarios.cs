@@ -1,9 +1,11 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Topics;
 using StreamHouse.Replication.Copies;
 using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.Clusters.Checks;
 using StreamHouse.Simulation.Clusters.Machines;
+using StreamHouse.Simulation.Quorums;
 using StreamHouse.Simulation.Scenarios;
 using StreamHouse.Storage.Metadata;
 
@@ -23,6 +25,8 @@ internal sealed class RaftEngines : Scenario
             SimMachine machine = cluster.Add();
             machine.Engine = run.World.AddNode(EngineOptions.Small, name => new ClusterMembership { AgentId = name });
             machine.Engine.Join = async () => await machine.TryJoinAsync() is { } node ? (node.Metadata.Store, node.Objects, node.NeedsRepair) : null;
+            machine.Engine.AddPorts = ports =>
+                ports with { Replicas = machine.CreateReplicaHost(machine.Options.Tick), ClusterSize = machine.Node!.MeasureCluster };
         }
         cluster.Supervise();
         new FolderWatch(cluster).Start();
@@ -37,8 +41,11 @@ internal sealed class RaftEngines : Scenario
         using SimCluster cluster = new(run.Kernel, new(3, 3));
         await StartAsync(run, cluster, 3);
         await SharedCluster.AddTopicAsync(run, "topic");
+        await SharedCluster.AddTopicAsync(run, "replicated", Durability.Quorum);
+        ReplicaWatch replicas = new(run, cluster);
         TimeSpan length = TimeSpan.FromSeconds(run.Random.Between(5, 20));
-        await run.WorkAsync(new NodeFaults(cluster, length, machine => MayLose(cluster, machine)).Draw(run.Random.Fork()), length * 1.01);
+        NodeFaults faults = new(cluster, length, machine => MayLose(cluster, machine) && replicas.AreAllWhole());
+        await run.WorkAsync(faults.Draw(run.Random.Fork()), length * 1.01);
         cluster.Wires.Heal();
         cluster.Machines.ToList().ForEach(m => m.Folder.Capacity = 1L << 40);
         await SettleAsync(run, cluster);

@@ -139,7 +139,7 @@ internal sealed class SimMetadataStore(SimDatabase database, SimProcess process,
         CallAsync(nameof(AddQuorumPartitionsAsync), s => s.AddQuorumPartitionsAsync(topic, partitions, replicas, ct), ct);
 
     public Task<IReadOnlyList<Lease>> TakeQuorumLeasesAsync(Guid incarnation, IReadOnlyList<LeaderClaim> claims, CancellationToken ct) =>
-        CallAsync(nameof(TakeQuorumLeasesAsync), s => s.TakeQuorumLeasesAsync(incarnation, claims, ct), ct);
+        CallAsync(nameof(TakeQuorumLeasesAsync), _ => database.Mutated.TakeAsLeaderAsync(incarnation, claims), ct);
 
     public Task<IReadOnlyList<bool>> ChangeReplicasAsync(IReadOnlyList<ReplicaChange> changes, CancellationToken ct) =>
         CallAsync(nameof(ChangeReplicasAsync), s => s.ChangeReplicasAsync(changes, ct), ct);

@@ -15,6 +15,9 @@ internal sealed class SimNetwork(SimKernel kernel, SimRandom random)
     /// <summary>Current behaviour.</summary>
     public NetworkFaults Faults { get; set; } = new();
 
+    /// <summary>Whether nothing passes from one node or process to another.</summary>
+    public Func<string, string, bool>? IsCut { get; set; }
+
     /// <summary>Drops all messages from a node. Messages to it still arrive.</summary>
     public void CutAllFrom(string node)
     {
@@ -45,7 +48,7 @@ internal sealed class SimNetwork(SimKernel kernel, SimRandom random)
             delay += until - kernel.Now;
         }
         bool lost = random.Chance(Faults.Loss);
-        return lost || _cutFrom.Contains(from) ? null : delay;
+        return lost || _cutFrom.Contains(from) || IsCut?.Invoke(from, to) == true ? null : delay;
     }
 }
 

@@ -59,6 +59,12 @@ internal sealed class SimNode : IDisposable
     /// <summary>Starts the node of a Raft cluster, whose stores the engine then uses. It returns null if it has ended the process.</summary>
     public Func<Task<(IMetadataStore Metadata, IObjectStore Objects, bool NeedsRepair)?>>? Join { get; set; }
 
+    /// <summary>Adds the ports for quorum topics to each process.</summary>
+    public Func<BrokerPorts, BrokerPorts> AddPorts { get; set; } = static ports => ports;
+
+    /// <summary>Runs when a process has ended in any way.</summary>
+    public Action? Ended { get; set; }
+
     public bool IsUp => Process.Alive;
 
     /// <summary>Starts a process. It serves some time later, or refuses to start.</summary>
@@ -173,7 +179,7 @@ internal sealed class SimNode : IDisposable
                 (ports, options) = (ports with { Metadata = metadata, Objects = objects }, options with { AcceptOldMetadata = needsRepair });
             }
             broker = _shared is { } shared
-                ? await LocalBroker.StartSharedAsync(ports, options, shared, CancellationToken.None)
+                ? await LocalBroker.StartSharedAsync(AddPorts(ports), options, shared, CancellationToken.None)
                 : await LocalBroker.StartAsync(ports, Options, CancellationToken.None);
             if (_shared is not null)
             {
@@ -209,6 +215,7 @@ internal sealed class SimNode : IDisposable
         Broker = null;
         _metrics?.Dispose();
         _metrics = null;
+        Ended?.Invoke();
     }
 }
 

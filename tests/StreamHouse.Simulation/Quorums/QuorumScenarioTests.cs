@@ -1,0 +1,22 @@
+using StreamHouse.Simulation.Runner;
+
+namespace StreamHouse.Simulation.Quorums;
+
+public sealed class QuorumScenarioTests
+{
+    public static TheoryData<string> Incidents => [.. QuorumIncident.All.Select(scenario => scenario.Name)];
+
+    [Theory]
+    [MemberData(nameof(Incidents))]
+    public void A_quorum_partition_survives_an_incident(string scenario)
+    {
+        for (ulong seed = 1; seed <= TestSeeds.Count; seed++)
+        {
+            SharedRuns.ShouldHold(scenario, seed);
+        }
+    }
+
+    [Fact]
+    public void Many_nodes_survive_the_loss_of_a_zone_and_a_join_moves_few_replicas() =>
+        SharedRuns.ShouldHold((TestSeeds.IsLong ? QuorumScale.Large : QuorumScale.Small).Name, 1);
+}
