@@ -41,6 +41,7 @@ internal sealed class WriteParts
             new AppendAdmission(core.NodeLog, core.Memory, core.Storage, timeouts, Uploads.Flush)
             {
                 UnstoredBytesMax = ports.Replicas is null ? long.MaxValue : options.Tail.UntieredBytesMax / 3,
+                ReplicatedBytesMax = options.Quorum.UntieredBytesMax,
             },
             timeouts,
             new BatchIntake(new BatchValidator(ports.Clock, decompressedBytesMax), core.Buffers, decompressedBytesMax, ports.Tracer), ports.Metrics,

@@ -33,6 +33,9 @@ internal sealed class AppendAdmission(NodeLog nodeLog, TailMemory memory, Storag
     /// </summary>
     public long UnstoredBytesMax { get; init; } = long.MaxValue;
 
+    /// <summary>See <see cref="Replicas.QuorumOptions.UntieredBytesMax"/>.</summary>
+    public long ReplicatedBytesMax { get; init; } = long.MaxValue;
+
     /// <summary>Counts a sequenced batch, and with a negative size one that is durable or given up.</summary>
     public void CountInFlight(DurabilityRules durability, int bytes)
     {
@@ -98,6 +101,11 @@ internal sealed class AppendAdmission(NodeLog nodeLog, TailMemory memory, Storag
         ? AppendResult.Refused(fault.Code, $"{reason} because {fault.Step} of segments fail: {fault.Error.Message} Retry later. Reads still work.")
         : AppendResult.Refused(BrokerErrorCode.Overloaded, $"{reason}. Retry later, or send less.");
 
+    // A server with replicas has no local topics. So all untiered batches that do not wait for their upload are replicated.
+    private bool HasUsedItsShare(DurabilityRules durability) => durability.IsReplicated
+        ? memory.UntieredBatchBytes - Volatile.Read(ref _unstoredBytes) >= ReplicatedBytesMax
+        : Volatile.Read(ref _unstoredBytes) >= UnstoredBytesMax;
+
     private AdmissionOutcome Admit(DurabilityRules durability, int bytes, bool reserve, out AppendResult refusal)
     {
         refusal = default;
@@ -114,9 +122,10 @@ internal sealed class AppendAdmission(NodeLog nodeLog, TailMemory memory, Storag
             refusal = RefuseWaiting("The batch could not be stored in time");
             return AdmissionOutcome.Refused;
         }
-        if (durability.WaitsForUpload && Volatile.Read(ref _unstoredBytes) >= UnstoredBytesMax)
+        if (HasUsedItsShare(durability))
         {
             memory.Entered(bytes);
+            requestFlush();
             return AdmissionOutcome.Wait;
         }
         NodeLogAdmission logged = durability.Admit(nodeLog, bytes, reserve);

@@ -40,6 +40,7 @@ internal sealed class HotTail(TailMemory memory)
         _ring[(_head + _count) & (_ring.Length - 1)] = batch;
         _count++;
         UntieredBytes += batch.Slice.Length;
+        memory.CountUntiered(batch.Slice.Length);
         memory.Add(batch.Slice.Owner);
     }
 
@@ -72,6 +73,7 @@ internal sealed class HotTail(TailMemory memory)
         {
             ref readonly TailBatch batch = ref At(_tiered);
             UntieredBytes -= batch.Slice.Length;
+            memory.CountUntiered(-batch.Slice.Length);
             memory.MarkTiered(batch.Slice.Owner);
             _tiered++;
         }

@@ -56,6 +56,7 @@ internal sealed class TailMemory(TailOptions options)
     private readonly Lock _waitersLock = new();
     private readonly Queue<PartitionWriter> _waiters = new();
     private long _untieredBytes;
+    private long _untieredBatchBytes;
     private long _admittedBytes;
     private long _totalBytes;
     private long _waitingBytes;
@@ -64,6 +65,9 @@ internal sealed class TailMemory(TailOptions options)
 
     /// <summary>Buffer bytes of batches that are not in objects.</summary>
     public long UntieredBytes => Volatile.Read(ref _untieredBytes);
+
+    /// <summary>The size of those batches, without the unused parts of their buffers.</summary>
+    public long UntieredBatchBytes => Volatile.Read(ref _untieredBatchBytes);
 
     /// <summary>Buffer bytes of all batches.</summary>
     public long TotalBytes => Volatile.Read(ref _totalBytes);
@@ -106,6 +110,9 @@ internal sealed class TailMemory(TailOptions options)
 
     /// <summary>Ends the reservation of a batch that is now in its tail, or was refused after all.</summary>
     public void Entered(int bytes) => Interlocked.Add(ref _admittedBytes, -bytes);
+
+    /// <summary>Changes <see cref="UntieredBatchBytes"/>.</summary>
+    public void CountUntiered(int bytes) => Interlocked.Add(ref _untieredBatchBytes, bytes);
 
     /// <summary>Counts a batch that has entered a tail.</summary>
     public void Add(SharedBuffer buffer)

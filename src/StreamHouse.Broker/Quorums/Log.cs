@@ -19,4 +19,7 @@ internal static partial class Log
 
     [LoggerMessage(LogLevel.Warning, "An operator has recovered {Topic}/{Partition}. Records from offset {End} on are lost, if there were any")]
     public static partial void Recovered(ILogger logger, string topic, int partition, long end);
+
+    [LoggerMessage(LogLevel.Warning, "{Partition} is closed until a majority of its replicas stores batches again. Check their disks")]
+    public static partial void Stalled(ILogger logger, string partition);
 }

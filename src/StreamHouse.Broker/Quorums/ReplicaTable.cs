@@ -132,9 +132,10 @@ internal sealed class ReplicaTable(QuorumServices services, IReplicaStore store)
         foreach (ReplicaLabel label in outdated)
         {
             bool isReplaced = view.FindLease(label.Partition) is { Replicas.SalvagedGroup: null } row && row.GroupId > label.Group;
-            if (isReplaced || deleted.Contains(label.Partition.Topic))
+            if (isReplaced ? Find(label.Group) is not null : deleted.Contains(label.Partition.Topic))
             {
-                Remove(label, leavesTombstone: false);
+                // Without the tombstone, metadata from before the recovery would found the old group again, empty.
+                Remove(label, leavesTombstone: isReplaced);
             }
         }
     }

@@ -49,6 +49,14 @@ internal sealed class Tenure
         {
             return MovingInterval;
         }
+
+        // Followers with full disks answer heartbeats, so Raft keeps this leader. Its batches must not block the server's other partitions.
+        if (Log.PendingAge > _services.Options.LagMax)
+        {
+            Quorums.Log.Stalled(_services.Logger, writer.Name);
+            Log.Close("A majority of the partition's replicas does not store batches. Check their disks.");
+            return TimeSpan.Zero;
+        }
         ReplicaSet replicas = row.Replicas!;
         List<int> lagging = Followers.Look(status, replicas);
         CountInSync(replicas, lagging);

@@ -33,6 +33,18 @@ internal sealed class WriterLog(LocalReplica replica, long term, long epoch, Quo
 
     public int BatchBytesMax => services.Host.EntryBytesMax - TailEntry.HeaderBytes;
 
+    /// <summary>How long the oldest pending batch has waited for its majority. Zero if there is none.</summary>
+    public TimeSpan PendingAge
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _pending.TryPeek(out NodeLogEntry? oldest) ? services.Clock.GetElapsedTime(oldest.WriteBeganAt!.Value) : TimeSpan.Zero;
+            }
+        }
+    }
+
     public void Connect(PartitionWriter writer) => _writer = writer;
 
     public void SetInSync(int inSync, int factor) => _inSync = inSync >= factor ? int.MaxValue : inSync;

@@ -16,6 +16,13 @@ public sealed record QuorumOptions
     [Range(64 << 10, 1 << 30)]
     public int PendingBytesMax { get; init; } = 16 << 20;
 
+    /// <summary>
+    /// Bytes of the batches that a server leads, and that are not in objects. Above it producers wait. Each replica keeps them in memory.
+    /// 4 MiB to 64 GiB.
+    /// </summary>
+    [Range(typeof(long), "4194304", "68719476736")]
+    public long UntieredBytesMax { get; init; } = 32L << 20;
+
     /// <summary>A replica is out of sync when it is this far behind its leader. 1 s to 10 min.</summary>
     [Range(typeof(TimeSpan), "00:00:01", "00:10:00")]
     public TimeSpan LagMax { get; init; } = TimeSpan.FromSeconds(10);

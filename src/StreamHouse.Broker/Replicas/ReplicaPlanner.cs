@@ -32,8 +32,8 @@ internal sealed partial class ReplicaPlanner(
         {
             return;
         }
-        overdue = Pauses(view, overdue) ? [] : overdue;
-        List<ReplicaChange> changes = MovePlan.Repair(view, overdue, situation.Factor);
+        int[] unused = [.. _seen.Where(s => !s.Value.Runs && view.Leases.All(row => row.Replicas?.Find(s.Key) is null)).Select(s => s.Key)];
+        List<ReplicaChange> changes = MovePlan.Repair(view, Pauses(view, overdue, unused) ? [] : overdue, situation.Factor);
         if (changes.Count > 0)
         {
             Repairs(logger, changes.Count);
@@ -48,9 +48,9 @@ internal sealed partial class ReplicaPlanner(
             await cluster.ReadAsync();
             await announce();
         }
-        foreach (int unused in overdue.Where(holder => view.Leases.All(row => row.Replicas?.Find(holder) is null)))
+        foreach (int holder in overdue.Intersect(unused))
         {
-            await store.ForgetHolderAsync(unused, ct);
+            await store.ForgetHolderAsync(holder, ct);
         }
         _planned = situation;
     }
@@ -67,9 +67,10 @@ internal sealed partial class ReplicaPlanner(
     private (bool Runs, long Since) Observe(int holder, bool runs) =>
         _seen.TryGetValue(holder, out (bool Runs, long Since) last) && last.Runs == runs ? last : (runs, clock.GetTimestamp());
 
-    private bool Pauses(ClusterView view, int[] overdue)
+    // Stopped holders without replicas do not count. Otherwise a fleet that has shrunk would never repair again.
+    private bool Pauses(ClusterView view, int[] overdue, int[] unused)
     {
-        int[] active = [.. view.Holders.Where(h => h.State == HolderState.Active).Select(h => h.Id)];
+        int[] active = [.. view.Holders.Where(h => h.State == HolderState.Active).Select(h => h.Id).Except(unused)];
         int missing = active.Count(holder => !_seen[holder].Runs);
         bool pauses = missing * 3 > active.Length && active.Intersect(overdue).Any();
         if (pauses && !_isPaused)

@@ -15,7 +15,7 @@ internal static class MemoryShares
     {
         "Kafka:RequestsBytesMax", "Kafka:FetchesBytesMax", "Http:BodiesBytesMax", "Broker:PooledBytesMax", "Groups:MemoryBytesMax",
         "Tail:UntieredBytesMax", "Tail:RetainedBytesMax", "Tail:WaitingBytesMax", "SegmentCache:BytesMax", "SegmentCache:TableBytesMax",
-        "Merging:MemoryBytesMax", "Compaction:KeyMapBytesMax", "Grpc:BuffersBytesMax", "Grpc:RequestsBytesMax",
+        "Merging:MemoryBytesMax", "Compaction:KeyMapBytesMax", "Grpc:BuffersBytesMax", "Grpc:RequestsBytesMax", "Quorum:UntieredBytesMax",
     };
 
     /// <summary>The limit without a setting: half of the memory available to .NET, which is 3/4 of a container's limit. At most 512 MiB.</summary>

@@ -65,6 +65,7 @@ public sealed class QuorumLifeTests
         }
         await client.Replicas.MoveAsync(Partition, ["c", "a", "b"]);
         await fleet.AwaitReplicasAsync("a", "a", "b", "c");
+        await client.Admin.CreateTopicAsync(new("everywhere") { Partitions = 1, Durability = RecordDurability.Quorum, ReplicationFactor = 5 });
 
         await fleet.StopAsync("e");
         await fleet.StopAsync("c");
