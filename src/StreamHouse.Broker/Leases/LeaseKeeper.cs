@@ -29,6 +29,9 @@ internal sealed class LeaseKeeper(
 
     private volatile ClusterView _applied = ClusterView.Unknown;
     private Dictionary<TopicPartition, ClusterNode> _assigned = [];
+
+    // The leases of the applied view that this class takes. Each scan walks them, so it leaves out those of quorum partitions.
+    private List<Lease> _leases = [];
     private long _assignedAt = clock.GetTimestamp();
     private long _appliedAt = clock.GetTimestamp();
     private bool _expects;
@@ -70,7 +73,7 @@ internal sealed class LeaseKeeper(
         Follow();
         ClusterView view = _applied;
         Guid me = leadership.Incarnation;
-        List<HeldLease> wanted = [.. view.Leases.Where(l => l.Replicas is null && IsDue(view, l, me)).Select(l => new HeldLease(l.Partition, l.Epoch))];
+        List<HeldLease> wanted = [.. _leases.Where(l => IsDue(view, l, me)).Select(l => new HeldLease(l.Partition, l.Epoch))];
         if (wanted.Count > 0)
         {
             long began = clock.GetTimestamp();
@@ -84,7 +87,7 @@ internal sealed class LeaseKeeper(
             groups.Follow();
             await cluster.ReadAsync();
         }
-        _expects = view.Leases.Any(l => l.Replicas is null && IsAssigned(l.Partition, me) && l.Holder != me);
+        _expects = _leases.Any(l => IsAssigned(l.Partition, me) && l.Holder != me);
     }
 
     /// <summary>Hands over the partitions that other processes should lead.</summary>
@@ -119,7 +122,7 @@ internal sealed class LeaseKeeper(
     private IEnumerable<PartitionWriter> OpenPartitions => partitions.All.Where(p => p.IsOpen);
 
     // The replica of a quorum partition moves and closes its writer itself.
-    private IEnumerable<PartitionWriter> LeasedPartitions => OpenPartitions.Where(p => !p.Durability.IsReplicated);
+    private IEnumerable<PartitionWriter> LeasedPartitions => partitions.All.Where(p => !p.Durability.IsReplicated && p.IsOpen);
 
     private TopicDescription? Find(TopicId topic) => catalog.Find(topic) ?? hidden.Find(topic);
 
@@ -161,6 +164,7 @@ internal sealed class LeaseKeeper(
     {
         Dictionary<TopicPartition, ClusterNode> before = _assigned;
         _assigned = Assignment.Compute(view);
+        _leases = [.. view.Leases.Where(l => l.Replicas is null)];
         History.Observe(view, _assigned);
         (_applied, _appliedAt) = (view, clock.GetTimestamp());
         if (_assigned.Any(a => before.TryGetValue(a.Key, out ClusterNode? node) && node.Incarnation != a.Value.Incarnation))

@@ -31,8 +31,8 @@ internal sealed class MembershipSteps(LocalReplica replica, ReplicaKey me, Write
         if (!missing.All(followers.IsCurrent))
         {
             // A partition with too few voters does not wait for a stopped server.
-            bool waits = missing.Any(key => services.Cluster.View.FindServerOf(key.Holder) is null);
-            if (waits && voters.Length < replicas.Wanted.Count && missing.Where(followers.IsCurrent).ToArray() is [_, ..] ready)
+            bool waits = !missing.All(Runs);
+            if (waits && voters.Count(Runs) < replicas.Wanted.Count && missing.Where(followers.IsCurrent).ToArray() is [_, ..] ready)
             {
                 await ChangeAsync([.. voters, .. ready], [.. missing.Except(ready)]);
             }
@@ -48,6 +48,8 @@ internal sealed class MembershipSteps(LocalReplica replica, ReplicaKey me, Write
         }
         return next.Length == replicas.Wanted.Count && (replicas.IsSettled() || AllKnow(status, partition)) ? MoveStep.None : MoveStep.Switching;
     }
+
+    private bool Runs(ReplicaKey key) => services.Cluster.View.FindServerOf(key.Holder) is not null;
 
     // A voter that syncs a later entry also syncs the commit of the change. Until then it could need the votes of the removed replicas.
     private bool AllKnow(ReplicaStatus status, PartitionStatus partition)

@@ -61,7 +61,7 @@ internal static class MovePlan
         int[] active = [.. view.Holders.Where(h => h.State == HolderState.Active).Select(h => h.Id)];
         double loadMin = ShareMin * active.Sum(placement.LoadOf) / active.Length;
         List<ReplicaChange> changes = [];
-        foreach (int target in active.OrderBy(placement.LoadOf))
+        foreach (int target in active.Where(h => view.FindServerOf(h) is { IsDraining: false }).OrderBy(placement.LoadOf))
         {
             while (placement.LoadOf(target) < loadMin && IsFree(target) && FindBest(target) is ({ } row, int source))
             {

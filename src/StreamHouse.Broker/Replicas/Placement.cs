@@ -6,8 +6,8 @@ namespace StreamHouse.Broker.Replicas;
 
 /// <summary>Chooses the holders of replicas. The result depends only on a view and on this instance's earlier choices.</summary>
 /// <remarks>
-/// Running servers come first, then unused zones, then partners, then the lowest load. Partners are holders that share a group. Each holder has
-/// about eight, which bounds its connections and the tails that it follows.
+/// Servers that run and do not drain come first, then unused zones, then partners, then the lowest load. Partners are holders that share a group.
+/// Each holder has about eight, which bounds its connections and the tails that it follows.
 /// </remarks>
 internal sealed class Placement
 {
@@ -20,7 +20,7 @@ internal sealed class Placement
     {
         foreach (ReplicaHolder holder in view.Holders.Where(h => h.State == HolderState.Active))
         {
-            _active.Add(_sites[holder.Id] = new Site(holder, view.FindServerOf(holder.Id) is not null));
+            _active.Add(_sites[holder.Id] = new Site(holder, view.FindServerOf(holder.Id) is { IsDraining: false }));
         }
         foreach (ReplicaSet replicas in view.Leases.Select(l => l.Replicas).OfType<ReplicaSet>())
         {
