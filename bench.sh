@@ -17,6 +17,7 @@
 #   txn        syncs of a transaction, and read_committed against read_uncommitted
 #   raft       StreamHouse.Raft.Hosting beside etcd and DotNext; ten rounds take about five minutes
 #   cluster    a Raft cluster beside etcd and a fleet
+#   quorum     quorum topics beside JetStream and etcd; bench/quorum.sh says how to choose its rows
 #   console    the first page of the web console, and the cost of an open tab
 # --against measures the server of another checkout in turn with this one and prints the ratios (bench/against.sh).
 # With --only reading it compares reads from objects (bench/reading.sh). That needs 1.5 GB of disk a round.
@@ -29,6 +30,7 @@ while [ $# -gt 0 ]; do
     --only)
       case ${2:-} in
         native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | raft | cluster | console | search) ;;
+        quorum) ;;
         reading) [ -n "$other" ] || usage ;;
         *) usage ;;
       esac

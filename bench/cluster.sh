@@ -4,18 +4,16 @@
 
 # shellcheck source=/dev/null
 . bench/fleet/lib.sh
-
-nodes=(node-1 node-2 node-3) seconds=${BENCH_SECONDS:-3}
-declare -A ports
+# shellcheck source=/dev/null
+. bench/nodes.sh
 
 # The starts are measured before the peers run, and the idle leader before the rounds, which leave work behind.
 prepare_cluster() {
   hash etcd h2load gcc || { echo "Install it:  sudo apt-get install --no-install-recommends etcd-server nghttp2-client gcc" >&2; exit 1; }
   gcc -O2 bench/kafka/connections.c -o "$work/connections"
   start_stores
+  choose_ports
   local n
-  for n in 1 2 3; do ports[node-$n]=$(free_port) ports[etcd-$n]=$(free_port) ports[etcd-client-$n]=$(free_port); done
-  od -An -N32 -tx1 /dev/urandom | tr -d ' \n' >"$folder/secret"
   for _ in $(seq "$rounds"); do measure_new_cluster; done
 
   start_cluster
@@ -24,34 +22,13 @@ prepare_cluster() {
   run_commits 30 >/dev/null
   sleep 30
   for _ in $(seq "$rounds"); do measure_idle; done
-  start_peers
-  for n in "$leader" agent-1; do run_produce "$n" >/dev/null; done
-}
-
-start_peers() {
-  local n members=
-  for n in 1 2 3; do members+=,etcd-$n=http://127.0.0.1:${ports[etcd-$n]}; done
+  start_etcd
   for n in 1 2 3; do
-    etcd --name "etcd-$n" --data-dir "$folder/etcd-$n" --initial-cluster "${members#,}" \
-      --listen-peer-urls "http://127.0.0.1:${ports[etcd-$n]}" --initial-advertise-peer-urls "http://127.0.0.1:${ports[etcd-$n]}" \
-      --listen-client-urls "$(etcd_url $n)" --advertise-client-urls "$(etcd_url $n)" >>"$folder/etcd.log" 2>&1 &
-    pids["etcd-$n"]=$!
     start "agent-$n" --set Mode=Distributed --create-bucket
     ready "agent-$n"
   done
   artifacts/streamctl topic create bench --partitions 6 -a "$(address agent-1 grpc)" >/dev/null
-
-  # A gRPC frame with a PutRequest: the key is "k", and the value has 8 bytes.
-  printf '\0\0\0\0\015\012\001k\022\01012345678' >"$work/put"
-}
-
-etcd_url() { echo "http://127.0.0.1:${ports[etcd-client-$1]}"; }
-etcd_status() { curl -fsS "$(etcd_url "$1")/v3/maintenance/status" --data '{}' | jq -r "$2"; }
-milliseconds() { echo $(($(date +%s%N) / 1000000)); }
-
-start_node() {
-  start "$1" --set Mode=Cluster --set "Peers:SecretPath=$folder/secret" --set "Peers:Port=${ports[$1]}" --data-dir "$folder/$1" \
-    --set "Cluster:Seeds=127.0.0.1:${ports[node-1]},127.0.0.1:${ports[node-2]},127.0.0.1:${ports[node-3]}"
+  for n in "$leader" agent-1; do run_produce "$n" >/dev/null; done
 }
 
 # Sets $leader, and $ready_after in ms.
@@ -61,7 +38,7 @@ start_cluster() {
   for name in "${nodes[@]}"; do DATABASE_URL='' STREAMHOUSE_BUCKET='' start_node "$name"; done
   ready "${nodes[@]}"
   ready_after=$(($(milliseconds) - began))
-  artifacts/streamctl topic create bench --partitions 6 -a "$(address node-1 grpc)" >/dev/null
+  artifacts/streamctl topic create bench --partitions 6 --durability object -a "$(address node-1 grpc)" >/dev/null
   leader=$(artifacts/streamctl node list -a "$(address node-1 grpc)" --output json | jq -r .leader)
 }
 
@@ -104,19 +81,6 @@ round_cluster() {
 }
 
 run_produce() { run "$1" produce bench --count 1000000 --batch-records 10000 | field recordsPerSecond; }
-
-# The cluster and etcd both get 256 requests in flight.
-run_commits() { "$work/connections" commit "$(address node-1 kafka | sed 's/.*://')" bench 256 "$1" | field commitsPerSecond; }
-
-# h2load does not read the status of gRPC. The revision counts the puts that have succeeded.
-measure_puts() {
-  local n before
-  for n in 1 2 3; do [ "$(etcd_status $n '.leader == .header.member_id')" = false ] || break; done
-  before=$(etcd_status "$n" .header.revision)
-  h2load -c 4 -m 64 -D "$seconds" -d "$work/put" -H 'content-type: application/grpc' -H 'te: trailers' \
-    "$(etcd_url "$n")/etcdserverpb.KV/Put" >/dev/null
-  note puts $((($(etcd_status "$n" .header.revision) - before) / seconds))
-}
 
 # Notes the time from the kill of the metadata's leader until a new client has written to all partitions.
 measure_kill() {

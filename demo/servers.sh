@@ -6,13 +6,13 @@ declare -gA pids=()
 
 say() { printf '\n\033[1m%s\033[0m\n' "$*"; }
 
-# start NAME ARGUMENT...: starts a server on free ports. NAME is also its AGENT_ID.
+# start NAME ARGUMENT...: starts a server on free ports. NAME is also its AGENT_ID. $fixed_kafka_port chooses Kafka's port.
 start() {
   local name=$1
   shift
   rm -f "$folder/$name.json"
-  AGENT_ID=$name setsid artifacts/streamhouse --set "EndpointsFile=$folder/$name.json" --grpc-port 0 --http-port 0 --kafka-port 0 "$@" \
-    >>"$folder/$name.log" 2>&1 &
+  AGENT_ID=$name setsid artifacts/streamhouse --set "EndpointsFile=$folder/$name.json" --grpc-port 0 --http-port 0 --kafka-port "${fixed_kafka_port:-0}" \
+    "$@" >>"$folder/$name.log" 2>&1 &
   pids[$name]=$!
 }
 

@@ -2,9 +2,11 @@
  *   client mock                                runs librdkafka's mock broker: prints its address and ends with standard input
  *   client one ADDRESS TOPIC COUNT             acks=all without linger; sends each record after the previous one is acknowledged
  *   client steady ADDRESS TOPIC RATE SECONDS   RATE records a second with linger 1 ms and acks=all, and a consumer that reads them
+ *   client longest ADDRESS TOPIC               like "one", every 5 ms. For each line of input, prints the longest latency since the line before
  * Latencies are in milliseconds, from sending a record to its delivery report, or to its arrival at the consumer. */
 #include "rdkafka.h"
 #include "rdkafka_mock.h"
+#include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -149,6 +151,35 @@ static void one_at_a_time(const char *address, const char *name, long count)
     rd_kafka_destroy(client);
 }
 
+static void longest(const char *address, const char *name)
+{
+    rd_kafka_t *client = producer(address, "0");
+    rd_kafka_topic_t *topic = rd_kafka_topic_new(client, name, NULL);
+    struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+    double most = 0;
+    char line[16];
+    for (long sent = 1;; sent++) {
+        int asked = poll(&input, 1, 5) > 0;
+        if (asked && read(STDIN_FILENO, line, sizeof line) <= 0)
+            break;
+        double began = milliseconds();
+        produce(client, topic);
+        while (delivered < sent)
+            rd_kafka_poll(client, 1000);
+        if (failed)
+            die("longest", "a record was not delivered");
+        double took = milliseconds() - began;
+        most = took > most ? took : most;
+        if (asked) {
+            printf("{\"longest\": %.1f}\n", most);
+            fflush(stdout);
+            most = 0;
+        }
+    }
+    rd_kafka_topic_destroy(topic);
+    rd_kafka_destroy(client);
+}
+
 typedef struct {
     rd_kafka_t *client;
     rd_kafka_topic_t *topic;
@@ -221,10 +252,12 @@ int main(int argc, char **argv)
         mock();
     else if (argc == 5 && !strcmp(argv[1], "one"))
         one_at_a_time(argv[2], argv[3], atol(argv[4]));
+    else if (argc == 4 && !strcmp(argv[1], "longest"))
+        longest(argv[2], argv[3]);
     else if (argc == 6 && !strcmp(argv[1], "steady"))
         steady(argv[2], argv[3], atol(argv[4]), atol(argv[5]));
     else {
-        fprintf(stderr, "usage: client mock | one ADDRESS TOPIC COUNT | steady ADDRESS TOPIC RATE SECONDS\n");
+        fprintf(stderr, "usage: client mock | one ADDRESS TOPIC COUNT | steady ADDRESS TOPIC RATE SECONDS | longest ADDRESS TOPIC\n");
         return 2;
     }
     return failed > 0;

@@ -1,7 +1,9 @@
-/* Publishes to a JetStream stream with file storage and one replica, and prints one JSON line:
- *   jetstream URL RECORDS BYTES ONE_BY_ONE
- * It first publishes RECORDS records asynchronously, with up to 8192 in flight, then ONE_BY_ONE records, waiting for each acknowledgement. */
+/* Publishes to a JetStream stream with file storage and prints one JSON line:
+ *   jetstream URL RECORDS BYTES ONE_BY_ONE [REPLICAS [PID...]]
+ * It first publishes RECORDS records asynchronously, with up to 8192 in flight, then ONE_BY_ONE records, waiting for each acknowledgement.
+ * With the PIDs of the servers n1, n2 and so on, it then kills the stream's leader, and measures the time until the next acknowledgement. */
 #include <nats/nats.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,10 +33,29 @@ static int ascending(const void *left, const void *right)
     return (a > b) - (a < b);
 }
 
+static double fail_over(jsCtx *js, char **pids, int count)
+{
+    jsStreamInfo *info;
+    jsPubOptions patience;
+    check(js_GetStreamInfo(&info, js, STREAM, NULL, NULL), "find the leader");
+    int leader = info->Cluster && info->Cluster->Leader ? atoi(info->Cluster->Leader + 1) : 0;
+    check(leader >= 1 && leader <= count && atoi(pids[leader - 1]) > 1 ? NATS_OK : NATS_NOT_FOUND, "find the leader");
+    jsStreamInfo_Destroy(info);
+    jsPubOptions_Init(&patience);
+    patience.MaxWait = 100;
+    double killed = seconds();
+    kill(atoi(pids[leader - 1]), SIGKILL);
+    do {
+        nats_Sleep(5);
+        check(seconds() - killed < 60 ? NATS_OK : NATS_TIMEOUT, "wait for a new leader");
+    } while (js_Publish(NULL, js, SUBJECT, "v", 1, &patience, NULL) != NATS_OK);
+    return (seconds() - killed) * 1e3;
+}
+
 int main(int argc, char **argv)
 {
-    if (argc != 5) {
-        fprintf(stderr, "usage: jetstream URL RECORDS BYTES ONE_BY_ONE\n");
+    if (argc < 5) {
+        fprintf(stderr, "usage: jetstream URL RECORDS BYTES ONE_BY_ONE [REPLICAS [PID...]]\n");
         return 2;
     }
     long records = atol(argv[2]), one_by_one = atol(argv[4]);
@@ -55,7 +76,7 @@ int main(int argc, char **argv)
     stream.Subjects = subjects;
     stream.SubjectsLen = 1;
     stream.Storage = js_FileStorage;
-    stream.Replicas = 1;
+    stream.Replicas = argc > 5 ? atoi(argv[5]) : 1;
     (void)js_DeleteStream(js, STREAM, NULL, NULL);
     check(js_AddStream(NULL, js, &stream, NULL, &code), "add the stream");
 
@@ -74,7 +95,10 @@ int main(int argc, char **argv)
         latency[i] = (seconds() - sent) * 1e3;
     }
     qsort(latency, (size_t)one_by_one, sizeof *latency, ascending);
-    printf("{\"recordsPerSecond\": %.0f, \"p50\": %.3f, \"p99\": %.3f}\n", rate, latency[one_by_one / 2], latency[one_by_one * 99 / 100]);
+    printf("{\"recordsPerSecond\": %.0f, \"p50\": %.3f, \"p99\": %.3f", rate, latency[one_by_one / 2], latency[one_by_one * 99 / 100]);
+    if (argc > 6)
+        printf(", \"resumed\": %.0f", fail_over(js, argv + 6, argc - 6));
+    puts("}");
     free(latency);
     free(value);
     jsCtx_Destroy(js);

@@ -24,6 +24,10 @@ internal static class SettingBinder
                 {
                     Assign(record, setting, value, failures);
                 }
+                else if (setting.Key == "Quorum:ReplaceAfter")
+                {
+                    setting.Property.SetValue(record, options.Values.OfType<ClusterOptions>().Single().ReplaceAfter);
+                }
                 else if (MemoryShares.DefaultOf(setting, memoryBytes) is { } share)
                 {
                     setting.Property.SetValue(record, Convert.ChangeType(share, setting.Property.PropertyType, CultureInfo.InvariantCulture));

@@ -1,0 +1,87 @@
+# The rows of bench/quorum.sh that move leaders and replicas, or check that none moves. Sourced.
+# shellcheck shell=bash disable=SC2154,SC2046 # bench/quorum.sh sets the variables. Lists of ports are split on purpose.
+
+kills=${BENCH_KILLS:-200} calm_seconds=${BENCH_CALM_SECONDS:-600} many=${BENCH_PARTITIONS:-10000}
+
+measure_transfer() {
+  local target
+  target=$(ctl partition replicas single --output json | jq -r '.[0] | ([.replicas[].agent] - [.leader])[0]')
+  note transfer "$(probe pause single $(kafka_ports) -- artifacts/streamctl partition move single/0 --to "$target" -a "$(address node-1 grpc)" |
+    field milliseconds)"
+}
+
+# Every election gives its partition a new epoch. A short retention keeps the disk from filling.
+measure_calm() {
+  local rate before
+  create_topic calm 6
+  ctl topic alter calm --config retention.ms=10000 >/dev/null
+  rate=$(($(full_load calm) * 8 / 10))
+  before=$(epochs calm)
+  "$performance" -P -b "$(brokers)" -t calm -c $((rate * calm_seconds)) -r "$rate" -s 100 -a -1 -X linger.ms=5 2>&1 | tail -1 >&2
+  note calm $(($(epochs calm) - before))
+}
+
+restart_node() {
+  wait "${pids[$1]}" 2>/dev/null || true
+  start_node "$1"
+  ready "$1"
+}
+
+# One producer of librdkafka lives through all kills. A killed node may also lead the metadata.
+measure_kills() {
+  local out name servers answer
+  coproc CLIENT { exec "$work/client" longest "$(brokers)" single 2>/dev/null; }
+  pids["client"]=$CLIENT_PID
+  for _ in $(seq "$kills"); do
+    epochs single >/dev/null
+    servers=()
+    for name in "${nodes[@]}"; do servers+=("${ports[kafka-$name]}=${pids[$name]}"); done
+    echo >&"${CLIENT[1]}"
+    read -r answer <&"${CLIENT[0]}"
+    { out=$(probe kill single "${servers[@]}" 2>&3); } 3>&2 2>/dev/null
+    echo >&"${CLIENT[1]}"
+    read -r answer <&"${CLIENT[0]}"
+    note elected "$(field milliseconds <<<"$out")"
+    note resumed "$(field longest <<<"$answer")"
+    for name in "${nodes[@]}"; do
+      [ "${pids[$name]}" != "$(field pid <<<"$out")" ] || restart_node "$name"
+    done
+  done
+  end_processes client
+
+  # Each of JetStream's elections takes seconds, so it gets fewer kills.
+  for _ in $(seq $((1 + kills / 100))); do
+    start_jetstream
+    note jetstream_resumed "$(jetstream 1 100 "${pids[nats-1]}" "${pids[nats-2]}" "${pids[nats-3]}" | field resumed)"
+  done
+}
+
+# The wait lets the runtime finish its compiling.
+measure_many() {
+  local before began
+  create_topic many "$many"
+  sleep $((10 * seconds))
+  for _ in 1 2 3; do
+    before=$(node_seconds)
+    sleep "$seconds"
+    note many_idle "$(awk -v a="$before" -v b="$(node_seconds)" -v s="$seconds" 'BEGIN { print 100 * (b - a) / s / 3 }')"
+  done
+  note many_failover "$(probe leaders many "${pids[node-3]}" $(kafka_ports | tac) | field milliseconds)"
+  began=$(milliseconds)
+  restart_node node-3
+  epochs many >/dev/null
+  note many_restart $(($(milliseconds) - began))
+  ctl topic delete many --timeout 2m >/dev/null
+}
+
+# The time includes the start of streamctl and the removal of the old replica, so the new one votes earlier.
+measure_replica() {
+  local began
+  create_topic long 1
+  full_load long $((5 * records)) >/dev/null
+  start_node node-4
+  ready node-4
+  began=$(milliseconds)
+  ctl partition reassign long/0 --to node-1,node-2,node-4 >/dev/null
+  note replica $(($(milliseconds) - began))
+}
