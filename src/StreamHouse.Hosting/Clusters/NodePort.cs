@@ -34,6 +34,8 @@ internal sealed partial class NodePort : IAsyncDisposable
     /// <summary>A connection must show the secret in this time, so that strangers cannot keep the places.</summary>
     private static readonly TimeSpan ProofTimeout = TimeSpan.FromSeconds(10);
 
+    private static readonly int FrameBytesMax = PeerProtocol.FrameBytesMax(Recorder.EntryBytesMax);
+
     private readonly ClusterSecret _secret;
     private readonly ILogger _log;
     private readonly LogThrottle _strangers = new(TimeProvider.System);
@@ -44,6 +46,11 @@ internal sealed partial class NodePort : IAsyncDisposable
     public NodePort(WebEndpoint endpoint, ClusterSecret secret, ILoggerFactory logs)
     {
         (_secret, _log) = (secret, logs.CreateLogger("StreamHouse.Server"));
+        if (endpoint.Tls is null)
+        {
+            PlainStreams streams = new(() => _hosts.GetValueOrDefault(ReplicasService), secret.Value, FrameBytesMax);
+            endpoint = endpoint with { Connections = new PlainPort(streams, LogStranger) };
+        }
         _listener = new(endpoint, logs, Register, Map);
     }
 
@@ -94,7 +101,7 @@ internal sealed partial class NodePort : IAsyncDisposable
             PeerService raft = new(() => _hosts.GetValueOrDefault(name), name);
             services.AddSingleton(raft).AddSingleton<IServiceMethodProvider<PeerService>>(raft);
         }
-        services.AddGrpc(grpc => (grpc.MaxReceiveMessageSize, grpc.CompressionProviders) = (PeerProtocol.FrameBytesMax(Recorder.EntryBytesMax), []));
+        services.AddGrpc(grpc => (grpc.MaxReceiveMessageSize, grpc.CompressionProviders) = (FrameBytesMax, []));
     }
 
     private void Map(WebApplication app)
@@ -116,12 +123,17 @@ internal sealed partial class NodePort : IAsyncDisposable
         return isProven;
     }
 
-    private Task RefuseAsync(HttpContext context)
+    private void LogStranger(IPAddress? address)
     {
         if (_strangers.TryEnter())
         {
-            Refused(_log, context.Connection.RemoteIpAddress);
+            Refused(_log, address);
         }
+    }
+
+    private Task RefuseAsync(HttpContext context)
+    {
+        LogStranger(context.Connection.RemoteIpAddress);
         context.Response.StatusCode = StatusCodes.Status401Unauthorized;
         context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
         return Task.CompletedTask;

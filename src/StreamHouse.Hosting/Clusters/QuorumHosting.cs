@@ -72,13 +72,17 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
             ReservedBytes = settings.ReservedBytes,
             Workers = Math.Clamp(Environment.ProcessorCount / 4, 1, 4),
         };
-        IHostPorts raft = port.Port.CreateRaftPorts(links.Access with { Service = NodePort.ReplicasService });
+        IHostPorts raft = port.Port.CreateRaftPorts(
+            links.Access with { Service = NodePort.ReplicasService, IsPlain = tls is null, QueueBytesMax = 48 << 20 });
 
         // The next file must fit into a small reserve too.
         int fileBytes = (int)Math.Min(16 << 20, settings.ReservedBytes / 16);
         DriveInfo disk = new(folder.Path);
-        RaftReplicaHost replicas = new(options, new(raft, () => new FileLog(options.Path, fileBytes), () => disk.AvailableFreeSpace, host.Logs));
+        RaftReplicaHost replicas = new(options, new(raft, OpenLog, () => disk.AvailableFreeSpace, host.Logs));
         undo.Add(() => new(replicas.CloseAsync()));
         return replicas;
+
+        // A server inside another program leaves the heap to that program.
+        IRaftLog OpenLog() => host.EndProcess is null ? new FileLog(options.Path, fileBytes) : new CollectingLog(new FileLog(options.Path, fileBytes));
     }
 }

@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Monitoring;
+using StreamHouse.Broker.Partitions;
 using StreamHouse.FrontEnds.Http;
 using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Hosting.Clusters;
@@ -139,7 +140,11 @@ internal sealed class ServerStart(Surroundings host)
             return;
         }
         host.Log.DrainsForGrowth();
-        Surroundings single = new(host.Settings.With(host.Options with { Mode = ServerMode.Unified, Role = ServerRole.All }), host.Logs);
+
+        // The single server's longer tails must fit.
+        TailOptions tail = host.Settings.Get<TailOptions>();
+        ServerSettings settings = host.Settings.With(tail with { UntieredBytesMax = HolderDefaults.TailShares * (tail.UntieredBytesMax + 1) });
+        Surroundings single = new(settings.With(host.Options with { Mode = ServerMode.Unified, Role = ServerRole.All }), host.Logs);
         await using Engine engine = await _patience.RunAsync(() => Engine.StartAsync(folder, single, tls: null, ct), ct);
         await engine.Broker.StopAsync(uploadNodeLog: true, ct);
         ct.ThrowIfCancellationRequested();

@@ -24,9 +24,9 @@ internal static class SettingBinder
                 {
                     Assign(record, setting, value, failures);
                 }
-                else if (setting.Key == "Quorum:ReplaceAfter")
+                else if (HolderDefaults.Of(setting, options.Values, memoryBytes) is { } derived)
                 {
-                    setting.Property.SetValue(record, options.Values.OfType<ClusterOptions>().Single().ReplaceAfter);
+                    setting.Property.SetValue(record, derived);
                 }
                 else if (MemoryShares.DefaultOf(setting, memoryBytes) is { } share)
                 {

@@ -1,7 +1,4 @@
-using System.Buffers;
-using System.Buffers.Binary;
 using System.Globalization;
-using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace StreamHouse.Raft.Hosting.Logs;
@@ -15,12 +12,17 @@ public sealed class FileLog : IRaftLog
 {
     private const int CopiedBytesPerWriteMin = 1 << 20;
 
+    /// <summary>Old files are used again, because a sync of blocks that were written before needs no commit of the file system's journal.</summary>
+    private const int SparesMax = 4;
+    private const string SpareExtension = ".spare";
+
     private readonly string _folder;
     private readonly int _fileBytes;
     private readonly Dictionary<long, StoredGroup> _groups = [];
     private readonly FilePins _pins = new();
     private readonly List<FileUse> _files = [];
-    private ArrayBufferWriter<byte> _body = new();
+    private readonly FrameBody _body = new();
+    private readonly Stack<string> _spares = [];
     private SafeFileHandle? _lock;
     private LogFile? _current;
     private long _liveBytes;
@@ -42,6 +44,7 @@ public sealed class FileLog : IRaftLog
     {
         LockFolder();
         File.Delete(Path.Combine(_folder, LogFile.UnfinishedName));
+        Array.ForEach(Directory.GetFiles(_folder, $"*{SpareExtension}"), File.Delete);
         LogReplay replay = new();
         ScannedFile? last = ReadFiles(replay);
         foreach (LogRecord record in replay.ListLive())
@@ -71,8 +74,6 @@ public sealed class FileLog : IRaftLog
             _current = StartFile(_files[^1].Number + 1);
             full.MarkContinued();
         }
-        _body.GetSpan(sizeof(long));
-        _body.Advance(sizeof(long));
         foreach (ref readonly LogRecord record in records)
         {
             StoredGroup group = Apply(record);
@@ -83,14 +84,9 @@ public sealed class FileLog : IRaftLog
             }
         }
         CopySlowGroupsForward();
-
-        // The body begins with the number of the oldest file that is still needed, so that recovery notices the loss of that file.
         int unused = (int)((_pins.Oldest ?? _files[^1].Number) - _files[0].Number);
-        BinaryPrimitives.WriteInt64LittleEndian(MemoryMarshal.AsMemory(_body.WrittenMemory).Span, _files[unused].Number);
-        _current.Append(_body.WrittenMemory);
+        _body.WriteTo(_current, _files[unused].Number);
         _files[^1].Bytes = _current.Position;
-        _body = _body.Capacity > 16 << 20 ? new() : _body;
-        _body.ResetWrittenCount();
         DeleteOldestFiles(unused);
         _isWritable = true;
     }
@@ -191,7 +187,7 @@ public sealed class FileLog : IRaftLog
     private LogFile StartFile(long number)
     {
         _files.Add(new(number));
-        return LogFile.Create(_folder, number, _fileBytes);
+        return LogFile.Create(_folder, number, _fileBytes, _spares.TryPop(out string? spare) ? spare : null);
     }
 
     private StoredGroup Apply(in LogRecord record)
@@ -214,7 +210,7 @@ public sealed class FileLog : IRaftLog
 
     private void Add(in LogRecord record)
     {
-        RecordFormat.Write(_body, record);
+        _body.Add(record);
         _pins.Note(record, _files[^1].Number);
     }
 
@@ -244,11 +240,11 @@ public sealed class FileLog : IRaftLog
         {
             return;
         }
-        long limit = _body.WrittenCount + (long)Math.Max(_body.WrittenCount, CopiedBytesPerWriteMin);
+        long limit = _body.Bytes + Math.Max(_body.Bytes, CopiedBytesPerWriteMin);
         foreach (long group in _pins.GroupsOf(_files[0].Number))
         {
             WriteImage(_groups[group]);
-            if (_body.WrittenCount >= limit)
+            if (_body.Bytes >= limit)
             {
                 break;
             }
@@ -259,8 +255,18 @@ public sealed class FileLog : IRaftLog
     {
         for (int i = 0; i < count; i++)
         {
+            string path = LogFile.PathOf(_folder, _files[0].Number);
+            if (_spares.Count < SparesMax)
+            {
+                _spares.Push(path + SpareExtension);
+                File.Move(path, _spares.Peek());
+            }
+            else
+            {
+                File.Delete(path);
+            }
+
             // Each deletion is synced, so that a crash never leaves a gap between the files.
-            File.Delete(LogFile.PathOf(_folder, _files[0].Number));
             Disk.SyncFolder(_folder);
             _files.RemoveAt(0);
         }

@@ -55,10 +55,10 @@ internal readonly record struct FrameHeader(FrameKind Kind, long Salt, int Posit
         };
     }
 
-    /// <summary>Returns the CRC-32C.</summary>
-    public static uint Checksum(ReadOnlySpan<byte> bytes)
+    /// <summary>Returns the CRC-32C, given that of the bytes before.</summary>
+    public static uint Checksum(ReadOnlySpan<byte> bytes, uint before = 0)
     {
-        uint state = uint.MaxValue;
+        uint state = ~before;
         for (; bytes.Length >= sizeof(ulong); bytes = bytes[sizeof(ulong)..])
         {
             state = BitOperations.Crc32C(state, ReadUInt64LittleEndian(bytes));

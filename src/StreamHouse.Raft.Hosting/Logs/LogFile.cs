@@ -14,7 +14,7 @@ internal sealed class LogFile : IDisposable
     private readonly string _path;
     private readonly long _salt;
     private readonly byte[] _header = new byte[FrameHeader.Bytes];
-    private readonly ReadOnlyMemory<byte>[] _parts = new ReadOnlyMemory<byte>[2];
+    private readonly List<ReadOnlyMemory<byte>> _parts = [];
 
     private LogFile(SafeFileHandle handle, string path, long salt, int position) =>
         (_handle, _path, _salt, Position) = (handle, path, salt, position);
@@ -25,16 +25,20 @@ internal sealed class LogFile : IDisposable
     public static string PathOf(string folder, long number) => Path.Combine(folder, number.ToString("x16", CultureInfo.InvariantCulture) + ".log");
 
     /// <summary>Creates a file and reserves its space. The file gets its name only when its first frame is durable.</summary>
-    public static LogFile Create(string folder, long number, int bytes)
+    /// <param name="spare">A former file to use again. Its frames have another salt, so they do not count.</param>
+    public static LogFile Create(string folder, long number, int bytes, string? spare = null)
     {
-        string unfinished = Path.Combine(folder, UnfinishedName);
+        string unfinished = spare ?? Path.Combine(folder, UnfinishedName);
         long salt = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
-        using (LogFile file = new(File.OpenHandle(unfinished, FileMode.Create, FileAccess.Write, preallocationSize: bytes), unfinished, salt, 0))
+        SafeFileHandle handle = spare is null
+            ? File.OpenHandle(unfinished, FileMode.Create, FileAccess.Write, preallocationSize: bytes)
+            : File.OpenHandle(spare, FileMode.Open, FileAccess.Write);
+        using (LogFile file = new(handle, unfinished, salt, 0))
         {
             byte[] body = new byte[2 * sizeof(long)];
             BinaryPrimitives.WriteInt64LittleEndian(body, number);
             BinaryPrimitives.WriteInt64LittleEndian(body.AsSpan(sizeof(long)), bytes);
-            RandomAccess.SetLength(file._handle, bytes);
+            RandomAccess.SetLength(handle, Math.Clamp(RandomAccess.GetLength(handle), bytes, 2L * bytes));
             file.Write(FrameKind.Start, body);
             file.Sync();
         }
@@ -47,7 +51,7 @@ internal sealed class LogFile : IDisposable
         new(File.OpenHandle(path, FileMode.Open, FileAccess.Write), path, salt, position);
 
     /// <summary>Writes a frame and syncs it.</summary>
-    public void Append(ReadOnlyMemory<byte> records)
+    public void Append(params ReadOnlySpan<ReadOnlyMemory<byte>> records)
     {
         int next = Write(FrameKind.Records, records);
         Sync();
@@ -56,12 +60,12 @@ internal sealed class LogFile : IDisposable
     }
 
     /// <summary>Writes the proof that the last frame was synced. Without it, a flipped bit in that frame would look like a torn write.</summary>
-    public void MarkEnd() => Write(FrameKind.End, default);
+    public void MarkEnd() => Write(FrameKind.End);
 
     /// <summary>Records that a next file exists, so that recovery notices its loss.</summary>
     public void MarkContinued()
     {
-        Write(FrameKind.Continued, default);
+        Write(FrameKind.Continued);
         Sync();
     }
 
@@ -69,13 +73,19 @@ internal sealed class LogFile : IDisposable
 
     public void Dispose() => _handle.Dispose();
 
-    private int Write(FrameKind kind, ReadOnlyMemory<byte> body)
+    private int Write(FrameKind kind, params ReadOnlySpan<ReadOnlyMemory<byte>> body)
     {
-        FrameHeader header = new(kind, _salt, Position, body.Length, FrameHeader.Checksum(body.Span));
+        (int bytes, uint checksum) = (0, 0);
+        foreach (ReadOnlyMemory<byte> piece in body)
+        {
+            (bytes, checksum) = (bytes + piece.Length, FrameHeader.Checksum(piece.Span, checksum));
+        }
+        FrameHeader header = new(kind, _salt, Position, bytes, checksum);
         header.WriteTo(_header);
-        (_parts[0], _parts[1]) = (_header, body);
+        _parts.Add(_header);
+        _parts.AddRange(body);
         RandomAccess.Write(_handle, _parts, Position);
-        _parts[1] = default;
+        _parts.Clear();
         return header.NextPosition;
     }
 }

@@ -10,17 +10,16 @@ internal static class RecordFormat
 
     public static int SizeOf(in LogRecord record) => HeaderBytes + record.Payload.Length;
 
-    public static void Write(ArrayBufferWriter<byte> body, in LogRecord record)
+    public static void WriteHeader(ArrayBufferWriter<byte> body, in LogRecord record)
     {
-        Span<byte> bytes = body.GetSpan(SizeOf(record));
+        Span<byte> bytes = body.GetSpan(HeaderBytes);
         WriteInt32LittleEndian(bytes, record.Payload.Length);
         bytes[4] = (byte)record.Kind;
         WriteInt64LittleEndian(bytes[5..], record.Group);
         WriteInt64LittleEndian(bytes[13..], record.Term);
         WriteInt64LittleEndian(bytes[21..], record.Index);
         WriteInt64LittleEndian(bytes[29..], record.Detail);
-        record.Payload.Span.CopyTo(bytes[HeaderBytes..]);
-        body.Advance(SizeOf(record));
+        body.Advance(HeaderBytes);
     }
 
     /// <summary>Reads the first record of a body whose checksum is right. The payload is a copy, so that it does not pin the whole file.</summary>

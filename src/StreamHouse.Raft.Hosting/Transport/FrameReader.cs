@@ -65,7 +65,8 @@ internal ref struct FrameReader(ReadOnlySpan<byte> frame)
             Take(OutgoingMessage.EntryHeaderBytes - sizeof(int));
             Take(ReadInt());
         }
-        ReadOnlyMemory<byte> copy = start[..^_rest.Length].ToArray();
+        Memory<byte> copy = GC.AllocateUninitializedArray<byte>(start.Length - _rest.Length);
+        start[..copy.Length].CopyTo(copy.Span);
         var entries = new Entry[count];
         for (int i = 0; i < count; i++)
         {

@@ -18,11 +18,16 @@ internal enum ItemKind : byte
 /// <summary>An item that writes itself into the queue of a link.</summary>
 internal interface IOutgoing
 {
+    /// <summary>About what the item takes in a frame.</summary>
+    long Bytes { get; }
+
     void WriteTo(ArrayBufferWriter<byte> queue);
 }
 
 internal readonly struct OutgoingHeartbeat(Heartbeat heartbeat) : IOutgoing
 {
+    public long Bytes => 6;
+
     public void WriteTo(ArrayBufferWriter<byte> queue)
     {
         Span<byte> bytes = queue.GetSpan(6);
@@ -36,6 +41,8 @@ internal readonly struct OutgoingHeartbeat(Heartbeat heartbeat) : IOutgoing
 /// <summary>Tells a member that the sender knows no leader of the group.</summary>
 internal readonly struct OutgoingNudge(long group) : IOutgoing
 {
+    public long Bytes => 9;
+
     public void WriteTo(ArrayBufferWriter<byte> queue)
     {
         Span<byte> bytes = queue.GetSpan(9);
@@ -50,6 +57,19 @@ internal readonly struct OutgoingMessage(long group, Message message) : IOutgoin
 {
     public const int EntryHeaderBytes = 17;
     private const int HeaderBytes = 62;
+
+    public long Bytes
+    {
+        get
+        {
+            long bytes = HeaderBytes + (message.Snapshot?.Data.Length ?? 0);
+            foreach (ref readonly Entry entry in message.Entries.Span)
+            {
+                bytes += EntryHeaderBytes + entry.Data.Length;
+            }
+            return bytes;
+        }
+    }
 
     public void WriteTo(ArrayBufferWriter<byte> queue)
     {

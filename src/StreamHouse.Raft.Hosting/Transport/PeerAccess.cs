@@ -10,6 +10,12 @@ internal sealed record PeerAccess(string Header, string Secret)
     /// <summary>The gRPC service. Hosts that share a port have different ones.</summary>
     public string Service { get; init; } = PeerProtocol.Service;
 
+    /// <summary>Whether the port takes <see cref="PlainStreams"/> in place of gRPC. They are never encrypted.</summary>
+    public bool IsPlain { get; init; }
+
+    /// <summary>See <see cref="PeerProtocol.QueueBytesMax"/>.</summary>
+    public long QueueBytesMax { get; init; } = PeerProtocol.QueueBytesMax;
+
     /// <summary>Encrypts a new connection, or throws <see cref="IOException"/>. Null for clear text.</summary>
     public Func<Stream, EndPoint, CancellationToken, Task<Stream>>? Encrypt { get; init; }
 }

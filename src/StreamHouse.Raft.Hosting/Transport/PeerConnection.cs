@@ -41,6 +41,19 @@ internal sealed class PeerConnection : NetworkStream
         return null;
     }
 
+    /// <summary>Ends the connection so that its reader sees the end of the stream, and probes the port.</summary>
+    public void Break()
+    {
+        try
+        {
+            Socket.Shutdown(SocketShutdown.Both);
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // It has ended already.
+        }
+    }
+
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         int count = 0;

@@ -1,33 +1,26 @@
-using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using System.Threading.Channels;
 using Grpc.Core;
 using Grpc.Net.Client;
 using StreamHouse.Raft.Hosting.Identity;
 
 namespace StreamHouse.Raft.Hosting.Transport;
 
-/// <summary>The outgoing stream of one lane to one peer. It sends all waiting messages as one frame, and reconnects when the stream breaks.</summary>
+/// <summary>The outgoing stream of one lane to one peer. It reconnects when the stream breaks.</summary>
 internal sealed class PeerLink : IPeerLink
 {
     private static readonly TimeSpan RetryDelayMax = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly Lock _lock = new();
     private readonly EndPoint _address;
     private readonly Lane _lane;
     private readonly Greeting _greeting;
     private readonly ITransportEvents _events;
     private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _retry = new(0);
-    private readonly Channel<bool> _flushes = Channel.CreateBounded<bool>(
-        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, AllowSynchronousContinuations = true });
-
-    private ArrayBufferWriter<byte> _queue = new();
+    private volatile LinkQueue? _queue;
     private Task _running = Task.CompletedTask;
-    private volatile bool _isOpen;
     private bool _hasRehearsed;
     private int _failures;
 
@@ -36,31 +29,14 @@ internal sealed class PeerLink : IPeerLink
 
     public PeerAccess? Access { get; init; }
 
-    public bool IsOpen => _isOpen;
+    public bool IsOpen => _queue is not null;
 
     public void Start() => _running = Task.Run(RunAsync);
 
     public bool TrySend<T>(in T message)
-        where T : struct, IOutgoing
-    {
-        lock (_lock)
-        {
-            if (!_isOpen || _queue.WrittenCount >= PeerProtocol.QueueBytesMax)
-            {
-                return false;
-            }
-            message.WriteTo(_queue);
-            return true;
-        }
-    }
+        where T : struct, IOutgoing => _queue?.TryAdd(message) ?? false;
 
-    public void Flush()
-    {
-        if (Volatile.Read(ref _queue).WrittenCount > 0)
-        {
-            _flushes.Writer.TryWrite(true);
-        }
-    }
+    public void Flush() => _queue?.Flush();
 
     public void RetryNow()
     {
@@ -119,6 +95,36 @@ internal sealed class PeerLink : IPeerLink
         {
             return;
         }
+        try
+        {
+            await (Access is { IsPlain: true } ? RunPlainAsync(connection, session) : RunGrpcAsync(connection, session));
+        }
+        finally
+        {
+            _queue = null;
+        }
+    }
+
+    // A network that drops packets resets nothing. The receiver answers frames now and then, and its silence ends the connection.
+    private async Task RunPlainAsync(PeerConnection connection, CancellationTokenSource session)
+    {
+        byte[] answers = new byte[16];
+        await connection.WriteAsync(PlainStreams.EncodeHello(_greeting, _lane, Access!.Secret), session.Token);
+        if (await connection.ReadAsync(answers, session.Token) == 0)
+        {
+            return;
+        }
+        Open(connection, frame => connection.WriteAsync(frame, CancellationToken.None));
+        await using Timer pings = new(_ => _queue?.Flush(evenIfEmpty: true), null, PlainStreams.PingInterval, PlainStreams.PingInterval);
+        do
+        {
+            session.CancelAfter(PlainStreams.PingInterval + ConnectTimeout);
+        }
+        while (await connection.ReadAsync(answers, session.Token) > 0);
+    }
+
+    private async Task RunGrpcAsync(PeerConnection connection, CancellationTokenSource session)
+    {
         using GrpcChannel channel = ChannelOver(Access?.Encrypt is { } encrypt ? await encrypt(connection, _address, session.Token) : connection);
         Metadata headers = PeerProtocol.ToHeaders(_greeting);
         if (Access is not null)
@@ -132,55 +138,31 @@ internal sealed class PeerLink : IPeerLink
             return;
         }
         session.CancelAfter(Timeout.InfiniteTimeSpan);
-        _failures = 0;
-        if (_lane == Lane.Bulk && !_hasRehearsed)
+        Open(connection, frame =>
         {
-            // The first broken stream costs about 100 ms of JIT compilation. Break one now, so that the first election does not pay for it.
-            _hasRehearsed = true;
-            connection.Socket.Shutdown(SocketShutdown.Both);
-        }
-        else
-        {
-            SetOpen(true);
-            _events.OnAccepted(_greeting.To);
-        }
-        Task sending = SendAsync(call.RequestStream, session.Token);
+            MemoryMarshal.TryGetArray(frame[LinkQueue.LengthBytes..], out ArraySegment<byte> bytes);
+            return new(call.RequestStream.WriteAsync(new(bytes), CancellationToken.None));
+        });
         Task ended = call.ResponseStream.MoveNext(CancellationToken.None);
         await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        SetOpen(false);
-        await session.CancelAsync();
-        await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (ended.Exception?.InnerException is RpcException failure && PeerProtocol.FromStatus(failure.Status) is { } refusal)
         {
             _events.OnRefused(_greeting.To, refusal);
         }
     }
 
-    private async Task SendAsync(IClientStreamWriter<Frame> stream, CancellationToken ct)
+    private void Open(PeerConnection connection, Func<ReadOnlyMemory<byte>, ValueTask> send)
     {
-        ArrayBufferWriter<byte> frame = new();
-        while (await _flushes.Reader.WaitToReadAsync(ct))
+        _failures = 0;
+        if (_lane == Lane.Bulk && !_hasRehearsed)
         {
-            _flushes.Reader.TryRead(out _);
-            lock (_lock)
-            {
-                (frame, _queue) = (_queue, frame);
-            }
-            if (frame.WrittenCount > 0 && MemoryMarshal.TryGetArray(frame.WrittenMemory, out ArraySegment<byte> bytes))
-            {
-                await stream.WriteAsync(new(bytes), CancellationToken.None);
-            }
-            frame = frame.Capacity > PeerProtocol.QueueBytesMax ? new() : frame;
-            frame.ResetWrittenCount();
+            // The first broken stream costs about 100 ms of JIT compilation. Break one now, so that the first election does not pay for it.
+            _hasRehearsed = true;
+            connection.Break();
+            return;
         }
-    }
-
-    private void SetOpen(bool isOpen)
-    {
-        lock (_lock)
-        {
-            (_isOpen, _queue) = (isOpen, new());
-        }
+        _queue = new(Access?.QueueBytesMax ?? PeerProtocol.QueueBytesMax, send, connection.Break);
+        _events.OnAccepted(_greeting.To);
     }
 
     private static GrpcChannel ChannelOver(Stream? connection)

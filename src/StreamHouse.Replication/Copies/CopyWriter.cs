@@ -11,7 +11,7 @@ namespace StreamHouse.Replication.Copies;
 internal sealed class CopyWriter(CopyCalls calls, RosterBook book, IRandomSource random, NodeTasks tasks)
 {
     /// <summary>Beyond these, a PUT ends its slow copies when it returns. Repair makes them later.</summary>
-    private const long InFlightBytesMax = 64 << 20;
+    private const long InFlightBytesMax = 40 << 20;
 
     private const int InFlightMax = 64;
 

@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace StreamHouse.Replication.Ports;
 
 /// <summary>Carries calls to the peer ports of other nodes. Calls may be lost, late and out of order. Thread-safe.</summary>
@@ -23,7 +21,7 @@ internal interface INodeService
 /// <summary>Bytes in a pooled array. Their one owner disposes them.</summary>
 internal sealed class PooledBytes(int length) : IDisposable
 {
-    private byte[]? _array = ArrayPool<byte>.Shared.Rent(length);
+    private byte[]? _array = ObjectArrays.OfProcess.Rent(length);
 
     /// <summary>The used length. It can only shrink.</summary>
     public int Length { get; set; } = length;
@@ -47,7 +45,7 @@ internal sealed class PooledBytes(int length) : IDisposable
     {
         if (Interlocked.Exchange(ref _array, null) is { } array)
         {
-            ArrayPool<byte>.Shared.Return(array);
+            ObjectArrays.OfProcess.Return(array);
         }
     }
 }

@@ -249,6 +249,33 @@ public sealed class FileLogTests : IDisposable
     }
 
     [Fact]
+    public void File_that_is_used_again_shows_none_of_its_former_frames()
+    {
+        WriteEntries(6, payloadBytes: 3);
+        using (FileLog log = Open())
+        {
+            log.Write([new(1, LogRecordKind.Compaction, 1, 6, 0, default), Entry(7, FileBytes)]);
+            Directory.GetFiles(_folder, "*.spare").Length.ShouldBe(1);
+            log.Write([Entry(8, 3)]);
+            Directory.GetFiles(_folder, "*.spare").ShouldBeEmpty();
+        }
+
+        FrameHeader.ReadAt(File.ReadAllBytes(Files[^1]), 4 * Slot).ShouldNotBeNull();
+        Recover().Entries.Select(e => e.Index).ShouldBe([7, 8]);
+    }
+
+    [Fact]
+    public void Write_may_have_more_pieces_than_one_system_call_takes()
+    {
+        using (FileLog log = Open())
+        {
+            log.Write([Image(1), .. Enumerable.Range(1, 1500).Select(index => Entry(index, 2000 + index))]);
+        }
+
+        Recover().Entries.Select(e => e.Payload.Length).ShouldBe(Enumerable.Range(2001, 1500));
+    }
+
+    [Fact]
     public void Folder_takes_one_log_at_a_time()
     {
         using FileLog first = Open();

@@ -1,0 +1,25 @@
+using StreamHouse.Services.Settings;
+
+namespace StreamHouse.Hosting.Settings;
+
+/// <summary>The defaults that follow from the settings of replicas. A holder also keeps the tails of its partners, so its own must be shorter.</summary>
+internal static class HolderDefaults
+{
+    /// <summary>A holder's limits for tails are this many times smaller than those of other servers.</summary>
+    public const int TailShares = 4;
+
+    /// <summary>Returns null if the setting keeps its usual default.</summary>
+    /// <param name="setting">A setting that was not given.</param>
+    /// <param name="bound">The records of the sections before it.</param>
+    /// <param name="memoryBytes">The memory of the process.</param>
+    public static object? Of(Setting setting, IEnumerable<object> bound, long memoryBytes) => setting.Key switch
+    {
+        "Quorum:ReplaceAfter" => bound.OfType<ClusterOptions>().Single().ReplaceAfter,
+        "Tail:UntieredBytesMax" or "Tail:RetainedBytesMax" when Holds(bound) => MemoryShares.DefaultOf(setting, memoryBytes / TailShares),
+        "LocalUploads:FlushBytes" when Holds(bound) => 4 << 20,
+        _ => null,
+    };
+
+    private static bool Holds(IEnumerable<object> bound) =>
+        bound.Any(static record => record is ClusterOptions { HoldsReplicas: true } or ServerOptions { IsCluster: true, Role: not ServerRole.Api });
+}

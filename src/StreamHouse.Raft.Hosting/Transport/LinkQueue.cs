@@ -1,0 +1,105 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+
+namespace StreamHouse.Raft.Hosting.Transport;
+
+/// <summary>The items that wait for one connection. The thread that flushes an idle queue begins to send, so no other has to wake. Thread-safe.</summary>
+/// <remarks>Only the next frame is encoded. Later items still refer to their entries, so a slow peer costs little memory and no large buffers.</remarks>
+/// <param name="bytesMax">The queue drops items while this much waits. Raft sends them again.</param>
+/// <param name="send">Sends a frame. The memory begins with its length, in <see cref="LengthBytes"/>.</param>
+/// <param name="abort">Ends the connection after a failed send.</param>
+internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueTask> send, Action abort)
+{
+    public const int LengthBytes = sizeof(int);
+
+    /// <summary>A larger buffer is dropped after its frame.</summary>
+    public const int KeptBytesMax = 4 << 20;
+
+    /// <summary>A frame takes no further item beyond this size.</summary>
+    private const int FrameBytes = 256 << 10;
+
+    /// <summary>The memory of an item that is not encoded, without its entries.</summary>
+    private const int ItemBytes = 128;
+
+    private readonly Lock _lock = new();
+    private readonly Queue<IOutgoing> _later = [];
+    private ArrayBufferWriter<byte> _next = Reset(new());
+    private ArrayBufferWriter<byte> _sent = new();
+    private long _laterBytes;
+    private bool _isSending;
+
+    public bool TryAdd<T>(in T item)
+        where T : struct, IOutgoing
+    {
+        lock (_lock)
+        {
+            if (_next.WrittenCount + _laterBytes >= bytesMax)
+            {
+                return false;
+            }
+            if (_later.Count == 0 && _next.WrittenCount < FrameBytes)
+            {
+                item.WriteTo(_next);
+                return true;
+            }
+            _later.Enqueue(item);
+            _laterBytes += item.Bytes + ItemBytes;
+            return true;
+        }
+    }
+
+    /// <param name="evenIfEmpty">Makes an idle connection send a frame without items.</param>
+    public void Flush(bool evenIfEmpty = false)
+    {
+        lock (_lock)
+        {
+            if (_isSending || (_next.WrittenCount == LengthBytes && !evenIfEmpty))
+            {
+                return;
+            }
+            _isSending = true;
+        }
+        _ = SendAllAsync();
+    }
+
+    private static ArrayBufferWriter<byte> Reset(ArrayBufferWriter<byte> frame)
+    {
+        frame = frame.Capacity > KeptBytesMax ? new() : frame;
+        frame.ResetWrittenCount();
+        frame.GetSpan(LengthBytes);
+        frame.Advance(LengthBytes);
+        return frame;
+    }
+
+    private async Task SendAllAsync()
+    {
+        try
+        {
+            for (bool isFirst = true; TryTake(isFirst); isFirst = false)
+            {
+                Memory<byte> frame = MemoryMarshal.AsMemory(_sent.WrittenMemory);
+                BinaryPrimitives.WriteInt32LittleEndian(frame.Span, frame.Length - LengthBytes);
+                await send(frame).ConfigureAwait(false);
+            }
+        }
+        catch (Exception)
+        {
+            abort();
+        }
+    }
+
+    private bool TryTake(bool evenIfEmpty)
+    {
+        lock (_lock)
+        {
+            while (_next.WrittenCount < FrameBytes && _later.TryDequeue(out IOutgoing? item))
+            {
+                _laterBytes -= item.Bytes + ItemBytes;
+                item.WriteTo(_next);
+            }
+            (_sent, _next) = (_next, Reset(_sent));
+            return _isSending = evenIfEmpty || _sent.WrittenCount > LengthBytes;
+        }
+    }
+}

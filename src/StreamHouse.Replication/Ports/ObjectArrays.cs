@@ -1,0 +1,50 @@
+using System.Buffers;
+
+namespace StreamHouse.Replication.Ports;
+
+/// <summary>A small pool for arrays of the size of objects. The shared pool would keep one of each size for every thread. Thread-safe.</summary>
+internal sealed class ObjectArrays : ArrayPool<byte>
+{
+    /// <summary>Smaller arrays come from the shared pool. Larger ones are multiples of this.</summary>
+    private const int StepBytes = 1 << 20;
+    private const long IdleBytesMax = 48 << 20;
+
+    private readonly List<byte[]> _idle = [];
+
+    public static ObjectArrays OfProcess { get; } = new();
+
+    public override byte[] Rent(int minimumLength)
+    {
+        if (minimumLength <= StepBytes)
+        {
+            return Shared.Rent(minimumLength);
+        }
+        lock (_idle)
+        {
+            if (_idle.Where(array => array.Length >= minimumLength).MinBy(static array => array.Length) is { } fitting)
+            {
+                _idle.Remove(fitting);
+                return fitting;
+            }
+        }
+        return GC.AllocateUninitializedArray<byte>((int)Math.Min(Array.MaxLength, ((minimumLength / StepBytes) + 1L) * StepBytes));
+    }
+
+    public override void Return(byte[] array, bool clearArray = false)
+    {
+        if (array.Length <= StepBytes)
+        {
+            Shared.Return(array, clearArray);
+            return;
+        }
+        array.AsSpan(0, clearArray ? array.Length : 0).Clear();
+        lock (_idle)
+        {
+            _idle.Add(array);
+            while (_idle.Sum(static idle => (long)idle.Length) > IdleBytesMax)
+            {
+                _idle.RemoveAt(0);
+            }
+        }
+    }
+}

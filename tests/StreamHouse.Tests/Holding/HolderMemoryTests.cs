@@ -1,0 +1,44 @@
+using StreamHouse.Broker;
+using StreamHouse.Hosting.Settings;
+using StreamHouse.Replication.Ports;
+using StreamHouse.Tests.Clusters;
+
+namespace StreamHouse.Tests.Holding;
+
+public sealed class HolderMemoryTests
+{
+    [Theory]
+    [InlineData("Cluster:ReplaceAfter=1h", 36, 4, 60)]
+    [InlineData("Cluster:ReplaceAfter=1h Quorum:ReplaceAfter=10m Tail:UntieredBytesMax=150994944", 144, 4, 10)]
+    [InlineData("Role=Api", 144, 32, 10)]
+    public void Holder_has_shorter_tails_unless_its_settings_say_otherwise(string settings, long tailMebibytes, int flushMebibytes, double minutes)
+    {
+        using ClusterSite site = new(voters: 1);
+
+        BrokerOptions options = EngineOptions.From(site.SurroundingsOf("a", ["MemoryBytesMax=536870912", .. settings.Split(' ')]).Settings);
+
+        (options.Tail.UntieredBytesMax >> 20, options.LocalUploads.FlushBytes >> 20, options.Quorum.ReplaceAfter.TotalMinutes)
+            .ShouldBe((tailMebibytes, flushMebibytes, minutes));
+    }
+
+    [Fact]
+    public async Task Arrays_of_objects_have_one_user_at_a_time_and_few_stay_idle()
+    {
+        ObjectArrays pool = new();
+        await Task.WhenAll(Enumerable.Range(1, 4).Select(user => Task.Run(async () =>
+        {
+            for (int i = 0; i < 500; i++)
+            {
+                byte[] array = pool.Rent((1 + user) << 20);
+                array[0] = (byte)user;
+                await Task.Yield();
+                array[0].ShouldBe((byte)user);
+                pool.Return(array);
+            }
+        })));
+
+        byte[][] large = [.. Enumerable.Range(0, 3).Select(_ => pool.Rent(20 << 20))];
+        Array.ForEach(large, array => pool.Return(array));
+        large.Count(_ => large.Contains(pool.Rent(20 << 20))).ShouldBe(2);
+    }
+}
