@@ -64,9 +64,6 @@ internal sealed record ClusterShape(int Voters, int Copies)
 {
     public bool HasBucket => Copies == 0;
 
-    /// <summary>The copies of an object in the nodes' folders. With a bucket, only parked objects lie there.</summary>
-    internal int FolderCopies => HasBucket ? Voters : Copies;
-
     /// <summary>The copies that a PUT waits for.</summary>
-    public int CopiesMin => (FolderCopies / 2) + 1;
+    public int CopiesMin => (Copies / 2) + 1;
 }

@@ -1,6 +1,5 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Monitoring;
-using StreamHouse.Broker.Partitions;
 using StreamHouse.FrontEnds.Http;
 using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Hosting.Clusters;
@@ -140,11 +139,7 @@ internal sealed class ServerStart(Surroundings host)
             return;
         }
         host.Log.DrainsForGrowth();
-
-        // The single server's longer tails must fit.
-        TailOptions tail = host.Settings.Get<TailOptions>();
-        ServerSettings settings = host.Settings.With(tail with { UntieredBytesMax = HolderDefaults.TailShares * (tail.UntieredBytesMax + 1) });
-        Surroundings single = new(settings.With(host.Options with { Mode = ServerMode.Unified, Role = ServerRole.All }), host.Logs);
+        Surroundings single = new(host.Settings.With(host.Options with { Mode = ServerMode.Unified, Role = ServerRole.All }), host.Logs);
         await using Engine engine = await _patience.RunAsync(() => Engine.StartAsync(folder, single, tls: null, ct), ct);
         await engine.Broker.StopAsync(uploadNodeLog: true, ct);
         ct.ThrowIfCancellationRequested();

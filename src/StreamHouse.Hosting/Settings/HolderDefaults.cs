@@ -2,12 +2,9 @@ using StreamHouse.Services.Settings;
 
 namespace StreamHouse.Hosting.Settings;
 
-/// <summary>The defaults that follow from the settings of replicas. A holder also keeps the tails of its partners, so its own must be shorter.</summary>
+/// <summary>The defaults that follow from other settings. A holder also keeps its partners' tails, so its own must be shorter.</summary>
 internal static class HolderDefaults
 {
-    /// <summary>A holder's limits for tails are this many times smaller than those of other servers.</summary>
-    public const int TailShares = 4;
-
     /// <summary>Returns null if the setting keeps its usual default.</summary>
     /// <param name="setting">A setting that was not given.</param>
     /// <param name="bound">The records of the sections before it.</param>
@@ -15,7 +12,8 @@ internal static class HolderDefaults
     public static object? Of(Setting setting, IEnumerable<object> bound, long memoryBytes) => setting.Key switch
     {
         "Quorum:ReplaceAfter" => bound.OfType<ClusterOptions>().Single().ReplaceAfter,
-        "Tail:UntieredBytesMax" or "Tail:RetainedBytesMax" when Holds(bound) => MemoryShares.DefaultOf(setting, memoryBytes / TailShares),
+        "Quorum:FactorDefault" when bound.OfType<ServerOptions>().Single().IsCluster && bound.OfType<ClusterOptions>().Single().Voters == 5 => 5,
+        "Tail:RetainedBytesMax" when Holds(bound) => MemoryShares.DefaultOf(setting, memoryBytes / 4),
         "LocalUploads:FlushBytes" when Holds(bound) => 4 << 20,
         _ => null,
     };

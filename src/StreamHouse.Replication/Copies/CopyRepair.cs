@@ -38,7 +38,7 @@ internal sealed class CopyRepair(
     /// <summary>Called after each census.</summary>
     public Action? Counted { get; set; }
 
-    private int Wanted => book.Roster!.Shape.FolderCopies;
+    private int Wanted => book.Roster!.ShapeOfFolders().Copies;
 
     public void Start() => tasks.Repeat("repair", _wake, StepAsync);
 

@@ -28,7 +28,7 @@ internal sealed class CopyWrite(CopyRow copy, PooledBytes content, CopyCalls cal
     {
         try
         {
-            _outcome.SetResult(await DecideAsync(book.Roster!.Shape, ct));
+            _outcome.SetResult(await DecideAsync(book.Roster!.ShapeOfFolders(), ct));
         }
         catch (Exception e)
         {
@@ -60,7 +60,7 @@ internal sealed class CopyWrite(CopyRow copy, PooledBytes content, CopyCalls cal
 
             // A node that seems down or full gets the object only if the others cannot form a majority.
             int failed = ended.Length - stored;
-            int wanted = Math.Max(Math.Min(shape.FolderCopies + failed, ready), shape.CopiesMin + failed) + spares;
+            int wanted = Math.Max(Math.Min(shape.Copies + failed, ready), shape.CopiesMin + failed) + spares;
             while (_attempts.Count < Math.Min(wanted, nodes.Count) && !ct.IsCancellationRequested)
             {
                 Task<Attempt> attempt = TryAsync(nodes[_attempts.Count], ct);

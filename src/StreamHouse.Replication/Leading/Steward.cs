@@ -109,7 +109,7 @@ internal sealed class Steward(
     private static bool TryRemove(SqlSession session, int id, bool givesUp)
     {
         Roster roster = RosterSql.Read(session);
-        if (roster.Find(id) is not { State: NodeState.Leaving } node || CopySql.IsNeeded(session, id, roster.Shape.FolderCopies, givesUp))
+        if (roster.Find(id) is not { State: NodeState.Leaving } node || CopySql.IsNeeded(session, id, roster.ShapeOfFolders().Copies, givesUp))
         {
             return false;
         }

@@ -9,6 +9,10 @@ namespace StreamHouse.Replication.Rosters;
 /// <param name="Nodes">By id. Only the last few of those that have left.</param>
 internal sealed record Roster(long Version, ClusterShape Shape, ClusterPhase Phase, IReadOnlyList<RosterEntry> Nodes)
 {
+    /// <summary>The shape for objects in folders. With a bucket those are parked ones, which need a copy for each possible replica.</summary>
+    public ClusterShape ShapeOfFolders() =>
+        Shape.HasBucket ? Shape with { Copies = Math.Clamp(Nodes.Count(n => n.State == NodeState.Member), 1, 5) } : Shape;
+
     public RosterEntry? Find(int id) => Nodes.FirstOrDefault(n => n.Id == id);
 
     /// <summary>Finds a node that has not left.</summary>

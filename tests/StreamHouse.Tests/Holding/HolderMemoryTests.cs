@@ -8,16 +8,16 @@ namespace StreamHouse.Tests.Holding;
 public sealed class HolderMemoryTests
 {
     [Theory]
-    [InlineData("Cluster:ReplaceAfter=1h", 36, 4, 60)]
-    [InlineData("Cluster:ReplaceAfter=1h Quorum:ReplaceAfter=10m Tail:UntieredBytesMax=150994944", 144, 4, 10)]
-    [InlineData("Role=Api", 144, 32, 10)]
+    [InlineData("Cluster:ReplaceAfter=1h", 12, 4, 60)]
+    [InlineData("Cluster:ReplaceAfter=1h Quorum:ReplaceAfter=10m Tail:RetainedBytesMax=50331648", 48, 4, 10)]
+    [InlineData("Role=Api", 48, 32, 10)]
     public void Holder_has_shorter_tails_unless_its_settings_say_otherwise(string settings, long tailMebibytes, int flushMebibytes, double minutes)
     {
         using ClusterSite site = new(voters: 1);
 
         BrokerOptions options = EngineOptions.From(site.SurroundingsOf("a", ["MemoryBytesMax=536870912", .. settings.Split(' ')]).Settings);
 
-        (options.Tail.UntieredBytesMax >> 20, options.LocalUploads.FlushBytes >> 20, options.Quorum.ReplaceAfter.TotalMinutes)
+        (options.Tail.RetainedBytesMax >> 20, options.LocalUploads.FlushBytes >> 20, options.Quorum.ReplaceAfter.TotalMinutes)
             .ShouldBe((tailMebibytes, flushMebibytes, minutes));
     }
 

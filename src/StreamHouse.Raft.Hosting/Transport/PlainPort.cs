@@ -4,11 +4,10 @@ using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
-using StreamHouse.Raft.Hosting.Transport;
 
-namespace StreamHouse.Hosting.Clusters;
+namespace StreamHouse.Raft.Hosting.Transport;
 
-/// <summary>Listens at a peer port without TLS. It passes the streams of replicas to their threads, and all other connections to the web server.</summary>
+/// <summary>Listens at a port without TLS. It passes plain streams to their threads, and all other connections to a web server.</summary>
 /// <param name="streams">Takes the streams. This class disposes it.</param>
 /// <param name="onStranger">Called for a stream without the secret.</param>
 internal sealed class PlainPort(PlainStreams streams, Action<IPAddress?> onStranger) : IConnectionListenerFactory, IConnectionListener

@@ -3,13 +3,11 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
-using StreamHouse.Hosting.Clusters;
 using StreamHouse.Raft.Hosting;
 using StreamHouse.Raft.Hosting.Identity;
 using StreamHouse.Raft.Hosting.Transport;
-using StreamHouse.Tests.Clusters;
 
-namespace StreamHouse.Tests.Holding;
+namespace StreamHouse.Raft.Tests.Hosting;
 
 /// <summary>A port on loopback, with this class as node 1 behind it.</summary>
 public sealed class PlainPortTests : ITransportEvents, IAsyncLifetime
@@ -44,7 +42,7 @@ public sealed class PlainPortTests : ITransportEvents, IAsyncLifetime
             await stream.WriteAsync(bytes.AsMemory(cut..));
         }
 
-        await Eventually.TrueAsync(() => _frames.Count == frames.Length - 1);
+        await Patience.UntilAsync(() => _frames.Count == frames.Length - 1, "all frames have arrived");
         _frames.Zip(frames.Where(f => f.Length > 0)).Count(pair => !pair.First.SequenceEqual(pair.Second)).ShouldBe(0);
     }
 
