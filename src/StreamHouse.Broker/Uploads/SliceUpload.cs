@@ -174,7 +174,8 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
         }
         catch (OperationCanceledException e) when (!stopped.IsCancellationRequested)
         {
-            throw new ObjectStoreException($"An upload to {services.Objects.Location} has made no progress for {BucketOutage.StallMax.Seconds} s.", e);
+            throw new ObjectStoreException(
+                $"An upload to {services.Objects.Location} has made no progress for {BucketOutage.StallMax.Seconds} s.", e);
         }
     }
 

@@ -83,6 +83,7 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
         return replicas;
 
         // A server inside another program leaves the heap to that program.
-        IRaftLog OpenLog() => host.EndProcess is null ? new FileLog(options.Path, fileBytes) : new CollectingLog(new FileLog(options.Path, fileBytes));
+        IRaftLog OpenLog() =>
+            host.EndProcess is null ? new FileLog(options.Path, fileBytes) : new CollectingLog(new FileLog(options.Path, fileBytes));
     }
 }

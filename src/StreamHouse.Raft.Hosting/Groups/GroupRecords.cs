@@ -9,7 +9,7 @@ internal static class GroupRecords
     /// <summary>The term of a managed group before its first election.</summary>
     public const long FoundingTerm = 1;
 
-    /// <summary>A managed group begins with a snapshot at index 1. So a joining replica always gets one, and can compact at any later index.</summary>
+    /// <summary>A managed group begins with a snapshot at index 1. So a joining replica always gets one, and can compact anywhere after it.</summary>
     public static StoredState Founding(Membership founders) => founders.HasVoters
         ? new() { Snapshot = Snapshot.Create(1, FoundingTerm, founders, default), HardState = new(FoundingTerm, ReplicaId.None, 1) }
         : new() { Snapshot = Snapshot.Founding(founders) };

@@ -80,7 +80,8 @@ internal sealed class GroupTable(Dictionary<long, StoredGroup> stored) : IGroupI
             Worker worker = WorkerOf(id);
             StoredState state = known is null ? GroupRecords.Founding(new(founders)) : GroupRecords.ToState(stored[id]);
             RaftNode node = CreateNode(worker.Context.Options.Node.Replica with { Disk = label.Number }, worker.Context, state);
-            Replica replica = new(id, node, machine, worker, _labels[id] = known ?? label with { First = founders.Count > 0 ? founders[0] : default });
+            _labels[id] = known ?? label with { First = founders.Count > 0 ? founders[0] : default };
+            Replica replica = new(id, node, machine, worker, _labels[id]);
             stored.Remove(id);
             worker.Add(replica, isNew: known is null, () => _replicas[id] = replica);
             return new(replica);

@@ -10,7 +10,8 @@ internal sealed class ManagedGroup(Replica replica)
     public Task<bool> InspectAsync(Action<RaftNode> read) => TryAsync(new(RequestKind.Inspect, target: read));
 
     /// <summary>Returns true when the change is applied, and false if it is refused or the leadership of this term has ended.</summary>
-    public Task<bool> ChangeMembershipAsync(Membership target, long term) => TryAsync(new(RequestKind.ChangeMembership, target: target) { Term = term });
+    public Task<bool> ChangeMembershipAsync(Membership target, long term) =>
+        TryAsync(new(RequestKind.ChangeMembership, target: target) { Term = term });
 
     /// <summary>Completes when the replica no longer leads, or takes commands again.</summary>
     public Task TransferAsync(ReplicaId target) => TryAsync(new(RequestKind.Transfer, target: target));

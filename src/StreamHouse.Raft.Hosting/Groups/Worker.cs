@@ -334,5 +334,6 @@ internal sealed class Worker
         Batch = _spareBatches.TryPop(out WriteBatch? spare) ? spare : new(this);
     }
 
-    private readonly record struct Work(WorkKind Kind, Replica? Replica, object? Item, Message Message = default, ReadOnlyMemory<byte> Command = default);
+    private readonly record struct Work(
+        WorkKind Kind, Replica? Replica, object? Item, Message Message = default, ReadOnlyMemory<byte> Command = default);
 }

@@ -32,7 +32,7 @@ internal sealed class FrameBody
     }
 
     /// <summary>Appends the frame to a file, and forgets its records.</summary>
-    /// <param name="oldestFile">The oldest file that is still needed. The body begins with it, so that recovery notices the loss of that file.</param>
+    /// <param name="oldestFile">The oldest file that is still needed. The body begins with it, so that recovery notices its loss.</param>
     public void WriteTo(LogFile file, long oldestFile)
     {
         BinaryPrimitives.WriteInt64LittleEndian(_oldestFile, oldestFile);

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace StreamHouse.Raft.Hosting.Peers;
 
-/// <summary>Decides which nodes a managed host connects to: those that share a group with it, by its own knowledge or by theirs. Thread-safe.</summary>
+/// <summary>Decides which nodes a managed host connects to: those that share a group with it, by its knowledge or theirs. Thread-safe.</summary>
 /// <param name="link">Sets the address of a peer, or removes the peer with null. It is called under this object's lock.</param>
 internal sealed class Partners(NodeId self, Action<NodeId, EndPoint?> link)
 {

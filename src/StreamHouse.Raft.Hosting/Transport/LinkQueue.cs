@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 
 namespace StreamHouse.Raft.Hosting.Transport;
 
-/// <summary>The items that wait for one connection. The thread that flushes an idle queue begins to send, so no other has to wake. Thread-safe.</summary>
-/// <remarks>Only the next frame is encoded. Later items still refer to their entries, so a slow peer costs little memory and no large buffers.</remarks>
+/// <summary>The items that wait for one connection. The thread that flushes an idle queue begins to send by itself. Thread-safe.</summary>
+/// <remarks>Only the next frame is encoded. Later items still refer to their entries, so a slow peer costs little memory.</remarks>
 /// <param name="bytesMax">The queue drops items while this much waits. Raft sends them again.</param>
 /// <param name="send">Sends a frame. The memory begins with its length, in <see cref="LengthBytes"/>.</param>
 /// <param name="abort">Ends the connection after a failed send.</param>

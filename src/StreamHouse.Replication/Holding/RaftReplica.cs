@@ -42,7 +42,8 @@ internal sealed class RaftReplica(ManagedGroup group) : IReplica
         List<ReplicaMember> members = new(membership.Members.Length);
         foreach (ReplicaId id in membership.Members)
         {
-            members.Add(new(new((int)id.Node, (int)id.Disk), membership.IsVoter(id), id == node.Id ? node.LastIndex : node.ProgressOf(id)?.Match ?? 0));
+            long match = id == node.Id ? node.LastIndex : node.ProgressOf(id)?.Match ?? 0;
+            members.Add(new(new((int)id.Node, (int)id.Disk), membership.IsVoter(id), match));
         }
         long lastTerm = node.Entries.Span is [.., Entry last] ? last.Term : node.Snapshot.Term;
         return new(node.Role == Role.Leader ? node.Term : 0, lastTerm, node.LastIndex, node.CommitIndex, membership.IsJoint, members);

@@ -151,8 +151,8 @@ internal sealed class RaftReplicaHost(HolderOptions options, HolderPorts ports) 
         ReplicaException { InnerException: { } cause } => Explain(cause),
         InvalidDataException or DamagedStateException => new NodeRefusedException(
             NodeRefusal.Folder,
-            $"The replicas in '{options.Path}' cannot be used. {RaftTexts.Explain(e)} To start without them, move that folder away. The server then " +
-            "gets new replicas from the others. For a partition that has no majority without this one, run 'streamctl partition recover'.",
+            $"The replicas in '{options.Path}' cannot be used. {RaftTexts.Explain(e)} To start without them, move that folder away. The server " +
+            "then gets new replicas from the others. For a partition that has no majority without this one, run 'streamctl partition recover'.",
             e),
         _ => e,
     };

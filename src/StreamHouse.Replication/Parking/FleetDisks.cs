@@ -15,7 +15,8 @@ namespace StreamHouse.Replication.Parking;
 /// <param name="links">Reaches the peer ports, also that of this server.</param>
 /// <param name="listHolders">Returns all holders, and whether each has a session.</param>
 /// <param name="clock">The clock.</param>
-internal sealed class FleetDisks(INodeLinks links, Func<IEnumerable<(ReplicaHolder Holder, bool IsLive)>> listHolders, TimeProvider clock) : IObjectStore
+internal sealed class FleetDisks(INodeLinks links, Func<IEnumerable<(ReplicaHolder Holder, bool IsLive)>> listHolders, TimeProvider clock)
+    : IObjectStore
 {
     private const int Copies = 3;
 
@@ -108,7 +109,8 @@ internal sealed class FleetDisks(INodeLinks links, Func<IEnumerable<(ReplicaHold
         using ProgressLimit limit = new(CallTime + TimeSpan.FromSeconds(body.Length >> 20), clock, next: null, ct);
         try
         {
-            return Replies.Open(await links.CallAsync(holder.Address, call, new Envelope(default, 0, ClusterJson.Write(head), body).Encode(), limit.Token));
+            Envelope request = new(default, 0, ClusterJson.Write(head), body);
+            return Replies.Open(await links.CallAsync(holder.Address, call, request.Encode(), limit.Token));
         }
         catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
         {

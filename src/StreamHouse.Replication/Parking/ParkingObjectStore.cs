@@ -15,13 +15,16 @@ internal sealed class ParkingObjectStore(IObjectStore bucket, IObjectStore disks
 
     public int RequestsToPut(long bytes) => bucket.RequestsToPut(bytes);
 
-    public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct) => FirstPlaceOf(key).PutAsync(key, content, ct);
+    public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct) =>
+        FirstPlaceOf(key).PutAsync(key, content, ct);
 
     public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct) =>
         FirstPlaceOf(key).PutAsync(key, content, progress, ct);
 
     public Task<int> ReadAsync(string key, long position, Memory<byte> destination, CancellationToken ct) =>
-        SegmentKeys.IsParked(key) && !HasMoved(key) ? ReadParkedAsync(key, position, destination, ct) : bucket.ReadAsync(key, position, destination, ct);
+        SegmentKeys.IsParked(key) && !HasMoved(key)
+            ? ReadParkedAsync(key, position, destination, ct)
+            : bucket.ReadAsync(key, position, destination, ct);
 
     public async Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, string? after, int limit, CancellationToken ct)
     {

@@ -39,7 +39,8 @@ internal sealed class Unparking(Guid cluster, IObjectStore files, IObjectStore d
     public async Task<int> MoveAllAsync(CancellationToken ct)
     {
         int moved = 0;
-        foreach (StoredObject file in (await files.ListAsync(SegmentKeys.ParkedPrefix(cluster), null, PageObjects, ct)).OrderBy(_ => random.NextDouble()))
+        IReadOnlyList<StoredObject> page = await files.ListAsync(SegmentKeys.ParkedPrefix(cluster), null, PageObjects, ct);
+        foreach (StoredObject file in page.OrderBy(_ => random.NextDouble()))
         {
             using ProgressLimit limit = new(StallMax, tasks.Clock, next: null, ct);
 
@@ -58,7 +59,8 @@ internal sealed class Unparking(Guid cluster, IObjectStore files, IObjectStore d
         return moved;
     }
 
-    private async Task<bool> IsInBucketAsync(string key, CancellationToken ct) => await bucket.ListAsync(key, null, 1, ct) is [{ } found] && found.Key == key;
+    private async Task<bool> IsInBucketAsync(string key, CancellationToken ct) =>
+        await bucket.ListAsync(key, null, 1, ct) is [{ } found] && found.Key == key;
 
     private async Task<bool> TryUploadAsync(StoredObject file, ProgressLimit limit)
     {

@@ -155,7 +155,7 @@ internal static class EnginePatches
             "await TryReadWholeAsync(source, content, ct) | true"),
         new(FillTheReserve, "CopyHolder", "folder.FreeBytes - bytes >= book.Options.ReservedBytes", "true"),
         new(LeaveWithOnlyCopies, "Steward", "if («mayLeave» &&", "true"),
-        new(LeaveWithOnlyCopies, "Steward", "CopySql.IsNeeded(session, id, roster.Shape.Copies, givesUp)", "false"),
+        new(LeaveWithOnlyCopies, "Steward", "CopySql.IsNeeded(session, id, roster.ShapeOfFolders().Copies, givesUp)", "false"),
         new(LeaveWithOnlyCopies, "CopyPlan", "sound.Any(n => n.IsLive)", "sound.Any(n => n.IsReady)"),
         new(EnterBeforeRaft, "NodeStart", "if («_book.Id != 0»)", "false"),
         new(RestartAfterLostLog, "MetadataReplica", "_book.Condemn(Explain(cause), _book.DamageAdvice);", "_tasks.Fail(cause);"),

@@ -79,7 +79,8 @@ public sealed class BucketOutageTests
         await using StreamHouseClient client = servers.Connect(name);
         await using Consumer consumer = client.CreateConsumer();
         consumer.Assign(TestCluster.Topic, ConsumerStart.Earliest);
-        int sound = await consumer.Take(servers.Written).Where((record, i) => record.Value!.Value.Span.SequenceEqual(ValueOf(i))).CountAsync(late.Token);
+        int sound = await consumer.Take(servers.Written).Where((record, i) => record.Value!.Value.Span.SequenceEqual(ValueOf(i)))
+            .CountAsync(late.Token);
         sound.ShouldBe(servers.Written);
     }
 }

@@ -26,7 +26,8 @@ public sealed class ParkedObjectTests : INodeLinks
 
     public ParkedObjectTests()
     {
-        _disks = new(this, () => _files.Select((_, i) => (new ReplicaHolder(i + 1, $"{i}", i, $"{Math.Max(2, i)}", $"{i}"), true)), TimeProvider.System);
+        _disks = new(
+            this, () => _files.Select((_, i) => (new ReplicaHolder(i + 1, $"{i}", i, $"{Math.Max(2, i)}", $"{i}"), true)), TimeProvider.System);
         _store = new(_bucket, _disks);
         using SegmentWorld world = new();
         _segment = [.. SegmentWorld.Build(1, world.Slice(0, 1, null, SegmentWorld.Batch(0, 100, 0))).Content.SelectMany(piece => piece.ToArray())];
