@@ -3,6 +3,8 @@ using StreamHouse.Broker.Quorums;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Simulation.Actors;
 using StreamHouse.Simulation.Clusters.Machines;
 using StreamHouse.Simulation.Kernel;
 using StreamHouse.Simulation.Scenarios;
@@ -26,6 +28,7 @@ internal sealed class QuorumIncident(string name, int agents, Func<QuorumScript,
         new QuorumIncident("large batches", 3, LargeBatchesAsync),
         new QuorumIncident("unable leader", 3, UnableLeaderAsync),
         new QuorumIncident("distant move", 6, DistantMoveAsync),
+        new QuorumIncident("remote readers", 3, RemoteReadersAsync),
         new QuorumIncident("lost majority", 5, LostMajorityAsync),
     ];
 
@@ -162,6 +165,33 @@ internal sealed class QuorumIncident(string name, int agents, Func<QuorumScript,
         await s.AppendAsync();
         await s.Fleet.SettleAsync();
         await s.MoveAsync(near);
+    }
+
+    // Fetches wait at the API server, the second while its leader is already being asked. Then the partition has no leader, and so no known end.
+    private static async Task RemoteReadersAsync(QuorumScript s)
+    {
+        s.StopBucket();
+        QuorumScript other = await QuorumScript.CreateAsync(s.Run, s.Fleet, "other", s.Fleet.Machines);
+        _ = FetchAsync(other.Partition, 0, ReadConsistency.Eventual);
+        await s.WaitAsync(0.03);
+        Task<Fetched> waiting = FetchAsync(s.Partition, 1, ReadConsistency.Eventual);
+        await s.WaitAsync(0.03);
+        await s.AppendAsync();
+        await s.WaitAsync(0.03);
+        Require(waiting.IsCompleted && (await waiting).HighWatermark == 2, "A waiting fetch has not got a new record within 30 ms.");
+
+        s.Fleet.Machines.ToList().ForEach(m => m.Process.Pause());
+        await s.WaitAsync(1.1);
+        foreach (ReadConsistency level in new[] { ReadConsistency.Eventual, ReadConsistency.Strong, ReadConsistency.Linearizable })
+        {
+            BrokerErrorCode error = (await FetchAsync(s.Partition, 2, level)).Error;
+            Require(error == BrokerErrorCode.NotLeader, $"A read at the level {level} has got {error}, although no leader answers.");
+        }
+        PartitionStatus status = (await s.Fleet.AskAsync(b => b.Partitions.ReadAsync([s.Partition], CancellationToken.None)))[0];
+        Require(status.LacksTail, $"A description passes the end of the objects for that of the log: {status}");
+
+        Task<Fetched> FetchAsync(TopicPartition partition, long offset, ReadConsistency level) =>
+            s.Fleet.AskAsync(b => Requests.FetchAsync(b, partition, offset, 1 << 20, TimeSpan.FromSeconds(0.5), consistency: level));
     }
 
     // Two replicas go on without the third, and are lost. An operator recovers the partition. They return, with their disks or without.

@@ -18,6 +18,7 @@ internal sealed class QuorumScale(string name, int agents, int partitions) : Sce
 
     public override async Task RunAsync(SimRun run)
     {
+        run.World.Database.SharedChanges = new();
         using QuorumFleet fleet = new(run) { Tick = TimeSpan.FromMilliseconds(100) };
         fleet.Options = fleet.Options with { Quorum = new() { BalanceAfter = TimeSpan.FromSeconds(2) } };
         await fleet.StartAsync(agents);

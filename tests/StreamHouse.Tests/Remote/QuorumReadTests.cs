@@ -1,7 +1,10 @@
 using System.Text;
+using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Hosting.Peers;
 using StreamHouse.Records;
 using StreamHouse.Tests.Clusters;
 
@@ -114,6 +117,23 @@ public sealed class QuorumReadTests(QuorumServers servers) : IClassFixture<Quoru
         using FetchResult after = await servers.Api.Partitions.FetchAsync(committed with { WaitMax = Eventually.Limit }, Ct);
         (ValuesOf(after), after.Partitions[0].Source).ShouldBe(("aborted", ReadSource.Segment));
         after.Partitions[0].Aborted.ShouldBe([new AbortedTransaction(open.ProducerId, 0, 1)]);
+    }
+
+    [Fact]
+    public async Task A_server_without_the_metadata_learns_the_replicas_from_a_witness()
+    {
+        TopicPartition partition = (await servers.CreateAsync(1))[0];
+        var view = (ClusterView)servers.Api.Cluster.View!;
+        Lease row = view.FindLease(partition)!;
+        ClusterChanges changes = new(view.Version, HasExpiredSessions: false) { Nodes = view.Nodes, Holders = view.Holders, Leases = [row] };
+
+        ClusterView learned = ClusterView.Unknown.Apply(WitnessCodec.Decode<ClusterChanges>(WitnessCodec.Encode(changes)));
+
+        learned.FindLease(partition)!.Term.ShouldBe(row.Term);
+        learned.FindLease(partition)!.Replicas!.Founders.ShouldBe(row.Replicas!.Founders);
+        learned.ReplicasOf(partition)!.Replicas.Select(r => (r.Holder.Address, r.Role))
+            .ShouldBe(view.ReplicasOf(partition)!.Replicas.Select(r => (r.Holder.Address, r.Role)));
+        learned.AllKnowQuorums.ShouldBeTrue();
     }
 
     private static FetchRequest At(long offset, params TopicPartition[] partitions) =>

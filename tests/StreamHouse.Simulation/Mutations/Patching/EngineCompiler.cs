@@ -83,7 +83,7 @@ internal static class EngineCompiler
             File.WriteAllLines(Path.Combine(work.FullName, "arguments"),
             [
                 "-nologo -target:library -optimize+ -parallel- -warn:0 -nullable:annotations -langversion:latest -skipanalyzers+",
-                $"-out:{project}.dll -recurse:*.cs -analyzer:\"{BuildPath("LoggerGenerator")}\"",
+                $"-out:{project}.dll -recurse:*.cs -analyzer:\"{BuildPath("LoggerGenerator")}\" -analyzer:\"{BuildPath("JsonGenerator")}\"",
                 .. references.Select(file => $"-reference:\"{file}\""),
             ]);
             ProcessStartInfo start = new(Path.GetFullPath(Path.Combine(runtime, "..", "..", "..", "dotnet")))

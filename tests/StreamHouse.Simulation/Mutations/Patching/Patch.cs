@@ -2,7 +2,7 @@ namespace StreamHouse.Simulation.Mutations.Patching;
 
 /// <summary>One change of the engine's source that runs only while its break is switched on.</summary>
 /// <param name="Break">The break that it belongs to.</param>
-/// <param name="File">The name of the source file, without its folder and extension.</param>
+/// <param name="File">The name of the source file, without its extension. It has a folder only if two files share the name.</param>
 /// <param name="Code">
 /// An expression or a statement that occurs once in the file. « and » mark it if the text includes its surroundings. «» marks a place between
 /// statements.

@@ -25,7 +25,8 @@ internal static class PatchedSources
         }
         foreach (Patch patch in patches)
         {
-            string path = sources.Keys.Where(p => Path.GetFileNameWithoutExtension(p) == patch.File).ToList() is [string only] ? only
+            string path = sources.Keys.Where(p => p.Replace('\\', '/').EndsWith($"/{patch.File}.cs", StringComparison.Ordinal)).ToList()
+                is [string only] ? only
                 : throw new InvalidOperationException($"The engine must have one file {patch.File}.cs for the break {patch.Break}. Adapt the patch.");
             sources[path] = patch.ApplyTo(sources[path]);
         }

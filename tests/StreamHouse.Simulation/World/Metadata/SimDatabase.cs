@@ -32,6 +32,9 @@ internal sealed class SimDatabase(SimKernel kernel, SqlMetadataStore store, Muta
     /// <summary>The store's tables, for checks.</summary>
     public ISqlExecutor Executor => store.Executor;
 
+    /// <summary>Answers the reads of changes in large runs. Null lets the store answer each.</summary>
+    public SharedChanges? SharedChanges { get; set; }
+
     /// <summary>Called for each call that a process sends.</summary>
     public Action<SimProcess, string>? Calling { get; set; }
 

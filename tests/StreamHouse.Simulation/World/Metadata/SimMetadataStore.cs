@@ -117,7 +117,7 @@ internal sealed class SimMetadataStore(SimDatabase database, SimProcess process,
         CallAsync(nameof(ListNodesAsync), s => s.ListNodesAsync(ct), ct);
 
     public Task<ClusterChanges> ReadChangesAsync(long version, CancellationToken ct) =>
-        CallAsync(nameof(ReadChangesAsync), s => s.ReadChangesAsync(version, ct), ct);
+        CallAsync(nameof(ReadChangesAsync), s => database.SharedChanges?.ReadAsync(s, version) ?? s.ReadChangesAsync(version, ct), ct);
 
     public Task<IReadOnlyList<Lease>> TakeAllLeasesAsync(Guid incarnation, Guid nodeLog, CancellationToken ct) =>
         CallAsync(nameof(TakeAllLeasesAsync), s => s.TakeAllLeasesAsync(incarnation, nodeLog, ct), ct);
