@@ -38,6 +38,10 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
         LocalBroker? started = null;
         IObjectStore disks = host.Node?.Objects ?? new FleetDisks(links, () => ListHolders(started?.Cluster.View), TimeProvider.System);
         IObjectStore? files = folder is null ? null : host.Node?.Files ?? ServeFiles(folder, Port!, undo);
+        if (files is not null && host.Settings.Get<BrokerOptions>().AcceptOldMetadata)
+        {
+            await UnparkBeforeRepairAsync(files, bucket, ct);
+        }
         return new(replicas, new ParkingObjectStore(bucket, disks), broker =>
         {
             started = broker;
@@ -52,6 +56,18 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
 
     private static IEnumerable<(ReplicaHolder, bool)> ListHolders(IClusterView? view) =>
         view?.Holders.Where(h => h.State != HolderState.Lost).Select(h => (h, view.Nodes.Any(n => n.AgentId == h.AgentId))) ?? [];
+
+    // The repair of a fleet's old metadata searches only the bucket. The cluster id is not known yet, so the bucket's marker must confirm it.
+    private async Task UnparkBeforeRepairAsync(IObjectStore files, IBucket bucket, CancellationToken ct)
+    {
+        NodeTasks tasks = new(TimeProvider.System, host.Logs.CreateLogger<Unparking>(), static e => throw e);
+        int moved = 1;
+        while (moved > 0 && await files.ListAsync("", null, 1, ct) is [{ } file] && Guid.TryParse(file.Key.Split('/')[0], out Guid id)
+            && await bucket.ListAsync(SegmentKeys.Marker(id), null, 1, ct) is [_])
+        {
+            moved = await new Unparking(id, files, files, bucket, new SystemRandomSource(), tasks).MoveAllAsync(ct);
+        }
+    }
 
     private FolderObjectStore ServeFiles(DataFolder folder, BoundPeerPort port, Undo undo)
     {
