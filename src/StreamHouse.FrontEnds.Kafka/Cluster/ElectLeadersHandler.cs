@@ -25,7 +25,8 @@ internal sealed class ElectLeadersHandler(IBroker broker) : IKafkaHandler<ElectL
         {
             if (request.ElectionType is not (Preferred or AnyLiveReplica))
             {
-                return Refuse(request, KafkaErrorCode.InvalidRequest, $"There is no election type {request.ElectionType}; 0 is preferred, 1 unclean.");
+                return Refuse(
+                    request, KafkaErrorCode.InvalidRequest, $"There is no election type {request.ElectionType}; 0 is preferred, 1 unclean.");
             }
             await broker.Cluster.ReadAsync(isFresh: true);
         }
@@ -79,12 +80,14 @@ internal sealed class ElectLeadersHandler(IBroker broker) : IKafkaHandler<ElectL
         bool isQuorum = broker.IsQuorum(asked);
         if (broker.Partitions.Describe(asked).Online || broker.Cluster.View?.LeaderOf(asked).Node is not null)
         {
-            return new(KafkaErrorCode.ElectionNotNeeded, isQuorum ? "The partition has a leader." : "The preferred replica already leads the partition.");
+            return new(
+                KafkaErrorCode.ElectionNotNeeded, isQuorum ? "The partition has a leader." : "The preferred replica already leads the partition.");
         }
         return new(
             type == AnyLiveReplica ? KafkaErrorCode.EligibleLeadersNotAvailable : KafkaErrorCode.PreferredLeaderNotAvailable,
             isQuorum
-                ? $"A leader needs a majority of the replicas. Start them, or run 'streamctl partition recover {topic}/{partition}', which can lose records."
+                ? "A leader needs a majority of the replicas. "
+                    + $"Start them, or run 'streamctl partition recover {topic}/{partition}', which can lose records."
                 : "The partition is offline and has no other replica. The server's log says why.");
     }
 }

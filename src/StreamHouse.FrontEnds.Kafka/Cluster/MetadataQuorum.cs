@@ -24,7 +24,8 @@ internal sealed class MetadataQuorum(NodesReport report, IClusterView view, long
         {
             ErrorCode = report.Leader is null ? KafkaErrorCode.NotLeaderOrFollower : KafkaErrorCode.None,
             ErrorMessage = report.Leader is null ? "This server reaches no leader of the metadata. See 'streamctl node list'." : null,
-            LeaderId = report.Leader is { } name && _brokers.TryGetValue(name, out (int Id, IReadOnlyDictionary<string, string>) leader) ? leader.Id : -1,
+            LeaderId = report.Leader is { } name && _brokers.TryGetValue(name, out (int Id, IReadOnlyDictionary<string, string>) leader)
+                ? leader.Id : -1,
             LeaderEpoch = (int)report.Term,
             HighWatermark = ends.Length == 0 ? -1 : ends[ends.Length / 2],
             CurrentVoters = [.. With(NodeSeat.Voter).Select(n => new Response.Voter

@@ -6,12 +6,12 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.FrontEnds.Kafka.Configs;
 
 /// <summary>This server's settings with Kafka's names. Only settings of the whole cluster and throttles can change at runtime.</summary>
-internal sealed class BrokerSettings(ServerLimits limits, KafkaOptions kafka)
+internal sealed class BrokerSettings(ServerLimits limits, KafkaOptions kafka, int factor)
 {
     // The Kafka release whose protocol is closest to this server's. Tools decide by it which features they can use.
     private const string ProtocolVersion = "3.7-IV4";
 
-    private readonly IReadOnlyList<SettingInfo> _all = [.. List(limits, kafka)];
+    private readonly IReadOnlyList<SettingInfo> _all = [.. List(limits, kafka, factor)];
 
     /// <summary>Lists all settings by name, with the values that this server uses.</summary>
     public IEnumerable<SettingInfo> Effective(ClusterSettings cluster) => _all.Select(own =>
@@ -35,7 +35,7 @@ internal sealed class BrokerSettings(ServerLimits limits, KafkaOptions kafka)
         }
     }
 
-    private static IEnumerable<SettingInfo> List(ServerLimits limits, KafkaOptions kafka)
+    private static IEnumerable<SettingInfo> List(ServerLimits limits, KafkaOptions kafka, int factor)
     {
         foreach (TopicSetting setting in TopicSettings.All)
         {
@@ -52,7 +52,8 @@ internal sealed class BrokerSettings(ServerLimits limits, KafkaOptions kafka)
         yield return Of("broker.id", SettingType.Int, Text(kafka.NodeId), "Number of this server (Kafka:NodeId).", SettingSource.BrokerFile);
         yield return Of("connections.max.idle.ms", SettingType.Long, Ms(kafka.IdleTimeout),
             "Time without requests after which a connection is closed (Kafka:IdleTimeout).");
-        yield return Of("default.replication.factor", SettingType.Int, "1", "The object store replicates, and each partition has one broker.");
+        yield return Of("default.replication.factor", SettingType.Int, Text(factor),
+            "Replicas of a new topic. 1 unless quorum is the default durability (Quorum:FactorDefault).");
         yield return Of("delete.topic.enable", SettingType.Boolean, "true", "Whether topics can be deleted.");
         yield return Of("group.consumer.heartbeat.interval.ms", SettingType.Int, Ms(limits.ConsumerHeartbeatInterval),
             "Default of groups of the consumer protocol (Groups:ConsumerHeartbeatInterval).");

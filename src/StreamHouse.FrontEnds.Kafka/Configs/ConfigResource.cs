@@ -80,7 +80,8 @@ internal static class ConfigResource
     {
         if (IsThisBroker(name, nodeId))
         {
-            ILookup<bool, KeyValuePair<string, string?>> areThrottles = changes.ToLookup(c => MoveThrottles.Names.Contains(c.Key) && cluster.HasHolders());
+            ILookup<bool, KeyValuePair<string, string?>> areThrottles =
+                changes.ToLookup(c => MoveThrottles.Names.Contains(c.Key) && cluster.HasHolders());
             if (areThrottles[false].Any(c => c.Value is not null))
             {
                 throw new BrokerException(

@@ -16,7 +16,6 @@ internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions option
     private const int RepetitionsMax = 100;
 
     private readonly KafkaGroupConfig _groups = new(broker);
-    private readonly BrokerSettings _settings = new(broker.Server.Limits, options);
 
     public async ValueTask<DescribeConfigsResponse> HandleAsync(DescribeConfigsRequest request, KafkaCall call)
     {
@@ -70,8 +69,9 @@ internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions option
 
     private IEnumerable<SettingInfo> OfBroker(string name, int id)
     {
-        BrokerSettings settings = id == options.NodeId ? _settings : new(broker.Server.Limits, options with { NodeId = id });
-        return ConfigResource.IsThisBroker(name, id) ? settings.Effective(broker.Cluster.Settings) : settings.OfCluster(broker.Cluster.Settings);
+        bool isThisBroker = ConfigResource.IsThisBroker(name, id);
+        BrokerSettings settings = new(broker.Server.Limits, options with { NodeId = id }, broker.TopicAdmin.FactorDefault);
+        return isThisBroker ? settings.Effective(broker.Cluster.Settings) : settings.OfCluster(broker.Cluster.Settings);
     }
 
     private static DescribeConfigsResponse.Setting Of(SettingInfo setting, DescribeConfigsRequest request) => new()

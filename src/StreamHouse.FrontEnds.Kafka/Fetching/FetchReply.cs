@@ -154,7 +154,8 @@ internal sealed class FetchReply : PendingReply
         {
             result = result with { ErrorCode = knownEpoch < own ? KafkaErrorCode.FencedLeaderEpoch : KafkaErrorCode.UnknownLeaderEpoch };
         }
-        return _header.ApiVersion >= HintVersionMin && hints.Name(refused.Partition, isFenced ? knownEpoch + 1 : knownEpoch, isFenced) is var (id, epoch)
+        return _header.ApiVersion >= HintVersionMin
+            && hints.Name(refused.Partition, isFenced ? knownEpoch + 1 : knownEpoch, isFenced) is var (id, epoch)
             ? result with { CurrentLeader = new() { LeaderId = id, LeaderEpoch = epoch } } : result;
     }
 

@@ -8,11 +8,13 @@ namespace StreamHouse.FrontEnds.Kafka.Metadata;
 internal static class QuorumLookup
 {
     /// <summary>Whether a partition belongs to a live quorum topic.</summary>
-    public static bool IsQuorum(this IBroker broker, TopicPartition partition) => broker.Topics.Find(partition.Topic)?.Durability == Durability.Quorum;
+    public static bool IsQuorum(this IBroker broker, TopicPartition partition) =>
+        broker.Topics.Find(partition.Topic)?.Durability == Durability.Quorum;
 
     /// <summary>Finds a partition by its topic's name. Null unless it exists and belongs to a quorum topic.</summary>
     public static TopicPartition? FindQuorum(this IBroker broker, string topic, int partition) =>
-        broker.Topics.Find(topic) is { Durability: Durability.Quorum } found && (uint)partition < (uint)found.Partitions ? new(found.Id, partition) : null;
+        broker.Topics.Find(topic) is { Durability: Durability.Quorum } found && (uint)partition < (uint)found.Partitions
+            ? new(found.Id, partition) : null;
 
     /// <summary>Whether any server of the cluster can hold replicas.</summary>
     public static bool HasHolders(this ICluster cluster) => cluster.View is { Holders.Count: > 0 };

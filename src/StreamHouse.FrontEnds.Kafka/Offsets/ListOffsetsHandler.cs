@@ -65,7 +65,8 @@ internal sealed class ListOffsetsHandler(IBroker broker, KafkaOptions options) :
     private static ListOffsetsResponse.Partition Failed(int partition, KafkaErrorCode error) =>
         new() { PartitionIndex = partition, ErrorCode = error };
 
-    private async ValueTask<ListOffsetsResponse.Partition> FindAsync(Question asked, ListOffsetsRequest request, OffsetPatience patience, KafkaCall call)
+    private async ValueTask<ListOffsetsResponse.Partition> FindAsync(
+        Question asked, ListOffsetsRequest request, OffsetPatience patience, KafkaCall call)
     {
         if (asked.TopicError == KafkaErrorCode.TopicAuthorizationFailed)
         {

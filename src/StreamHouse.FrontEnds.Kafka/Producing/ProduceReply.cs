@@ -133,7 +133,8 @@ internal sealed class ProduceReply : PendingReply
         }
         writer.End(
             ThrottleTimeMs,
-            hints?.Named.Select(static b => new ProduceResponse.NodeEndpoint { NodeId = b.Id, Host = b.Host, Port = b.Port, Rack = b.Zone }).ToArray());
+            hints?.Named.Select(static b => new ProduceResponse.NodeEndpoint { NodeId = b.Id, Host = b.Host, Port = b.Port, Rack = b.Zone })
+                .ToArray());
         return ReplyKind.Answer;
     }
 

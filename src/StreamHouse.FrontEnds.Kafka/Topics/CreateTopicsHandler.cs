@@ -54,7 +54,7 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaOptions options) 
         bool isQuorum = (durability ?? broker.TopicAdmin.DurabilityDefault) == Durability.Quorum;
         IReadOnlyList<string>? agents = isQuorum || lists is null ? null : ReplicaAssignments.FindAgents(broker, lists, options.NodeId);
         int? factor = !isQuorum || asked.ReplicationFactor == -1 ? null
-            : durability is null ? await CapFactorAsync(asked, partitions, config) : asked.ReplicationFactor;
+            : durability is null ? await CapFactorAsync(changes, asked, partitions, config) : asked.ReplicationFactor;
         (TopicDescription topic, factor) = await changes.CreateTopicAsync(
             asked.Name, partitions, durability, config, new ReplicaRequest(factor, isQuorum ? lists : null), validateOnly, CancellationToken.None);
         if (!validateOnly)
@@ -77,11 +77,11 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaOptions options) 
     }
 
     // Topics of the default durability have always accepted any factor, and many programs ask for three. They get the most that the cluster can give.
-    private async Task<int> CapFactorAsync(CreateTopicsRequest.Topic asked, int? partitions, TopicConfig config)
+    private static async Task<int> CapFactorAsync(CheckedBroker changes, CreateTopicsRequest.Topic asked, int? partitions, TopicConfig config)
     {
         for (int factor = Math.Min((int)asked.ReplicationFactor, PartitionReplicas.FactorMax); factor > 1; factor--)
         {
-            PartFailure trial = await PartFailure.OfAsync(() => broker.TopicAdmin.CreateAsync(
+            PartFailure trial = await PartFailure.OfAsync(() => changes.CreateTopicAsync(
                 asked.Name, partitions, durability: null, config, new ReplicaRequest(factor), dryRun: true, CancellationToken.None));
             if (trial.Code != KafkaErrorCode.InvalidReplicationFactor)
             {

@@ -21,7 +21,8 @@ internal static class AdminCalls
         Name = brokers.NewName(),
         NumPartitions = lists is null ? 1 : -1,
         ReplicationFactor = -1,
-        Assignments = lists is null ? [] : [.. Lists(lists).Select((ids, i) => new CreateTopicsRequest.Assignment { PartitionIndex = i, BrokerIds = ids })],
+        Assignments = lists is null ? []
+            : [.. Lists(lists).Select((ids, i) => new CreateTopicsRequest.Assignment { PartitionIndex = i, BrokerIds = ids })],
         Configs = [.. settings.Select(s => s.Split('=')).Select(s => new CreateTopicsRequest.Setting { Name = s[0], Value = s[1] })],
     };
 
@@ -32,7 +33,8 @@ internal static class AdminCalls
         return topic;
     }
 
-    public static async Task<CreateTopicsResponse.Topic> TryCreateAsync(this ThreeBrokers brokers, CreateTopicsRequest.Topic topic, bool dryRun = false) =>
+    public static async Task<CreateTopicsResponse.Topic> TryCreateAsync(
+        this ThreeBrokers brokers, CreateTopicsRequest.Topic topic, bool dryRun = false) =>
         (await brokers.CallAsync<CreateTopicsRequest, CreateTopicsResponse>(new() { Topics = [topic], ValidateOnly = dryRun }, 7)).Topics.Single();
 
     /// <summary>Creates a topic, and waits until the first replicas lead and all running ones are in sync.</summary>
@@ -55,14 +57,17 @@ internal static class AdminCalls
     public static Task<DescribeClusterResponse> DescribeClusterAsync(this ThreeBrokers brokers, bool withFenced = false, int at = 1) =>
         brokers.CallAsync<DescribeClusterRequest, DescribeClusterResponse>(new() { IncludeFencedBrokers = withFenced }, 2, at);
 
-    public static Task<DescribeQuorumResponse> DescribeQuorumAsync(this ThreeBrokers brokers, int at, string topic = "__cluster_metadata", int index = 0) =>
+    public static Task<DescribeQuorumResponse> DescribeQuorumAsync(
+        this ThreeBrokers brokers, int at, string topic = "__cluster_metadata", int index = 0) =>
         brokers.CallAsync<DescribeQuorumRequest, DescribeQuorumResponse>(
             new() { Topics = [new() { TopicName = topic, Partitions = [new() { PartitionIndex = index }] }] }, 2, at);
 
     /// <summary>Sets each <c>name=value</c>, and removes each bare name. A broker's settings go to that broker.</summary>
-    public static async Task<KafkaErrorCode> ConfigureAsync(this ThreeBrokers brokers, sbyte type, string name, string[] changes, string user = "admin")
+    public static async Task<KafkaErrorCode> ConfigureAsync(
+        this ThreeBrokers brokers, sbyte type, string name, string[] changes, string user = "admin")
     {
-        IncrementalAlterConfigsRequest.Setting[] settings = [.. changes.Select(c => c.Split('=')).Select(c => new IncrementalAlterConfigsRequest.Setting
+        IEnumerable<string[]> pairs = changes.Select(c => c.Split('='));
+        IncrementalAlterConfigsRequest.Setting[] settings = [.. pairs.Select(c => new IncrementalAlterConfigsRequest.Setting
         {
             Name = c[0], ConfigOperation = (sbyte)(c.Length == 1 ? 1 : 0), Value = c.ElementAtOrDefault(1),
         })];

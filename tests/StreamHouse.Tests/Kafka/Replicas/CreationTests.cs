@@ -33,6 +33,10 @@ public sealed class CreationTests(ThreeBrokers brokers)
         Response_tells_the_factor_and_the_first_replica_leads(asked, 3);
 
     [Fact]
+    public async Task Broker_tells_its_default_factor() =>
+        (await brokers.SettingsAsync(AdminCalls.OfBroker, "2"))["default.replication.factor"].Value.ShouldBe("3");
+
+    [Fact]
     public async Task Unlike_Kafka_the_first_epoch_is_1() => (await (await brokers.CreateAsync("2")).ShowAsync()).LeaderEpoch.ShouldBe(1);
 
     [Theory]

@@ -20,7 +20,8 @@ public sealed class MoveTests(ThreeBrokers brokers)
                 new()
                 {
                     Name = first.Topic,
-                    Partitions = [.. targets.Select((ids, i) => new AlterPartitionReassignmentsRequest.Partition { PartitionIndex = i, Replicas = ids })],
+                    Partitions =
+                        [.. targets.Select((ids, i) => new AlterPartitionReassignmentsRequest.Partition { PartitionIndex = i, Replicas = ids })],
                 },
                 new() { Name = objects.Name, Partitions = [new() { Replicas = [2] }] },
             ],

@@ -82,6 +82,10 @@ public sealed class NewLeaderTests(ThreeBrokers brokers, TwoEpochs epochs) : ICl
     }
 
     [Fact]
+    public async Task Fetch_beyond_the_log_without_a_last_epoch_is_out_of_range() =>
+        (await _partition.FetchAsync(2, 9)).Result.ErrorCode.ShouldBe(OffsetOutOfRange);
+
+    [Fact]
     public async Task Fetch_within_its_last_epoch_gets_records()
     {
         (FetchResponse.Partition result, _) = await _partition.FetchAsync(2, 2, lastEpoch: epochs.Old);

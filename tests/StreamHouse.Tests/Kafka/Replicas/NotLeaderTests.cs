@@ -111,7 +111,8 @@ public sealed class NotLeaderTests(ThreeBrokers brokers, FollowedTopic topic) : 
         (FetchResponse.Partition result, _) = await _partition.FetchAsync(1, rack: brokers.RackOf(2));
         (FetchResponse.Partition elsewhere, _) = await _partition.FetchAsync(3, rack: brokers.RackOf(2));
 
-        (result.ErrorCode, result.PreferredReadReplica, result.HighWatermark, result.LastStableOffset, result.LogStartOffset).ShouldBe((None, 2, 1, 1, 0));
+        (result.ErrorCode, result.PreferredReadReplica, result.HighWatermark, result.LastStableOffset, result.LogStartOffset)
+            .ShouldBe((None, 2, 1, 1, 0));
         result.Records.ShouldBeEmpty();
         (elsewhere.ErrorCode, elsewhere.PreferredReadReplica).ShouldBe((NotLeaderOrFollower, -1));
     }

@@ -45,7 +45,8 @@ internal sealed record TestPartition(ThreeBrokers Brokers, string Topic, Guid To
         catch (ShouldAssertException e)
         {
             string replicas = AdminCalls.Text(last.ReplicaNodes, last.IsrNodes, last.OfflineReplicas);
-            throw new TimeoutException($"{Topic}/{Index} has leader {last.LeaderId} in epoch {last.LeaderEpoch}; all, in sync, offline: {replicas}", e);
+            throw new TimeoutException(
+                $"{Topic}/{Index} has leader {last.LeaderId} in epoch {last.LeaderEpoch}; all, in sync, offline: {replicas}", e);
         }
     }
 
@@ -54,7 +55,8 @@ internal sealed record TestPartition(ThreeBrokers Brokers, string Topic, Guid To
     {
         (await Brokers.DescribeClusterAsync()).ErrorCode.ShouldBe(KafkaErrorCode.None);
         DescribeTopicPartitionsRequest request = new() { Topics = [new() { Name = Topic }] };
-        return (await Brokers.CallAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(request, 0)).Topics.Single().Partitions[Index];
+        return (await Brokers.CallAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(request, 0))
+            .Topics.Single().Partitions[Index];
     }
 
     public async Task<(ProduceResponse.Partition Result, ProduceResponse.NodeEndpoint[] Endpoints)> ProduceAsync(
@@ -96,15 +98,15 @@ internal sealed record TestPartition(ThreeBrokers Brokers, string Topic, Guid To
 
     public async Task<(KafkaErrorCode Error, int Epoch, long End)> FindEndAsync(int at, int epoch)
     {
+        OffsetForLeaderEpochRequest.Partition asked = new() { PartitionIndex = Index, LeaderEpoch = epoch, CurrentLeaderEpoch = Epoch };
         OffsetForLeaderEpochResponse response = await Brokers.CallAsync<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>(
-            new() { Topics = [new() { Name = Topic, Partitions = [new() { PartitionIndex = Index, LeaderEpoch = epoch, CurrentLeaderEpoch = Epoch }] }] },
-            4, at);
+            new() { Topics = [new() { Name = Topic, Partitions = [asked] }] }, 4, at);
         return response.Topics.Single().Partitions.Select(p => (p.ErrorCode, p.LeaderEpoch, p.EndOffset)).Single();
     }
 
     public async Task<DescribeLogDirsResponse.Result> DescribeLogDirAsync(int at) =>
-        (await Brokers.CallAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(new() { Topics = [new() { Name = Topic, Partitions = [Index] }] }, 4, at))
-            .Results.Single();
+        (await Brokers.CallAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(
+            new() { Topics = [new() { Name = Topic, Partitions = [Index] }] }, 4, at)).Results.Single();
 
     /// <summary>Starts a move. Null cancels it.</summary>
     public async Task<KafkaErrorCode> MoveAsync(int[]? target, bool mayChangeFactor = true)

@@ -74,10 +74,10 @@ public sealed class ToolTests(ThreeBrokers brokers) : IAsyncDisposable
     public async Task AlterConfigs_replaces_the_throttles_of_one_broker()
     {
         await ConfigureBrokersAsync($"{LeaderRate}=5");
+        AlterConfigsRequest.Setting rate = new() { Name = FollowerRate, Value = "7" };
 
         await brokers.CallAsync<AlterConfigsRequest, AlterConfigsResponse>(
-            new() { Resources = [new() { ResourceType = AdminCalls.OfBroker, ResourceName = "1", Configs = [new() { Name = FollowerRate, Value = "7" }] }] },
-            2);
+            new() { Resources = [new() { ResourceType = AdminCalls.OfBroker, ResourceName = "1", Configs = [rate] }] }, 2);
 
         (await brokers.SettingsAsync(AdminCalls.OfBroker, "1")).Keys.Intersect([LeaderRate, FollowerRate]).ShouldBe([FollowerRate]);
         (await brokers.SettingsAsync(AdminCalls.OfBroker, "2")).Keys.Intersect([LeaderRate, FollowerRate]).ShouldBe([LeaderRate]);
