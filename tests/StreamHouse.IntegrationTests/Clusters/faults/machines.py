@@ -12,6 +12,7 @@ import time
 import urllib.request
 
 NETWORK = "10.29.0"
+ZONES = "abc"
 DISK = "1g"
 PASSWORD = secrets.token_hex(12)
 SETTINGS = pathlib.Path(__file__).parents[4] / "deploy/cluster/systemd/node.env"
@@ -25,7 +26,7 @@ def connect_clients(folder):
     """Makes the bridge that joins the machines and this process, and gives the machines their names in this mount namespace."""
     hosts = pathlib.Path(folder, "hosts")
     hosts.write_text("127.0.0.1 localhost\n" + "".join(f"{NETWORK}.{n} node-{n}.example.org nodes.example.org\n" for n in (1, 2, 3))
-                     + f"{NETWORK}.4 node-4.example.org\n")
+                     + "".join(f"{NETWORK}.{n} node-{n}.example.org\n" for n in range(4, 254)))
     run("mount", "--bind", hosts, "/etc/hosts")
     run("ip", "link", "set", "lo", "up")
     run("ip", "link", "add", "lan", "type", "bridge")
@@ -35,7 +36,7 @@ def connect_clients(folder):
 
 class Machine:
     def __init__(self, number, program, folder):
-        self.name, self.address = f"node-{number}", f"{NETWORK}.{number}"
+        self.name, self.address, self.zone = f"node-{number}", f"{NETWORK}.{number}", ZONES[(number - 1) % len(ZONES)]
         self.program, self.secret, self.data, self.log = program, f"{folder}/secret", f"{folder}/{self.name}", f"{folder}/{self.name}.log"
         self.minutes = 0
         self.process = self.error = None
@@ -53,7 +54,7 @@ class Machine:
         settings = dict(word.split("=", 1) for word in shlex.split(SETTINGS.read_text(), comments=True)) | {
             "AGENT_ID": self.name, "STREAMHOUSE_ADVERTISED_HOST": f"{self.name}.example.org", "STREAMHOUSE_SECURITY__ADMIN_PASSWORD": PASSWORD,
             "STREAMHOUSE_DATA_DIR": self.data, "STREAMHOUSE_PEERS__SECRET_PATH": self.secret, "STREAMHOUSE_START_TIMEOUT": "3m",
-            "STREAMHOUSE_CLUSTER__RESERVED_BYTES": str(64 << 20),
+            "STREAMHOUSE_CLUSTER__RESERVED_BYTES": str(64 << 20), "STREAMHOUSE_CLUSTER__ZONE": self.zone,
         }
         if self.name not in settings["STREAMHOUSE_CLUSTER__SEEDS"]:
             del settings["STREAMHOUSE_CLUSTER__SEEDS"]
@@ -63,11 +64,17 @@ class Machine:
             "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0", "FAKETIME_CACHE_DURATION=1000000",
         ]
         with open(self.log, "a") as log:
-            self.process = subprocess.Popen([*self.enter, "env", *clock, self.program], env=os.environ | settings, stdout=log, stderr=log)
+            # Linux shares the processors among sessions. Without its own, a node would starve beside other tests.
+            self.process = subprocess.Popen(
+                [*self.enter, "env", *clock, self.program], env=os.environ | settings, stdout=log, stderr=log, start_new_session=True)
 
     def kill(self):
         self.process.kill()
         self.process.wait()
+
+    def stop(self):
+        self.process.terminate()
+        assert self.process.wait(60) == 0, f"The stop of {self.name} has ended with code {self.process.returncode}."
 
     def pause(self):
         self.process.send_signal(signal.SIGSTOP)
@@ -91,11 +98,11 @@ class Machine:
         if os.path.exists(f"{self.data}/ballast"):
             os.remove(f"{self.data}/ballast")
 
-    def ask(self, path, body=None):
+    def ask(self, path, body=None, method=None):
         """Returns the node's answer, or None if it gives none or an error."""
         content = body and json.dumps(body).encode()
         headers = {"Content-Type": "application/json", "Authorization": "Basic " + base64.b64encode(f"admin:{PASSWORD}".encode()).decode()}
-        request = urllib.request.Request(f"http://{self.address}:8080{path}", content, headers)
+        request = urllib.request.Request(f"http://{self.address}:8080{path}", content, headers, method=method)
         try:
             with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=10) as response:
                 return response.read()
