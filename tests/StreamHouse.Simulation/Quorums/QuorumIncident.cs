@@ -23,7 +23,7 @@ internal sealed class QuorumIncident(string name, int agents, Func<QuorumScript,
         new QuorumIncident("late messages", 3, LateMessagesAsync),
         new QuorumIncident("refused entries", 3, RefusedEntriesAsync),
         new QuorumIncident("slow followers", 3, SlowFollowersAsync),
-        new QuorumIncident("unaware leader", 3, UnawareLeaderAsync),
+        new QuorumIncident("unaware leader", 3, UnawareLeaderAsync) { Tick = TimeSpan.FromMilliseconds(5) },
         new QuorumIncident("two epochs", 3, TwoEpochsAsync),
         new QuorumIncident("large batches", 3, LargeBatchesAsync),
         new QuorumIncident("unable leader", 3, UnableLeaderAsync),
@@ -34,9 +34,12 @@ internal sealed class QuorumIncident(string name, int agents, Func<QuorumScript,
 
     public override string Name => name;
 
+    /// <summary>A silent leader of a sleeping group is suspected after about 100 ticks.</summary>
+    private TimeSpan Tick { get; init; } = TimeSpan.FromMilliseconds(40);
+
     public override async Task RunAsync(SimRun run)
     {
-        using QuorumFleet fleet = new(run);
+        using QuorumFleet fleet = new(run) { Tick = Tick };
         fleet.Options = fleet.Options with { Tail = fleet.Options.Tail with { UntieredBytesMax = UntieredBytesMax } };
         await fleet.StartAsync(agents);
         QuorumScript script = await QuorumScript.CreateAsync(run, fleet, "topic", fleet.Machines.Take(3));
@@ -107,7 +110,7 @@ internal sealed class QuorumIncident(string name, int agents, Func<QuorumScript,
         await lost;
     }
 
-    // The Open of a new epoch trims a tail that keeps a batch of the old one. Then all replicas start from that snapshot.
+    // The Open of a new epoch trims a tail that keeps a batch of the old one. Then two replicas start from that snapshot.
     private static async Task TwoEpochsAsync(QuorumScript s)
     {
         SimMachine first = s.Leader;
@@ -115,10 +118,14 @@ internal sealed class QuorumIncident(string name, int agents, Func<QuorumScript,
         await s.Run.UntilAsync(() => s.Row.EndOffset > 0, "an upload");
         await s.AppendAsync();
         s.StopBucket();
+        first.IsHeld = true;
         first.Kill();
         await s.AwaitLeaderAsync();
         await s.WaitAsync(0.5);
         s.Fleet.Machines.ToList().ForEach(m => m.LosePower());
+        s.Fleet.Heal();
+        await s.AppendAsync();
+        first.IsHeld = false;
     }
 
     // The limits of an entry, of the tails without a bucket, and of the batches that only a leader has.
