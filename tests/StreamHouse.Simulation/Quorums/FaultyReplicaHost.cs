@@ -13,6 +13,9 @@ internal sealed class FaultyReplicaHost(IReplicaHost host, SimProcess process) :
     /// <summary>The next proposed entry of this kind is refused, as during a transfer that fails.</summary>
     public TailEntryKind? Refuses { get; set; }
 
+    /// <summary>Whether later entries of that kind are refused too.</summary>
+    public bool KeepsRefusing { get; set; }
+
     /// <summary>While it is set, a deposed leader applies its successor's entries without hearing that it no longer leads.</summary>
     public bool HidesLostLeadership
     {
@@ -61,7 +64,7 @@ internal sealed class FaultyReplicaHost(IReplicaHost host, SimProcess process) :
                 raft.Propose(entry, term);
                 return;
             }
-            faults.Refuses = null;
+            faults.Refuses = faults.KeepsRefusing ? faults.Refuses : null;
             faults.Process.Kernel.Schedule(faults.Process, TimeSpan.FromMicroseconds(50), _ => machine.OnRefused(entry), null);
         }
 

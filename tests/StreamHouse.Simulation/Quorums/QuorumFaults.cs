@@ -48,7 +48,8 @@ internal sealed class QuorumFaults(QuorumFleet fleet, IReadOnlyList<TopicPartiti
                 FaultPlan.During(w, time, () => w.Bucket.Faults = new() { FailsBefore = 1 }, () => w.Bucket.Faults = new())),
             _ => ("sees the API server die", (_, _) => fleet.Api.Kill()),
         };
-        return new(at, $"{(hitsLeader ? "a leader" : drawn.Name)} {fault.What}", w => fault.Apply(w, (hitsLeader ? fleet.LeaderOf(partition) : null) ?? drawn));
+        return new(at, $"{(hitsLeader ? "a leader" : drawn.Name)} {fault.What}",
+            w => fault.Apply(w, (hitsLeader ? fleet.LeaderOf(partition) : null) ?? drawn));
     }
 
     private static void Hold(SimWorld world, SimMachine machine, TimeSpan time)
@@ -68,7 +69,8 @@ internal sealed class QuorumFaults(QuorumFleet fleet, IReadOnlyList<TopicPartiti
     // The first wipe may come at any time. Another one waits until the last lost disk is replaced everywhere.
     private void Wipe(SimMachine machine)
     {
-        if (mayWipe && (fleet.Machines.All(m => m.Wipes == 0) || (fleet.Machines.All(m => m.Engine!.Broker is not null) && fleet.Watch.AreAllWhole())))
+        if (mayWipe
+            && (fleet.Machines.All(m => m.Wipes == 0) || (fleet.Machines.All(m => m.Engine!.Broker is not null) && fleet.Watch.AreAllWhole())))
         {
             fleet.Cluster.Kernel.Trace.Add(machine.Name, $"is wiped");
             machine.Wipe();

@@ -103,6 +103,8 @@ internal sealed class QuorumIncident(string name, int agents, Func<QuorumScript,
         Task lost = s.SendAsync(first);
         await s.AwaitLeaderAsync(except: first);
         await s.AppendAsync();
+        // A read that begins at the instant of the acknowledgement could still come first.
+        await s.WaitAsync(0.001);
         s.Run.World.Database.Links.Clear();
         await EndProbeActor.AskAsync(s.Run, first.Engine!, s.Partition);
         s.Run.World.Database.Links[first.Process.Name] = BrokenLink.Refuses;
@@ -114,14 +116,15 @@ internal sealed class QuorumIncident(string name, int agents, Func<QuorumScript,
     private static async Task TwoEpochsAsync(QuorumScript s)
     {
         SimMachine first = s.Leader;
-        s.Fleet.HostOf(first).Refuses = TailEntryKind.Tiered;
+        (s.Fleet.HostOf(first).Refuses, s.Fleet.HostOf(first).KeepsRefusing) = (TailEntryKind.Tiered, true);
         await s.Run.UntilAsync(() => s.Row.EndOffset > 0, "an upload");
         await s.AppendAsync();
         s.StopBucket();
         first.IsHeld = true;
         first.Kill();
-        await s.AwaitLeaderAsync();
+        await s.AppendAsync();
         await s.WaitAsync(0.5);
+        await s.AppendAsync();
         s.Fleet.Machines.ToList().ForEach(m => m.LosePower());
         s.Fleet.Heal();
         await s.AppendAsync();
@@ -143,7 +146,7 @@ internal sealed class QuorumIncident(string name, int agents, Func<QuorumScript,
         }
         s.Fleet.Cluster.Wires.Isolate(s.Leader, TimeSpan.FromMinutes(1));
         int taken = (await s.SendAsync(s.Leader, batches: 6, Bytes, Acks.Leader)).Count(e => e == BrokerErrorCode.None);
-        Require((taken - 1) * Bytes <= s.Fleet.Options.Quorum.PendingBytesMax, $"A leader without a majority has acknowledged {taken} large batches.");
+        Require((taken - 1) * Bytes <= s.Fleet.Options.Quorum.PendingBytesMax, $"A leader without a majority has acknowledged {taken} batches.");
     }
 
     // Raft's leadership goes to an agent that has lost the metadata.

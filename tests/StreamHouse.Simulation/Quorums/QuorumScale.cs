@@ -54,7 +54,8 @@ internal sealed class QuorumScale(string name, int agents, int partitions) : Sce
         }
     }
 
-    private static HashSet<(long, ReplicaKey)> ReplicasOf(QuorumFleet fleet) => [.. fleet.Rows.SelectMany(r => r.Replicas!.Wanted, (r, k) => (r.GroupId, k))];
+    private static HashSet<(long, ReplicaKey)> ReplicasOf(QuorumFleet fleet) =>
+        [.. fleet.Rows.SelectMany(r => r.Replicas!.Wanted, (r, k) => (r.GroupId, k))];
 
     // With 100 agents, twice the share of one is 2 % of the replicas.
     private async Task JoinAsync(SimRun run, QuorumFleet fleet)

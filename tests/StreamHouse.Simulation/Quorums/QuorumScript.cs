@@ -12,7 +12,7 @@ using StreamHouse.Simulation.World.Network;
 
 namespace StreamHouse.Simulation.Quorums;
 
-/// <summary>The steps of an incident with one quorum partition. Its first replicas are on the first three machines, and the first one leads.</summary>
+/// <summary>The steps of an incident with one quorum partition.</summary>
 internal sealed class QuorumScript(SimRun run, QuorumFleet fleet, TopicPartition partition)
 {
     private long _nextRecord;

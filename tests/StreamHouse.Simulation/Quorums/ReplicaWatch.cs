@@ -59,7 +59,8 @@ internal sealed class ReplicaWatch(SimRun run, SimCluster cluster)
 
     /// <summary>Whether the wanted replicas are on disks, and no others. Held machines do not count.</summary>
     public bool HasExactlyWanted(Lease row) =>
-        CopiesOf(row).Select(copy => (int)GroupLabel.Of(copy.Log.Label).Number).Order().SequenceEqual(row.Replicas!.Wanted.Select(k => k.Number).Order());
+        CopiesOf(row).Select(copy => (int)GroupLabel.Of(copy.Log.Label).Number).Order()
+            .SequenceEqual(row.Replicas!.Wanted.Select(k => k.Number).Order());
 
     /// <summary>Whether no partition moves or lacks a replica.</summary>
     public bool AreAllWhole() => run.World.Database.Store.ListLeasesAsync(CancellationToken.None).GetAwaiter().GetResult()
