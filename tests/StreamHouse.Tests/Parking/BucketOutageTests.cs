@@ -23,6 +23,11 @@ public sealed class BucketOutageTests
         servers.Site.Shared.Add($"LocalUploads:FlushBytes={TailBytes / 4}");
         if (isFleet)
         {
+            // With TLS, a holder's replicas, its parked objects and its engine all share the peer port.
+            using TestAuthority authority = new(servers.Site.PathOf(), "authority") { Address = System.Net.IPAddress.Loopback };
+            (string certificate, string key) = authority.Issue("agent");
+            servers.Site.Shared.AddRange(
+                [$"Peers:TlsCertificatePath={certificate}", $"Peers:TlsKeyPath={key}", $"Peers:TlsAuthorityPath={authority.Path}"]);
             servers.Site.Shared.AddRange(
                 ["Mode=Distributed", "Cluster:Seeds", "Cluster:HoldsReplicas=true", $"Postgres:Url={await PostgresServer.CreateDatabaseAsync()}"]);
         }
