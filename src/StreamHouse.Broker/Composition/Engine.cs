@@ -50,7 +50,7 @@ internal sealed class Engine
             Core.Logger<TransactionCoordinator>());
         return new TransactionCoordinator(
             services, new TransactionShards(Parts.Groups, Led.Find, Parts.Follower, Parts.ForwardsAll), new OpenPartitions(ports.Metadata, Led.Find, ListRemoteProducersAsync),
-           
+
             Parts.Groups, Core.Catalog.Find, Parts.Partitions.WriteMarkerAsync, Parts.Partitions.NewProducerIdAsync);
     }
 
