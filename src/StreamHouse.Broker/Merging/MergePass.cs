@@ -50,7 +50,7 @@ internal sealed class MergePass(MergeLevel level, MergeOptions options, MergeSer
     {
         long end = partition.Writer.Describe().TieredEndOffset;
         IReadOnlyList<SmallSlice> page = await services.Ports.Metadata.ListSmallSlicesAsync(
-            partition.Writer.Partition, partition.Cursor, options.LargeSliceBytes, PageRows, ct);
+            partition.Writer.Partition, partition.Cursor, LargeSliceBytesOf(partition), PageRows, ct);
         SmallSlice[] free = [.. page.Where(s => !s.HasProducerState)];
         partition.Cursor = page.Count > 0 ? page[0].Row.BaseOffset : end;
         partition.MergedOnce = free.Count(s => s.Level == MergeLevel.First);
@@ -62,6 +62,9 @@ internal sealed class MergePass(MergeLevel level, MergeOptions options, MergeSer
         }
         return [.. free.Where(s => s.Level == level - 1).Select(s => s.Row)];
     }
+
+    // The uploads of quorum topics are small, to save the replicas' memory. Busy partitions would otherwise write every record once more.
+    private int LargeSliceBytesOf(MergedPartition partition) => options.LargeSliceBytes / (partition.Writer.Durability.IsReplicated ? 8 : 1);
 
     private void Plan(MergedPartition partition, IEnumerable<SegmentRow> rows)
     {
@@ -111,7 +114,7 @@ internal sealed class MergePass(MergeLevel level, MergeOptions options, MergeSer
         {
             partition.MergedOnce -= run.Rows.Count;
         }
-        else if (run.Bytes < options.LargeSliceBytes)
+        else if (run.Bytes < LargeSliceBytesOf(partition))
         {
             partition.MergedOnce++;
         }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using StreamHouse.Contracts.Cluster;
 
 namespace StreamHouse.Broker.Metadata;
@@ -5,6 +6,7 @@ namespace StreamHouse.Broker.Metadata;
 /// <summary>The replicas of a quorum partition, as its lease row stores them. The leader makes Raft's membership follow. Immutable.</summary>
 /// <param name="Founders">The first voters of the group.</param>
 /// <param name="Wanted">The replicas that should vote, in the order that clients see.</param>
+[JsonConverter(typeof(ReplicaSetText))]
 public sealed record ReplicaSet(IReadOnlyList<ReplicaKey> Founders, IReadOnlyList<ReplicaKey> Wanted)
 {
     /// <summary>Counts the changes, from 1.</summary>

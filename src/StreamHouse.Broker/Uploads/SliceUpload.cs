@@ -276,7 +276,13 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
                 Invariant.Check(
                     commit.Slices[i].BaseOffset == slice.BaseOffset && commit.Slices[i].EndOffset == slice.EndOffset,
                     "The manifest lists the offsets that were sealed.", services.Loops.Latch);
-                services.Committed(RowOf(commit, commit.Slices[i]));
+
+                // A successor may have committed the slice of a closed quorum writer, after the row of this server's next lease was read.
+                // That row would then look like a database that has gone back.
+                if (!slice.Partition.Durability.IsReplicated || slice.Partition.IsOpen)
+                {
+                    services.Committed(RowOf(commit, commit.Slices[i]));
+                }
                 slice.Partition.OnCommitted(slice);
                 slice.Partition.Durability.Release(services.NodeLog, slice.Partition.Group, slice.EndOffset);
                 committed++;

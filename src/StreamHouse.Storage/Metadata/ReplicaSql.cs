@@ -1,11 +1,10 @@
-using System.Text.Json;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Storage.Metadata;
 
-/// <summary>Transactions on the replicas in <c>partition_leases</c>. The column <c>replicas</c> has a <see cref="ReplicaSet"/> as JSON.</summary>
+/// <summary>Transactions on the replicas in <c>partition_leases</c>. The column <c>replicas</c> has a <see cref="ReplicaSetText"/>.</summary>
 internal static class ReplicaSql
 {
     private const string Store =
@@ -55,7 +54,7 @@ internal static class ReplicaSql
                    changed = @version
              WHERE topic_id = @topic AND partition = @partition AND epoch = @epoch AND end_offset = @end
             """,
-            ("@group", group), ("@replicas", Format(plan.Replicas)), ("@revision", plan.Replicas.Revision), ("@version", version),
+            ("@group", group), ("@replicas", ReplicaSetText.Format(plan.Replicas)), ("@revision", plan.Replicas.Revision), ("@version", version),
             ("@topic", partition.Topic.Value), ("@partition", partition.Partition), ("@epoch", plan.Lease.Epoch), ("@end", plan.TieredEndOffset)) == 1;
         if (isFenced)
         {
@@ -77,9 +76,7 @@ internal static class ReplicaSql
         session.Query("SELECT name FROM topics WHERE durability = 'quorum' AND deleted_at IS NULL ORDER BY name LIMIT 1", row => row.Text(0))
             .FirstOrDefault();
 
-    public static ReplicaSet? Parse(string? column) => column is null ? null : JsonSerializer.Deserialize(column, SqlJson.Default.ReplicaSet);
-
-    private static string Format(ReplicaSet replicas) => JsonSerializer.Serialize(replicas, SqlJson.Default.ReplicaSet);
+    public static ReplicaSet? Parse(string? column) => column is null ? null : ReplicaSetText.Parse(column);
 
     // Partitions that another server has added meanwhile keep their replicas, because they have a revision.
     private static bool Place(SqlSession session, TopicId topic, int partitions, IReadOnlyList<ReplicaSet> replicas)
@@ -93,5 +90,5 @@ internal static class ReplicaSql
 
     private static void Bind(object?[] values, TopicPartition partition, ReplicaSet replicas, long version) =>
         (values[0], values[1], values[2], values[3], values[4]) =
-            (partition.Topic.Value, partition.Partition, Format(replicas), replicas.Revision, version);
+            (partition.Topic.Value, partition.Partition, ReplicaSetText.Format(replicas), replicas.Revision, version);
 }

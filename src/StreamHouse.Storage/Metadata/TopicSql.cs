@@ -169,7 +169,6 @@ internal static class TopicSql
 
 /// <summary>Converts values from and to JSON columns and parameters.</summary>
 [JsonSerializable(typeof(Dictionary<string, string>))]
-[JsonSerializable(typeof(ReplicaSet))]
 [JsonSerializable(typeof(long[][]))]
 [JsonSerializable(typeof(string[][]))]
 internal sealed partial class SqlJson : JsonSerializerContext

@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Replicas;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
 
@@ -56,6 +57,19 @@ public sealed class PlacementTests
         moving.Settle().HasRemoved(new(3, 3)).ShouldBeTrue();
         moving.Settle().MoveTo([1, 2, 3], epoch: 1).Wanted[2].ShouldBe(new(3, 5));
         ReplicaSet.Found([1, 2, 3]).HasRemoved(new(4, 4)).ShouldBeFalse("Restored metadata does not know this voter.");
+    }
+
+    [Fact]
+    public void The_replicas_of_a_row_have_the_text_of_version_1_and_other_texts_are_refused()
+    {
+        const string Text = "1 1 70 1 1 80 6 1 70 1 1 70 1 80 3 80 1 6 1 1 0 9";
+
+        ReplicaSetText.Format(ReplicaSet.Found([70]).MoveTo([80], epoch: 5) with { Revision = 3, IsPinned = true, SalvagedGroup = 9 }).ShouldBe(Text);
+        ReplicaSetText.Format(ReplicaSetText.Parse(Text)).ShouldBe(Text);
+        foreach (string other in new[] { "", "2" + Text[1..], Text[..^2], "1 99999999999", "1 -1" })
+        {
+            Should.Throw<BrokerException>(() => ReplicaSetText.Parse(other)).Code.ShouldBe(BrokerErrorCode.DataDamaged);
+        }
     }
 
     private static List<List<int>> HoldersIn(ClusterView view) => [.. view.Leases.Select(row => row.Replicas!.WantedHolders())];
