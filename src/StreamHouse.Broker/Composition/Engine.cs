@@ -18,7 +18,12 @@ internal sealed class Engine
     {
         (Core, Parts) = (core, parts);
         Gauges = new EngineGauges(core.Memory, core.NodeLog, core.Cache, core.Damaged, Uploads, core.Catalog, Led, parts.Follower);
-        Peer = new PeerRequests(parts.Led.AppendForPeer, Led, core.Slices, core.Ports.Clock) { Witness = parts.Witness, Replicas = parts.AnswerSurvey, Tails = parts.Reads.Tails };
+        Peer = new PeerRequests(parts.Led.AppendForPeer, Led, core.Slices, core.Ports.Clock)
+        {
+            Witness = parts.Witness,
+            Replicas = parts.AnswerSurvey,
+            Tails = parts.Reads.Tails,
+        };
         Coordinator = ComposeTransactions();
         parts.Writes.TransactionCheck.Connect(Coordinator);
         (Monitor, Server) = ComposeReports();
@@ -49,7 +54,8 @@ internal sealed class Engine
             ports.Metadata, Parts.AgentGroup ?? "", Core.Options.Transactions, ports.Clock, ports.Metrics, Core.Loops,
             Core.Logger<TransactionCoordinator>());
         return new TransactionCoordinator(
-            services, new TransactionShards(Parts.Groups, Led.Find, Parts.Follower, Parts.ForwardsAll), new OpenPartitions(ports.Metadata, Led.Find, ListRemoteProducersAsync),
+            services, new TransactionShards(Parts.Groups, Led.Find, Parts.Follower, Parts.ForwardsAll),
+            new OpenPartitions(ports.Metadata, Led.Find, ListRemoteProducersAsync),
 
             Parts.Groups, Core.Catalog.Find, Parts.Partitions.WriteMarkerAsync, Parts.Partitions.NewProducerIdAsync);
     }

@@ -23,7 +23,8 @@ internal sealed class QuorumParts
         {
             CancellationTokenSource stop = new();
             QuorumServices services = new(
-                host, cluster, core.Leadership, led, core.Memory, new LeaderCalls(ports, cluster, core.Leadership, core.Start.Guard, stop.Token), options,
+                host, cluster, core.Leadership, led, core.Memory,
+                new LeaderCalls(ports, cluster, core.Leadership, core.Start.Guard, stop.Token), options,
                 fleet.Membership.HandOverTimeout, () => fleet.Session.IsSure && !stop.IsCancellationRequested && !core.Latch.Failed.IsCompleted,
                 core.Loops, ports.Clock, logger);
             table = new ReplicaTable(services, ports.Metadata);

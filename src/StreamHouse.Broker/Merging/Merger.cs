@@ -6,7 +6,8 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Merging;
 
 /// <summary>
-/// Decides when to merge the small slices of the object and quorum topics that this process leads. Uploaded slices become slices of the first level, and these
+/// Decides when to merge the small slices of the object and quorum topics that this process leads.
+/// Uploaded slices become slices of the first level, and these
 /// become slices of the last level. So a record is written at most three times. An idle process sends no query. See docs/internals/decisions/0014.
 /// </summary>
 internal sealed class Merger(LedPartitions led, NewUploads uploads, MergeOptions options, MergeServices services) : IAsyncDisposable

@@ -7,7 +7,9 @@ using StreamHouse.Contracts.Cluster;
 
 namespace StreamHouse.Broker.Metadata;
 
-/// <summary>Writes a <see cref="ReplicaSet"/> as numbers, for its column and for JSON. A failover reads thousands. See docs/reference/formats.md.</summary>
+/// <summary>
+/// Writes a <see cref="ReplicaSet"/> as numbers, for its column and for JSON. A failover reads thousands. See docs/reference/formats.md.
+/// </summary>
 public sealed class ReplicaSetText : JsonConverter<ReplicaSet>
 {
     private const int Version = 1;
@@ -112,6 +114,7 @@ public sealed class ReplicaSetText : JsonConverter<ReplicaSet>
             return holders;
         }
 
-        private T[] NewList<T>() => Next() is >= 0 and long count && count < _words.Source.Length ? (count == 0 ? [] : new T[count]) : throw Unreadable();
+        private T[] NewList<T>() =>
+            Next() is >= 0 and long count && count < _words.Source.Length ? (count == 0 ? [] : new T[count]) : throw Unreadable();
     }
 }

@@ -22,7 +22,9 @@ internal sealed class QuorumKeeper(
     private bool _havePeersChanged;
     private bool _mayLead;
 
-    /// <summary>Opens the log, and lets the stored replicas vote. Call it after the first read of the cluster, and before the session exists.</summary>
+    /// <summary>
+    /// Opens the log, and lets the stored replicas vote. Call it after the first read of the cluster, and before the session exists.
+    /// </summary>
     public async Task OpenAsync(Guid clusterId, CancellationToken ct)
     {
         ReplicaLog log = await services.Host.OpenAsync(clusterId, ct);
@@ -38,7 +40,8 @@ internal sealed class QuorumKeeper(
         Repeat(_stateChanged, Interval, FollowStateAsync);
         Repeat(services.Calls.News, Timeout.InfiniteTimeSpan, AnnounceAsync);
         _loops.Add(services.Loops.RepeatAsync(
-            BackgroundLoop.Replicas, () => Interval, token => services.MayLead() ? planner.PlanAsync(table.Holder, token) : Task.CompletedTask, stop.Token));
+            BackgroundLoop.Replicas, () => Interval,
+            token => services.MayLead() ? planner.PlanAsync(table.Holder, token) : Task.CompletedTask, stop.Token));
     }
 
     /// <summary>Opens no further writer. The replicas still vote, and open writers finish their appends.</summary>

@@ -20,7 +20,8 @@ internal sealed record RecoveryPlan(Refounding Refounding, PartitionRecovery Rep
         {
             throw new BrokerException(
                 BrokerErrorCode.ElectionNotNeeded,
-                "A majority of the partition's replicas runs, so it needs no recovery. If it has no leader, check the network between their peer ports.");
+                "A majority of the partition's replicas runs, so it needs no recovery. "
+                + "If it has no leader, check the network between their peer ports.");
         }
 
         // A batch of an older epoch than the objects' last one was never committed.
@@ -31,7 +32,8 @@ internal sealed record RecoveryPlan(Refounding Refounding, PartitionRecovery Rep
         {
             throw new BrokerException(BrokerErrorCode.InvalidRequest, "No server that holds replicas answers. Start one first.");
         }
-        List<int> holders = [.. before.Prepend(founder).OrderBy(h => !answered.Contains(h)).DistinctBy(h => view.FindHolder(h)?.NodeId).Take(before.Count)];
+        List<int> holders =
+            [.. before.Prepend(founder).OrderBy(h => !answered.Contains(h)).DistinctBy(h => view.FindHolder(h)?.NodeId).Take(before.Count)];
         Placement placement = new(view);
         holders.FindAll(h => !answered.Contains(h)).ForEach(gone => placement.TryReplace(holders, gone, view.FindHolder(gone)?.AgentId));
 
@@ -44,7 +46,8 @@ internal sealed record RecoveryPlan(Refounding Refounding, PartitionRecovery Rep
         };
         long end = best?.EndOffset ?? row.EndOffset;
         long[] producers = [.. row.OpenTransactions.Select(open => open.ProducerId).Union(best?.Producers ?? [])];
-        string[] missing = [.. before.Concat(row.Replicas.Leaving.Select(key => key.Holder)).Except(answered).Select(NameOf).OfType<string>().Distinct()];
+        string[] missing =
+            [.. before.Concat(row.Replicas.Leaving.Select(key => key.Holder)).Except(answered).Select(NameOf).OfType<string>().Distinct()];
         return new RecoveryPlan(
             new Refounding(new HeldLease(row.Partition, row.Epoch), row.EndOffset, end, replicas, producers),
             new PartitionRecovery(best is null ? null : NameOf(founder), row.EndOffset, end, missing));

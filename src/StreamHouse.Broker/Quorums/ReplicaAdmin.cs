@@ -26,7 +26,8 @@ internal sealed class ReplicaAdmin(
         await AwaitOpenAsync(PartitionsOf(topic), needsFirst: false, FoundingWait, CancellationToken.None);
     }
 
-    public async Task<IReadOnlyDictionary<TopicPartition, PartitionReplicas>> DescribeAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken ct)
+    public async Task<IReadOnlyDictionary<TopicPartition, PartitionReplicas>> DescribeAsync(
+        IReadOnlyList<TopicPartition> partitions, CancellationToken ct)
     {
         ClusterView view = (await cluster.GetAsync(cluster.View, static () => Task.CompletedTask, isFresh: false))!;
         var described = await TaskWaits.AllAsync(partitions.Distinct().Select(view.FindLease).OfType<Lease>().Where(row => row.Replicas is not null)
@@ -87,7 +88,8 @@ internal sealed class ReplicaAdmin(
             BrokerErrorCode.TimedOut, "The first replica does not lead yet. It takes over as soon as it can.")))];
     }
 
-    public Task<PartitionRecovery> RecoverAsync(TopicPartition partition, bool dryRun, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
+    public Task<PartitionRecovery> RecoverAsync(
+        TopicPartition partition, bool dryRun, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
     {
         ClusterView view = await ReadAsync();
         Lease row = (await store.ReadLeasesAsync([Require(view, partition).Partition], ct)).SingleOrDefault() ?? throw Unknown(partition);
@@ -99,7 +101,8 @@ internal sealed class ReplicaAdmin(
         if (nodes.Where((node, i) => answers[i] is null && row.Replicas!.Find(node.Session.Holder) is not null).FirstOrDefault() is { } silent)
         {
             throw new BrokerException(
-                BrokerErrorCode.Overloaded, $"Server '{silent.AgentId}' has a replica and a session, but does not answer. Retry, or stop that server.");
+                BrokerErrorCode.Overloaded,
+                $"Server '{silent.AgentId}' has a replica and a session, but does not answer. Retry, or stop that server.");
         }
         var plan = RecoveryPlan.Make(
             view, row, (await store.ListLeaderEpochsAsync(partition, ct)).Select(e => e.Epoch).DefaultIfEmpty().Max(),
@@ -173,7 +176,8 @@ internal sealed class ReplicaAdmin(
         List<int> holders = rules.CheckList(view, move.Nodes, present);
         return holders.Count != present.Wanted.Count && !move.MayChangeFactor
             ? throw new BrokerException(
-                BrokerErrorCode.InvalidReplicationFactor, $"The move would change the replication factor from {present.Wanted.Count} to {holders.Count}.")
+                BrokerErrorCode.InvalidReplicationFactor,
+                $"The move would change the replication factor from {present.Wanted.Count} to {holders.Count}.")
             : present.MoveTo(holders, row.Epoch) with { IsPinned = true, HasDefaultFactor = false };
     }
 

@@ -7,7 +7,9 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Quorums;
 
-/// <summary>The loop of one replica. While Raft lets the replica lead, it takes the lease and keeps a writer open. An idle loop has no timer.</summary>
+/// <summary>
+/// The loop of one replica. While Raft lets the replica lead, it takes the lease and keeps a writer open. An idle loop has no timer.
+/// </summary>
 /// <param name="findGroup">Finds another replica of this server.</param>
 internal sealed class ReplicaDriver(LocalReplica replica, ReplicaKey me, QuorumServices services, Func<long, LocalReplica?> findGroup)
 {
@@ -119,7 +121,8 @@ internal sealed class ReplicaDriver(LocalReplica replica, ReplicaKey me, QuorumS
             return Patience;
         }
         Tenure tenure = _tenure = new Tenure(replica, me, lease, services, term);
-        if (replica.TryAttach(tenure.Log) is not { } tail || !services.Leadership.TryOpen(lease.Holder!.Value, () => OpenWriter(lease, tenure.Log, tail)))
+        if (replica.TryAttach(tenure.Log) is not { } tail
+            || !services.Leadership.TryOpen(lease.Holder!.Value, () => OpenWriter(lease, tenure.Log, tail)))
         {
             return RetryDelay;
         }

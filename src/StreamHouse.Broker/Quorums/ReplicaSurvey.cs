@@ -15,7 +15,8 @@ internal sealed partial class ReplicaSurvey(ReplicaTable? table, IPeerCalls? pee
     /// <summary>Returns null if the server does not answer.</summary>
     public async Task<SurveyAnswer?> AskAsync(ClusterNode node, SurveyQuestion question, CancellationToken ct) =>
         node.Session.Holder == table?.Holder ? await AnswerAsync(question)
-        : peers is not null && await peers.AskReplicasAsync(node, JsonSerializer.SerializeToUtf8Bytes(question, Json.Default.SurveyQuestion), ct) is { } answer
+        : peers is not null
+            && await peers.AskReplicasAsync(node, JsonSerializer.SerializeToUtf8Bytes(question, Json.Default.SurveyQuestion), ct) is { } answer
             ? JsonSerializer.Deserialize(answer, Json.Default.SurveyAnswer)
             : null;
 
@@ -27,7 +28,8 @@ internal sealed partial class ReplicaSurvey(ReplicaTable? table, IPeerCalls? pee
         List<SurvivingLog> logs = [];
         if (question.Logs is { } wanted && table is not null)
         {
-            foreach (ReplicaDriver driver in table.All.Where(d => d.Replica.Label.Partition == new TopicPartition(new(wanted.Topic), wanted.Partition)))
+            foreach (ReplicaDriver driver in table.All.Where(
+                d => d.Replica.Label.Partition == new TopicPartition(new(wanted.Topic), wanted.Partition)))
             {
                 if (await driver.Replica.Raft.GetStatusAsync() is { } status && await driver.Replica.ReplayAsync() is { } whole)
                 {
@@ -41,7 +43,8 @@ internal sealed partial class ReplicaSurvey(ReplicaTable? table, IPeerCalls? pee
     private static SurvivingLog Describe(ReplicaDriver driver, ReplicaStatus status, List<TailEntry> batches) => new(
         driver.Key.Holder, driver.Replica.Label.Group, status, driver.IsStuck, batches is [var first, ..] ? first.Epoch : -1,
         batches is [.., var last] ? last.EndOffset : -1,
-        [.. batches.Where(b => new RecordBatchView(b.Batch.Span).IsTransactional).Select(b => new RecordBatchView(b.Batch.Span).ProducerId).Distinct()]);
+        [.. batches.Where(b => new RecordBatchView(b.Batch.Span).IsTransactional)
+            .Select(b => new RecordBatchView(b.Batch.Span).ProducerId).Distinct()]);
 
     [JsonSerializable(typeof(SurveyQuestion))]
     [JsonSerializable(typeof(SurveyAnswer))]

@@ -7,7 +7,9 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Quorums;
 
-/// <summary>Runs the replicas that the metadata gives this server. It deletes one only when the metadata says so, never because it is unknown.</summary>
+/// <summary>
+/// Runs the replicas that the metadata gives this server. It deletes one only when the metadata says so, never because it is unknown.
+/// </summary>
 /// <remarks>Any thread may find replicas. One caller at a time changes them.</remarks>
 internal sealed class ReplicaTable(QuorumServices services, IReplicaStore store)
 {
@@ -55,7 +57,8 @@ internal sealed class ReplicaTable(QuorumServices services, IReplicaStore store)
                 corrections.Add(ReplicaChange.Of(row, row.Replicas!.Correct(actual)));
             }
         }
-        foreach (TopicDescription topic in view.Topics.Values.Where(t => t.Durability == Durability.Quorum && t != before.Topics.GetValueOrDefault(t.Id)))
+        foreach (TopicDescription topic in view.Topics.Values.Where(
+            t => t.Durability == Durability.Quorum && t != before.Topics.GetValueOrDefault(t.Id)))
         {
             services.Led.Configure(topic);
         }

@@ -115,7 +115,9 @@ internal sealed class WriterLog(LocalReplica replica, long term, long epoch, Quo
         if (Interlocked.Exchange(ref _writer, null) is { } writer)
         {
             bool isDeleted = !services.Cluster.View.Topics.ContainsKey(writer.Partition.Topic);
-            writer.Close(isDeleted ? BrokerErrorCode.UnknownTopic : BrokerErrorCode.NotLeader, isDeleted ? $"Topic '{writer.Topic}' was deleted." : message);
+            writer.Close(
+                isDeleted ? BrokerErrorCode.UnknownTopic : BrokerErrorCode.NotLeader,
+                isDeleted ? $"Topic '{writer.Topic}' was deleted." : message);
             services.Memory.WakeWaiters();
         }
         services.Pending.Remove(bytes);

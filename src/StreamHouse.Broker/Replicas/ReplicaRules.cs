@@ -17,11 +17,14 @@ internal sealed class ReplicaRules(ClusterFollower cluster, QuorumOptions option
     public bool IsDefault => clusterSize is not null && cluster.View is var view && view.AllKnowQuorums && CountActive(view) > 0;
 
     // A trimmed tail must be as safe in its object as it was in the logs.
-    private int FactorMax => clusterSize?.Invoke().Copies is > 0 and < PartitionReplicas.FactorMax and int copies ? copies : PartitionReplicas.FactorMax;
+    private int FactorMax =>
+        clusterSize?.Invoke().Copies is > 0 and < PartitionReplicas.FactorMax and int copies ? copies : PartitionReplicas.FactorMax;
 
     public int DefaultFactor(ClusterView view) => Fit(view, options.FactorDefault);
 
-    /// <summary>Reads the cluster before a topic that may get replicas. New nodes register one by one, so it waits a while until enough have.</summary>
+    /// <summary>
+    /// Reads the cluster before a topic that may get replicas. New nodes register one by one, so it waits a while until enough have.
+    /// </summary>
     public async Task AwaitHoldersAsync(Durability? durability, int? factor, CancellationToken ct)
     {
         bool mayReplicate = durability == Durability.Quorum || (durability is null && clusterSize is not null);
@@ -55,7 +58,8 @@ internal sealed class ReplicaRules(ClusterFollower cluster, QuorumOptions option
         return [.. nodes.Select(node => view.Holders.FirstOrDefault(h => h.NodeId == node) switch
         {
             null => throw Invalid(
-                $"No server with the number {node} holds replicas. These do: {string.Join(", ", view.Holders.Select(h => $"{h.NodeId} ({h.AgentId})"))}."),
+                $"No server with the number {node} holds replicas. "
+                + $"These do: {string.Join(", ", view.Holders.Select(h => $"{h.NodeId} ({h.AgentId})"))}."),
             { State: HolderState.Leaving } leaving when present?.Find(leaving.Id) is null =>
                 throw Invalid($"Server '{leaving.AgentId}' is leaving the cluster. Name one that stays."),
             var holder => holder.Id,

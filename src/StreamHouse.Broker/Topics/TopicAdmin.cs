@@ -74,7 +74,8 @@ internal sealed class TopicAdmin(
             : topic;
     }
 
-    public async Task<TopicDescription> CreateAsync(string name, int? partitionCount, Durability? durability, TopicConfig config, CancellationToken ct) =>
+    public async Task<TopicDescription> CreateAsync(
+        string name, int? partitionCount, Durability? durability, TopicConfig config, CancellationToken ct) =>
         (await CreateAsync(name, partitionCount, durability, config, replicas: default, dryRun: false, ct)).Topic;
 
     public async Task<CreatedTopic> CreateAsync(

@@ -10,6 +10,9 @@ public static class ForcedAbort
     public static TransactionChange Of(StoredTransaction open)
     {
         ArgumentNullException.ThrowIfNull(open);
-        return new(open, open.Bump(mayContinue: true) with { State = TransactionState.PrepareAbort, Version = open.Version + 1 }) { DropsOffsets = true };
+        return new(open, open.Bump(mayContinue: true) with { State = TransactionState.PrepareAbort, Version = open.Version + 1 })
+        {
+            DropsOffsets = true,
+        };
     }
 }

@@ -128,7 +128,8 @@ internal static class CutSql
         session.Query(
             """
             SELECT o.group_id, o.topic_id, o.partition, l.group_id, l.end_offset
-              FROM group_offsets o JOIN partition_leases l ON l.topic_id = o.topic_id AND l.partition = o.partition WHERE o."offset" > l.end_offset AND l.replicas IS NULL
+              FROM group_offsets o JOIN partition_leases l ON l.topic_id = o.topic_id AND l.partition = o.partition
+             WHERE o."offset" > l.end_offset AND l.replicas IS NULL
             """,
             row => (Group: row.Text(0), Topic: row.Guid(1), Partition: row.Int(2), End: tails.Ends.GetValueOrDefault(row.Long(3), row.Long(4)))),
         ["@group", "@topic", "@partition", "@end"],
