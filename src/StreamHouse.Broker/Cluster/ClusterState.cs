@@ -53,7 +53,10 @@ internal sealed record ClusterState(ClusterView View, IReadOnlyDictionary<TopicP
                     n, StateOf(n, n.IsDraining), held.GetValueOrDefault((n.Incarnation, false)), held.GetValueOrDefault((n.Incarnation, true)))),
             ],
             View.Topics.Values.Count(t => !t.IsHidden), states.Values.Sum(), states.GetValueOrDefault(AssignmentState.Offline),
-            states.GetValueOrDefault(AssignmentState.Moving));
+            states.GetValueOrDefault(AssignmentState.Moving))
+        {
+            UnderReplicated = View.Leases.Count(l => l.Replicas is { } replicas && ReplicaViews.Describe(View, l, replicas).IsUnderReplicated),
+        };
     }
 
     private AgentState StateOf(ClusterNode node, bool isDraining) =>

@@ -84,6 +84,7 @@ public sealed record ReplicaSet(IReadOnlyList<ReplicaKey> Founders, IReadOnlyLis
     internal ReplicaSet Settle() => this with
     {
         Leaving = [],
+        Previous = Previous.ToHashSet().SetEquals(WantedHolders()) ? [] : Previous,
         Lagging = [.. Lagging.Intersect(WantedHolders())],
         Step = MoveStep.None,
         SettledNumber = LastNumber,

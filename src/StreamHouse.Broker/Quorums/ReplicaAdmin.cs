@@ -170,7 +170,7 @@ internal sealed class ReplicaAdmin(
         if (move.Nodes is null)
         {
             return present.Step == MoveStep.None
-                ? throw new BrokerException(BrokerErrorCode.NoMoveInProgress, "The partition has no move to undo.")
+                ? throw new BrokerException(BrokerErrorCode.NoMoveInProgress, "The partition has no move to cancel or undo. A new order is no move.")
                 : present.Cancel(row.Epoch);
         }
         List<int> holders = rules.CheckList(view, move.Nodes, present);

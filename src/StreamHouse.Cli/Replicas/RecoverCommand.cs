@@ -33,6 +33,9 @@ internal sealed class RecoverCommand(ReplicaAdmin replicas, Terminal terminal, O
         command.SetAction(async (parse, ct) =>
         {
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
+
+            // This fails without the metadata. The list below would come from the server's last view, in which all partitions have leaders.
+            await client.Admin.DescribeClusterAsync(ct);
             List<TopicPartition> partitions = parse.GetValue(name) is { } one
                 ? [PartitionText.Parse(one)!.Value]
                 : await client.Replicas.ListAsync(new ReplicaQuery(Filter: ReplicaFilter.Offline), ct).Select(p => p.Partition).ToListAsync(ct);

@@ -199,6 +199,10 @@ internal static class TopicCommands
     {
         TopicInfo topic = (await client.Admin.GetTopicAsync(name, ct)).Topic;
         int inForce = await client.Replicas.SetFactorAsync(name, factor, ct);
+        if (inForce != factor)
+        {
+            terminal.Error.WriteLine($"The factor is {inForce}, because {factor} replicas survive no more losses than {factor - 1}.");
+        }
         terminal.Error.WriteLine($"Follow the moves with 'streamctl partition replicas {name} --migrating'.");
         return topic with { ReplicationFactor = inForce };
     }

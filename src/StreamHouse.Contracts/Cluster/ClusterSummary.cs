@@ -7,7 +7,11 @@ namespace StreamHouse.Contracts.Cluster;
 /// <param name="Partitions">The number of partitions.</param>
 /// <param name="Offline">The number of partitions without a leader.</param>
 /// <param name="Moving">The number of partitions that are being handed over.</param>
-public sealed record ClusterSummary(long Version, IReadOnlyList<AgentSummary> Agents, int Topics, int Partitions, int Offline, int Moving);
+public sealed record ClusterSummary(long Version, IReadOnlyList<AgentSummary> Agents, int Topics, int Partitions, int Offline, int Moving)
+{
+    /// <summary>The number of quorum partitions with too few replicas in sync.</summary>
+    public int UnderReplicated { get; init; }
+}
 
 /// <summary>A process and how much it leads.</summary>
 /// <param name="Node">Its registration.</param>

@@ -93,7 +93,7 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
             report.SilentVoters.Count == 0 ? null
                 : $"These voters did not answer: {string.Join(", ", report.SilentVoters)}. If one still has its folder, its log may be longer or shorter. "
                     + "To compare them, run --recover there too before you start any node. Compare the generation, then the term, then the entry, "
-                    + "and keep the node with the higher one. On the other, move everything except 'objects' out of the folder.",
+                    + "and keep the node with the higher one. On the other, move everything except 'objects' and 'replicas' out of the folder.",
             "Start this node and all other survivors together, without --recover. Then start new nodes with empty folders in place of the lost ones.",
             "Quorum partitions that have lost their majority stay offline until you run 'streamctl partition recover --all-offline'.",
         ];

@@ -15,7 +15,7 @@ internal static class FleetChecks
         List<FleetCheck> checks =
         [
             Combine("servers", servers.Select(s => (s.Name, s.Error ?? ExplainState(s.Agent)))),
-            new("partitions", cluster.Offline == 0 ? null : ExplainOffline(cluster), []),
+            new("partitions", cluster.Offline == 0 ? ExplainUnderReplicated(cluster) : ExplainOffline(cluster), []),
             .. servers.SelectMany(s => Of(s).Select(c => (Server: s.Name, Check: c)))
                 .GroupBy(c => c.Check.Name, c => (c.Server, c.Check.Error), Combine),
         ];
@@ -39,4 +39,7 @@ internal static class FleetChecks
     private static string ExplainOffline(ClusterSummary cluster) => string.Create(
         CultureInfo.InvariantCulture,
         $"Partitions without a leader: {cluster.Offline:N0} of {cluster.Partitions:N0}. See streamctl partition list --state offline.");
+
+    private static string? ExplainUnderReplicated(ClusterSummary cluster) => cluster.UnderReplicated == 0 ? null
+        : $"{cluster.UnderReplicated} of {cluster.Partitions} partitions lack replicas. See 'streamctl partition replicas --under-replicated'.";
 }

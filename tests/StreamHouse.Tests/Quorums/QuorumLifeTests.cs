@@ -158,6 +158,8 @@ public sealed class QuorumLifeTests
         await fleet.AwaitReplicasAsync("plain", "a", "b", "c");
         await fleet.StopAsync("a");
         await fleet.ShouldServeAsync("plain");
+        await Eventually.TrueAsync(async () => await client.Insight.GetHealthAsync() is { State: FleetHealthState.Degraded } health
+            && health.Checks.Any(check => check.Error?.Contains("partitions lack replicas") == true));
     }
 
     [Fact]
