@@ -65,7 +65,7 @@ internal sealed class LedPartitions(
     }
 
     /// <summary>Opens a partition whose lease this process has just taken. A former writer passes on the appends that it holds.</summary>
-    public void Open(TopicDescription topic, Lease lease) => Replace(lease, Create(topic, lease, []));
+    public void Open(TopicDescription topic, Lease lease) => Replace(topic, lease, [], durability: null);
 
     /// <summary>Opens a quorum partition with a copy of its committed tail.</summary>
     public PartitionWriter Open(
@@ -77,19 +77,18 @@ internal sealed class LedPartitions(
             RecordBatchView view = new(batch.Span);
             recovered.Add(new RecoveredBatch(epoch, view.BaseOffset, view.RecordCount, services.Slabs.Copy(batch.Span)));
         }
-        PartitionWriter next = Create(topic, lease, recovered, durability);
-        Replace(lease, next);
-        return next;
+        return Replace(topic, lease, recovered, durability);
     }
 
-    private void Replace(Lease lease, PartitionWriter next)
+    private PartitionWriter Replace(TopicDescription topic, Lease lease, List<RecoveredBatch> recovered, DurabilityRules? durability)
     {
+        PartitionWriter next = Create(topic, lease, recovered, durability);
         if (Find(lease.Partition) is { } before)
         {
             before.PassHeldTo(next);
             before.Close(BrokerErrorCode.Fenced, "The partition's lease has a new epoch. Retry.");
         }
-        _writers[lease.Partition] = next;
+        return _writers[lease.Partition] = next;
     }
 
     /// <summary>Applies the settings of a topic.</summary>

@@ -186,6 +186,24 @@ public sealed class QuorumLifeTests
         await stuck;
     }
 
+    [Fact]
+    public async Task A_batch_above_the_limit_of_an_entry_is_refused_and_takes_no_offset()
+    {
+        await using TestCluster cluster = new(voters: 1);
+        await cluster.FoundAsync(RecordDurability.Quorum);
+        await using StreamHouseClient client = cluster.Connect("a");
+        await client.Admin.AlterTopicAsync(Topic, new() { SetConfig = new Dictionary<string, string> { ["max.message.bytes"] = "30000000" } });
+        await using Producer producer = client.CreateProducer(new() { BatchBytesMax = 20_000_000 });
+        byte[] value = new byte[17_000_000];
+        new Random(1).NextBytes(value);
+
+        StreamHouseException refusal = await Should.ThrowAsync<StreamHouseException>(producer.SendAsync(Topic, default, value).AsTask());
+
+        refusal.Code.ShouldBe(StreamHouseErrorCode.BatchTooLarge);
+        refusal.Message.ShouldContain("a quorum topic accepts");
+        await cluster.ShouldServeAsync("a");
+    }
+
     private static TestCluster Create()
     {
         TestCluster cluster = new(voters: 3);
