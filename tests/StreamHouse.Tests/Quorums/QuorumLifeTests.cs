@@ -211,15 +211,6 @@ public sealed class QuorumLifeTests
         return cluster;
     }
 
-    private static async Task<TestCluster> CreateFleetAsync(S3Mock bucket, params string[] settings)
-    {
-        string database = await PostgresServer.CreateDatabaseAsync();
-        TestCluster fleet = Create();
-        fleet.Site.Shared.AddRange(
-        [
-            "Mode=Distributed", "Cluster:Seeds", "Cluster:Voters", "Peers:SecretPath", "Cluster:HoldsReplicas=true", $"Postgres:Url={database}",
-            .. ClusterSite.SettingsOf(bucket), .. settings,
-        ]);
-        return fleet;
-    }
+    private static async Task<TestCluster> CreateFleetAsync(S3Mock bucket, params string[] settings) =>
+        QuorumFleets.Create(await PostgresServer.CreateDatabaseAsync(), bucket, settings);
 }
