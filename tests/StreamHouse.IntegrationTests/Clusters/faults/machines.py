@@ -1,5 +1,6 @@
 """The machines of a Raft cluster. Each has a network namespace, a disk of a fixed size, a wrong clock, and the settings of deploy/cluster."""
 import base64
+import errno
 import glob
 import json
 import os
@@ -84,13 +85,14 @@ class Machine:
         run(*self.enter, "nft", f"add rule ip faults arriving {packets} drop")
 
     def fill_disk(self, free_bytes):
-        disk = os.statvfs(self.data)
+        """Takes the space in small steps, because a failed allocation gives all of its pages back."""
         with open(f"{self.data}/ballast", "wb") as ballast:
-            for size in range(disk.f_bavail * disk.f_frsize - free_bytes, 0, -(1 << 16)):
+            while (surplus := (disk := os.statvfs(self.data)).f_bavail * disk.f_frsize - free_bytes) > 0:
                 try:
-                    return os.posix_fallocate(ballast.fileno(), 0, size)
-                except OSError:
-                    pass  # The node has written meanwhile.
+                    os.posix_fallocate(ballast.fileno(), os.fstat(ballast.fileno()).st_size, min(surplus, 4 << 20))
+                except OSError as error:
+                    # The node has written meanwhile.
+                    assert error.errno == errno.ENOSPC, error
 
     def heal(self):
         run(*self.enter, "nft", "flush chain ip faults arriving")
