@@ -1,8 +1,11 @@
+using StreamHouse.IntegrationTests.Audits;
 using StreamHouse.IntegrationTests.Kafka;
+using StreamHouse.IntegrationTests.Support;
 
 namespace StreamHouse.IntegrationTests.Clusters;
 
 /// <summary>Real nodes in network namespaces, under faults. <c>STREAMHOUSE_AUDIT_SEED</c> repeats the order of the faults.</summary>
+[Collection(AuditSuite.Name)]
 public sealed class ClusterFaultTests(ITestOutputHelper output)
 {
     [Fact]
@@ -10,7 +13,7 @@ public sealed class ClusterFaultTests(ITestOutputHelper output)
     {
         await KafkaTools.RequireAsync();
         int rounds = ClusterScript.IsLong ? 100 : 3;
-        string seed = Environment.GetEnvironmentVariable("STREAMHOUSE_AUDIT_SEED") ?? $"{Random.Shared.Next()}";
+        string seed = $"{AuditSeed.Next()}";
         string driver = AppContext.BaseDirectory.Replace("tests/StreamHouse.IntegrationTests", "eng/fault-client", StringComparison.Ordinal);
         output.WriteLine($"Seed {seed}.");
 
