@@ -70,6 +70,7 @@ int main(int argc, char **argv)
     check(natsConnection_ConnectTo(&connection, argv[1]), "connect");
     jsOptions_Init(&options);
     options.PublishAsync.MaxPending = 8192;
+    options.PublishAsync.StallWait = 60000; /* Three replicas can keep a full window waiting beyond the default of 200 ms. */
     check(natsConnection_JetStream(&js, connection, &options), "open JetStream");
     jsStreamConfig_Init(&stream);
     stream.Name = STREAM;
