@@ -24,6 +24,8 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
 
     private readonly Queue<PendingAppend> _inFlight = new();
     private readonly TransactionRules _transactions = new(partition, log.Transactions, producers, services.Memory.Options.ProducersPerPartitionMax);
+    private readonly InheritedGaps? _inherited =
+        services.Barrier is not null && partition.Epoch > 1 ? new(services.Memory.Options.ProducersPerPartitionMax) : null;
     private Queue<(long Offset, IAppendTrace Trace)>? _unsealedTraces;
 
     private long NowMs => services.Clock.GetUtcNow().ToUnixTimeMilliseconds();
@@ -197,6 +199,12 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         answer = null!;
         SequenceCheck check = producers.Check(stamp, out long original);
         AppendResult? earlier = stamp.MarkerNumber is not null ? null : partition.Refused.Find(stamp)?.Refusal;
+        if (earlier is null && _inherited?.MustRefuse(stamp, check) == true)
+        {
+            answer = partition.RefuseForNow(request, AppendResult.Refused(
+                BrokerErrorCode.Overloaded, $"The former leader of {partition.Name} may have refused an earlier batch. Retry in order."));
+            return AdmissionOutcome.Refused;
+        }
         if (check == SequenceCheck.Next || (check == SequenceCheck.Unknown && earlier is null && !MustStartAtZero(request, stamp)))
         {
             return AdmissionOutcome.Admitted;

@@ -28,6 +28,8 @@ internal static class EnginePatches
             "Task.FromResult(Acknowledge(log.End, count, -1))"),
         new(ForgetRefusedSequences, "AppendSequencer", "earlier = «stamp.MarkerNumber is not null» ?", "true"),
         new(ForgetRefusedSequencesWithTheLease, "LedPartitions", "«»PartitionWriter next = Create(", "_refused.TryRemove(lease.Partition, out _);"),
+        new(ForgetRefusedSequencesWithTheLease, "InheritedGaps", "stamp.FirstSequence <= 0", "true"),
+        new(ForgetRefusedSequences, "InheritedGaps", "_refused?.Contains(stamp.ProducerId) == true", "true"),
         new(CheckSequenceBeforeAdmission, "AppendSequencer", "check != SequenceCheck.OldEpoch", "false"),
         new(CallSequencedBatchesRefused, "PartitionWriter.Refusing", "error == BrokerErrorCode.UnknownTopic", "true"),
         new(StartSequencesAtZero, "AppendSequencer", "request is { Verdict: not null, Transaction.AddsPartition: true }", "true"),
