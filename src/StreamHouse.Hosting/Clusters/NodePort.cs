@@ -36,6 +36,9 @@ internal sealed partial class NodePort : IAsyncDisposable
 
     private static readonly int FrameBytesMax = PeerProtocol.FrameBytesMax(Recorder.EntryBytesMax);
 
+    /// <summary>The Raft hosts of the port. A plain stream names one by its position.</summary>
+    private static readonly string[] RaftServices = [PeerProtocol.Service, ReplicasService];
+
     private readonly ClusterSecret _secret;
     private readonly ILogger _log;
     private readonly LogThrottle _strangers = new(TimeProvider.System);
@@ -48,7 +51,7 @@ internal sealed partial class NodePort : IAsyncDisposable
         (_secret, _log) = (secret, logs.CreateLogger("StreamHouse.Server"));
         if (endpoint.Tls is null)
         {
-            PlainStreams streams = new(() => _hosts.GetValueOrDefault(ReplicasService), secret.Value, FrameBytesMax);
+            PlainStreams streams = new(host => _hosts.GetValueOrDefault(RaftServices.ElementAtOrDefault(host) ?? ""), secret.Value, FrameBytesMax);
             endpoint = endpoint with { Connections = new PlainPort(streams, LogStranger) };
         }
         _listener = new(endpoint, logs, Register, Map);
@@ -61,7 +64,8 @@ internal sealed partial class NodePort : IAsyncDisposable
     public Task<IPEndPoint> StartAsync(CancellationToken ct) => _listener.StartAsync(ct);
 
     /// <summary>Creates the ports of a Raft host whose streams arrive here.</summary>
-    public IHostPorts CreateRaftPorts(PeerAccess access) => new RaftPorts(this, access, access.Service);
+    public IHostPorts CreateRaftPorts(PeerAccess access) => new RaftPorts(
+        this, access with { PlainHost = access.Encrypt is null ? (byte)Array.IndexOf(RaftServices, access.Service) : null }, access.Service);
 
     public async ValueTask DisposeAsync()
     {
@@ -96,7 +100,7 @@ internal sealed partial class NodePort : IAsyncDisposable
             (kestrel.Limits.Http2.KeepAlivePingDelay, kestrel.Limits.Http2.KeepAlivePingTimeout) = (TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(20));
             kestrel.Limits.Http2.MaxFrameSize = 256 << 10;
         });
-        foreach (string name in (string[])[PeerProtocol.Service, ReplicasService])
+        foreach (string name in RaftServices)
         {
             PeerService raft = new(() => _hosts.GetValueOrDefault(name), name);
             services.AddSingleton(raft).AddSingleton<IServiceMethodProvider<PeerService>>(raft);

@@ -88,8 +88,7 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
             ReservedBytes = settings.ReservedBytes,
             Workers = Math.Clamp(Environment.ProcessorCount / 4, 1, 4),
         };
-        IHostPorts raft = port.Port.CreateRaftPorts(
-            links.Access with { Service = NodePort.ReplicasService, IsPlain = tls is null, QueueBytesMax = 48 << 20 });
+        IHostPorts raft = port.Port.CreateRaftPorts(links.Access with { Service = NodePort.ReplicasService, QueueBytesMax = 48 << 20 });
 
         // The next file must fit into a small reserve too.
         int fileBytes = (int)Math.Min(16 << 20, settings.ReservedBytes / 16);

@@ -10,8 +10,8 @@ internal sealed record PeerAccess(string Header, string Secret)
     /// <summary>The gRPC service. Hosts that share a port have different ones.</summary>
     public string Service { get; init; } = PeerProtocol.Service;
 
-    /// <summary>Whether the port takes <see cref="PlainStreams"/> in place of gRPC. They are never encrypted.</summary>
-    public bool IsPlain { get; init; }
+    /// <summary>The host's number at a port that takes <see cref="PlainStreams"/>, or null. They are never encrypted.</summary>
+    public byte? PlainHost { get; init; }
 
     /// <summary>See <see cref="PeerProtocol.QueueBytesMax"/>.</summary>
     public long QueueBytesMax { get; init; } = PeerProtocol.QueueBytesMax;

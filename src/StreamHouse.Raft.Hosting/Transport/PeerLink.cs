@@ -22,6 +22,7 @@ internal sealed class PeerLink : IPeerLink
     private volatile LinkQueue? _queue;
     private Task _running = Task.CompletedTask;
     private bool _hasRehearsed;
+    private bool _wasPlainRefused;
     private int _failures;
 
     public PeerLink(EndPoint address, Lane lane, Greeting greeting, ITransportEvents events) =>
@@ -81,13 +82,16 @@ internal sealed class PeerLink : IPeerLink
                 // The stream has broken. Reconnect; the heartbeats decide whether the peer is down.
             }
 
-            TimeSpan delay = TimeSpan.FromMilliseconds(Math.Min(RetryDelayMax.TotalMilliseconds, 25.0 * ++_failures));
+            TimeSpan delay = _wasPlainRefused ? TimeSpan.Zero
+                : TimeSpan.FromMilliseconds(Math.Min(RetryDelayMax.TotalMilliseconds, 25.0 * ++_failures));
             await ((Task)_retry.WaitAsync(delay, _stop.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     private async Task ConnectAndSendAsync()
     {
+        // gRPC follows a refused hello. It tells the reason, and an older node takes nothing else.
+        (byte? plainHost, _wasPlainRefused) = (_wasPlainRefused ? null : Access?.PlainHost, false);
         using var session = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
         session.CancelAfter(ConnectTimeout);
         await using PeerConnection? connection = await PeerConnection.OpenAsync(_address, () => _events.OnPortClosed(_greeting.To), session.Token);
@@ -97,7 +101,7 @@ internal sealed class PeerLink : IPeerLink
         }
         try
         {
-            await (Access is { IsPlain: true } ? RunPlainAsync(connection, session) : RunGrpcAsync(connection, session));
+            await (plainHost is { } host ? RunPlainAsync(host, connection, session) : RunGrpcAsync(connection, session));
         }
         finally
         {
@@ -106,12 +110,13 @@ internal sealed class PeerLink : IPeerLink
     }
 
     // A network that drops packets resets nothing. The receiver answers frames now and then, and its silence ends the connection.
-    private async Task RunPlainAsync(PeerConnection connection, CancellationTokenSource session)
+    private async Task RunPlainAsync(byte host, PeerConnection connection, CancellationTokenSource session)
     {
         byte[] answers = new byte[16];
-        await connection.WriteAsync(PlainStreams.EncodeHello(_greeting, _lane, Access!.Secret), session.Token);
-        if (await connection.ReadAsync(answers, session.Token) == 0)
+        await connection.WriteAsync(PlainStreams.EncodeHello(host, _greeting, _lane, Access!.Secret), session.Token);
+        if (await connection.ReadAsync(answers, session.Token) == 0 || answers[0] != PlainStreams.Accepted)
         {
+            _wasPlainRefused = answers[0] != PlainStreams.NoHost;
             return;
         }
         Open(connection, frame => connection.WriteAsync(frame, CancellationToken.None));

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -139,6 +140,7 @@ internal sealed class PlainPort(PlainStreams streams, Action<IPAddress?> onStran
     private async Task<bool> TryPassToWebAsync(Socket socket)
     {
         ConnectionContext connection = _connections.Create(socket);
+        connection.Features.Set<IMemoryPoolFeature>(LargeBlocks.Instance);
         if (_web.Writer.TryWrite(connection))
         {
             return true;

@@ -6,36 +6,46 @@ using static System.Buffers.Binary.BinaryPrimitives;
 
 namespace StreamHouse.Raft.Hosting.Transport;
 
-/// <summary>Receives the frames of a managed host's peers over bare TCP (docs/internals/raft-hosting.md). Thread-safe.</summary>
+/// <summary>Receives the frames of peers over bare TCP (docs/internals/raft-hosting.md). Thread-safe.</summary>
 /// <remarks>gRPC copies each frame three times, and passes it through several threads. Here one thread for each stream waits in the kernel.</remarks>
-/// <param name="host">Returns the host for a new stream. Null while none runs.</param>
+/// <param name="findHost">Finds a running host by its number.</param>
 /// <param name="secret">The secret that a hello must have.</param>
 /// <param name="frameBytesMax">A larger frame ends its stream.</param>
-internal sealed class PlainStreams(Func<ITransportEvents?> host, string secret, int frameBytesMax) : IDisposable
+internal sealed class PlainStreams(Func<byte, ITransportEvents?> findHost, string secret, int frameBytesMax) : IDisposable
 {
     public const int HelloBytes = SecretAt + 32;
+
+    /// <summary>The answer to an accepted hello, and now and then to frames.</summary>
+    public const byte Accepted = 1;
+
+    /// <summary>The answer to a hello for a host that does not run.</summary>
+    public const byte NoHost = 2;
 
     public static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(2);
 
     private const int ClusterAt = 14;
-    private const int SecretAt = ClusterAt + 100;
+    private const int DiskAt = ClusterAt + 100;
+    private const int HostAt = DiskAt + 16;
+    private const int SecretAt = HostAt + 1;
     private const int SilenceMillisecondsMax = 30_000;
     private const int BufferBytes = 16 << 10;
 
-    private readonly Dictionary<(NodeId, Lane), Socket> _streams = [];
+    private readonly Dictionary<StreamKey, Socket> _streams = [];
     private bool _isDisposed;
 
     /// <summary>The magic number and the version.</summary>
     public static ReadOnlySpan<byte> Magic => "SHRP\u0001"u8;
 
-    public static byte[] EncodeHello(Greeting greeting, Lane lane, string secret)
+    public static byte[] EncodeHello(byte host, Greeting greeting, Lane lane, string secret)
     {
         byte[] hello = new byte[HelloBytes];
         Magic.CopyTo(hello);
         hello[5] = (byte)lane;
         WriteInt32LittleEndian(hello.AsSpan(6), greeting.From.Value);
         WriteInt32LittleEndian(hello.AsSpan(10), greeting.To.Value);
-        Encoding.ASCII.GetBytes(greeting.Cluster, hello.AsSpan(ClusterAt..SecretAt));
+        Encoding.ASCII.GetBytes(greeting.Cluster, hello.AsSpan(ClusterAt..DiskAt));
+        greeting.Disk.TryWriteBytes(hello.AsSpan(DiskAt));
+        hello[HostAt] = host;
         ProofOf(secret).CopyTo(hello, SecretAt);
         return hello;
     }
@@ -47,10 +57,15 @@ internal sealed class PlainStreams(Func<ITransportEvents?> host, string secret, 
     public async Task<bool> TryTakeAsync(Socket socket, byte[] hello)
     {
         Greeting greeting = new(
-            Encoding.ASCII.GetString(hello.AsSpan(ClusterAt..SecretAt).TrimEnd((byte)0)), new NodeId(ReadInt32LittleEndian(hello.AsSpan(6))),
-            new NodeId(ReadInt32LittleEndian(hello.AsSpan(10))), Guid.Empty);
-        var lane = (Lane)hello[5];
-        if (lane > Lane.Bulk || greeting.From.Value <= 0 || host() is not { } events || await events.OnGreetingAsync(greeting) is not null)
+            Encoding.ASCII.GetString(hello.AsSpan(ClusterAt..DiskAt).TrimEnd((byte)0)), new NodeId(ReadInt32LittleEndian(hello.AsSpan(6))),
+            new NodeId(ReadInt32LittleEndian(hello.AsSpan(10))), new Guid(hello.AsSpan(DiskAt..HostAt)));
+        StreamKey key = new(hello[HostAt], greeting.From, (Lane)hello[5]);
+        if (findHost(key.Host) is not { } events)
+        {
+            socket.Send((ReadOnlySpan<byte>)[NoHost]);
+            return false;
+        }
+        if (key.Lane > Lane.Bulk || key.From.Value <= 0 || await events.OnGreetingAsync(greeting) is not null)
         {
             return false;
         }
@@ -61,11 +76,11 @@ internal sealed class PlainStreams(Func<ITransportEvents?> host, string secret, 
             {
                 return false;
             }
-            _streams.Remove((greeting.From, lane), out former);
-            _streams.Add((greeting.From, lane), socket);
+            _streams.Remove(key, out former);
+            _streams.Add(key, socket);
         }
         former?.Dispose();
-        new Thread(() => Run(socket, greeting.From, lane, events)) { Name = "raft stream", IsBackground = true }.UnsafeStart();
+        new Thread(() => Run(socket, key, events)) { Name = "raft stream", IsBackground = true }.UnsafeStart();
         return true;
     }
 
@@ -81,12 +96,12 @@ internal sealed class PlainStreams(Func<ITransportEvents?> host, string secret, 
 
     private static byte[] ProofOf(string secret) => SHA256.HashData(Encoding.UTF8.GetBytes(secret));
 
-    private void Run(Socket socket, NodeId from, Lane lane, ITransportEvents events)
+    private void Run(Socket socket, StreamKey key, ITransportEvents events)
     {
         try
         {
             socket.ReceiveTimeout = socket.SendTimeout = SilenceMillisecondsMax;
-            Receive(socket, from, events);
+            Receive(socket, key, events);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or InvalidDataException)
         {
@@ -98,15 +113,15 @@ internal sealed class PlainStreams(Func<ITransportEvents?> host, string secret, 
         }
         lock (_streams)
         {
-            if (_streams.GetValueOrDefault((from, lane)) == socket)
+            if (_streams.GetValueOrDefault(key) == socket)
             {
-                _streams.Remove((from, lane));
+                _streams.Remove(key);
             }
         }
         socket.Dispose();
     }
 
-    private void Receive(Socket socket, NodeId from, ITransportEvents events)
+    private void Receive(Socket socket, StreamKey key, ITransportEvents events)
     {
         (byte[] buffer, int start, int end, long answerAt) = (new byte[BufferBytes], 0, 0, long.MinValue);
         while (true)
@@ -114,14 +129,14 @@ internal sealed class PlainStreams(Func<ITransportEvents?> host, string secret, 
             if (Environment.TickCount64 >= answerAt)
             {
                 answerAt = Environment.TickCount64 + (long)(PingInterval / 2).TotalMilliseconds;
-                socket.Send((ReadOnlySpan<byte>)[1]);
+                socket.Send((ReadOnlySpan<byte>)[Accepted]);
             }
             int length = end - start < LinkQueue.LengthBytes ? 0 : ReadInt32LittleEndian(buffer.AsSpan(start));
             int needed = LinkQueue.LengthBytes + ((uint)length <= frameBytesMax ? length : throw new InvalidDataException("A frame is too large."));
             if (end - start >= needed)
             {
                 // A ping proves only the connection, so the host does not see it.
-                if (length > 0 ? !events.OnFrame(from, buffer.AsSpan(start + LinkQueue.LengthBytes, length)) : host() != events)
+                if (length > 0 ? !events.OnFrame(key.From, buffer.AsSpan(start + LinkQueue.LengthBytes, length)) : findHost(key.Host) != events)
                 {
                     return;
                 }
@@ -145,4 +160,6 @@ internal sealed class PlainStreams(Func<ITransportEvents?> host, string secret, 
             end += read;
         }
     }
+
+    private readonly record struct StreamKey(byte Host, NodeId From, Lane Lane);
 }

@@ -18,7 +18,7 @@ public sealed class PlainPortTests : ITransportEvents, IAsyncLifetime
     private readonly PlainPort _port;
     private int _strangers;
 
-    public PlainPortTests() => _port = new(new(() => this, "secret", FrameBytesMax), _ => _strangers++);
+    public PlainPortTests() => _port = new(new(host => host == 1 ? this : null, "secret", FrameBytesMax), _ => _strangers++);
 
     public async ValueTask InitializeAsync() => await _port.BindAsync(new IPEndPoint(IPAddress.Loopback, 0));
 
@@ -77,8 +77,46 @@ public sealed class PlainPortTests : ITransportEvents, IAsyncLifetime
         (await connection.Transport.Input.ReadAtLeastAsync(5)).Buffer.ToArray().ShouldBe("PRI *"u8.ToArray());
     }
 
+    [Fact]
+    public async Task Hello_for_a_host_that_does_not_run_gets_an_answer_that_says_so()
+    {
+        await using NetworkStream stream = await ConnectAsync(Hello(host: 0));
+
+        (stream.ReadByte(), stream.ReadByte()).ShouldBe((PlainStreams.NoHost, -1));
+    }
+
+    [Theory]
+    [InlineData("", "PRI ")]
+    [InlineData("000008070000000000", "PRI ")] // The web server of an older node sends GOAWAY.
+    [InlineData("02", "SHRP")]
+    public async Task Link_tries_grpc_after_a_refused_hello_but_not_while_the_host_is_starting(string answer, string next)
+    {
+        using CancellationTokenSource late = new(TimeSpan.FromSeconds(60));
+        using TcpListener listener = new(IPAddress.Loopback, 0);
+        listener.Start();
+        await using PeerLink link = new(listener.LocalEndpoint, Lane.Control, new("test", new NodeId(1), new NodeId(2), Guid.Empty), this)
+        {
+            Access = new("secret", "secret") { PlainHost = 0 },
+        };
+        link.Start();
+
+        List<string> beginnings = [];
+        while (beginnings.Count < 2)
+        {
+            using Socket socket = await listener.AcceptSocketAsync(late.Token);
+            byte[] bytes = new byte[1000];
+            if (await socket.ReceiveAsync(bytes, late.Token) > 0)
+            {
+                beginnings.Add(System.Text.Encoding.ASCII.GetString(bytes, 0, 4));
+                await socket.SendAsync(Convert.FromHexString(answer), late.Token);
+            }
+        }
+
+        beginnings.ShouldBe(["SHRP", next]);
+    }
+
     Task<Refusal?> ITransportEvents.OnGreetingAsync(Greeting greeting) =>
-        Task.FromResult(greeting is { Cluster: "test", From.Value: 2, To.Value: 1 } ? null : new Refusal("This is node 1."));
+        Task.FromResult(greeting == new Greeting("test", new NodeId(2), new NodeId(1), Guid.AllBitsSet) ? null : new Refusal("This is node 1."));
 
     bool ITransportEvents.OnFrame(NodeId from, ReadOnlySpan<byte> frame)
     {
@@ -94,8 +132,8 @@ public sealed class PlainPortTests : ITransportEvents, IAsyncLifetime
 
     void ITransportEvents.OnPortClosed(NodeId peer) => throw new NotSupportedException();
 
-    private static byte[] Hello(string secret = "secret", int to = 1) =>
-        PlainStreams.EncodeHello(new("test", new NodeId(2), new NodeId(to), Guid.Empty), Lane.Bulk, secret);
+    private static byte[] Hello(string secret = "secret", int to = 1, byte host = 1) =>
+        PlainStreams.EncodeHello(host, new("test", new NodeId(2), new NodeId(to), Guid.AllBitsSet), Lane.Bulk, secret);
 
     private static async Task<long> ReadToEndAsync(NetworkStream stream)
     {
