@@ -21,7 +21,7 @@ public sealed record QuorumOptions
     /// 4 MiB to 64 GiB.
     /// </summary>
     [Range(typeof(long), "4194304", "68719476736")]
-    public long UntieredBytesMax { get; init; } = 24L << 20;
+    public long UntieredBytesMax { get; init; } = 20L << 20;
 
     /// <summary>A replica is out of sync when it is this far behind its leader. 1 s to 10 min.</summary>
     [Range(typeof(TimeSpan), "00:00:01", "00:10:00")]

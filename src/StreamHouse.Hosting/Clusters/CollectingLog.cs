@@ -9,7 +9,7 @@ namespace StreamHouse.Hosting.Clusters;
 /// </remarks>
 internal sealed class CollectingLog(IRaftLog log) : IRaftLog
 {
-    private const long IntervalBytesMin = 32 << 20;
+    private const long IntervalBytesMin = 24 << 20;
 
     private long _bytesLeft = IntervalBytesMin;
 
