@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Replication;
@@ -14,7 +15,7 @@ internal static class ClusterJson
     public static JsonSerializerOptions Lenient { get; } = new()
     {
         IncludeFields = true,
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { RemoveComputed } },
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { RemoveComputed, ShortenLeases } },
         Converters =
         {
             new TopicIdConverter(), new PartitionConverter(), new ConfigConverter(), new IdSetConverter(), new ListConverters(), new TextsConverter(),
@@ -41,6 +42,15 @@ internal static class ClusterJson
             {
                 type.Properties.RemoveAt(i);
             }
+        }
+    }
+
+    // A starting node reads all leases. Most of their fields have the value that a missing field gets too.
+    private static void ShortenLeases(JsonTypeInfo type)
+    {
+        foreach (JsonPropertyInfo property in type.Type == typeof(Lease) ? type.Properties : [])
+        {
+            property.ShouldSerialize = static (_, value) => value is not (null or 0L or false or IReadOnlyList<OpenTransaction> { Count: 0 });
         }
     }
 

@@ -24,6 +24,20 @@ internal static class Assignment
     /// <returns>The process of each partition. Omits partitions whose agent group has no process that can lead.</returns>
     public static Dictionary<TopicPartition, ClusterNode> Compute(ClusterView view, bool ignorePreferences = false)
     {
+        Dictionary<TopicPartition, ClusterNode> assigned = ComputeLeased(view, ignorePreferences);
+        foreach (Lease lease in view.Holders.Count > 0 ? view.Leases : [])
+        {
+            if (ReplicaViews.ChooseLeader(view, lease, ignorePreferences) is { } replica)
+            {
+                assigned[lease.Partition] = replica;
+            }
+        }
+        return assigned;
+    }
+
+    /// <summary>Like <see cref="Compute"/>, without quorum partitions. The leader of each of those depends only on its own row.</summary>
+    public static Dictionary<TopicPartition, ClusterNode> ComputeLeased(ClusterView view, bool ignorePreferences = false)
+    {
         Dictionary<TopicPartition, ClusterNode> assigned = [];
         foreach (IGrouping<(string AgentGroup, bool IsHidden), TopicDescription> group in view.Topics.Values
             .Where(t => DurabilityRules.Of(t.Durability).CanMove).GroupBy(t => (t.AgentGroup, t.IsHidden)))
@@ -36,19 +50,16 @@ internal static class Assignment
                 Assign([.. group], reachable.Count > 0 ? reachable : nodes, partition => ignorePreferences ? null : view.FindLease(partition)?.PreferredAgent, assigned);
             }
         }
-        foreach (Lease lease in view.Holders.Count > 0 ? view.Leases : [])
-        {
-            if (ReplicaViews.ChooseLeader(view, lease, ignorePreferences) is { } replica)
-            {
-                assigned[lease.Partition] = replica;
-            }
-        }
         return assigned;
     }
 
     /// <summary>Whether most other processes of the agent group have had no connection to a process for a whole time-to-live.</summary>
     public static bool IsCutOff(ClusterView view, ClusterNode node)
     {
+        if (view.Nodes.All(static n => n.Report.Unreachable.Count == 0))
+        {
+            return false;
+        }
         int others = view.Nodes.Count(n => n != node && n.Session.AgentGroup == node.Session.AgentGroup);
         int without = view.Nodes.Count(n =>
             n != node && n.Session.AgentGroup == node.Session.AgentGroup && n.Report.Unreachable.Contains(node.Incarnation));

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
@@ -19,14 +20,14 @@ internal sealed class AssignmentHistory(TimeProvider clock)
 {
     private readonly Lock _lock = new();
     private readonly ClusterTimeline _timeline = new(clock.GetUtcNow());
-    private volatile ClusterState _state = new(ClusterView.Unknown, new Dictionary<TopicPartition, AssignmentMark>());
+    private volatile ClusterState _state = new(ClusterView.Unknown, ImmutableDictionary<TopicPartition, AssignmentMark>.Empty);
 
     /// <summary>Returns the state for the given view, or for a newer view if one was already observed.</summary>
     public ClusterState At(ClusterView view)
     {
         if (view.Version > _state.View.Version)
         {
-            Observe(view, Assignment.Compute(view));
+            Observe(view, Assignment.ComputeLeased(view));
         }
         return _state;
     }
@@ -40,7 +41,7 @@ internal sealed class AssignmentHistory(TimeProvider clock)
         }
     }
 
-    /// <summary>Records a view with its assignment. Ignores a view that is not newer than the last one.</summary>
+    /// <summary>Records a view with its <see cref="Assignment.ComputeLeased"/>. Ignores a view that is not newer than the last one.</summary>
     public void Observe(ClusterView view, Dictionary<TopicPartition, ClusterNode> assigned)
     {
         lock (_lock)
@@ -51,26 +52,37 @@ internal sealed class AssignmentHistory(TimeProvider clock)
                 return;
             }
             DateTimeOffset now = clock.GetUtcNow();
-            Dictionary<TopicPartition, AssignmentMark> marks = new(before.Marks.Count);
-            foreach (Lease lease in view.Leases)
+            ImmutableDictionary<TopicPartition, AssignmentMark>.Builder marks = before.Marks.ToBuilder();
+            List<Lease> newlyLed = [];
+            foreach (Lease lease in view.RowsChangedSince(before.View) ?? view.Leases)
             {
                 ClusterNode? leader = lease.Holder is { } holder ? view.Find(holder) : null;
                 ClusterNode? successor = lease.Successor is { } reserved ? view.Find(reserved) : null;
-                ClusterNode? next = successor ?? assigned.GetValueOrDefault(lease.Partition);
+                ClusterNode? next = successor ?? ReplicaViews.ChooseLeader(view, lease) ?? assigned.GetValueOrDefault(lease.Partition);
                 AssignmentState state = leader is null && successor is null ? AssignmentState.Offline
                     : lease.Replicas is { Step: not MoveStep.None } ? AssignmentState.Moving
-                    : next is null || next.Incarnation == leader?.Incarnation ? AssignmentState.Active
-                    : AssignmentState.Moving;
+                    : next is null || next.Incarnation == leader?.Incarnation ? AssignmentState.Active : AssignmentState.Moving;
 
                 // Each failed hand-over raises the epoch, but the move is still the same.
-                bool lasts = before.Marks.TryGetValue(lease.Partition, out AssignmentMark last) && last.State == state
-                    && (state == AssignmentState.Moving || last.Epoch == lease.Epoch);
-                marks[lease.Partition] = new AssignmentMark(
-                    state, lease.Epoch, next, leader?.AgentId ?? last.LastLeader, lasts ? last.Since : now,
-                    lasts ? last.MayBeOlder : before.View == ClusterView.Unknown);
+                bool isKnown = marks.TryGetValue(lease.Partition, out AssignmentMark last);
+                bool lasts = isKnown && last.State == state && (state == AssignmentState.Moving || last.Epoch == lease.Epoch);
+                string? lastLeader = leader?.AgentId ?? last.LastLeader;
+                if (!lasts || (last.Epoch, last.Next?.Incarnation, last.LastLeader) != (lease.Epoch, next?.Incarnation, lastLeader))
+                {
+                    marks[lease.Partition] = new AssignmentMark(
+                        state, lease.Epoch, next, lastLeader, lasts ? last.Since : now, lasts ? last.MayBeOlder : before.View == ClusterView.Unknown);
+                }
+                if (isKnown && last.Epoch != lease.Epoch)
+                {
+                    newlyLed.Add(lease);
+                }
             }
-            _state = new ClusterState(view, marks);
-            _timeline.Compare(before, _state, now);
+            if (view.Topics != before.View.Topics)
+            {
+                marks.RemoveRange(before.Marks.Keys.Where(partition => !view.Topics.ContainsKey(partition.Topic)));
+            }
+            _state = new ClusterState(view, marks.ToImmutable());
+            _timeline.Compare(before, view, newlyLed, now);
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
@@ -6,7 +7,7 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Cluster;
 
 /// <summary>A view of the cluster with the state of each partition. Explains both to operators. Immutable.</summary>
-internal sealed record ClusterState(ClusterView View, IReadOnlyDictionary<TopicPartition, AssignmentMark> Marks)
+internal sealed record ClusterState(ClusterView View, ImmutableDictionary<TopicPartition, AssignmentMark> Marks)
 {
     private ClusterSummary? _summary;
 
@@ -102,7 +103,7 @@ internal sealed record ClusterState(ClusterView View, IReadOnlyDictionary<TopicP
         return new PartitionAssignment(NameOf(lease), mark.State, leader?.AgentId, lease.Epoch, mark.Since, mark.MayBeOlder)
         {
             Replicas = replicas,
-            Target = mark.State == AssignmentState.Active || (replicas is not null && (leader is null || leader == mark.Next))
+            Target = mark.State == AssignmentState.Active || (replicas is not null && (leader is null || leader.AgentId == mark.Next?.AgentId))
                 ? null
                 : mark.Next?.AgentId,
             PinnedTo = lease.PreferredAgent,

@@ -14,21 +14,18 @@ internal sealed class ClusterTimeline(DateTimeOffset since)
 
     public Timeline Read() => new(_since, [.. _events]);
 
-    /// <summary>Notes what has changed between two states.</summary>
-    public void Compare(ClusterState before, ClusterState after, DateTimeOffset now)
+    /// <summary>Notes what has changed between a state and the next view, in which some leases have new epochs.</summary>
+    public void Compare(ClusterState before, ClusterView after, List<Lease> newlyLed, DateTimeOffset now)
     {
         if (before.View == ClusterView.Unknown)
         {
             _since = now;
             return;
         }
-        CompareNodes(before.View, after.View, now);
-        foreach (Lease lease in after.View.Leases)
+        CompareNodes(before.View, after, now);
+        foreach (Lease lease in newlyLed)
         {
-            if (before.Marks.TryGetValue(lease.Partition, out AssignmentMark last) && last.Epoch != lease.Epoch)
-            {
-                NoteLeader(before.View, after.View, lease, last, now);
-            }
+            NoteLeader(before.View, after, lease, before.Marks[lease.Partition], now);
         }
         if (_events.Count > Timeline.EventsMax)
         {

@@ -10,12 +10,20 @@ public sealed class ClusterView : IClusterView
 {
     private readonly ImmutableDictionary<TopicPartition, Lease> _leases;
     private readonly Dictionary<int, (ReplicaHolder Holder, ClusterNode? Server)> _holders;
+    private readonly Dictionary<Guid, ClusterNode> _nodes;
 
     private ClusterView(
         long version, IReadOnlyList<ClusterNode> nodes, ImmutableDictionary<TopicId, TopicDescription> topics,
         ImmutableDictionary<TopicPartition, Lease> leases, ClusterSettings settings, IReadOnlyList<ReplicaHolder> holders)
     {
-        _holders = holders.ToDictionary(h => h.Id, h => (h, nodes.FirstOrDefault(n => n.Session.Holder == h.Id)));
+        Dictionary<int, ClusterNode> servers = new(holders.Count);
+        _nodes = new(nodes.Count);
+        foreach (ClusterNode node in nodes)
+        {
+            _nodes.TryAdd(node.Incarnation, node);
+            servers.TryAdd(node.Session.Holder, node);
+        }
+        _holders = holders.ToDictionary(h => h.Id, h => (h, servers.GetValueOrDefault(h.Id)));
         (AllHolders, Holders) = (holders, [.. holders.Where(h => h.State != HolderState.Lost)]);
         Settings = settings;
         Version = version;
@@ -56,6 +64,8 @@ public sealed class ClusterView : IClusterView
     /// <summary>Whether no process has a version without quorum topics.</summary>
     internal bool AllKnowQuorums => Nodes.All(static n => n.Session.KnowsQuorums);
 
+    private ViewStep Step { get; init; } = new();
+
     /// <inheritdoc/>
     public PartitionReplicas? ReplicasOf(TopicPartition partition) =>
         FindLease(partition) is { Replicas: { } replicas } lease ? ReplicaViews.Describe(this, lease, replicas) : null;
@@ -66,17 +76,7 @@ public sealed class ClusterView : IClusterView
     internal ClusterNode? FindServerOf(int holder) => _holders.GetValueOrDefault(holder).Server;
 
     /// <summary>Finds a process.</summary>
-    public ClusterNode? Find(Guid incarnation)
-    {
-        foreach (ClusterNode node in Nodes)
-        {
-            if (node.Incarnation == incarnation)
-            {
-                return node;
-            }
-        }
-        return null;
-    }
+    public ClusterNode? Find(Guid incarnation) => _nodes.GetValueOrDefault(incarnation);
 
     /// <summary>Finds the process that leads a partition.</summary>
     public PartitionLeader LeaderOf(TopicPartition partition) =>
@@ -101,6 +101,24 @@ public sealed class ClusterView : IClusterView
         return new ClusterView(
             changes.Version, changes.Nodes, Topics.RemoveRange(deleted).SetItems(changes.Topics.Select(t => KeyValuePair.Create(t.Id, t))),
             leases.SetItems(changes.Leases.Select(l => KeyValuePair.Create(l.Partition, l))),
-            changes.Settings is { } settings ? ClusterSettings.Read(settings) : Settings, changes.Holders ?? []);
+            changes.Settings is { } settings ? ClusterSettings.Read(settings) : Settings, changes.Holders ?? [])
+        {
+            Step = ChangesOnlyLeaders(changes, changes.Nodes) ? Step.Next(changes.Leases) : new(),
+        };
     }
+
+    /// <summary>Lists the rows whose leaders or replicas differ from an earlier view. Null if servers, topics or pins may differ too.</summary>
+    internal List<Lease>? RowsChangedSince(ClusterView before) => Step.Since(before.Step)?.Select(partition => _leases[partition]).ToList();
+
+    private static bool HasSamePlace((ClusterNode Before, ClusterNode After) node) =>
+        (node.Before.Incarnation, node.Before.IsDraining) == (node.After.Incarnation, node.After.IsDraining)
+        && node.Before.Report.Unreachable.SequenceEqual(node.After.Report.Unreachable);
+
+    private bool HasSameGroupAndPin(Lease row) =>
+        FindLease(row.Partition) is { } known && known.Replicas?.SalvagedGroup is null
+        && (known.GroupId, known.PreferredAgent) == (row.GroupId, row.PreferredAgent);
+
+    private bool ChangesOnlyLeaders(ClusterChanges changes, IReadOnlyList<ClusterNode> nodes) =>
+        changes.Topics.Count == 0 && changes.DeletedTopics.Count == 0 && this != Unknown && AllHolders.SequenceEqual(changes.Holders ?? [])
+        && changes.Leases.All(HasSameGroupAndPin) && Nodes.Count == nodes.Count && Nodes.Zip(nodes).All(HasSamePlace);
 }

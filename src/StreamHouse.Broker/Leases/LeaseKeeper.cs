@@ -50,10 +50,12 @@ internal sealed class LeaseKeeper(
 
     /// <summary>Time until the next read of the cluster. Short while partitions move to or from this process.</summary>
     public TimeSpan Interval =>
-        clock.GetElapsedTime(_appliedAt) < ExpectingMax && (_expects || HoldsMovable) ? ExpectingInterval : options.ScanInterval;
+        clock.GetElapsedTime(_appliedAt) < ExpectingMax && (_expects || HoldsAssignedToOthers) ? ExpectingInterval : options.ScanInterval;
 
     /// <summary>Whether this process leads partitions that are assigned to others.</summary>
-    public bool HoldsMovable => OpenPartitions.Any(p => _assigned.TryGetValue(p.Partition, out ClusterNode? node) && node.Incarnation != leadership.Incarnation);
+    public bool HoldsMovable => HoldsAssignedToOthers || OpenPartitions.Any(
+        p => _applied.FindLease(p.Partition) is { } row && ReplicaViews.ChooseLeader(_applied, row) is { } node
+            && node.Incarnation != leadership.Incarnation);
 
     /// <summary>Applies the newest view of the cluster. One caller at a time.</summary>
     public void Follow()
@@ -124,6 +126,9 @@ internal sealed class LeaseKeeper(
     // The replica of a quorum partition moves and closes its writer itself.
     private IEnumerable<PartitionWriter> LeasedPartitions => partitions.All.Where(p => !p.Durability.IsReplicated && p.IsOpen);
 
+    private bool HoldsAssignedToOthers =>
+        LeasedPartitions.Any(p => _assigned.TryGetValue(p.Partition, out ClusterNode? node) && node.Incarnation != leadership.Incarnation);
+
     private TopicDescription? Find(TopicId topic) => catalog.Find(topic) ?? hidden.Find(topic);
 
     // Applies topics that other processes have created, changed or deleted.
@@ -162,8 +167,18 @@ internal sealed class LeaseKeeper(
 
     private void Assign(ClusterView view)
     {
+        if (view.RowsChangedSince(_applied) is { } changed)
+        {
+            if (changed.Exists(static l => l.Replicas is null))
+            {
+                (_leases, _appliedAt) = (_leases.ConvertAll(l => view.FindLease(l.Partition)!), clock.GetTimestamp());
+            }
+            History.Observe(view, assigned: _assigned);
+            _applied = view;
+            return;
+        }
         Dictionary<TopicPartition, ClusterNode> before = _assigned;
-        _assigned = Assignment.Compute(view);
+        _assigned = Assignment.ComputeLeased(view);
         _leases = [.. view.Leases.Where(l => l.Replicas is null)];
         History.Observe(view, _assigned);
         (_applied, _appliedAt) = (view, clock.GetTimestamp());

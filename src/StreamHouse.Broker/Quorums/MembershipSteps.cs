@@ -20,6 +20,11 @@ internal sealed class MembershipSteps(LocalReplica replica, ReplicaKey me, Write
         {
             return MoveStep.Switching;
         }
+        if (replicas.IsSettled() && replicas.Wanted.Contains(me) && status.Members.Count == replicas.Wanted.Count
+            && status.Members.All(m => m.Votes && replicas.Find(m.Key.Holder) == m.Key))
+        {
+            return MoveStep.None;
+        }
         ReplicaKey[] voters = [.. status.Members.Where(m => m.Votes).Select(m => m.Key)];
         ReplicaKey[] learners = [.. status.Members.Where(m => !m.Votes).Select(m => m.Key)];
         ReplicaKey[] missing = [.. replicas.Wanted.Except(voters)];

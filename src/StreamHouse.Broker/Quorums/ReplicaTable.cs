@@ -48,9 +48,13 @@ internal sealed class ReplicaTable(QuorumServices services, IReplicaStore store)
         {
             return;
         }
-        SetAddresses(view);
+        List<Lease>? changed = view.RowsChangedSince(before);
+        if (changed is null)
+        {
+            SetAddresses(view);
+        }
         List<ReplicaChange> corrections = [];
-        foreach (Lease row in view.Leases.Where(row => row.Replicas is not null && !ReferenceEquals(row, before.FindLease(row.Partition))))
+        foreach (Lease row in (changed ?? view.Leases).Where(l => l.Replicas is not null && !ReferenceEquals(l, before.FindLease(l.Partition))))
         {
             if (Follow(row, row.Replicas!) is { } actual)
             {
@@ -66,7 +70,10 @@ internal sealed class ReplicaTable(QuorumServices services, IReplicaStore store)
         {
             WakeLeaders();
         }
-        await RemoveOutdatedAsync(view, ct);
+        if (changed is null)
+        {
+            await RemoveOutdatedAsync(view, ct);
+        }
         if (corrections.Count > 0)
         {
             await store.ChangeReplicasAsync(corrections, ct);

@@ -16,6 +16,8 @@ internal sealed class QuorumScale(string name, int agents, int partitions) : Sce
 
     public override string Name => name;
 
+    public override long StepsMax => agents * 2_000_000L;
+
     public override async Task RunAsync(SimRun run)
     {
         run.World.Database.SharedChanges = new();

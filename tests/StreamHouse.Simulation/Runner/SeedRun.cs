@@ -8,8 +8,6 @@ namespace StreamHouse.Simulation.Runner;
 /// <summary>Runs one seed of one scenario in a new world.</summary>
 internal static class SeedRun
 {
-    private const long StepsMax = 20_000_000;
-
     /// <summary>Runs the seed until it ends or fails.</summary>
     /// <param name="withoutFaults">Numbers of the faults to omit.</param>
     /// <param name="everything">Receives the complete trace, if given.</param>
@@ -30,7 +28,7 @@ internal static class SeedRun
                 breakIt?.Invoke(world);
                 run = new SimRun(world, kernel.Random.Fork(), withoutFaults ?? new HashSet<int>());
                 await scenario.RunAsync(run);
-            }, StepsMax, scenario.TimeMax);
+            }, scenario.StepsMax, scenario.TimeMax);
         }
         catch (Exception e)
         {

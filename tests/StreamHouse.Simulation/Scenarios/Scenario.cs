@@ -8,6 +8,9 @@ internal abstract class Scenario
     /// <summary>The run fails if it takes longer, in simulated time.</summary>
     public virtual TimeSpan TimeMax => TimeSpan.FromHours(2);
 
+    /// <summary>A run that takes more steps counts as endless.</summary>
+    public virtual long StepsMax => 20_000_000;
+
     /// <summary>Builds the world, lets it work with faults, heals it, and audits the result.</summary>
     public abstract Task RunAsync(SimRun run);
 }
