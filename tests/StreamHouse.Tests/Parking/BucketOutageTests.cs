@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Client;
 using StreamHouse.Tests.Clusters;
@@ -10,6 +11,8 @@ public sealed class BucketOutageTests
 {
     private const int TailBytes = 16 << 20;
     private const int RecordBytes = 512 << 10;
+
+    private static readonly TimeSpan OutageMin = TimeSpan.FromMinutes(Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 10 : 0);
 
     /// <summary>The store's client repeats a request after status 503, so that upload stands still. After 403 it fails at once.</summary>
     [Theory]
@@ -37,6 +40,10 @@ public sealed class BucketOutageTests
 
         bucket.Habit = _ => S3Mock.Error(status, code);
         await WriteAsync(servers, "a", tails: 3);
+        for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < OutageMin; await Task.Delay(TimeSpan.FromSeconds(2)))
+        {
+            await WriteAsync(servers, "a", tails: (double)RecordBytes / TailBytes);
+        }
         ParkedFiles(servers).Sum(file => new FileInfo(file).Length).ShouldBeGreaterThan(3 * TailBytes);
 
         // The next leader has nothing in its cache, and needs the producers' state from a parked object.
