@@ -152,6 +152,7 @@ table_quorum() {
 | pause of a planned transfer, ms | $(summary transfer) | | | < 50 |
 | new epochs in $calm_seconds s at 80 % load | $(summary calm) | | | 0 |
 | a new leader acknowledges after each of $kills kills, p50 and p99 in ms | $(percentile elected 50), $(percentile elected 99) | | | < 100, < 150 |
+| the same if the node also leads the metadata, ms | $(summary both_elected) | | | < 150 |
 | librdkafka's longest wait, p50 and p99 in ms, beside JetStream R3 | $(percentile resumed 50), $(percentile resumed 99) | $(summary jetstream_resumed) | | p99 < 1,000 |
 | $many idle partitions, % of a core for each node | $(summary many_idle %.1f) | | | < 3 |
 | $many partitions have leaders after a kill, ms | $(summary many_failover) | | | ≤ 2,000 |

@@ -27,25 +27,38 @@ restart_node() {
   ready "$1"
 }
 
-# One producer of librdkafka lives through all kills. A killed node may also lead the metadata.
+metadata_leader() { curl -fsS "$(address node-1 http)/v1/cluster/nodes" | jq -r .leader; }
+
+# kill_leader ROW
+kill_leader() {
+  local out name servers=() answer
+  epochs single >/dev/null
+  for name in "${nodes[@]}"; do servers+=("${ports[kafka-$name]}=${pids[$name]}"); done
+  echo >&"${CLIENT[1]}"
+  read -r answer <&"${CLIENT[0]}"
+  { out=$(probe kill single "${servers[@]}" 2>&3); } 3>&2 2>/dev/null
+  echo >&"${CLIENT[1]}"
+  read -r answer <&"${CLIENT[0]}"
+  note "$1" "$(field milliseconds <<<"$out")"
+  note resumed "$(field longest <<<"$answer")"
+  for name in "${nodes[@]}"; do
+    [ "${pids[$name]}" != "$(field pid <<<"$out")" ] || restart_node "$name"
+  done
+}
+
+# One producer of librdkafka lives through all kills. The last ones hit a node that also leads the metadata, and have a row of their own.
 measure_kills() {
-  local out name servers answer
+  local name leader
   coproc CLIENT { exec "$work/client" longest "$(brokers)" single 2>/dev/null; }
   pids["client"]=$CLIENT_PID
-  for _ in $(seq "$kills"); do
+  leader=$(metadata_leader)
+  for name in "${nodes[@]}"; do [ "$name" = "$leader" ] || break; done
+  ctl partition move single/0 --to "$name" >/dev/null
+  for _ in $(seq "$kills"); do kill_leader elected; done
+  for _ in $(seq $((1 + kills / 25))); do
     epochs single >/dev/null
-    servers=()
-    for name in "${nodes[@]}"; do servers+=("${ports[kafka-$name]}=${pids[$name]}"); done
-    echo >&"${CLIENT[1]}"
-    read -r answer <&"${CLIENT[0]}"
-    { out=$(probe kill single "${servers[@]}" 2>&3); } 3>&2 2>/dev/null
-    echo >&"${CLIENT[1]}"
-    read -r answer <&"${CLIENT[0]}"
-    note elected "$(field milliseconds <<<"$out")"
-    note resumed "$(field longest <<<"$answer")"
-    for name in "${nodes[@]}"; do
-      [ "${pids[$name]}" != "$(field pid <<<"$out")" ] || restart_node "$name"
-    done
+    ctl partition move single/0 --to "$(metadata_leader)" >/dev/null
+    kill_leader both_elected
   done
   end_processes client
 
