@@ -26,7 +26,7 @@ internal sealed class PlainStreams(Func<byte, ITransportEvents?> findHost, strin
     private const int ClusterAt = 14;
     private const int DiskAt = ClusterAt + 100;
     private const int HostAt = DiskAt + 16;
-    private const int SecretAt = HostAt + 1;
+    private const int SecretAt = HostAt + 2;
     private const int SilenceMillisecondsMax = 30_000;
     private const int BufferBytes = 16 << 10;
 
@@ -46,6 +46,9 @@ internal sealed class PlainStreams(Func<byte, ITransportEvents?> findHost, strin
         Encoding.ASCII.GetBytes(greeting.Cluster, hello.AsSpan(ClusterAt..DiskAt));
         greeting.Disk.TryWriteBytes(hello.AsSpan(DiskAt));
         hello[HostAt] = host;
+
+        // The web server of an older node waits for the end of a line before it refuses the hello.
+        hello[HostAt + 1] = (byte)'\n';
         ProofOf(secret).CopyTo(hello, SecretAt);
         return hello;
     }

@@ -87,7 +87,7 @@ public sealed class PlainPortTests : ITransportEvents, IAsyncLifetime
 
     [Theory]
     [InlineData("", "PRI ")]
-    [InlineData("000008070000000000", "PRI ")] // The web server of an older node sends GOAWAY.
+    [InlineData("000008070000000000", "PRI ")] // GOAWAY of HTTP/2
     [InlineData("02", "SHRP")]
     public async Task Link_tries_grpc_after_a_refused_hello_but_not_while_the_host_is_starting(string answer, string next)
     {
