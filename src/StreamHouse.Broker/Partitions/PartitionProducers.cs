@@ -138,8 +138,8 @@ internal sealed class PartitionProducers
 
     /// <summary>Whether each of these batches is the next one of its producer, once those before it are appended.</summary>
     /// <param name="batches">The batches in order.</param>
-    /// <param name="allowsUnknown">Whether the first batch of an unknown producer counts as its next one.</param>
-    public bool AreNext(IReadOnlyList<ReferencedBatch> batches, bool allowsUnknown)
+    /// <param name="unknownSequenceMax">The highest sequence at which an unknown producer may begin. -1 for none.</param>
+    public bool AreNext(IReadOnlyList<ReferencedBatch> batches, int unknownSequenceMax)
     {
         Dictionary<long, ProducerStamp>? latest = null;
         for (int i = 0; i < batches.Count; i++)
@@ -150,7 +150,8 @@ internal sealed class PartitionProducers
             }
             bool isNext = latest is not null && latest.TryGetValue(stamp.ProducerId, out ProducerStamp before)
                 ? stamp.Epoch == before.Epoch && stamp.FirstSequence == ((before.LastSequence + 1) & int.MaxValue)
-                : Check(stamp, out _) is var check && (check == SequenceCheck.Next || (check == SequenceCheck.Unknown && allowsUnknown));
+                : Check(stamp, out _) is var check
+                    && (check == SequenceCheck.Next || (check == SequenceCheck.Unknown && stamp.FirstSequence <= unknownSequenceMax));
             if (!isNext)
             {
                 return false;
