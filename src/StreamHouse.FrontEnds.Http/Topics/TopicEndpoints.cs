@@ -114,7 +114,7 @@ internal static class TopicEndpoints
         return new TopicDetails(
             topic.Name, topic.Id.Value, topic.Partitions, DurabilityText(topic.Durability), topic.CreatedAt,
             config.Effective().Where(_ => showsSettings).ToImmutableSortedDictionary(StringComparer.Ordinal), config.Overrides,
-            TopicSettings.UnusedIn(topic),
+            TopicSettings.UnusedIn(topic with { Config = config }),
             [
                 .. partitions.Select(p => new PartitionState(
                     p.Partition.Partition, p.LeaderEpoch, p.LogStartOffset, p.TieredEndOffset, p.HighWatermark, p.LogEndOffset, p.TailBytes, p.Online,
