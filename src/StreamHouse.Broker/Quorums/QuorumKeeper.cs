@@ -16,6 +16,9 @@ internal sealed class QuorumKeeper(
     /// <summary>The next announcement waits this long for the last one. A hanging server must not delay the news for the others.</summary>
     private static readonly TimeSpan AnnouncementWait = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>If all servers announce all the time, they make about this many calls a second together.</summary>
+    private const double AnnouncementCallsMax = 500;
+
     private readonly AsyncSignal _viewChanged = new(services.Clock);
     private readonly AsyncSignal _stateChanged = new(services.Clock);
     private readonly RunningTasks _loops = new();
@@ -90,6 +93,10 @@ internal sealed class QuorumKeeper(
         Task others = announce();
         await services.Cluster.TryReadAsync().EndsAsync(ct);
         await others.EndsAsync(limit.Token);
+
+        // Each server calls all others. Beyond a second, their own polls are as fast.
+        int servers = services.Cluster.View.Nodes.Count;
+        await Task.Delay(TimeSpan.FromSeconds(Math.Min(1, servers * (servers - 1) / AnnouncementCallsMax)), services.Clock, ct);
     }
 
     private void Repeat(AsyncSignal due, TimeSpan interval, Func<CancellationToken, Task> pass)

@@ -19,9 +19,10 @@ internal sealed class MetadataDesk(ISqlExecutor sql, long term, TimeProvider clo
     private readonly object[] _writers = StoresOver(sql);
     private readonly object[] _readers = StoresOver(new ReadsOnly(sql));
 
-    public async Task<PooledBytes> ReadAsync(Envelope request)
+    /// <summary>A read that its caller has given up does not begin. Otherwise the repetitions would queue behind it.</summary>
+    public async Task<PooledBytes> ReadAsync(Envelope request, CancellationToken ct)
     {
-        (MetadataMethod method, object?[] arguments) = MetadataMethod.ReadCall(request.Body.Span);
+        (MetadataMethod method, object?[] arguments) = MetadataMethod.ReadCall(request.Body.Span, ct);
         return Replies.OfBytes(await method.RunAsync(_readers, arguments));
     }
 
@@ -63,7 +64,7 @@ internal sealed class MetadataDesk(ISqlExecutor sql, long term, TimeProvider clo
     {
         try
         {
-            (MetadataMethod method, object?[] arguments) = MetadataMethod.ReadCall(json);
+            (MetadataMethod method, object?[] arguments) = MetadataMethod.ReadCall(json, CancellationToken.None);
             return () => method.RunAsync(_writers, arguments);
         }
         catch (Exception e)

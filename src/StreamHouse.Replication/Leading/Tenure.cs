@@ -57,7 +57,7 @@ internal sealed class Tenure
 
     public async Task<PooledBytes> AnswerAsync(string call, Envelope request, CancellationToken ct) => call switch
     {
-        CallNames.Read => await _metadata.ReadAsync(request),
+        CallNames.Read => await _metadata.ReadAsync(request, ct),
         CallNames.Write => await _metadata.WriteAsync(request),
         CallNames.Report => Replies.Of(await HearAsync(request.Read<NodeSignal>(), ct)),
         CallNames.Enter => await ChangeAsync(_nodes.EnterAsync(request.Read<RosterEntry>(), ct), ct),

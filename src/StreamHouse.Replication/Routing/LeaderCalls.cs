@@ -42,7 +42,7 @@ internal sealed class LeaderCalls(NodeCalls calls, LeaderFinder finder, TimeProv
             try
             {
                 using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, leader.Replaced.Token);
-                using ITimer slow = clock.CreateTimer(static f => ((LeaderFinder)f!).Doubt(), finder, call.DoubtAfter, DoubtInterval);
+                using ITimer slow = clock.CreateTimer(static f => ((LeaderFinder)f!).NoteSlowCall(), finder, call.DoubtAfter, DoubtInterval);
                 return await calls.SendAsync(leader.Target, call.Name, head(leader), body, call.Limit, either.Token);
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)

@@ -24,6 +24,7 @@ internal sealed class LeaderFinder(Greeter greeter, RosterBook book, NodeTasks t
 
     private readonly Lock _lock = new();
     private readonly AsyncSignal _wake = new(tasks.Clock);
+    private readonly DoubtPace _pace = new(tasks.Clock);
     private readonly HashSet<string> _asked = [];
     private readonly Dictionary<int, long> _heardAt = [];
     private TaskCompletionSource<KnownLeader> _found = NewWait();
@@ -81,8 +82,28 @@ internal sealed class LeaderFinder(Greeter greeter, RosterBook book, NodeTasks t
         return await found;
     }
 
-    /// <summary>Asks the nodes now, because the leader is slow or Raft has seen a change.</summary>
-    public void Doubt() => _wake.Set();
+    /// <summary>Asks the nodes now, because Raft has seen a change.</summary>
+    public void Doubt()
+    {
+        lock (_lock)
+        {
+            _pace.Reset();
+        }
+        _wake.Set();
+    }
+
+    /// <summary>Asks the nodes because the leader is slow, but less often the longer that lasts.</summary>
+    public void NoteSlowCall()
+    {
+        lock (_lock)
+        {
+            if (!_pace.TrySearch())
+            {
+                return;
+            }
+        }
+        _wake.Set();
+    }
 
     /// <summary>Sends no further call to a leader until it has answered a search.</summary>
     public void Forget(KnownLeader leader)

@@ -40,13 +40,13 @@ internal sealed class MetadataMethod
 
     /// <summary>Reads a call. Arguments that an older caller has left out get their defaults.</summary>
     /// <exception cref="JsonException">The method or a field is unknown.</exception>
-    public static (MetadataMethod Method, object?[] Arguments) ReadCall(ReadOnlySpan<byte> json)
+    public static (MetadataMethod Method, object?[] Arguments) ReadCall(ReadOnlySpan<byte> json, CancellationToken ct)
     {
         Utf8JsonReader reader = new(json);
         string? name = reader.Read() && reader.Read() && reader.TokenType == JsonTokenType.PropertyName ? reader.GetString() : null;
         MetadataMethod method = ByName.GetValueOrDefault(name ?? "") ?? throw new JsonException($"It does not know the method {name}.");
         object?[] arguments = new object?[method._parameters.Length];
-        arguments[method._token] = CancellationToken.None;
+        arguments[method._token] = ct;
         reader.Read();
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
