@@ -42,6 +42,10 @@ internal sealed class KafkaClient(KafkaEndpoint listener, IPEndPoint remote, IPE
     /// <summary>The client's library, once it has named it.</summary>
     public ClientSoftware? Software { get; set; }
 
+    /// <summary>The partitions that the client seeks here in vain. Null unless it is librdkafka.</summary>
+    public StrayPartitions? Strays =>
+        Software?.Librdkafka is null ? null : field ?? LazyInitializer.EnsureInitialized(ref field, () => new(access.Clock));
+
     /// <summary>
     /// Cancelled when the server stops reading requests, because the client has finished or the server stops. Waiting requests then respond with what
     /// they have.

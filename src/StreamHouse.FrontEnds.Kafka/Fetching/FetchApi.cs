@@ -123,6 +123,7 @@ internal sealed class FetchApi(
             }
             FetchResult result = await ReadAsync(fetch, request, client);
             EventLoop.StayNoMore();
+            NoteStrays(result, client);
             return outcome with { Result = result, Hints = NeedsHints(result) ? await TryReadHintsAsync(client) : null };
         }
         catch (BrokerException e) when (e.Code is BrokerErrorCode.TopicNotAuthorized or BrokerErrorCode.ClusterNotAuthorized)
@@ -178,6 +179,17 @@ internal sealed class FetchApi(
         {
             // The connection is closing, but the client still expects an answer. Send the records that are available.
             return await fetch.ReadAsync(request with { WaitMax = TimeSpan.Zero }, CancellationToken.None);
+        }
+    }
+
+    private static void NoteStrays(FetchResult result, KafkaClient client)
+    {
+        for (int i = 0; i < result.Partitions.Count; i++)
+        {
+            if (result.Partitions[i] is { Error: BrokerErrorCode.NotLeader } refused)
+            {
+                client.Strays?.NoteRefusal(refused.Partition);
+            }
         }
     }
 

@@ -31,7 +31,7 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
         if (wantsAll)
         {
             response.Topics = [.. broker.Topics.List().Where(t => call.Caller.May(Right.DescribeTopic, t.Name)).Select(t => Describe(t, brokers))];
-            return Complete(response, request, call);
+            return Complete(response, request, call, brokers.Self);
         }
         // Deduplicate topics. Otherwise a small request could demand an unbounded response.
         List<MetadataResponse.Topic> topics = [];
@@ -45,7 +45,7 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
             }
         }
         response.Topics = [.. topics];
-        return Complete(response, request, call);
+        return Complete(response, request, call, brokers.Self);
     }
 
     /// <summary>Reads the leaders that a client must see, and returns a function that describes a topic with them.</summary>
@@ -64,8 +64,9 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
     private static MetadataResponse.Topic Unknown(MetadataRequest.Topic asked, KafkaErrorCode error) =>
         new() { ErrorCode = error, Name = IsById(asked) ? null : asked.Name, TopicId = asked.TopicId };
 
-    private static MetadataResponse Complete(MetadataResponse response, MetadataRequest request, KafkaCall call)
+    private static MetadataResponse Complete(MetadataResponse response, MetadataRequest request, KafkaCall call, KafkaBroker self)
     {
+        FreeStrays(response, call.Client, self);
         foreach (MetadataResponse.Topic topic in response.Topics.Where(t => t.Partitions.Length > 0))
         {
             topic.TopicAuthorizedOperations = AuthorizedOperations.OnTopic(call.Caller, topic.Name!, request.IncludeTopicAuthorizedOperations);
@@ -75,6 +76,19 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
             }
         }
         return response;
+    }
+
+    private static void FreeStrays(MetadataResponse response, KafkaClient client, KafkaBroker self)
+    {
+        foreach (TopicPartition stuck in client.Strays?.TakeStuck(topic => Find(topic) is not null) ?? [])
+        {
+            if (Find(stuck.Topic)!.Partitions.ElementAtOrDefault(stuck.Partition) is { } partition && partition.LeaderId != self.Id)
+            {
+                (partition.ErrorCode, partition.LeaderId) = (KafkaErrorCode.LeaderNotAvailable, -1);
+            }
+        }
+
+        MetadataResponse.Topic? Find(TopicId topic) => Array.Find(response.Topics, t => t.TopicId == topic.Value);
     }
 
     // Clients of version 0 expect an address for each replica.

@@ -205,6 +205,10 @@ internal sealed class ProduceReply : PendingReply
                 continue;
             }
             _metrics.Failed(ApiKey.Produce, code);
+            if (code == KafkaErrorCode.NotLeaderOrFollower)
+            {
+                Client.Strays?.NoteRefusal(part.Target);
+            }
             failed = true;
             first = first != BrokerErrorCode.None ? first
                 : part.HasTimedOut ? BrokerErrorCode.TimedOut

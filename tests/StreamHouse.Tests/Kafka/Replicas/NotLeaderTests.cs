@@ -167,4 +167,26 @@ public sealed class NotLeaderTests(ThreeBrokers brokers, FollowedTopic topic) : 
         without.LogDir.ShouldNotBeEmpty();
         without.Topics.ShouldBeEmpty();
     }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Unlike_Kafka_a_follower_hides_the_leader_once_from_a_librdkafka_that_is_stuck_there(bool produces)
+    {
+        using RawClient client = await brokers.ConnectAsync(brokers.RackOf(2), "admin");
+        await client.CallAsync<ApiVersionsRequest, ApiVersionsResponse>(new() { ClientSoftwareName = "librdkafka", ClientSoftwareVersion = "2" }, 3);
+
+        (await AskAndFindLeaderAsync()).ShouldBe(1);
+        await Eventually.TrueAsync(async () => await AskAndFindLeaderAsync() == -1);
+        (await AskAndFindLeaderAsync()).ShouldBe(1);
+
+        async Task<int> AskAndFindLeaderAsync()
+        {
+            await (produces
+                ? (Task)client.CallAsync<ProduceRequest, ProduceResponse>(RawClient.ProduceOf(_partition.Topic, EngineRig.Batch(["v"])), 9)
+                : client.CallAsync<FetchRequest, FetchResponse>(RawClient.FetchOf(_partition.Topic, 0, 0), 11));
+            MetadataRequest request = new() { Topics = [new() { Name = _partition.Topic }] };
+            return (await client.CallAsync<MetadataRequest, MetadataResponse>(request, 4)).Topics.Single().Partitions.Single().LeaderId;
+        }
+    }
 }
