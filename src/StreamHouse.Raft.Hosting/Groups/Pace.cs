@@ -146,6 +146,15 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context, Repl
         }
     }
 
+    /// <summary>A member that cannot reach the leader has woken this follower. If the leader slept on, the follower would depose it.</summary>
+    public void WakeLeader()
+    {
+        if (!node.IsQuiesced && node.Role != Role.Leader && !node.Leader.IsNone)
+        {
+            Network.TrySend(NodeId.Of(node.Leader), Lane.Control, new OutgoingNudge(group));
+        }
+    }
+
     /// <summary>Updates <see cref="NeedsTicks"/> after the replica has worked.</summary>
     public void Settle()
     {

@@ -96,7 +96,12 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
         {
             return;
         }
+        bool wasAsleep = node.IsQuiesced;
         StepResult result = node.Step(message);
+        if (wasAsleep && message.Kind is MessageKind.PreVoteRequest or MessageKind.LeaderWanted)
+        {
+            _pace.WakeLeader();
+        }
         if (result == StepResult.LogLost)
         {
             Context.HasLostLog = true;

@@ -27,6 +27,7 @@ internal sealed class QuorumIncident(string name, int agents, Func<QuorumScript,
         new QuorumIncident("two epochs", 3, TwoEpochsAsync),
         new QuorumIncident("large batches", 3, LargeBatchesAsync),
         new QuorumIncident("unable leader", 3, UnableLeaderAsync),
+        new QuorumIncident("one cut link", 3, OneCutLinkAsync) { Tick = TimeSpan.FromMilliseconds(5) },
         new QuorumIncident("distant move", 6, DistantMoveAsync),
         new QuorumIncident("remote readers", 3, RemoteReadersAsync),
         new QuorumIncident("lost majority", 5, LostMajorityAsync),
@@ -158,6 +159,18 @@ internal sealed class QuorumIncident(string name, int agents, Func<QuorumScript,
         await s.Fleet.HostOf(s.Leader).Replicas[row.GroupId].TransferAsync(row.Replicas!.Wanted[1]);
         await s.WaitAsync(2);
         await s.AppendAsync();
+    }
+
+    // One follower of a sleeping group loses the leader, and asks the other for its vote.
+    private static async Task OneCutLinkAsync(QuorumScript s)
+    {
+        await s.Fleet.AwaitEmptyTailsAsync();
+        await s.WaitAsync(1);
+        (SimMachine follower, long term) = (s.Fleet.Machines.First(m => m != s.Leader), s.Row.Term);
+        s.Fleet.Cluster.Wires.Cut(s.Leader, follower, TimeSpan.FromSeconds(5));
+        s.Fleet.Cluster.Wires.Cut(follower, s.Leader, TimeSpan.FromSeconds(5));
+        await s.WaitAsync(5);
+        Require(s.Row.Term == term, $"A leader with a majority was deposed: term {term} became {s.Row.Term}.");
     }
 
     // All replicas move to agents that reach only each other at first, and then back. Only the tail has the records.
