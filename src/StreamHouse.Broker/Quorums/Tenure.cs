@@ -70,8 +70,13 @@ internal sealed class Tenure
             return TimeSpan.Zero;
         }
         MoveStep step = await _steps.TakeAsync(status, replicas, partition);
-        if (_services.MayLead() && Report(replicas, lagging, step) is { } report)
+        if (Report(replicas, lagging, step) is { } report)
         {
+            // A session can be in doubt too briefly for the keeper to notice. Nothing else would wake this leader then.
+            if (!_services.MayLead())
+            {
+                return LookInterval;
+            }
             await _services.Calls.ChangeAsync(ReplicaChange.Of(row, report, Log.Term));
             return MovingInterval;
         }

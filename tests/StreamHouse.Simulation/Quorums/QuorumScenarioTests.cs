@@ -19,4 +19,7 @@ public sealed class QuorumScenarioTests
     [Fact]
     public void Many_nodes_survive_the_loss_of_a_zone_and_a_join_moves_few_replicas() =>
         SharedRuns.ShouldHold((TestSeeds.IsLong ? QuorumScale.Large : QuorumScale.Small).Name, 1);
+
+    [Fact]
+    public void A_replica_that_catches_up_while_its_leaders_session_is_in_doubt_returns_to_sync() => SharedRuns.ShouldHold("quorum", 30205060);
 }
