@@ -61,9 +61,6 @@ public sealed class ClusterView : IClusterView
     /// <summary>The holders with the lost ones.</summary>
     internal IReadOnlyList<ReplicaHolder> AllHolders { get; }
 
-    /// <summary>Whether no process has a version without quorum topics.</summary>
-    internal bool AllKnowQuorums => Nodes.All(static n => n.Session.KnowsQuorums);
-
     private ViewStep Step { get; init; } = new();
 
     /// <inheritdoc/>

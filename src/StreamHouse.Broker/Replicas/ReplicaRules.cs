@@ -8,13 +8,14 @@ namespace StreamHouse.Broker.Replicas;
 
 /// <summary>Checks the factors and the lists of servers that clients ask for, and places new partitions. Thread-safe.</summary>
 /// <param name="clusterSize">See <see cref="BrokerPorts.ClusterSize"/>.</param>
-internal sealed class ReplicaRules(ClusterFollower cluster, QuorumOptions options, Func<(int Nodes, int Copies)>? clusterSize, TimeProvider clock)
+internal sealed class ReplicaRules(
+    ClusterFollower cluster, QuorumOptions options, Func<(int Nodes, int Copies, string? Older)>? clusterSize, TimeProvider clock)
 {
     private static readonly TimeSpan HoldersWait = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Whether new topics are quorum topics. A cluster that is being upgraded still creates object topics.</summary>
-    public bool IsDefault => clusterSize is not null && cluster.View is var view && view.AllKnowQuorums && CountActive(view) > 0;
+    public bool IsDefault => clusterSize is not null && cluster.View is var view && FindOlder(view) is null && CountActive(view) > 0;
 
     // A trimmed tail must be as safe in its object as it was in the logs.
     private int FactorMax =>
@@ -89,7 +90,10 @@ internal sealed class ReplicaRules(ClusterFollower cluster, QuorumOptions option
 
     private static BrokerException Invalid(string problem) => new(BrokerErrorCode.InvalidReplicaAssignment, problem);
 
-    private bool LacksHolders(ClusterView view, int? factor) => clusterSize is not null && view.AllKnowQuorums
+    // A stopped node counts too. Each upgrade stops its last older node, which must be able to return.
+    private string? FindOlder(ClusterView view) => view.Nodes.FirstOrDefault(n => !n.Session.KnowsQuorums)?.AgentId ?? clusterSize?.Invoke().Older;
+
+    private bool LacksHolders(ClusterView view, int? factor) => clusterSize is not null && FindOlder(view) is null
         && CountActive(view) < Math.Min(clusterSize().Nodes, Math.Min((factor ?? options.FactorDefault) | 1, FactorMax));
 
     // An even factor survives no more losses than the odd one below it.
@@ -101,8 +105,15 @@ internal sealed class ReplicaRules(ClusterFollower cluster, QuorumOptions option
             + $"That needs {factor} nodes, with Objects:Copies={factor} on all."
         : null;
 
-    private ClusterView RequireHolders() => cluster.View is var view && CountActive(view) > 0 ? view : throw new BrokerException(
-        BrokerErrorCode.InvalidConfig, "Durability 'quorum' needs agents that hold replicas. Set Cluster:HoldsReplicas on some, or use 'object'.");
+    private ClusterView RequireHolders()
+    {
+        ClusterView view = cluster.View;
+        string? problem = FindOlder(view) is { } older
+            ? $"Server '{older}' has a version without quorum topics. Upgrade it, or use the durability 'object'."
+            : CountActive(view) == 0 ? "Durability 'quorum' needs agents that hold replicas. Set Cluster:HoldsReplicas on some, or use 'object'."
+            : null;
+        return problem is null ? view : throw new BrokerException(BrokerErrorCode.InvalidConfig, problem);
+    }
 
     private List<ReplicaSet> Place(ClusterView view, int partitions, int? factor)
     {

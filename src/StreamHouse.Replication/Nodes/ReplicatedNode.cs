@@ -14,6 +14,9 @@ namespace StreamHouse.Replication.Nodes;
 /// <summary>One process of a Raft cluster. It gives an engine its metadata and its objects, and answers the other nodes. Thread-safe.</summary>
 internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
 {
+    /// <summary>The schema of the first program with quorum topics.</summary>
+    private const int QuorumSchema = 27;
+
     private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly NodeParts _parts;
     private readonly NodeStart _start;
@@ -54,7 +57,11 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
     public string WaitsFor => _start.WaitsFor;
 
     /// <summary>See <see cref="BrokerPorts.ClusterSize"/>. Call it after the start.</summary>
-    public (int Nodes, int Copies) MeasureCluster() => (_book.Roster!.Nodes.Count(n => n.State == NodeState.Member), _book.Roster.Shape.Copies);
+    public (int Nodes, int Copies, string? Older) MeasureCluster()
+    {
+        RosterEntry[] members = [.. _book.Roster!.Nodes.Where(n => n.State == NodeState.Member)];
+        return (members.Length, _book.Roster.Shape.Copies, Array.Find(members, n => n.Schema < QuorumSchema)?.Name);
+    }
 
     /// <summary>For tests that inspect the node.</summary>
     internal (RosterBook Book, MetadataReplica? Replica) Inside => (_book, _replica);

@@ -1,7 +1,11 @@
+using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Replicas;
+using StreamHouse.Contracts;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Nodes;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Storage.Metadata;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Clusters;
 
@@ -27,6 +31,23 @@ public sealed class UpgradeTests
         await Eventually.TrueAsync(async () => (await nodes["a"].Admin.ListAsync(CancellationToken.None)).Leader is "a" or "b");
         (await nodes["a"].Metadata.Store.ListTopicsAsync(CancellationToken.None)).ShouldBeEmpty();
         (await nodes.ReadAsync("a", session => session.Scalar("SELECT max(version) FROM schema_version"))).ShouldBe(Migrations.Current + 1);
+    }
+
+    [Fact]
+    public async Task A_stopped_node_without_quorum_topics_keeps_them_out_and_delays_no_other_topic()
+    {
+        await using BareNodes nodes = new();
+        await Task.WhenAll(
+            nodes.StartAsync("a"), nodes.StartAsync("b"), nodes.StartAsync("c", (options, ports) => new(options with { Schema = 26 }, ports)));
+        await nodes.StopAsync("c");
+        ClusterFollower cluster = new(nodes["a"].Metadata.Store, TimeProvider.System);
+        ReplicaRules rules = new(cluster, new(), nodes["a"].MeasureCluster, new ManualTimeProvider());
+
+        await rules.AwaitHoldersAsync(durability: null, factor: null, CancellationToken.None).WaitAsync(Eventually.Limit);
+        Should.Throw<BrokerException>(() => rules.PlaceTopic(1, new(Factor: 3))).Message.ShouldStartWith("Server 'c' has a version without");
+
+        await nodes.StartAsync("c");
+        await Eventually.TrueAsync(() => nodes["a"].MeasureCluster().Older is null);
     }
 
     private static ReplicatedNode CreateNewer(NodeOptions options, NodePorts ports) =>
