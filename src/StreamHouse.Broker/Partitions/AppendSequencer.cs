@@ -84,7 +84,8 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
     /// <returns>The answer for the first batch, or null.</returns>
     public Task<AppendResult>? TryAppend(ReferencedSlice slice)
     {
-        bool isInOrder = producers.AreNext(slice.Batches, unknownSequenceMax: !partition.Refused.IsEmpty ? -1 : _inherited is null ? int.MaxValue : 0);
+        bool isInOrder = producers.AreNext(
+            slice.Batches, unknownSequenceMax: !partition.Refused.IsEmpty ? -1 : _inherited is null ? int.MaxValue : 0);
         int bytes = slice.Batches.Count * ReferencedBatchBytes;
         if (!isInOrder || services.Admission.Admit(partition.Durability, bytes, out _) != AdmissionOutcome.Admitted)
         {
