@@ -105,7 +105,7 @@ internal sealed record DeliberateBreak(string Name, string Rule, string Scenario
         Engine(EngineBreak.MatchByProducerOnly, "commit a transaction by the verdict of an earlier one", "restored server", 1, 3),
         Store(Mutation.KeepOffsetsBeyondEnd, "keep a group's offset beyond the end of the log", "restored server", 1, 3),
         Engine(EngineBreak.ApplyStaleRecording, "applies a recording that was made on other tables", "stalled proposal", 1, 3),
-        Engine(EngineBreak.ReadWithoutRaftBarrier, "lets a leader read without asking a majority", "raft nodes", 1, 50),
+        Engine(EngineBreak.ReadWithoutRaftBarrier, "lets a leader read without asking a majority", "deposed reader", 1, 10),
         Engine(EngineBreak.SkipEmptyRecordings, "answers writes that change nothing without proposing them", "deposed leader", 1, 10),
         Engine(EngineBreak.RecordUnorderedLimit, "records a deletion whose rows depend on their order", "raft nodes", 1, 20),
         Engine(EngineBreak.TakeLateBatch, "takes a batch of writes after a later one of its sender", "late writes", 1, 20),

@@ -91,7 +91,7 @@ internal sealed class MetadataClients(SimCluster cluster)
     }
 
     // Only one node writes to its group. A commit that timed out must not overwrite a later one.
-    private async Task CommitAsync(string group, IClusterMetadata store)
+    public async Task CommitAsync(string group, IClusterMetadata store)
     {
         (long sent, long acknowledged) = _offsets.GetValueOrDefault(group);
         _offsets[group] = (++sent, acknowledged);
@@ -99,7 +99,7 @@ internal sealed class MetadataClients(SimCluster cluster)
         _offsets[group] = (_offsets[group].Sent, Math.Max(sent, _offsets[group].Acknowledged));
     }
 
-    private async Task FetchAsync(string group, IClusterMetadata store)
+    public async Task FetchAsync(string group, IClusterMetadata store)
     {
         long least = _offsets.GetValueOrDefault(group).Acknowledged;
         long offset = (await store.FetchOffsetsAsync(group, Ct)).SingleOrDefault()?.Offset ?? 0;

@@ -4,6 +4,7 @@ using StreamHouse.Replication;
 using StreamHouse.Replication.Calls;
 using StreamHouse.Replication.Nodes;
 using StreamHouse.Replication.Recordings;
+using StreamHouse.Replication.Routing;
 using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.Clusters.Machines;
 using StreamHouse.Simulation.Scenarios;
@@ -41,7 +42,9 @@ internal sealed class NodeIncident(string name, int machines, int copies, Func<S
     public static IReadOnlyList<Scenario> All { get; } =
     [
         new NodeIncident("stalled proposal", 3, 3, StallAsync),
-        new NodeIncident("deposed leader", 3, 3, DeposeAsync),
+        new NodeIncident("deposed leader", 3, 3, (run, nodes) => DeposeAsync(run, nodes, nodes.Metadata.SwapAsync, nodes.Metadata.SwapAsync)),
+        new NodeIncident("deposed reader", 3, 3, (run, nodes) =>
+            DeposeAsync(run, nodes, store => nodes.Metadata.CommitAsync("deposed", store), store => nodes.Metadata.FetchAsync("deposed", store))),
         new NodeIncident("late writes", 3, 3, (run, nodes) => WaitAfterAsync(run, () => nodes.Cluster.Wires.Late = ("write", Seconds(13)), 16)),
         new NodeIncident("full disks", 3, 3, FillAsync),
         new NodeIncident("flipped bits", 3, 3, FlipAsync),
@@ -93,20 +96,20 @@ internal sealed class NodeIncident(string name, int machines, int copies, Func<S
         await ClusterRun.OnAsync(leader, _ => replica.Group.ProposeAsync(stale.Encode(), CancellationToken.None));
     }
 
-    // The leader sleeps through an election and a swap. It wakes up without a network, and gets the next swap at once.
-    private static async Task DeposeAsync(SimRun run, ClusterRun nodes)
+    // The leader sleeps through an election and a write. It wakes up without a network, and gets the next call at once.
+    private static async Task DeposeAsync(SimRun run, ClusterRun nodes, Func<IClusterMetadata, Task> write, Func<IClusterMetadata, Task> call)
     {
         SimMachine deposed = nodes.Cluster.Leader!;
         nodes.Cluster.Wires.Isolate(deposed, Seconds(12));
         deposed.Process.Pause();
         await run.UntilAsync(() => nodes.Cluster.Leader is { } leader && leader != deposed, "a second leader");
-        await ClusterRun.OnAsync(nodes.Cluster.Leader!, node => nodes.Metadata.SwapAsync(node.Metadata.Store));
+        await ClusterRun.OnAsync(nodes.Cluster.Leader!, node => write(node.Metadata.Store));
         deposed.Process.Resume();
         await ClusterRun.OnAsync(deposed, async node =>
         {
             try
             {
-                await nodes.Metadata.SwapAsync(node.Metadata.Store);
+                await call(node.Metadata.Store);
             }
             catch (MetadataUnavailableException)
             {
