@@ -67,7 +67,8 @@ internal static class ProduceCommand
             string[] arguments = [.. parse.GetValue(records)!, .. parse.GetValue(values)!];
             string? path = parse.GetValue(file);
             await using Stream? opened = path is null ? null : File.OpenRead(path);
-            await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
+            RetryReasons retries = new();
+            await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct, producers: retries);
             DeliverySummary summary = new();
             await using Producer producer = client.CreateProducer(new ProducerOptions
             {
@@ -77,7 +78,7 @@ internal static class ProduceCommand
             });
             RecordSender sender = new(producer, splitter, parse.GetValue(topic)!, ParseHeaders(parse.GetValue(headers)!), parse.GetValue(partition));
             await using StallWatch watch = new(
-                () => (sender.Sent, summary.Done), token => NodeTrouble.DescribeAsync(parse, terminal, token), terminal.Error);
+                () => (sender.Sent, summary.Done), token => NodeTrouble.DescribeAsync(parse, terminal, token), retries, terminal.Error);
             await using CancellationTokenRegistration told = ct.Register(
                 () => terminal.Error.WriteLine("Interrupted. Waiting for the records in flight. Press Ctrl+C again to stop at once."));
             if (arguments.Length == 0 && path is null && terminal.IsInputInteractive)

@@ -1,8 +1,13 @@
+using StreamHouse.Cli.Shell;
+
 namespace StreamHouse.Cli.Producing;
 
 /// <summary>Tells the user why records wait, long before their delivery times out.</summary>
 internal sealed class StallWatch : IAsyncDisposable
 {
+    /// <summary>Reasons name their partition, so one stall can have thousands.</summary>
+    private const int ReasonsMax = 3;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(3);
 
     private readonly CancellationTokenSource _ended = new();
@@ -10,9 +15,10 @@ internal sealed class StallWatch : IAsyncDisposable
 
     /// <param name="count">Returns how many records were sent, and how many of them have an outcome.</param>
     /// <param name="explain">Returns the cause of a stall, or null if it knows none.</param>
+    /// <param name="retries">The errors after which the producer has sent a batch again.</param>
     /// <param name="error">Gets each cause once.</param>
-    public StallWatch(Func<(long Sent, long Done)> count, Func<CancellationToken, Task<string?>> explain, TextWriter error) =>
-        _watching = WatchAsync(count, explain, error);
+    public StallWatch(Func<(long Sent, long Done)> count, Func<CancellationToken, Task<string?>> explain, RetryReasons retries, TextWriter error) =>
+        _watching = WatchAsync(count, explain, retries, error);
 
     public async ValueTask DisposeAsync()
     {
@@ -21,20 +27,29 @@ internal sealed class StallWatch : IAsyncDisposable
         _ended.Dispose();
     }
 
-    private async Task WatchAsync(Func<(long Sent, long Done)> count, Func<CancellationToken, Task<string?>> explain, TextWriter error)
+    private async Task WatchAsync(
+        Func<(long Sent, long Done)> count, Func<CancellationToken, Task<string?>> explain, RetryReasons retries, TextWriter error)
     {
         string? told = null;
+        HashSet<string> reasons = [];
         while (true)
         {
             long sent = count().Sent;
             await Task.Delay(Interval, _ended.Token);
+            string? reason = retries.Take();
             if (count().Done >= sent)
             {
                 told = null;
+                reasons.Clear();
+                continue;
             }
-            else if (await explain(_ended.Token) is { } cause && cause != told)
+            if (await explain(_ended.Token) is { } cause && cause != told)
             {
                 await error.WriteLineAsync($"streamctl: Records wait for their acknowledgement. {told = cause}");
+            }
+            if (reason is not null && reasons.Count < ReasonsMax && reasons.Add(reason))
+            {
+                await error.WriteLineAsync($"streamctl: Still trying. The last attempt failed: {ForeignText.Printable(reason)}");
             }
         }
     }

@@ -10,8 +10,12 @@ namespace StreamHouse.Cli.Shell;
 /// </summary>
 internal sealed class OutageLog(TextWriter error) : ILoggerFactory, ILogger
 {
+    /// <summary>Gets the lines of producers, or null.</summary>
+    public ILogger? Producers { get; init; }
+
     /// <inheritdoc/>
-    public ILogger CreateLogger(string categoryName) => categoryName == typeof(StreamHouseClient).FullName ? this : NullLogger.Instance;
+    public ILogger CreateLogger(string categoryName) => categoryName == typeof(StreamHouseClient).FullName ? this
+        : categoryName == typeof(Producer).FullName && Producers is not null ? Producers : NullLogger.Instance;
 
     /// <inheritdoc/>
     public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;

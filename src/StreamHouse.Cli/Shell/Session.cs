@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Microsoft.Extensions.Logging;
 using StreamHouse.Client;
 using StreamHouse.Rpc.Tls;
 
@@ -14,8 +15,10 @@ internal static class Session
     /// Connects to the server. Checks the address first, because the client alone would retry until its timeout before reporting an error.
     /// </summary>
     /// <exception cref="CommandException">No gRPC server answers at the address. The message names the likely cause.</exception>
-    public static async Task<StreamHouseClient> OpenAsync(ParseResult parse, GlobalOptions globals, CancellationToken ct, int connections = 1) =>
-        new(await ProbeAsync(parse, globals, ct) with { ConnectionsPerAddress = connections }, new OutageLog(parse.InvocationConfiguration.Error));
+    public static async Task<StreamHouseClient> OpenAsync(
+        ParseResult parse, GlobalOptions globals, CancellationToken ct, int connections = 1, ILogger? producers = null) => new(
+        await ProbeAsync(parse, globals, ct) with { ConnectionsPerAddress = connections },
+        new OutageLog(parse.InvocationConfiguration.Error) { Producers = producers });
 
     /// <summary>Checks the address like <see cref="OpenAsync"/>, and returns the options for a client.</summary>
     public static async Task<StreamHouseClientOptions> ProbeAsync(ParseResult parse, GlobalOptions globals, CancellationToken ct)
