@@ -167,7 +167,7 @@ internal sealed class Engine : IAsyncDisposable
             Broker = broker,
             Access = access,
             AuditTopic = new AuditTopic(broker, isInFleet ? settings.Get<ClusterMembership>().AgentGroup : "", peers.AppendAuditAsync, clock),
-            Insight = new FleetInsight(broker, new ReadinessProbe(broker, settings.Get<HttpApiOptions>().Readiness, clock), clock, peers),
+            Insight = new FleetInsight(broker, new ReadinessProbe(broker, settings.Get<HttpApiOptions>().Readiness, clock), clock, peers, host.Nodes),
             Loops = loops,
             Metrics = metrics,
             Collector = collector,

@@ -8,7 +8,8 @@ namespace StreamHouse.Services.Insight;
 /// <param name="broker">This server.</param>
 /// <param name="ask">Asks a server, which may be this one.</param>
 /// <param name="clock">The clock.</param>
-internal sealed class FleetCollector(IBroker broker, Func<ClusterNode, ReportQuery, Task<ServerReport>> ask, TimeProvider clock)
+/// <param name="nodes">The nodes of a Raft cluster, or null.</param>
+internal sealed class FleetCollector(IBroker broker, Func<ClusterNode, ReportQuery, Task<ServerReport>> ask, TimeProvider clock, INodeAdmin? nodes)
 {
     /// <summary>After a longer pause between rounds, an earlier failure of a server says nothing about it.</summary>
     private static readonly TimeSpan FailureAgeMax = TimeSpan.FromSeconds(10);
@@ -38,7 +39,7 @@ internal sealed class FleetCollector(IBroker broker, Func<ClusterNode, ReportQue
 
         // The newest step counts when all servers have reported it. A clock that is far behind must not hold the others back.
         long newest = Math.Clamp(servers.Min(s => s.Report?.Activity.NewestStep) ?? now, now - ActivitySample.RecentSteps, now);
-        return new FleetSnapshot(cluster, servers, _history.ReadUpTo(newest), newest, Join(own));
+        return new FleetSnapshot(cluster, servers, _history.ReadUpTo(newest), newest, Join(own), nodes?.Current);
     }
 
     private Source Ask(ClusterNode node, DateTimeOffset timelineSince, bool isResumed)

@@ -39,10 +39,11 @@ internal sealed class FleetInsight
     /// <param name="probe">Checks its stores.</param>
     /// <param name="clock">The clock.</param>
     /// <param name="peers">Asks the other servers. Null if there are none.</param>
-    public FleetInsight(IBroker broker, ReadinessProbe probe, TimeProvider clock, IReportingPeers? peers = null)
+    /// <param name="nodes">The nodes of a Raft cluster, or null.</param>
+    public FleetInsight(IBroker broker, ReadinessProbe probe, TimeProvider clock, IReportingPeers? peers = null, INodeAdmin? nodes = null)
     {
         (_broker, _clock) = (broker, clock);
-        _snapshot = new(new FleetCollector(broker, AskAsync, clock).CollectAsync, RoundAge, clock);
+        _snapshot = new(new FleetCollector(broker, AskAsync, clock, nodes).CollectAsync, RoundAge, clock);
         _health = new(probe.CheckAsync, HealthAge, clock);
         _cost = new(MeasureCostAsync, CostAge, clock);
 

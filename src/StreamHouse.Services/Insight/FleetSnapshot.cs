@@ -19,8 +19,9 @@ internal sealed record ServerState(AgentSummary Agent, ServerReport? Report, str
 /// <param name="samples">The samples of all servers together, the oldest first.</param>
 /// <param name="newest">The newest step that is complete.</param>
 /// <param name="timeline">The changes of the cluster.</param>
+/// <param name="nodes">The nodes of a Raft cluster, or null.</param>
 internal sealed class FleetSnapshot(
-    ClusterSummary cluster, IReadOnlyList<ServerState> servers, ActivitySample[] samples, long newest, Timeline timeline)
+    ClusterSummary cluster, IReadOnlyList<ServerState> servers, ActivitySample[] samples, long newest, Timeline timeline, NodesReport? nodes)
 {
     private const int GroupsMax = 10;
     private const int SlowestMax = 20;
@@ -36,7 +37,7 @@ internal sealed class FleetSnapshot(
 
     public Timeline Timeline => timeline;
 
-    public FleetHealth Health { get; } = FleetChecks.Judge(cluster, servers);
+    public FleetHealth Health { get; } = FleetChecks.Judge(cluster, servers, nodes);
 
     /// <summary>The traffic of all topics that have some, the busiest first.</summary>
     public IReadOnlyList<TopicRate> Rates => _rates ??=

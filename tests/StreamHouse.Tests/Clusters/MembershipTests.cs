@@ -129,16 +129,35 @@ public sealed class MembershipTests
         Task<int> produce = RunAsync(cluster["a"], "produce refused late", Stream.Null, note);
         (await RunAsync(cluster["a"], "topic create other --timeout 1s", Stream.Null, failed)).ShouldNotBe(0);
         failed.ToString().ShouldContain(Cause);
-        await Eventually.TrueAsync(() =>
-        {
-            lock (note)
-            {
-                return waiting.ToString().Contains($"Records wait for their acknowledgement. {Cause}");
-            }
-        });
+        await AwaitTextAsync(note, waiting, $"Records wait for their acknowledgement. {Cause}");
         await cluster.StartAsync("b");
         await cluster.ShouldServeAsync("a");
         (await produce).ShouldBe(0, waiting.ToString());
+    }
+
+    [Fact]
+    public async Task Health_and_a_waiting_producer_tell_of_a_missing_node_until_it_returns()
+    {
+        await using TestCluster cluster = new(voters: 3);
+        await cluster.FoundAsync();
+        await using StreamHouseClient client = cluster.Connect("a");
+        await using StringWriter waiting = new();
+        var note = TextWriter.Synchronized(waiting);
+        const string Create = "topic create strict -p 1 --durability quorum --replication-factor 3 --config min.insync.replicas=3 --timeout 60s";
+        (await RunAsync(cluster["a"], Create, Stream.Null, note)).ShouldBe(0, waiting.ToString());
+
+        await cluster.StopAsync("c");
+
+        await Eventually.TrueAsync(async () => await client.Insight.GetHealthAsync() is { State: FleetHealthState.Degraded } health
+            && health.Checks.Any(check => check is { Name: "servers", Agents: ["c"], Error: "The node is down. See 'streamctl node list'." }));
+        await Eventually.TrueAsync(async () =>
+            await client.Replicas.DescribeAsync(new("strict", 0)) is { Leader: not null, IsUnderReplicated: true });
+        Task<int> produce = RunAsync(cluster["a"], "produce strict late", Stream.Null, note);
+        await AwaitTextAsync(note, waiting, "in sync for min.insync.replicas=3");
+        produce.IsCompleted.ShouldBeFalse();
+        await cluster.StartAsync("c");
+        (await produce).ShouldBe(0, waiting.ToString());
+        await Eventually.TrueAsync(async () => (await client.Insight.GetHealthAsync()).State == FleetHealthState.Ready);
     }
 
     [Fact]
@@ -164,4 +183,12 @@ public sealed class MembershipTests
             Environment = name => name == "STREAMHOUSE_ADDR" ? server.Endpoints.Grpc : null,
         },
         TestContext.Current.CancellationToken);
+
+    private static Task AwaitTextAsync(TextWriter synchronized, StringWriter written, string text) => Eventually.TrueAsync(() =>
+    {
+        lock (synchronized)
+        {
+            return written.ToString().Contains(text);
+        }
+    });
 }
