@@ -3,6 +3,7 @@
 #   in each round, by default   rate (6 partitions, with memory), wide (1,000 partitions), one (one at a time), steady, commits, transfer
 #   once, after the last round  calm (BENCH_CALM_SECONDS at 80 % load, 600), kills (BENCH_KILLS, 200), many (BENCH_PARTITIONS, 10,000), replica
 # BENCH_RECORDS is the size of a run at full load (2,000,000), and BENCH_SECONDS the time of the other measurements (3).
+# BENCH_RECONNECT_MS sets the client's reconnect.backoff.max.ms.
 # shellcheck shell=bash disable=SC2154,SC1091 # bench.sh, bench/nodes.sh and demo/servers.sh set the variables.
 
 . bench/kafka.sh

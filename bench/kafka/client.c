@@ -108,6 +108,8 @@ static rd_kafka_t *producer(const char *address, const char *linger)
     rd_kafka_conf_t *conf = rd_kafka_conf_new();
     set(conf, "acks", "all");
     set(conf, "linger.ms", linger);
+    if (getenv("BENCH_RECONNECT_MS"))
+        set(conf, "reconnect.backoff.max.ms", getenv("BENCH_RECONNECT_MS"));
     rd_kafka_conf_set_dr_msg_cb(conf, on_delivery);
     return start(RD_KAFKA_PRODUCER, conf, address);
 }

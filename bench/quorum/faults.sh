@@ -15,7 +15,9 @@ measure_calm() {
   local rate before
   create_topic calm 6
   ctl topic alter calm --config retention.ms=10000 >/dev/null
-  rate=$(($(full_load calm) * 8 / 10))
+  # New nodes are slow, so only the last three runs count.
+  rate=$(($(for _ in $(seq 8); do full_load calm; done | tail -3 | kafka_median) * 8 / 10))
+  echo "calm offers $rate records a second" >&2
   before=$(epochs calm)
   "$performance" -P -b "$(brokers)" -t calm -c $((rate * calm_seconds)) -r "$rate" -s 100 -a -1 -X linger.ms=5 2>&1 | tail -1 >&2
   note calm $(($(epochs calm) - before))
@@ -36,9 +38,13 @@ kill_leader() {
   for name in "${nodes[@]}"; do servers+=("${ports[kafka-$name]}=${pids[$name]}"); done
   echo >&"${CLIENT[1]}"
   read -r answer <&"${CLIENT[0]}"
-  { out=$(probe kill single "${servers[@]}" 2>&3); } 3>&2 2>/dev/null
-  echo >&"${CLIENT[1]}"
-  read -r answer <&"${CLIENT[0]}"
+  # The shell reports a killed job at its next chance, which "jobs" gives it here.
+  {
+    out=$(probe kill single "${servers[@]}" 2>&3)
+    echo >&"${CLIENT[1]}"
+    read -r answer <&"${CLIENT[0]}"
+    jobs >/dev/null
+  } 3>&2 2>/dev/null
   note "$1" "$(field milliseconds <<<"$out")"
   note resumed "$(field longest <<<"$answer")"
   for name in "${nodes[@]}"; do
