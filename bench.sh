@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Measures the server and, in turn with it, its peers; prints a table. Takes about two minutes a round on a quiet machine.
-#   ./bench.sh [--only PART | --against CHECKOUT [--only reading]] [ROUNDS]
+#   ./bench.sh [--only PART | --against CHECKOUT... [--only GROUP,...]] [ROUNDS]
 # ROUNDS are 3 by default. The tables show median, minimum and maximum. Each part is a file in bench/. The first two run by default.
 #   native     with StreamHouse's client
 #   kafka      with librdkafka
@@ -19,28 +19,32 @@
 #   cluster    a Raft cluster beside etcd and a fleet
 #   quorum     quorum topics beside JetStream and etcd; bench/quorum.sh says how to choose its rows
 #   console    the first page of the web console, and the cost of an open tab
-# --against measures the server of another checkout in turn with this one and prints the ratios (bench/against.sh).
-# With --only reading it compares reads from objects (bench/reading.sh). That needs 1.5 GB of disk a round.
+# --against measures the servers of other checkouts in turn with this one, and compares each row with the best of them.
+# The groups of its rows are requests, writing, reading, coordinating, idle, tls and dotnet. It needs 5 GB of disk.
 set -euo pipefail
 cd "$(dirname "$0")"
-parts=(native kafka) rounds=3 other=
+parts=(native kafka) rounds=3 others=() only=
 usage() { sed -n '2,/^set /s/^# //p' "$0" >&2; exit 2; }
 while [ $# -gt 0 ]; do
   case $1 in
-    --only)
-      case ${2:-} in
-        native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | raft | cluster | console | search) ;;
-        quorum) ;;
-        reading) [ -n "$other" ] || usage ;;
-        *) usage ;;
-      esac
-      parts=("$2"); shift ;;
-    --against) other=${2:-}; [ -x "$other/build.sh" ] || usage; parts=(against); shift ;;
+    --only) only=${2:-}; [ -n "$only" ] || usage; shift ;;
+    --against) [ -x "${2:-}/build.sh" ] || usage; others+=("$2"); shift ;;
     [1-9] | [1-9][0-9]) rounds=$1 ;;
-    *) usage ;;
+    *) [ ${#others[@]} -gt 0 ] && [ -x "$1/build.sh" ] || usage; others+=("$1") ;;
   esac
   shift
 done
+
+if [ ${#others[@]} -gt 0 ]; then
+  . bench/against.sh
+  exit
+fi
+case $only in
+  '') ;;
+  native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | raft | cluster | console | search | quorum)
+    parts=("$only") ;;
+  *) usage ;;
+esac
 
 if [ "${parts[0]}" = raft ]; then
   . bench/raft.sh

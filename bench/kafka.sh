@@ -2,10 +2,12 @@
 # Needs gcc and librdkafka. eng/librdkafka.sh builds librdkafka when it runs as root on Debian.
 
 prepare_kafka() {
-  local source
+  local source program
   source=$(eng/librdkafka.sh performance)
   performance=$source/examples/rdkafka_performance
-  gcc -O2 -I"$source/src" bench/kafka/client.c -o "$work/client" -L"$source/src" -l:librdkafka.so.1 -Wl,-rpath,"$source/src" -lpthread
+  for program in client load; do
+    gcc -O2 -I"$source/src" "bench/kafka/$program.c" -o "$work/$program" -L"$source/src" -l:librdkafka.so.1 -Wl,-rpath,"$source/src" -lpthread
+  done
   gcc -O2 bench/kafka/connections.c -o "$work/connections"
   gcc -O2 bench/kafka/disk.c -o "$work/disk"
   gcc -O2 bench/kafka/floor.c -o "$work/floor"

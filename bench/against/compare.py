@@ -1,0 +1,48 @@
+"""Measures the servers of several checkouts in turn, and compares the last one with the others. bench/against.sh prepares the tools."""
+
+import argparse
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+from ratios import Results, table
+from workloads import GROUPS, Rows, measure, measure_peers
+
+
+def add(results: Results, rows: Rows) -> None:
+    for row, figure in rows:
+        results.setdefault(row, []).append(figure)
+
+
+def name_of(checkout: Path) -> str:
+    return subprocess.run(["git", "-C", checkout, "rev-parse", "--short", "HEAD"], capture_output=True, text=True).stdout.strip() or checkout.name
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--tools", type=Path, required=True)
+    parser.add_argument("--rounds", type=int, required=True)
+    parser.add_argument("--only", default="")
+    parser.add_argument("checkouts", type=lambda path: Path(path).resolve(), nargs="+")
+    options = parser.parse_args()
+    groups: list[str] = options.only.split(",") if options.only else GROUPS
+    if unknown := [group for group in groups if group not in GROUPS]:
+        parser.error(f"There is no group '{unknown[0]}'. The groups are {', '.join(GROUPS)}.")
+
+    names = [name_of(checkout) for checkout in options.checkouts]
+    sides: list[Results] = [{} for _ in names]
+    peers: Results = {}
+    for done in range(options.rounds):
+        print(f"round {done + 1} of {options.rounds}", file=sys.stderr)
+        # The order alternates, because a machine can slow down while it works.
+        for side in sorted(range(len(sides)), reverse=done % 2 == 1):
+            add(sides[side], measure(options.tools, options.checkouts[side], groups))
+        add(peers, measure_peers(options.tools, options.checkouts[-1], groups))
+    model = Path("/proc/cpuinfo").read_text().partition("model name")[2].partition(":")[2].partition("\n")[0].strip()
+    print(f"Machine: {model}, {os.cpu_count()} cores, shared by clients and server\n")
+    print(table(names, sides, peers))
+
+
+if __name__ == "__main__":
+    main()

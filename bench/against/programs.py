@@ -1,0 +1,122 @@
+"""Starts the servers and the clients of the comparison."""
+
+import json
+import os
+import shutil
+import socket
+import struct
+import subprocess
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from pathlib import Path
+
+TIMEOUT_SECONDS = 180
+
+
+def run(*command: object) -> str:
+    done = subprocess.run([str(part) for part in command], capture_output=True, text=True, timeout=TIMEOUT_SECONDS)
+    if done.returncode != 0:
+        raise SystemExit(f"{' '.join(map(str, command))} failed:\n{done.stderr[-2000:]}")
+    return done.stdout
+
+
+def figures(*command: object) -> dict[str, float]:
+    """Runs a program that prints JSON. The numbers of inner objects join those of the outer one."""
+    found: dict[str, float] = {}
+    json.loads(run(*command), object_hook=found.update)
+    return found
+
+
+@dataclass
+class Broker:
+    """A process that serves Kafka's protocol. `tools` is the folder with the compiled programs of bench/kafka."""
+
+    tools: Path
+    pid: int
+    kafka: str
+
+    @property
+    def port(self) -> str:
+        return self.kafka.rpartition(":")[2]
+
+    def load(self, mode: str, topic: str, count: int, size: int, width: int, *settings: str) -> float:
+        return figures(self.tools / "load", mode, topic, count, size, width, f"bootstrap.servers={self.kafka}", *settings)["perSecond"]
+
+    def client(self, mode: str, *arguments: object) -> dict[str, float]:
+        return figures(self.tools / "client", mode, self.kafka, *arguments)
+
+    def connections(self, mode: str, *arguments: object) -> dict[str, float]:
+        return figures(self.tools / "connections", mode, self.port, *arguments)
+
+    def processor_seconds(self) -> float:
+        # This is the clock that clock_getcpuclockid returns. /proc counts only hundredths of a second.
+        return time.clock_gettime((~self.pid << 3) | 2)
+
+    def mebibytes(self, name: str) -> float:
+        return int(Path(f"/proc/{self.pid}/status").read_text().split(f"{name}:")[1].split()[0]) / 1024
+
+    def settle(self) -> None:
+        """Waits until the uploads and the compiler are quiet, but at most five seconds."""
+        for _ in range(33):
+            before = self.processor_seconds()
+            time.sleep(0.15)
+            if self.processor_seconds() - before < 0.01:
+                return
+
+
+@dataclass
+class Server(Broker):
+    checkout: Path
+    grpc: str
+    topics: set[str] = field(default_factory=set)
+
+    def streamctl(self, *arguments: object) -> dict[str, float]:
+        return figures(self.checkout / "artifacts/streamctl", *arguments, "--addr", self.grpc, "--output", "json")
+
+    def create(self, topic: str, partitions: int) -> str:
+        self.load("create", topic, 1, 1, partitions)
+        self.topics.add(topic)
+        return topic
+
+    def offers(self, api: int) -> bool:
+        """Asks with version 0 of ApiVersions. The first release has neither groups nor transactions."""
+        with socket.create_connection(("127.0.0.1", int(self.port)), TIMEOUT_SECONDS) as link, link.makefile("rb") as answer:
+            link.sendall(struct.pack(">ihhih", 10, 18, 0, 1, -1))
+            count = struct.unpack(">iihi", answer.read(14))[3]
+            return any(key == api for key, _, _ in struct.iter_unpack(">hhh", answer.read(6 * count)))
+
+
+@contextmanager
+def serve(tools: Path, checkout: Path, *settings: str) -> Iterator[Server]:
+    """Runs the server of a checkout on an empty folder."""
+    data = tools / "data"
+    command = [str(checkout / "artifacts/streamhouse"), "--data-dir", str(data), "--log-level", "warning"]
+    command += ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0", *(f"--set={setting}" for setting in settings)]
+    with (tools / "server.log").open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
+        try:
+            while not (data / "endpoints.json").exists():
+                if process.poll() is not None:
+                    raise SystemExit(f"The server of {checkout} did not start:\n{(tools / 'server.log').read_text()}")
+                time.sleep(0.02)
+            endpoints = json.loads((data / "endpoints.json").read_text())
+            yield Server(tools, process.pid, endpoints["kafka"], checkout, endpoints["grpc"])
+        finally:
+            process.kill()
+            process.wait()
+            shutil.rmtree(data, ignore_errors=True)
+            # The next server must not wait for the disk to free these files.
+            os.sync()
+
+
+@contextmanager
+def serve_peer(tools: Path, program: str, *arguments: str) -> Iterator[Broker]:
+    """Runs the mock broker or the floor. Both print their address first."""
+    pipe = subprocess.PIPE
+    with subprocess.Popen([tools / program, *arguments], stdin=pipe, stdout=pipe, stderr=subprocess.DEVNULL, text=True) as process:
+        try:
+            assert process.stdout is not None
+            yield Broker(tools, process.pid, process.stdout.readline().strip())
+        finally:
+            process.kill()
