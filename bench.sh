@@ -18,9 +18,11 @@
 #   raft       StreamHouse.Raft.Hosting beside etcd and DotNext; ten rounds take about five minutes
 #   cluster    a Raft cluster beside etcd and a fleet
 #   quorum     quorum topics beside JetStream and etcd; bench/quorum.sh says how to choose its rows
+#   tail       a producer's p99 beside background work; needs kcat
+#   growth     the cost of ten times the partitions, connections, groups and objects
 #   console    the first page of the web console, and the cost of an open tab
 # --against measures the servers of other checkouts in turn with this one, and compares each row with the best of them.
-# The groups of its rows are requests, writing, reading, coordinating, idle, tls and dotnet. It needs 5 GB of disk.
+# The groups of its rows are requests, writing, reading, coordinating, idle, tls and dotnet. It needs 3 GB of disk for each checkout.
 set -euo pipefail
 cd "$(dirname "$0")"
 parts=(native kafka) rounds=3 others=() only=
@@ -35,7 +37,7 @@ while [ $# -gt 0 ]; do
   shift
 done
 
-if [ ${#others[@]} -gt 0 ]; then
+if [ ${#others[@]} -gt 0 ] || [ "$only" = tail ] || [ "$only" = growth ]; then
   . bench/against.sh
   exit
 fi

@@ -62,7 +62,7 @@ round_kafka() {
   # 4 GB is far more than the server keeps in memory, so the rate includes writing segments.
   ours=$(kafka_produce "$kafka_address" kib 4000000 1024)
   note kafka_kib "$(kafka_divide "$ours" 976.5625 %.0f)"
-  note kafka_kib_share "$(awk -v a="$ours" -v d="$disk_rate" 'BEGIN { printf "%.0f", 100 * a * 1024 / 1e6 / (d / 2) }')"
+  note kafka_kib_share "$(awk -v a="$ours" -v d="$disk_rate" 'BEGIN { printf "%.0f", 100 * a * 1024 / 1e6 / d }')"
   theirs=$(kafka_produce "$mock" kib 2000000 1024)
   note kafka_kib_mock "$(kafka_divide "$theirs" 976.5625 %.0f)"
   eval "exec ${MOCK[1]}>&-"; wait "$MOCK_PID" 2>/dev/null || true
@@ -114,7 +114,7 @@ table_kafka() {
 | produce, acks=all, synced before every acknowledgement | $(summary kafka_produce) records/s | |
 | the same against the client's in-memory mock broker, in turn | $(summary kafka_ratio %.2f) × | ≥ 0.8 |
 | produce 1 KiB, 4 GB, segments written too | $(summary kafka_kib) MB/s | |
-| the same as a share of half the disk's sequential rate | $(summary kafka_kib_share) % | ≥ 70 |
+| the same as a share of the disk's sequential rate | $(summary kafka_kib_share) % | ≥ 80 |
 | consume from the hot tail | $(summary kafka_tail) records/s | ≥ 2,000,000 |
 | consume from objects, after a restart | $(summary kafka_objects) records/s | ≥ 1,000,000 |
 | one at a time, p50 | $(summary kafka_one_p50 %.3f) ms | ≤ 0.15 |

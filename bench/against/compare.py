@@ -6,13 +6,17 @@ import subprocess
 import sys
 from pathlib import Path
 
+from programs import Rows
 from ratios import Results, table
-from workloads import GROUPS, Rows, measure, measure_peers
+from workloads import GROUPS, ON_REQUEST, measure, measure_peers
 
 
-def add(results: Results, rows: Rows) -> None:
-    for row, figure in rows:
-        results.setdefault(row, []).append(figure)
+def run_in_turn(results: list[Results], work: list[Rows]) -> None:
+    """Measures each row on all sides before the next one, because the speed of a machine drifts."""
+    for rows in zip(*work, strict=True):
+        for side, (row, figure) in zip(results, rows, strict=True):
+            if figure is not None:
+                side.setdefault(row, []).append(figure)
 
 
 def name_of(checkout: Path) -> str:
@@ -27,18 +31,17 @@ def main() -> None:
     parser.add_argument("checkouts", type=lambda path: Path(path).resolve(), nargs="+")
     options = parser.parse_args()
     groups: list[str] = options.only.split(",") if options.only else GROUPS
-    if unknown := [group for group in groups if group not in GROUPS]:
-        parser.error(f"There is no group '{unknown[0]}'. The groups are {', '.join(GROUPS)}.")
+    if unknown := [group for group in groups if group not in GROUPS + ON_REQUEST]:
+        parser.error(f"There is no group '{unknown[0]}'. The groups are {', '.join(GROUPS + ON_REQUEST)}.")
 
     names = [name_of(checkout) for checkout in options.checkouts]
     sides: list[Results] = [{} for _ in names]
     peers: Results = {}
     for done in range(options.rounds):
         print(f"round {done + 1} of {options.rounds}", file=sys.stderr)
-        # The order alternates, because a machine can slow down while it works.
-        for side in sorted(range(len(sides)), reverse=done % 2 == 1):
-            add(sides[side], measure(options.tools, options.checkouts[side], groups))
-        add(peers, measure_peers(options.tools, options.checkouts[-1], groups))
+        order = -1 if done % 2 else 1
+        run_in_turn(sides[::order], [measure(options.tools, checkout, groups) for checkout in options.checkouts[::order]])
+        run_in_turn([peers], [measure_peers(options.tools, options.checkouts[-1], groups)])
     model = Path("/proc/cpuinfo").read_text().partition("model name")[2].partition(":")[2].partition("\n")[0].strip()
     print(f"Machine: {model}, {os.cpu_count()} cores, shared by clients and server\n")
     print(table(names, sides, peers))

@@ -6,13 +6,18 @@ import shutil
 import socket
 import struct
 import subprocess
+import tempfile
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
+# The figure is None if a release lacks the feature.
+Rows = Iterator[tuple[str, float | None]]
+
 TIMEOUT_SECONDS = 180
+API_VERSIONS = 18
 
 
 def run(*command: object) -> str:
@@ -27,6 +32,12 @@ def figures(*command: object) -> dict[str, float]:
     found: dict[str, float] = {}
     json.loads(run(*command), object_hook=found.update)
     return found
+
+
+def ask(link: socket.socket, api: int, version: int, body: bytes = b"") -> bytes:
+    link.sendall(struct.pack(">ihhih", 10 + len(body), api, version, 1, -1) + body)
+    with link.makefile("rb") as answer:
+        return answer.read(struct.unpack(">i", answer.read(4))[0])
 
 
 @dataclass
@@ -59,10 +70,10 @@ class Broker:
 
     def settle(self) -> None:
         """Waits until the uploads and the compiler are quiet, but at most five seconds."""
-        for _ in range(33):
+        for _ in range(60):
             before = self.processor_seconds()
-            time.sleep(0.15)
-            if self.processor_seconds() - before < 0.01:
+            time.sleep(0.08)
+            if self.processor_seconds() - before < 0.008:
                 return
 
 
@@ -81,24 +92,26 @@ class Server(Broker):
         return topic
 
     def offers(self, api: int) -> bool:
-        """Asks with version 0 of ApiVersions. The first release has neither groups nor transactions."""
-        with socket.create_connection(("127.0.0.1", int(self.port)), TIMEOUT_SECONDS) as link, link.makefile("rb") as answer:
-            link.sendall(struct.pack(">ihhih", 10, 18, 0, 1, -1))
-            count = struct.unpack(">iihi", answer.read(14))[3]
-            return any(key == api for key, _, _ in struct.iter_unpack(">hhh", answer.read(6 * count)))
+        """Asks with version 0 of ApiVersions. The first release has no transactions."""
+        with self.connect() as link:
+            return any(key == api for key, _, _ in struct.iter_unpack(">hhh", ask(link, API_VERSIONS, 0)[10:]))
+
+    def connect(self) -> socket.socket:
+        return socket.create_connection(("127.0.0.1", int(self.port)), TIMEOUT_SECONDS)
 
 
 @contextmanager
 def serve(tools: Path, checkout: Path, *settings: str) -> Iterator[Server]:
     """Runs the server of a checkout on an empty folder."""
-    data = tools / "data"
+    data = Path(tempfile.mkdtemp(dir=tools))
+    output = data.with_suffix(".log")
     command = [str(checkout / "artifacts/streamhouse"), "--data-dir", str(data), "--log-level", "warning"]
     command += ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0", *(f"--set={setting}" for setting in settings)]
-    with (tools / "server.log").open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
+    with output.open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
         try:
             while not (data / "endpoints.json").exists():
                 if process.poll() is not None:
-                    raise SystemExit(f"The server of {checkout} did not start:\n{(tools / 'server.log').read_text()}")
+                    raise SystemExit(f"The server of {checkout} did not start:\n{output.read_text()}")
                 time.sleep(0.02)
             endpoints = json.loads((data / "endpoints.json").read_text())
             yield Server(tools, process.pid, endpoints["kafka"], checkout, endpoints["grpc"])

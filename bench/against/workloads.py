@@ -1,11 +1,10 @@
 """The work behind the rows. Each group yields (row, figure). A row that ends with "/s" is a rate; in all others, less is better."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
 
-from programs import Broker, Server, figures, serve, serve_peer
-
-Rows = Iterator[tuple[str, float]]
+from disturbances import growth, tail
+from programs import Broker, Rows, Server, figures, serve, serve_peer
 
 # With these, librdkafka sends what Java's producer sends by default.
 SMALL_BATCHES = ("batch.size=16384", "max.in.flight=5", "enable.idempotence=true", "linger.ms=5")
@@ -13,7 +12,7 @@ LARGE_BATCHES = ("linger.ms=5",)
 # By default the consumer pauses for a second whenever its queue is full, and for half a second at the end of a partition.
 READING = ("queued.min.messages=10000000", "queued.max.messages.kbytes=2000000", "fetch.wait.max.ms=10")
 TLS = ("security.protocol=ssl", "enable.ssl.certificate.verification=false")
-END_TXN, OFFSET_COMMIT = 26, 8
+END_TXN = 26
 
 ONE_AT_A_TIME = "one at a time, p50, ms"
 STEADY = "50,000 records/s, p99, ms"
@@ -22,71 +21,74 @@ IDLE = "1,000 idle consumers, % of a core"
 
 
 def warm_up(server: Server) -> None:
-    server.load("produce", server.create("warm", 4), 100_000, 1024, 4, *SMALL_BATCHES)
-    server.load("consume", "warm", 100_000, 1024, 4, *READING, "fetch.message.max.bytes=16384")
-    server.client("one", "warm", 2000)
+    server.load("produce", server.create("warm", 4), 35_000, 1024, 4, *SMALL_BATCHES)
+    server.load("consume", "warm", 35_000, 1024, 4, *READING, "fetch.message.max.bytes=16384")
     server.settle()
 
 
 def produce(server: Server, topic: str, count: int, size: int, partitions: int, *settings: str) -> float:
-    rate = server.load("produce", server.create(topic, partitions), count, size, partitions, *settings)
-    server.settle()
-    return rate
+    return server.load("produce", server.create(topic, partitions), count, size, partitions, *settings)
 
 
 def steady(broker: Broker, topic: str) -> float:
-    return broker.client("steady", topic, 50_000, 2)["ackP99"]
+    return broker.client("steady", topic, 50_000, 1)["ackP99"]
+
+
+def one_at_a_time(server: Server, work: Callable[[], float], count: int) -> tuple[float, float]:
+    """Returns the result of the work, and the server's processor time for each request in microseconds."""
+    before = server.processor_seconds()
+    return work(), (server.processor_seconds() - before) * 1e6 / count
 
 
 def requests(server: Server) -> Rows:
     yield STEADY, steady(server, server.create("steady", 1))
-    server.settle()
-    before = server.processor_seconds()
-    yield ONE_AT_A_TIME, server.client("one", "warm", 3000)["p50"]
-    yield "processor time of that request, µs", (server.processor_seconds() - before) * 1e6 / 3300
-    yield "32 producers that each wait for every record, records/s", server.load("waiting", "warm", 12_800, 100, 32, "linger.ms=0")
+    median, processor = one_at_a_time(server, lambda: server.client("one", "warm", 2000)["p50"], 2200)
+    yield ONE_AT_A_TIME, median
+    yield "processor time of that request, µs", processor
+    yield "32 producers that each wait for every record, records/s", server.load("waiting", "warm", 9600, 100, 32, "linger.ms=0")
 
 
 def writing(server: Server) -> Rows:
-    yield "produce 100 B, small batches, 4 partitions, records/s", produce(server, "short", 1_000_000, 100, 4, *SMALL_BATCHES)
-    yield "produce 1 KiB, small batches, 1 partition, records/s", produce(server, "long", 200_000, 1024, 1, *SMALL_BATCHES)
-    for codec in ("lz4", "zstd"):
-        yield f"the same with {codec}, records/s", produce(server, codec, 80_000, 1024, 1, *SMALL_BATCHES, f"compression.codec={codec}")
     yield LARGE, produce(server, "large", 2_000_000, 100, 1, *LARGE_BATCHES)
+    yield "produce 100 B, small batches, 4 partitions, records/s", produce(server, "short", 500_000, 100, 4, *SMALL_BATCHES)
+    yield "produce 1 KiB, small batches, 1 partition, records/s", produce(server, "long", 60_000, 1024, 1, *SMALL_BATCHES)
+    for codec in ("lz4", "zstd"):
+        yield f"the same with {codec}, records/s", produce(server, codec, 30_000, 1024, 1, *SMALL_BATCHES, f"compression.codec={codec}")
     server.create("after", 1)
-    rate = server.load("produce", server.create("gigabyte", 1), 1_000_000, 1024, 1, *LARGE_BATCHES)
+    rate = produce(server, "gigabyte", 1_000_000, 1024, 1, *LARGE_BATCHES)
+    after = steady(server, "after")
     yield "produce 1 GB of 1 KiB, large batches, MB/s", rate * 1024 / 1e6
-    yield "50,000 records/s after that gigabyte, p99, ms", steady(server, "after")
+    yield "50,000 records/s after that gigabyte, p99, ms", after
 
 
 def reading(server: Server) -> Rows:
     # A topic that the group "writing" has filled is read as it is.
     topics = [
         ("read 100 B, one partition", "large", 2_000_000, 100, 1, LARGE_BATCHES),
-        ("read 1 KiB, one partition", "gigabyte", 800_000, 1024, 1, LARGE_BATCHES),
-        ("read 100 B, written in small batches", "short", 1_000_000, 100, 4, SMALL_BATCHES),
-        ("read 1 KiB, written in small batches", "long", 200_000, 1024, 1, SMALL_BATCHES),
+        ("read 1 KiB, one partition", "gigabyte", 600_000, 1024, 1, LARGE_BATCHES),
+        ("read 100 B, written in small batches", "short", 500_000, 100, 4, SMALL_BATCHES),
+        ("read 1 KiB, written in small batches", "long", 60_000, 1024, 1, SMALL_BATCHES),
         ("read 100 B, 1,000 partitions", "thousand", 1_000_000, 100, 1000, ("linger.ms=20",)),
-        ("read 1 KiB, 6 partitions, batches of 256 KiB", "six", 480_000, 1024, 6, (*LARGE_BATCHES, "batch.size=262144")),
+        ("read 1 KiB, 6 partitions, batches of 256 KiB", "six", 300_000, 1024, 6, (*LARGE_BATCHES, "batch.size=262144")),
     ]
     for _, topic, count, size, partitions, settings in topics:
         if topic not in server.topics:
             produce(server, topic, count, size, partitions, *settings)
+    server.settle()
     for row, topic, count, size, partitions, _ in topics:
         before = server.processor_seconds()
-        yield f"{row}, records/s", server.load("consume", topic, count, size, partitions, *READING)
+        rate = server.load("consume", topic, count, size, partitions, *READING)
+        processor = server.processor_seconds() - before
+        yield f"{row}, records/s", rate
         if partitions > 4:
-            yield f"processor time of that read of {partitions:,}, s/GB", (server.processor_seconds() - before) * 1e9 / (count * size)
-        server.settle()
+            yield f"processor time of that read of {partitions:,}, s/GB", processor * 1e9 / (count * size)
 
 
 def coordinating(server: Server) -> Rows:
     topic = server.create("coordinated", 4)
-    if server.offers(END_TXN):
-        yield "transactions over 4 partitions, commits/s", server.load("transact", topic, 300, 100, 4, "transactional.id=bench", "linger.ms=0")
-    if server.offers(OFFSET_COMMIT):
-        yield "offsets of 8 groups, commits/s", server.connections("commit", topic, 8, 1)["commitsPerSecond"]
-    server.settle()
+    rate = server.load("transact", topic, 200, 100, 4, "transactional.id=bench", "linger.ms=0") if server.offers(END_TXN) else None
+    yield "transactions over 4 partitions, commits/s", rate
+    yield "offsets of 8 groups, commits/s", server.connections("commit", topic, 8, 1)["commitsPerSecond"]
     seconds = 1 / server.load("create", "wide", 1, 1, 1000)
     yield "1,000 partitions created and written, s", seconds + 1000 / server.load("produce", "wide", 1000, 100, 1000, "linger.ms=0")
 
@@ -100,47 +102,56 @@ def dotnet(server: Server) -> Rows:
     topic = server.create("native", 1)
     write = ("bench", "produce", topic, "--size", 100, "--count")
     fast = ("--batch-records", 10_000, "--partition", 0)
-    server.streamctl(*write, 3000, "--one-at-a-time")
+    server.streamctl(*write, 2000, "--one-at-a-time")
     server.settle()
     yield ".NET: one at a time, p50, ms", server.streamctl(*write, 2000, "--one-at-a-time")["p50"]
     paced = server.streamctl(*write, 100_000, "--rate", 50_000)
     yield ".NET: 50,000 records/s, p50, ms", paced["p50"]
     yield ".NET: the same, p99, ms", paced["p99"]
-    yield ".NET: produce 100 B, records/s", server.streamctl(*write, 3_000_000, *fast)["recordsPerSecond"]
-    server.settle()
-    yield ".NET: consume 100 B, records/s", server.streamctl("bench", "consume", topic, "--count", 3_000_000)["recordsPerSecond"]
+    yield ".NET: produce 100 B, records/s", server.streamctl(*write, 2_000_000, *fast)["recordsPerSecond"]
+    yield ".NET: consume 100 B, records/s", server.streamctl("bench", "consume", topic, "--count", 2_000_000)["recordsPerSecond"]
 
 
 def tls(tools: Path, checkout: Path) -> Rows:
     with serve(tools, checkout, f"Kafka:TlsCertificatePath={tools}/certificate.pem", f"Kafka:TlsKeyPath={tools}/key.pem") as server:
         server.load("create", "secret", 1, 1, 1, *TLS)
-        server.load("waiting", "secret", 4000, 100, 1, "linger.ms=0", *TLS)
+        server.load("waiting", "secret", 2500, 100, 1, "linger.ms=0", *TLS)
         server.settle()
-        before = server.processor_seconds()
-        yield "TLS: one at a time, records/s", server.load("waiting", "secret", 2000, 100, 1, "linger.ms=0", *TLS)
-        yield "TLS: processor time of that request, µs", (server.processor_seconds() - before) * 1e6 / 2000
+        rate, processor = one_at_a_time(server, lambda: server.load("waiting", "secret", 2000, 100, 1, "linger.ms=0", *TLS), 2000)
+    yield "TLS: one at a time, records/s", rate
+    yield "TLS: processor time of that request, µs", processor
 
 
 SHARING_A_SERVER: dict[str, Callable[[Server], Rows]] = {group.__name__: group for group in (requests, writing, reading, coordinating, idle, dotnet)}
 GROUPS = [*SHARING_A_SERVER, "tls"]
+ON_REQUEST = ["tail", "growth"]
 
 
 def measure(tools: Path, checkout: Path, groups: list[str]) -> Rows:
+    if SHARING_A_SERVER.keys() & groups:
+        yield from measure_one_server(tools, checkout, groups)
+    for group in (tls, tail, growth):
+        if group.__name__ in groups:
+            yield from group(tools, checkout)
+
+
+def measure_one_server(tools: Path, checkout: Path, groups: list[str]) -> Rows:
     with serve(tools, checkout) as server:
         warm_up(server)
         for name, group in SHARING_A_SERVER.items():
-            if name in groups:
-                yield from group(server)
+            for row in group(server) if name in groups else ():
                 server.settle()
+                yield row
         yield "peak memory over all of the above, MiB", server.mebibytes("VmHWM")
-    if "tls" in groups:
-        yield from tls(tools, checkout)
 
 
 def measure_peers(tools: Path, checkout: Path, groups: list[str]) -> Rows:
     """Measures what some targets refer to: the disk, the mock broker, the floor and Confluent.Kafka."""
+    if not SHARING_A_SERVER.keys() & groups:
+        return
     disk = figures(tools / "disk", tools / "disk.bin", 1000, 1000)
-    yield "disk: write 1 GB, MB/s", disk["megabytesPerSecond"]
+    yield "disk: write 1 GB and sync once, MB/s", disk["megabytesPerSecond"]
+    yield "disk: the same with a sync every 8 MiB, MB/s", figures(tools / "disk", tools / "disk.bin", 1000, 1, 8)["megabytesPerSecond"]
     yield "disk: write 4 KiB and sync, p50, ms", disk["syncP50"]
     with serve_peer(tools, "client", "mock") as mock:
         if "requests" in groups:

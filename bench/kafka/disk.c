@@ -1,17 +1,20 @@
 /* Measures the disk without the page cache. Prints one JSON line:
  *   disk FILE MIB SYNCS      writes MIB to a new file in order, 1 MiB at a time, and syncs at the end. Then overwrites the file SYNCS times with
- *                            4 KiB and syncs after each write, as the server does with a reused log file */
+ *                            4 KiB and syncs after each write, as the server does with a reused log file
+ *   disk FILE MIB SYNCS STEP also syncs after every STEP MiB, as a server must that acknowledges them */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <time.h>
 #include <unistd.h>
 
 #define PIECE (1 << 20)
 #define PAGE 4096
+#define HUGE_PAGE (2 << 20)
 
 static double seconds(void)
 {
@@ -36,12 +39,14 @@ static int ascending(const void *left, const void *right)
 
 int main(int argc, char **argv)
 {
-    if (argc != 4) {
-        fprintf(stderr, "usage: disk FILE MIB SYNCS\n");
+    if (argc != 4 && argc != 5) {
+        fprintf(stderr, "usage: disk FILE MIB SYNCS [STEP]\n");
         return 2;
     }
-    long mib = atol(argv[2]), syncs = atol(argv[3]);
-    void *piece = aligned_alloc(PAGE, PIECE);
+    long mib = atol(argv[2]), syncs = atol(argv[3]), step = argc == 5 ? atol(argv[4]) : 0;
+    void *piece = aligned_alloc(HUGE_PAGE, HUGE_PAGE);
+    /* As in the server. A disk can be twice as fast with memory that is in one piece. */
+    madvise(piece, HUGE_PAGE, MADV_HUGEPAGE);
     double *times = calloc((size_t)syncs, sizeof *times);
     memset(piece, 'd', PIECE);
     int file = open(argv[1], O_CREAT | O_TRUNC | O_RDWR | O_DIRECT, 0600);
@@ -49,8 +54,10 @@ int main(int argc, char **argv)
         file = open(argv[1], O_CREAT | O_TRUNC | O_RDWR, 0600);
     check(file >= 0, "open");
     double began = seconds();
-    for (long i = 0; i < mib; i++)
+    for (long i = 0; i < mib; i++) {
         check(write(file, piece, PIECE) == PIECE, "write");
+        check(step <= 0 || (i + 1) % step != 0 || !fdatasync(file), "sync");
+    }
     check(!fdatasync(file), "sync");
     double rate = (double)mib * PIECE / 1e6 / (seconds() - began);
     for (long i = 0; i < syncs; i++) {

@@ -14,6 +14,7 @@
 
 #define TEXT_BYTES (1 << 20)
 #define TIMEOUT_MS 60000
+#define PRIME 1000381
 
 typedef struct {
     rd_kafka_t *handle;
@@ -185,8 +186,9 @@ static double consume(client_t *client)
     start(client, RD_KAFKA_CONSUMER);
     rd_kafka_queue_t *queue = rd_kafka_queue_new(client->handle);
     double began = seconds();
-    for (int partition = 0; partition < width; partition++)
-        check(!rd_kafka_consume_start_queue(client->topic, partition, 0, queue), "cannot consume");
+    /* Not in the order of their numbers, because a client may keep its partitions in a hash table. */
+    for (long i = 0; i < width; i++)
+        check(!rd_kafka_consume_start_queue(client->topic, (int)(i * PRIME % width), 0, queue), "cannot consume");
     while (client->done < count)
         rd_kafka_consume_callback_queue(queue, 100, on_record, client);
     return began;
