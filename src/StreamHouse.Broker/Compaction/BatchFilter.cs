@@ -78,7 +78,7 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
     private int MapRecords(in RecordBatchView batch)
     {
         RecordReader records = _reader.Open(batch.Bytes);
-        while (records.MoveNext())
+        for (int i = 0; MoveNext(ref records, i); i++)
         {
             ref readonly Record record = ref records.Current;
             if (record.Offset >= state.CompactedOffset && !record.IsKeyNull && !_keys.TryPut(record.Key.Span, record.Offset))
@@ -126,7 +126,7 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
     {
         int kept = 0;
         hasTombstones = false;
-        for (int i = 0; records.MoveNext(); i++)
+        for (int i = 0; MoveNext(ref records, i); i++)
         {
             ref readonly Record record = ref records.Current;
             bool isTombstone = isControl ? IsCommitMarker(record) : record.IsValueNull;
@@ -143,6 +143,15 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
             hasTombstones |= stays && isTombstone;
         }
         return kept;
+    }
+
+    private bool MoveNext(ref RecordReader records, int index)
+    {
+        if (index % KeyMap.PrefetchedRecords == 0)
+        {
+            _keys.Prefetch(records);
+        }
+        return records.MoveNext();
     }
 
     private bool IsNewest(in Record record) => !record.IsKeyNull && _keys.Find(record.Key.Span) <= record.Offset;

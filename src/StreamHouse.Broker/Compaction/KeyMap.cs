@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Compaction;
 
@@ -16,6 +17,9 @@ internal sealed class KeyMap : IDisposable
 {
     /// <summary>Longer keys are represented by their digests.</summary>
     public const int KeyBytesMax = 128;
+
+    /// <summary>The number of records that <see cref="Prefetch"/> looks at.</summary>
+    public const int PrefetchedRecords = 64;
 
     private const int EntryHeadBytes = sizeof(long) + sizeof(byte);
     private const byte DigestLength = KeyBytesMax + 1;
@@ -79,6 +83,32 @@ internal sealed class KeyMap : IDisposable
         return slot == 0 ? -1 : MemoryMarshal.Read<long>(memory[(int)(uint)slot..]);
     }
 
+    /// <summary>
+    /// Loads what the keys of the next records need into the processor's cache. These loads overlap, whereas each lookup would wait for its own.
+    /// </summary>
+    public void Prefetch(RecordReader records)
+    {
+        Span<byte> memory = _buffer.Span;
+        Span<ulong> slots = MemoryMarshal.Cast<byte, ulong>(memory);
+        Span<int> places = stackalloc int[PrefetchedRecords];
+        int count = 0;
+        while (count < places.Length && records.Read())
+        {
+            ReadOnlySpan<byte> key = records.Current.Key.Span;
+            places[count++] = key.Length <= KeyBytesMax ? FirstSlotOf(Hash(key)) : 0;
+        }
+        foreach (ref int place in places[..count])
+        {
+            place = (int)(uint)slots[place];
+        }
+        foreach (int place in places[..count])
+        {
+            // An entry may span two cache lines. The compiler would drop plain reads.
+            _ = Volatile.Read(ref memory[place]);
+            _ = Volatile.Read(ref memory[Math.Min(place + 32, memory.Length - 1)]);
+        }
+    }
+
     public void Dispose() => _buffer.Release();
 
     private static ReadOnlySpan<byte> Digest(ReadOnlySpan<byte> key, Span<byte> digest) => digest[..SHA256.HashData(key, digest)];
@@ -87,11 +117,13 @@ internal sealed class KeyMap : IDisposable
     private static uint Hash(ReadOnlySpan<byte> key) =>
         (uint)HashCode.Combine(string.GetHashCode(MemoryMarshal.Cast<byte, char>(key)), key.Length % 2 == 0 ? -1 : key[^1]);
 
+    private int FirstSlotOf(uint hash) => (int)(((ulong)hash * (uint)_slots) >> 32);
+
     // Returns the key's slot, or the free slot where it belongs. A quarter of the slots is always free.
     private ref ulong FindSlot(Span<byte> memory, scoped ReadOnlySpan<byte> key, byte length, uint hash)
     {
         Span<ulong> slots = MemoryMarshal.Cast<byte, ulong>(memory)[.._slots];
-        for (int i = (int)(((ulong)hash * (uint)_slots) >> 32); ; i = i + 1 == slots.Length ? 0 : i + 1)
+        for (int i = FirstSlotOf(hash); ; i = i + 1 == slots.Length ? 0 : i + 1)
         {
             ulong slot = slots[i];
             int at = (int)(uint)slot;
