@@ -76,6 +76,8 @@ public static class Crc32C
 
     // Splits a block into three runs of `words` words and one extra word. A carry-less product with x^n mod P moves the states of the first
     // two runs past the runs that follow them. Folding the sum into the extra word also reduces it modulo P.
+    // ReadyToRun cannot prepare these instructions, so the method would start without optimizations.
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static uint UpdateInterleaved(uint state, ref ReadOnlySpan<byte> data)
     {
         do

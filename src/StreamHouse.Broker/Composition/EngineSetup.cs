@@ -17,7 +17,7 @@ internal sealed record EngineSetup(BrokerPorts Ports, BrokerOptions Options, Buf
         ArgumentNullException.ThrowIfNull(options);
         ports = ports with { Objects = new MeteredObjectStore(ports.Objects, ports.Metrics, ports.Clock) };
         FailureLatch latch = new(ports.Loggers.CreateLogger<LocalBroker>());
-        BufferPool buffers = new(options.PooledBytesMax, ports.FreeMemory) { Latch = latch };
+        BufferPool buffers = new(options.PooledBytesMax, ports.FreeMemory) { Latch = latch, AllocateHugePages = ports.AllocateHugePages };
         return new EngineSetup(ports, options, buffers, latch, await BrokerStart.RunAsync(ports, options, alone, sole, buffers, ct));
     }
 }

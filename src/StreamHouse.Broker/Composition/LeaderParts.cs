@@ -54,6 +54,7 @@ internal sealed class LeaderParts
 
     public async Task StopAsync(StopSteps steps)
     {
+        Writes.Bypass.Stop();
         await steps.DisposeAsync("compaction", Compactor);
         await steps.DisposeAsync("merging", Merger);
         await steps.DisposeAsync("retention and collection", Lifecycle);

@@ -36,8 +36,10 @@ internal sealed class WriteParts
         {
             expiry.Expect(lastSeen);
         }
+        Bypass = new LogBypass(
+            ports.Objects.IsLocal ? options.NodeLog.BypassBytes : 0, core.NodeLog, Uploads.Local, core.Storage, ports.Clock, core.Loops);
         PartitionServices services = new(
-            ports.Clock, core.NodeLog, new SlabArena(core.Buffers), core.Memory,
+            ports.Clock, core.NodeLog, Bypass, new SlabArena(core.Buffers), core.Memory,
             new AppendAdmission(core.NodeLog, core.Memory, core.Storage, timeouts, Uploads.Flush)
             {
                 UnstoredBytesMax = ports.Replicas is null ? long.MaxValue : options.Tail.UntieredBytesMax / 3,
@@ -53,6 +55,8 @@ internal sealed class WriteParts
     public UploadServices UploadServices { get; }
 
     public Uploaders Uploads { get; }
+
+    public LogBypass Bypass { get; }
 
     public LateTransactionCheck TransactionCheck { get; }
 

@@ -27,6 +27,7 @@ public sealed class BrokerMetrics : IMetricSource, IDisposable
     private readonly Histogram<long> _frameBytes;
     private readonly Histogram<long> _frameBatches;
     private readonly Counter<long> _reservedFiles;
+    private readonly Counter<long> _bypassedBytes;
     private readonly Histogram<double> _uploadDuration;
     private readonly Counter<long> _uploadedBytes;
     private readonly Counter<long> _repeatedUploads;
@@ -75,6 +76,7 @@ public sealed class BrokerMetrics : IMetricSource, IDisposable
         _syncDuration = Duration("streamhouse.nodelog.sync.duration", "Time to write and sync one node-log frame.");
         _frameBytes = Sizes("streamhouse.nodelog.frame.size", "By", "Size of node-log frames.", MetricBuckets.Bytes);
         _frameBatches = Sizes("streamhouse.nodelog.frame.batches", null, "Batches made durable by one sync.", MetricBuckets.Counts);
+        _bypassedBytes = Meter.CreateCounter<long>("streamhouse.nodelog.bypassed", "By", "Bytes of local topics that went straight into objects.");
         _reservedFiles = Meter.CreateCounter<long>("streamhouse.nodelog.files.reserved", null, "Node-log files prepared for writing.");
         _uploadDuration = Duration("streamhouse.upload.duration", "Time to upload one object.");
         _uploadedBytes = Meter.CreateCounter<long>("streamhouse.upload", "By", "Bytes of objects stored.");
@@ -151,6 +153,9 @@ public sealed class BrokerMetrics : IMetricSource, IDisposable
 
     /// <summary>Counts the end of such a wait, for any reason.</summary>
     public void FetchResumed() => _waitingFetches.Add(-1);
+
+    /// <summary>Counts batches that became durable without the node log.</summary>
+    public void NodeLogBypassed(long bytes) => _bypassedBytes.Add(bytes);
 
     /// <summary>Records a frame that the node log wrote and synced.</summary>
     public void NodeLogSynced(TimeSpan duration, int bytes, int batches)

@@ -203,6 +203,9 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
     }
 
     /// <inheritdoc/>
+    public bool IsBusy(string group) => Table.IsBusy(group);
+
+    /// <inheritdoc/>
     public async Task<IReadOnlyList<BrokerErrorCode>> StageOffsetsAsync(
         string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, StagingTransaction transaction, CancellationToken ct)
     {

@@ -77,6 +77,15 @@ internal sealed class GroupTable : IDisposable
     /// <summary>Number of groups with a timer.</summary>
     public int Watched => _timers.Count;
 
+    /// <summary>Whether another thread works on a group now.</summary>
+    public bool IsBusy(string name)
+    {
+        lock (_lock)
+        {
+            return _groups.GetValueOrDefault(name) is { Pins: > 0 };
+        }
+    }
+
     /// <summary>Finds a group, or returns null. The caller must <see cref="Release"/> it.</summary>
     public ConsumerGroup? Acquire(string name)
     {

@@ -12,6 +12,11 @@ public interface ILogDevice
     /// </summary>
     ValueTask EnterAsync();
 
+    /// <summary>The writer calls this on the device's thread when it has completed the batches of a frame. It holds no lock then.</summary>
+    void NoteCompleted()
+    {
+    }
+
     /// <summary>Allocates memory that <see cref="ILogFile.WriteDurablyAsync"/> can write without a copy. It is not pooled.</summary>
     /// <param name="bytes">A multiple of 4 KiB.</param>
     Memory<byte> AllocateBuffer(int bytes);

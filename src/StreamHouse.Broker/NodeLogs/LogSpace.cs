@@ -27,6 +27,9 @@ internal sealed class LogSpace
     /// <summary>The last attempt to create a file failed for lack of disk space.</summary>
     public bool Full { get; set; }
 
+    /// <summary>The promised space, in bytes.</summary>
+    public long Promised => Volatile.Read(ref _promised);
+
     /// <summary>Number of files with data or ready for data.</summary>
     public int Files
     {
@@ -69,8 +72,7 @@ internal sealed class LogSpace
         {
             int largest = Math.Max(_largestPromise, bytes);
             long wanted = _promised + bytes;
-            long afterwards = _next is null ? 0 : Math.Max(0, Active.Room - largest) + _next.Room;
-            if (wanted > Active.Room && wanted > afterwards)
+            if (!Fits(wanted, largest))
             {
                 _refused = true;
                 return Full ? NodeLogAdmission.NoSpace : NodeLogAdmission.Wait;
@@ -86,13 +88,23 @@ internal sealed class LogSpace
         }
     }
 
-    /// <summary>Takes one block for an empty frame. Returns false while promised batches are outstanding or if the file is full.</summary>
+    /// <summary>Withdraws the promise for a batch.</summary>
+    public void Cancel(int batchBytes)
+    {
+        lock (_gate)
+        {
+            _promised -= LogLayout.FrameBytesAlone(batchBytes);
+            _largestPromise = --_promises == 0 ? 0 : _largestPromise;
+        }
+    }
+
+    /// <summary>Takes one block for an empty frame. Returns false if promised batches may need it, or if the file is full.</summary>
     public bool TryUseBlock(out int offset)
     {
         lock (_gate)
         {
             offset = Active.Used;
-            if (_promises > 0 || offset + LogLayout.BlockBytes > Active.Header.Length)
+            if ((_promises > 0 && !Fits(_promised + LogLayout.BlockBytes, _largestPromise)) || offset + LogLayout.BlockBytes > Active.Header.Length)
             {
                 return false;
             }
@@ -228,6 +240,9 @@ internal sealed class LogSpace
             return _next is null ? [.. _files] : [.. _files, _next];
         }
     }
+
+    private bool Fits(long wanted, int largest) =>
+        wanted <= Active.Room || (_next is not null && wanted <= Math.Max(0, Active.Room - largest) + _next.Room);
 
     private bool TakeRefused()
     {

@@ -29,6 +29,7 @@ internal sealed class LogWriter : IAsyncDisposable
     private List<NodeLogEntry> _waiting = [];
     private bool _running;
     private bool _watching;
+    private bool _hasUrgentHints;
     private bool _closing;
     private long _frames;
     private Exception? _failure;
@@ -110,6 +111,21 @@ internal sealed class LogWriter : IAsyncDisposable
         }
     }
 
+    /// <summary>Writes the hints in an empty frame, as soon as the log is idle.</summary>
+    public void WriteHints()
+    {
+        lock (_gate)
+        {
+            _hasUrgentHints = true;
+            if (_watching || _closing)
+            {
+                return;
+            }
+            _watching = true;
+        }
+        _ = ProveWhenIdleAsync();
+    }
+
     /// <summary>Number of groups that the writer remembers.</summary>
     public int Groups => _lastIndexes.Count;
 
@@ -152,7 +168,7 @@ internal sealed class LogWriter : IAsyncDisposable
             Task quiet;
             lock (_gate)
             {
-                bool prove = _unproven && !proved && _failure is null;
+                bool prove = (_unproven || _hasUrgentHints) && !proved && _failure is null;
                 if (!_running && !prove)
                 {
                     break;
@@ -219,7 +235,7 @@ internal sealed class LogWriter : IAsyncDisposable
             _running = false;
             quiet = _quiet;
             _quiet = null;
-            watch = _unproven && !_watching && !_closing && _failure is null;
+            watch = (_unproven || _hasUrgentHints) && !_watching && !_closing && _failure is null;
             _watching |= watch;
         }
         if (watch)
@@ -259,6 +275,7 @@ internal sealed class LogWriter : IAsyncDisposable
             await WriteAsync(file, offset, batches);
             _unproven = true;
             CompleteBuilt();
+            _device.NoteCompleted();
             if (refused)
             {
                 SpaceChanged?.Invoke();
@@ -308,6 +325,7 @@ internal sealed class LogWriter : IAsyncDisposable
                 }
                 _hints.Remove(group);
             }
+            _hasUrgentHints = false;
         }
     }
 
@@ -333,6 +351,10 @@ internal sealed class LogWriter : IAsyncDisposable
     /// <summary>Writes an empty frame. Its durable position proves that everything before it was synced.</summary>
     private async ValueTask ProveAsync()
     {
+        if (_failure is null && _space.Active.Used == _space.Active.Header.Length && _space.TryRollOver())
+        {
+            RolledOver?.Invoke();
+        }
         if (_failure is null && _space.TryUseBlock(out int offset))
         {
             _frame.Start(-1);

@@ -67,6 +67,9 @@ public sealed class NodeLog : IAsyncDisposable
     /// <summary>Number of batches that wait for the writer.</summary>
     public int QueuedBatches => _writer.Queued;
 
+    /// <summary>The space, in bytes, of the batches that are admitted but not yet in a frame.</summary>
+    internal long PromisedBytes => _space.Promised;
+
     /// <summary>Number of groups that the log remembers.</summary>
     internal int Groups => _writer.Groups;
 
@@ -135,6 +138,12 @@ public sealed class NodeLog : IAsyncDisposable
     /// <summary>What <see cref="Admit"/> would answer now. Reserves nothing.</summary>
     internal NodeLogAdmission Probe(int batchBytes) =>
         _writer.IsClosed ? NodeLogAdmission.Closed : _space.Admit(batchBytes, promise: false);
+
+    /// <summary>Frees the space of an admitted batch that will not be appended.</summary>
+    internal void Cancel(int batchBytes) => _space.Cancel(batchBytes);
+
+    /// <summary>Records the calls of <see cref="MarkTiered"/> soon, even if no batch follows. Recovery can then tell that metadata is too old.</summary>
+    internal void WriteHints() => _writer.WriteHints();
 
     /// <summary>Queues a batch for the writer. Never blocks. Batches are written and completed in the order of the calls.</summary>
     public void Append(NodeLogEntry entry)

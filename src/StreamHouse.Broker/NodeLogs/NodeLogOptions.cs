@@ -27,6 +27,13 @@ public sealed record NodeLogOptions
     [Range(LogLayout.BlockBytes, FrameBytesLargest)]
     public int FrameBytesMax { get; init; } = 4 << 20;
 
+    /// <summary>
+    /// If this many bytes wait for the log while objects are written to a folder, large batches bypass the log. They go straight into objects of
+    /// about this size, and are acknowledged after their sync. 0 turns this off. Up to 64 MiB.
+    /// </summary>
+    [Range(0, 64 << 20)]
+    public int BypassBytes { get; init; } = 6 << 20;
+
     /// <summary>When the log has been idle this long, the writer syncs an empty frame that proves the sync of all earlier ones.</summary>
     [Range(typeof(TimeSpan), "00:00:00.001", "00:00:10")]
     public TimeSpan IdleSyncDelay { get; init; } = TimeSpan.FromMilliseconds(5);

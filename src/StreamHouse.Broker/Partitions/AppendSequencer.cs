@@ -30,6 +30,9 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
 
     private long NowMs => services.Clock.GetUtcNow().ToUnixTimeMilliseconds();
 
+    /// <summary>The batches in flight that the node log has not received.</summary>
+    public BypassedBatches Bypassed { get; } = new(partition, services);
+
     /// <summary>Whether all sequenced batches are durable.</summary>
     public bool IsIdle => _inFlight.Count == 0;
 
@@ -190,6 +193,7 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         List<PendingAppend> failed = [.. _inFlight];
         failed.ForEach(EndReservation);
         _inFlight.Clear();
+        Bypassed.RemoveBelow(long.MaxValue);
         producers.FallBack();
         return failed;
     }
@@ -325,7 +329,10 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         }
         CountSequenced(count, stored.Length);
         services.Admission.CountInFlight(partition.Durability, stored.Length);
-        partition.Durability.Write(services.NodeLog, append);
+        if (!Bypassed.TryAdd(append))
+        {
+            partition.Durability.Write(services.NodeLog, append);
+        }
         if (partition.Durability.WaitsForUpload)
         {
             partition.ReadyForUpload(partition, stored.Length);

@@ -14,6 +14,7 @@ namespace StreamHouse.Broker.Partitions;
 internal sealed record PartitionServices(
     TimeProvider Clock,
     NodeLog NodeLog,
+    LogBypass Bypass,
     SlabArena Slabs,
     TailMemory Memory,
     AppendAdmission Admission,

@@ -236,15 +236,23 @@ internal sealed partial class PartitionWriter : IReadablePartition
     /// <summary>Completes a batch that the node log or a majority of the replicas has synced.</summary>
     public void OnLogged(PendingAppend append)
     {
+        int unsealedBytes;
         lock (_lock)
         {
+            if (_closed is null && append.EndOffset <= Math.Min(_log.TieredEnd, _sequencer.Bypassed.End))
+            {
+                // Its object was faster. The batch must not keep the log's file in use.
+                Durability.Release(_services.NodeLog, Group, _log.TieredEnd);
+                return;
+            }
             if (_closed is not null || !_sequencer.TryComplete(append))
             {
                 return;
             }
+            unsealedBytes = append.EndOffset > _log.SealedEnd ? append.Batch.Length : 0;
         }
         // An upload that is requested after the acknowledgement must include the batch.
-        ReadyForUpload(this, append.Batch.Length);
+        ReadyForUpload(this, unsealedBytes);
         append.Acknowledge();
     }
 

@@ -162,6 +162,7 @@ internal sealed class FetchCoordinator(
             time = time with { BytesBefore = total };
             if (belowTail && (limit > 0 || wholeFirst) && !time.IsReached(0))
             {
+                fetch.IsScattered = !AreNeighbours(request.Partitions, i - 1) && !AreNeighbours(request.Partitions, i);
                 fetch = results[i] = await ReadObjectsAsync(partition, wanted, fetch, limit, wholeFirst, time, ct);
             }
             if (request.Isolation == IsolationLevel.ReadCommitted && fetch.Bytes > 0)
@@ -173,6 +174,11 @@ internal sealed class FetchCoordinator(
             total += fetch.Bytes;
         }
     }
+
+    // An object has the partitions of a topic in the order of their numbers.
+    private static bool AreNeighbours(IReadOnlyList<FetchPartition> partitions, int first) =>
+        first >= 0 && first + 1 < partitions.Count && partitions[first].Partition.Topic == partitions[first + 1].Partition.Topic
+        && Math.Abs((long)partitions[first].Partition.Partition - partitions[first + 1].Partition.Partition) == 1;
 
     // Reads slice after slice, and on into the tail, until there are enough bytes: the fetch must not wait for records that are already there.
     private async ValueTask<PartitionFetch> ReadObjectsAsync(

@@ -50,10 +50,15 @@ internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, 
                 int room = fetch.Hold is { } hold ? Math.Min(left, Math.Max(hold.Room, segments.BlockBytes)) : left;
                 if (segments.ReadAheadMax > 0 && slices % segments.ReadAheadMax == 0)
                 {
-                    ReadAhead(wanted.Partition, row, room);
+                    ReadAhead(wanted.Partition, row, room, fetch.IsScattered);
                 }
                 SegmentReadResult read = await segments.ReadAsync(row, offset, room, first, fetch, ct, end);
                 fetch.Count(read.NextOffset - offset);
+                if (read.Bytes > 0 && row.Length >= segments.BlockBytes / 2 && fetch.Next is NextBlocks next)
+                {
+                    next.Following = rows.FindCached(wanted.Partition, row.EndOffset) is { } after && after.Length >= segments.BlockBytes / 2
+                        ? after : null;
+                }
                 if (read.NextOffset < row.EndOffset && room < left)
                 {
                     fetch.Hold!.Cut();
@@ -128,12 +133,12 @@ internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, 
     }
 
     // A log of many small objects would take one round trip to the store after another.
-    private void ReadAhead(TopicPartition partition, SegmentRow row, long bytesMax)
+    private void ReadAhead(TopicPartition partition, SegmentRow row, long bytesMax, bool isScattered)
     {
         long bytes = row.Length;
         for (int i = 0; i < segments.ReadAheadMax && bytes < bytesMax; i++)
         {
-            if (rows.FindCached(partition, row.EndOffset) is not { } next || !segments.TryReadAhead(next))
+            if (rows.FindCached(partition, row.EndOffset) is not { } next || !segments.TryReadAhead(next, isScattered))
             {
                 return;
             }

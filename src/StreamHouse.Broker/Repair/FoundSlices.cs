@@ -19,6 +19,12 @@ internal sealed class FoundSlices(Lease lease, string topic)
     public bool HasShared { get; set; }
 
     /// <summary>
+    /// Drops the uploads whose offsets the node log has from a later epoch. Such batches have bypassed the log, and a crash came before their commit.
+    /// </summary>
+    public void DropReplaced(IEnumerable<(long Epoch, long Offset)> logged) =>
+        Slices.RemoveAll(s => !s.IsMerged && logged.Any(start => start.Epoch > s.Slice.Epoch && start.Offset < s.Slice.EndOffset));
+
+    /// <summary>
     /// Returns merged slices that do not overlap, in offset order. The newest win: a later merge has replaced an earlier one, or has repeated one
     /// that failed.
     /// </summary>

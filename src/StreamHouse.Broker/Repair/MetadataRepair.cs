@@ -52,12 +52,17 @@ internal sealed class MetadataRepair
         Dictionary<TopicPartition, Lease> waiting =
             (await Ports.Metadata.ListLeasesAsync(ct)).Where(l => !l.TopicDeleted).ToDictionary(l => l.Partition);
         long slices = 0;
+        ILookup<long, (long Epoch, long Offset)> logged = await NodeLogSurvey.FindEpochsAsync(clusterId, Ports.LogDevice, ct);
         bool isFirst = true;
         do
         {
             SliceSearch search = new(this, waiting, slicesMax, reports: isFirst);
             await search.RunAsync(clusterId, ct);
             Queue<FoundSlices> found = new(search.Found);
+            foreach (FoundSlices partition in found)
+            {
+                partition.DropReplaced(logged[partition.Lease.GroupId]);
+            }
             slices += (await TaskWaits.AllAsync(Enumerable.Range(0, PartitionsAtOnce).Select(_ => ReplayEachAsync(found, ct)))).Sum();
             (waiting, isFirst) = (search.Postponed, false);
         }

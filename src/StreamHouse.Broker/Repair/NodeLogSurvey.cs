@@ -50,6 +50,24 @@ internal static class NodeLogSurvey
         return new NodeLogTails(id, ends, dropped);
     }
 
+    /// <summary>Returns for each group the first offset that the log has from each epoch. <see cref="RunAsync"/> reports a damaged log.</summary>
+    public static async Task<ILookup<long, (long Epoch, long Offset)>> FindEpochsAsync(Guid clusterId, ILogDevice device, CancellationToken ct)
+    {
+        Dictionary<(long Group, long Epoch), long> starts = [];
+        await using NodeLogInspector log = await NodeLogInspector.OpenAsync(device, ct);
+        if (log.Files is [var first, ..] && first.ClusterId == clusterId)
+        {
+            await foreach (NodeLogFrameInfo frame in log.ReadFramesAsync(ct))
+            {
+                foreach (NodeLogRecordInfo record in frame.Records.Where(r => r.Type == NodeLogRecordType.Entries))
+                {
+                    starts.TryAdd((record.Group, record.Epoch), record.Offset);
+                }
+            }
+        }
+        return starts.ToLookup(s => s.Key.Group, s => (s.Key.Epoch, s.Value));
+    }
+
     // Returns why the recovery would refuse the record, or null.
     private static string? Follow(NodeLogRecordInfo record, Lease? lease, Dictionary<long, long> ends)
     {

@@ -20,6 +20,7 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
     private readonly Dictionary<TopicPartition, LinkedListNode<Page>> _pages = [];
     private readonly LinkedList<Page> _recent = [];
     private readonly LinkedList<Listing> _listings = [];
+    private long _rows;
 
     /// <summary>Returns the slice that contains <paramref name="offset"/>, otherwise the first one after it; null if there is none.</summary>
     public async ValueTask<SegmentRow?> FindAsync(TopicPartition partition, long offset, CancellationToken ct)
@@ -111,7 +112,8 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
     {
         Remove(page.Partition);
         _pages[page.Partition] = _recent.AddFirst(page);
-        if (_pages.Count > options.PagesMax)
+        _rows += page.Rows.Count;
+        while (_pages.Count > options.PagesMax || (_rows > options.RowsMax && _pages.Count > 1))
         {
             Remove(_recent.Last!.Value.Partition);
         }
@@ -122,6 +124,7 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
         if (_pages.Remove(partition, out LinkedListNode<Page>? node))
         {
             _recent.Remove(node);
+            _rows -= node.Value.Rows.Count;
         }
     }
 
@@ -168,5 +171,9 @@ public sealed record ManifestCacheOptions
 
     /// <summary>Partitions with cached rows. 1 to 100,000.</summary>
     [Range(1, 100_000)]
-    public int PagesMax { get; init; } = 512;
+    public int PagesMax { get; init; } = 16_384;
+
+    /// <summary>Cached rows of all partitions together. 1 to 1,000,000,000.</summary>
+    [Range(1, 1_000_000_000)]
+    public int RowsMax { get; init; } = 131_072;
 }

@@ -11,8 +11,14 @@ namespace StreamHouse.Broker.Segments;
 /// <param name="offset">The offset of the batch at <paramref name="to"/>.</param>
 internal sealed class NextBlocks(SegmentCache cache, SegmentRow row, long from, long to, long offset) : INextRead
 {
+    /// <summary>See <see cref="PartitionFetch.IsScattered"/>.</summary>
+    public bool IsScattered { get; init; }
+
+    /// <summary>The partition's next slice. Null if it is not known, or too small to read ahead.</summary>
+    public SegmentRow? Following { get; set; }
+
     /// <summary>Starts to load the next blocks.</summary>
-    public void Load() => cache.ReadAhead(SegmentSource.Of(row), row.Position, from, to - 1, row.Position + row.Length);
+    public void Load() => cache.ReadAhead(cache.SourceOf(row, IsScattered), row.Position, from, to - 1, row.Position + row.Length);
 
     /// <inheritdoc/>
     public void Begin()
@@ -21,7 +27,8 @@ internal sealed class NextBlocks(SegmentCache cache, SegmentRow row, long from, 
         {
             Load();
         }
-        using SegmentCursor cursor = new(cache, row);
+        LoadFollowing();
+        using SegmentCursor cursor = new(cache, row, IsScattered);
         cursor.MoveTo(new SegmentIndexEntry((uint)(offset - row.BaseOffset), (uint)(to - row.Position), default));
         try
         {
@@ -31,5 +38,22 @@ internal sealed class NextBlocks(SegmentCache cache, SegmentRow row, long from, 
         {
             // The next read finds the damage again and reports it.
         }
+    }
+
+    // Otherwise a reader would wait for the store at the start of each object, and again for its index.
+    private void LoadFollowing()
+    {
+        long ahead = ((long)cache.ReadAheadMax * cache.BlockBytes) - (row.Position + row.Length - to);
+        if (ahead <= 0 || Following is not { Position: >= 0 } next || next.Length > next.ObjectBytes - next.Position)
+        {
+            return;
+        }
+        var source = SegmentSource.Of(next);
+        long at = 0;
+        while (at < Math.Min(ahead, next.Length) && cache.TryReadAhead(source, next.Position + at))
+        {
+            at += cache.BlockBytes;
+        }
+        cache.TryReadAhead(source, next.ObjectBytes - 1);
     }
 }

@@ -2,6 +2,7 @@ using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Broker.Segments;
 
@@ -13,6 +14,7 @@ public sealed class SegmentCache : IDisposable
 {
     // Reading a block from a bucket again costs more than memory for some seconds.
     private const int IdleRounds = 3;
+    private const int NarrowBlockBytes = 64 * 1024;
 
     private readonly Lock _lock = new();
     private readonly IObjectStore _store;
@@ -21,7 +23,7 @@ public sealed class SegmentCache : IDisposable
     private readonly SegmentCacheOptions _options;
     private readonly int _loadsMax;
     private readonly int _readAheadMax;
-    private readonly Dictionary<(Guid Object, long Start), SegmentBlock> _blocks = [];
+    private readonly Dictionary<(Guid Object, bool IsNarrow, long Start), SegmentBlock> _blocks = [];
     private readonly Queue<SegmentBlock> _waiting = new();
     private readonly SegmentBlockList _recency = new();
     private readonly CancellationTokenSource _stopping = new();
@@ -74,12 +76,22 @@ public sealed class SegmentCache : IDisposable
     /// <summary>Most blocks that a reader reads ahead.</summary>
     internal int ReadAheadMax => _readAheadMax;
 
+    /// <summary>Returns the object of a slice. A bucket is never read narrowly, because it charges for each request.</summary>
+    /// <param name="row">The slice.</param>
+    /// <param name="isScattered">See <see cref="PartitionFetch.IsScattered"/>.</param>
+    internal SegmentSource SourceOf(SegmentRow row, bool isScattered) => SegmentSource.Of(row) with
+    {
+        IsNarrow = isScattered && IsLocal && row.Length <= BlockBytes / 8 && row.ObjectBytes > BlockBytes && BlockBytes > NarrowBlockBytes,
+    };
+
+    internal int BlockBytesOf(in SegmentSource source) => source.IsNarrow ? NarrowBlockBytes : _options.BlockBytes;
+
     /// <summary>Returns the block that contains <paramref name="position"/> if it is in memory. The caller receives a reference to it.</summary>
     internal SegmentBlock? TryGet(in SegmentSource source, long position)
     {
         lock (_lock)
         {
-            if (!_blocks.TryGetValue((source.Id, StartOf(position)), out SegmentBlock? block) || block.Buffer is null)
+            if (!_blocks.TryGetValue((source.Id, source.IsNarrow, StartOf(source, position)), out SegmentBlock? block) || block.Buffer is null)
             {
                 return null;
             }
@@ -95,7 +107,7 @@ public sealed class SegmentCache : IDisposable
     {
         lock (_lock)
         {
-            SegmentBlock? block = _blocks.GetValueOrDefault((source.Id, StartOf(position)));
+            SegmentBlock? block = _blocks.GetValueOrDefault((source.Id, source.IsNarrow, StartOf(source, position)));
             block?.Buffer?.Retain();
             return block?.Buffer is null ? null : block;
         }
@@ -115,7 +127,7 @@ public sealed class SegmentCache : IDisposable
         lock (_lock)
         {
             ObjectDisposedException.ThrowIf(_disposed, this);
-            block = FindOrAdd(source, StartOf(position), out bool added);
+            block = FindOrAdd(source, StartOf(source, position), out bool added);
             if (block.Buffer is not null)
             {
                 Touch(block);
@@ -150,14 +162,15 @@ public sealed class SegmentCache : IDisposable
     {
         lock (_lock)
         {
-            if (StartOf(from) > StartOf(begin) && !_blocks.ContainsKey((source.Id, StartOf(from) - _options.BlockBytes)))
+            if (StartOf(source, from) > StartOf(source, begin)
+                && !_blocks.ContainsKey((source.Id, source.IsNarrow, StartOf(source, from) - BlockBytesOf(source))))
             {
                 return;
             }
         }
         for (int i = 1; i <= _readAheadMax; i++)
         {
-            long start = StartOf(position) + ((long)i * _options.BlockBytes);
+            long start = StartOf(source, position) + ((long)i * BlockBytesOf(source));
             if (start >= end || !TryReadAhead(source, start))
             {
                 return;
@@ -176,7 +189,7 @@ public sealed class SegmentCache : IDisposable
             {
                 return false;
             }
-            SegmentBlock block = FindOrAdd(source, StartOf(position), out bool added);
+            SegmentBlock block = FindOrAdd(source, StartOf(source, position), out bool added);
             if (!added)
             {
                 return true;
@@ -193,11 +206,11 @@ public sealed class SegmentCache : IDisposable
     internal void Drop(in SegmentSource source, long from, long to)
     {
         _store.ReportDamage(source.Key);
-        for (long start = StartOf(from); start < to; start += _options.BlockBytes)
+        for (long start = StartOf(source, from); start < to; start += BlockBytesOf(source))
         {
             lock (_lock)
             {
-                if (_blocks.TryGetValue((source.Id, start), out SegmentBlock? block) && block.Buffer is not null)
+                if (_blocks.TryGetValue((source.Id, source.IsNarrow, start), out SegmentBlock? block) && block.Buffer is not null)
                 {
                     Evict(block);
                 }
@@ -237,16 +250,16 @@ public sealed class SegmentCache : IDisposable
         _stopping.Dispose();
     }
 
-    private long StartOf(long position) => position & -(long)_options.BlockBytes;
+    private long StartOf(in SegmentSource source, long position) => position & -(long)BlockBytesOf(source);
 
     private SegmentBlock FindOrAdd(in SegmentSource source, long start, out bool added)
     {
-        added = !_blocks.TryGetValue((source.Id, start), out SegmentBlock? block);
+        added = !_blocks.TryGetValue((source.Id, source.IsNarrow, start), out SegmentBlock? block);
         if (block is null)
         {
             ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(start, source.Bytes);
-            block = new SegmentBlock(source, start, (int)Math.Min(_options.BlockBytes, source.Bytes - start));
-            _blocks.Add((source.Id, start), block);
+            block = new SegmentBlock(source, start, (int)Math.Min(BlockBytesOf(source), source.Bytes - start));
+            _blocks.Add((source.Id, source.IsNarrow, start), block);
         }
         return block;
     }
@@ -333,7 +346,7 @@ public sealed class SegmentCache : IDisposable
             }
             else
             {
-                _blocks.Remove((block.Source.Id, block.Start));
+                _blocks.Remove((block.Source.Id, block.Source.IsNarrow, block.Start));
                 ClearReadAhead(block);
                 _bytes -= buffer.Capacity;
                 buffer.Release();
@@ -362,7 +375,7 @@ public sealed class SegmentCache : IDisposable
     private void Evict(SegmentBlock block)
     {
         _recency.Remove(block);
-        _blocks.Remove((block.Source.Id, block.Start));
+        _blocks.Remove((block.Source.Id, block.Source.IsNarrow, block.Start));
         ClearReadAhead(block);
         _bytes -= block.Buffer!.Capacity;
         block.Buffer.Release();

@@ -22,11 +22,11 @@ internal sealed class SegmentCursor : IDisposable
     private bool _hasHead;
     private BatchHead _head;
 
-    public SegmentCursor(SegmentCache cache, SegmentRow row)
+    public SegmentCursor(SegmentCache cache, SegmentRow row, bool isScattered = false)
     {
         _cache = cache;
         _row = row;
-        _source = SegmentSource.Of(row);
+        _source = cache.SourceOf(row, isScattered);
         _referenced = row.ByReference ? new ReferencedBatches(row) : null;
         _end = row.Position + row.Length;
         Position = row.Position;
@@ -232,7 +232,7 @@ internal sealed class SegmentCursor : IDisposable
         _held.Clear();
     }
 
-    private int IndexOf(long position) => (int)((position - _held[0].Start) / _cache.BlockBytes);
+    private int IndexOf(long position) => (int)((position - _held[0].Start) / _cache.BlockBytesOf(_source));
 
     private bool IsHeld(int bytes)
     {

@@ -42,8 +42,8 @@ public sealed class SegmentReader
 
     /// <summary>Starts to load a slice that a reader will need soon. Leaves out a damaged row, which the read itself reports.</summary>
     /// <returns>False if there is no room for more such slices.</returns>
-    internal bool TryReadAhead(SegmentRow row) =>
-        row.Position >= 0 && row.Position < row.ObjectBytes && _cache.TryReadAhead(SegmentSource.Of(row), row.Position);
+    internal bool TryReadAhead(SegmentRow row, bool isScattered = false) =>
+        row.Position >= 0 && row.Position < row.ObjectBytes && _cache.TryReadAhead(_cache.SourceOf(row, isScattered), row.Position);
 
     /// <summary>
     /// Adds complete batches to a response, beginning with the one that contains <paramref name="offset"/>. Each piece refers to a cache block. Only
@@ -66,7 +66,7 @@ public sealed class SegmentReader
         ArgumentNullException.ThrowIfNull(target);
         ArgumentOutOfRangeException.ThrowIfLessThan(offset, row.BaseOffset);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(offset, row.EndOffset);
-        using var cursor = new SegmentCursor(_cache, row);
+        using var cursor = new SegmentCursor(_cache, row, target.IsScattered);
         await MoveToOffsetAsync(cursor, row, offset, ct);
         if (cursor.Head.IsEmpty && target.Bytes == 0 && !await TrySkipEmptyAsync(cursor, end, ct))
         {
@@ -93,7 +93,7 @@ public sealed class SegmentReader
             // Return the good batches. The next read begins at the damaged one and reports it.
         }
         cursor.Emit(first, target, _pool);
-        NextBlocks next = new(_cache, row, first, cursor.Position, cursor.Offset);
+        NextBlocks next = new(_cache, row, first, cursor.Position, cursor.Offset) { IsScattered = target.IsScattered };
         target.Next = next;
         if (!_cache.IsLocal)
         {

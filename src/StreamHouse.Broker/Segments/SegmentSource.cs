@@ -13,6 +13,9 @@ internal readonly record struct SegmentSource(Guid Id, string Key, long Bytes)
     /// <summary>The topic that pays for the reads. Null if the reader wants no particular slice.</summary>
     public TopicId? Payer { get; private init; }
 
+    /// <summary>Whether to read the smallest blocks, because the reader would not use the rest of a usual one.</summary>
+    public bool IsNarrow { get; init; }
+
     public static SegmentSource Of(SegmentRow row) => new(row.ObjectId, row.Key, row.ObjectBytes) { Payer = row.Partition.Topic };
 
     public BrokerException Damaged(string what, Exception? inner = null) =>

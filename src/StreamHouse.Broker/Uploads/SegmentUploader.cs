@@ -10,7 +10,7 @@ namespace StreamHouse.Broker.Uploads;
 /// share a partition commit in the order in which they began; others do not wait for each other. Nothing is dropped: each upload retries until it is
 /// committed or fenced.
 /// </summary>
-internal sealed class SegmentUploader : IAsyncDisposable
+internal sealed class SegmentUploader : IBypassUploads, IAsyncDisposable
 {
     private readonly UploadOptions _options;
     private readonly UploadServices _services;
@@ -77,6 +77,15 @@ internal sealed class SegmentUploader : IAsyncDisposable
     {
         _queue.Flush();
         _wake.Set();
+    }
+
+    /// <inheritdoc/>
+    public void FlushFrom(int bytes)
+    {
+        if (_queue.FlushFrom(bytes))
+        {
+            _wake.Set();
+        }
     }
 
     /// <summary>

@@ -67,6 +67,15 @@ internal sealed class UploadQueue<TPartition>(UploadOptions options, PutTimes ti
         }
     }
 
+    /// <summary>Does the same if at least this many bytes wait. Returns whether the data is due.</summary>
+    public bool FlushFrom(int bytes)
+    {
+        lock (_lock)
+        {
+            return _flush |= _bytes >= bytes;
+        }
+    }
+
     /// <summary>Makes the data of some partitions due immediately, in an upload of its own.</summary>
     public void Hurry(IEnumerable<TPartition> partitions)
     {

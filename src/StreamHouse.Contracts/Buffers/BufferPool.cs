@@ -13,12 +13,13 @@ public sealed class BufferPool
 {
     private const int SmallestShift = 12;
     private const int LargestShift = 27;
-    private const int AlignedBytesMin = 256 * 1024;
+    private const int AlignedBytesMin = 64 * 1024;
 
     private readonly Stack<SharedBuffer>[] _idle = new Stack<SharedBuffer>[LargestShift - SmallestShift + 1];
     private readonly int[] _unused = new int[LargestShift - SmallestShift + 1];
     private readonly long _bytesMax;
     private readonly Action<Memory<byte>>? _freeing;
+    private readonly HugePageArena? _arena;
     private long _bytes;
 
     /// <param name="bytesMax">The limit in bytes of rented and idle arrays up to which arrays are pooled; at least 0.</param>
@@ -39,6 +40,12 @@ public sealed class BufferPool
     /// <summary>Fails when a buffer is used after its last release, because its memory may have another owner by then.</summary>
     public FailureLatch Latch { get; init; } = new();
 
+    /// <summary>Supplies the memory for a <see cref="HugePageArena"/>. Null if each buffer is an array of its own.</summary>
+    internal Func<int, ArraySegment<byte>>? AllocateHugePages
+    {
+        init => _arena = value is null ? null : new HugePageArena(value, _freeing);
+    }
+
     /// <summary>The size in bytes of all arrays, rented and idle.</summary>
     public long Bytes => Interlocked.Read(ref _bytes);
 
@@ -55,7 +62,7 @@ public sealed class BufferPool
         if (!TryTakeIdle(shift, out SharedBuffer? buffer))
         {
             MakeRoom(1 << shift);
-            buffer = new SharedBuffer(this, Allocate(1 << shift));
+            buffer = new SharedBuffer(this, ArenaOf(1 << shift)?.Take() ?? Allocate(1 << shift));
         }
         buffer.Activate();
         return buffer;
@@ -108,9 +115,18 @@ public sealed class BufferPool
     /// <returns>The size in bytes of all remaining arrays.</returns>
     private long Drop(SharedBuffer buffer)
     {
-        _freeing?.Invoke(buffer.Memory);
+        if (ArenaOf(buffer.Capacity) is { } arena)
+        {
+            arena.Free(buffer.Segment);
+        }
+        else
+        {
+            _freeing?.Invoke(buffer.Memory);
+        }
         return Interlocked.Add(ref _bytes, -buffer.Capacity);
     }
+
+    private HugePageArena? ArenaOf(int bytes) => bytes == HugePageArena.BufferBytes ? _arena : null;
 
     private bool TryTakeIdle(int shift, [NotNullWhen(true)] out SharedBuffer? buffer)
     {

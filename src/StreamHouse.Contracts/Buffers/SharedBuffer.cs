@@ -36,6 +36,8 @@ public sealed class SharedBuffer
     /// <summary>The whole array.</summary>
     public Span<byte> Span => _array;
 
+    internal ArraySegment<byte> Segment => _array;
+
     /// <summary>Adds a reference. The caller must already hold one.</summary>
     /// <exception cref="ObjectDisposedException">The buffer is back in its pool.</exception>
     public void Retain()

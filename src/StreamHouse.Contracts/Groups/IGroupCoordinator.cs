@@ -65,6 +65,9 @@ public interface IGroupCoordinator
     /// </returns>
     Task<IReadOnlyList<BrokerErrorCode>> CommitOffsetsAsync(string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, CancellationToken ct);
 
+    /// <summary>Whether a call for a group may block its thread now, for example while partitions are being assigned. This is only a hint.</summary>
+    bool IsBusy(string group) => true;
+
     /// <summary>
     /// Like <see cref="CommitOffsetsAsync"/>, but the offsets take effect only if a transaction commits. A caller without membership is not checked.
     /// Front ends call <see cref="Transactions.ITransactionCoordinator.CommitOffsetsAsync"/> instead.

@@ -165,6 +165,12 @@ public sealed class PartitionFetch
     /// <summary>Where the records in <see cref="Slices"/> came from.</summary>
     internal ReadSource Source { get; set; }
 
+    /// <summary>Whether the requested offset is only in objects, so that reading it may take long.</summary>
+    public bool IsBelowTail => Source == ReadSource.Segment;
+
+    /// <summary>Whether the reader skips the partitions that are stored next to this one.</summary>
+    internal bool IsScattered { get; set; }
+
     /// <summary>What to load when the answer has been sent. Null if there is nothing.</summary>
     internal INextRead? Next { get; set; }
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
+using StreamHouse.Services.Listening;
 
 namespace StreamHouse.FrontEnds.Grpc.Limits;
 
@@ -24,7 +25,8 @@ internal sealed class ConnectionBuffers(GrpcOptions options, ILoggerFactory logs
     /// <summary>Serves a connection. Kestrel takes the buffers of all its streams from a pool that counts them.</summary>
     public async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
     {
-        using ConnectionPool pool = new(this, connection.Features.Get<IMemoryPoolFeature>()?.MemoryPool ?? MemoryPool<byte>.Shared);
+        MemoryPool<byte> blocks = connection.Features.Get<IMemoryPoolFeature>()?.MemoryPool ?? MemoryPool<byte>.Shared;
+        using ConnectionPool pool = new(this, (blocks as SocketBlocks)?.Small ?? blocks);
         connection.Features.Set<IMemoryPoolFeature>(pool);
         connection.Features.Set(pool);
         _connections[pool] = connection;

@@ -109,7 +109,8 @@ internal sealed class PendingAnswers(int countMax, int bytesMax)
                 {
                     return false;
                 }
-                _answerAwaited ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                // The answering loop continues on the reading thread, because it only begins to wait for the batch.
+                _answerAwaited ??= new TaskCompletionSource();
                 added = _answerAwaited.Task;
             }
             await added;

@@ -24,4 +24,7 @@ internal abstract class ClientStream(Socket socket) : NetworkStream(socket, owns
 {
     /// <summary>Stops receiving. A pending read returns 0.</summary>
     public abstract void StopReceiving();
+
+    /// <summary>Closes the socket. Pending calls fail.</summary>
+    public virtual void Abort() => Socket.Dispose();
 }

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.FrontEnds.Kafka.Clients;
+using StreamHouse.FrontEnds.Kafka.Dispatch;
 using StreamHouse.FrontEnds.Kafka.Frames;
 using StreamHouse.FrontEnds.Kafka.Logins;
 using StreamHouse.FrontEnds.Kafka.Polling;
@@ -201,7 +202,15 @@ internal sealed class KafkaConnection
             {
                 Volatile.Write(ref _receivingSince, _services.Clock.GetTimestamp());
             }
-            await EventLoop.LeaveAsync();
+            if (_frames.Buffered >= FrameAssembler.PrefixBytes && _frames.FrameBytes() <= KafkaApi.ShortBytesMax)
+            {
+                // A network delivers even a short request in pieces.
+                await _transport.ReceiveAsync(Memory<byte>.Empty, isRest);
+            }
+            else
+            {
+                await EventLoop.LeaveAsync();
+            }
         }
         int received = await _transport.ReceiveAsync(_frames.Space(), isRest);
         if (received < 0)
@@ -267,7 +276,7 @@ internal sealed class KafkaConnection
     {
         Volatile.Write(ref _receivingSince, 0);
         NoteActivity();
-        return _replies.HasRoom && TryBegin(frame, mustBeShort: EventLoop.IsCurrent) ? ValueTask.CompletedTask : BeginElsewhereAsync(frame);
+        return _replies.HasRoom && TryBegin(frame, mustBeShort: EventLoop.IsShared) ? ValueTask.CompletedTask : BeginElsewhereAsync(frame);
     }
 
     private async ValueTask BeginElsewhereAsync(BufferSlice frame)

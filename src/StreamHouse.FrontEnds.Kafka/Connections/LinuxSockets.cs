@@ -3,7 +3,7 @@ using StreamHouse.FrontEnds.Kafka.Polling;
 
 namespace StreamHouse.FrontEnds.Kafka.Connections;
 
-/// <summary>Linux. Unencrypted connections run on our event loops (ADR 5).</summary>
+/// <summary>Linux. Connections run on our event loops (ADR 5).</summary>
 internal sealed class LinuxSockets : ClientSockets
 {
     private readonly EventLoops _loops = new();
@@ -16,12 +16,7 @@ internal sealed class LinuxSockets : ClientSockets
         await serve(transport);
     }
 
-    public override ClientStream OpenStream(Socket socket) => new LinuxStream(socket);
+    public override ClientStream OpenStream(Socket socket) => new PolledStream(new PolledSocket(socket, _loops.Next()));
 
     public override void Dispose() => _loops.Dispose();
-
-    private sealed class LinuxStream(Socket socket) : ClientStream(socket)
-    {
-        public override void StopReceiving() => Transport.Shutdown(Socket, SocketShutdown.Receive);
-    }
 }

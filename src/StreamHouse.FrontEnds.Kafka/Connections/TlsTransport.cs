@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.FrontEnds.Kafka.Replies;
 
 namespace StreamHouse.FrontEnds.Kafka.Connections;
@@ -7,6 +9,9 @@ namespace StreamHouse.FrontEnds.Kafka.Connections;
 /// <summary>A TLS connection after its handshake.</summary>
 internal sealed class TlsTransport(ClientStream connection, SslStream stream) : Transport
 {
+    // The payload of one TLS record.
+    private const int RecordBytes = 16 * 1024;
+
     /// <summary>The client's certificate, which the handshake has verified. Null if it has shown none.</summary>
     public X509Certificate2? Certificate => stream.RemoteCertificate as X509Certificate2;
 
@@ -33,12 +38,17 @@ internal sealed class TlsTransport(ClientStream connection, SslStream stream) : 
 
     public override async ValueTask SendAsync(ReplyBuffer pieces)
     {
+        if (pieces.Bytes <= RecordBytes)
+        {
+            await SendJoinedAsync(pieces).ConfigureAwait(false);
+            return;
+        }
+        await EventLoop.LeaveAsync();
         foreach (ArraySegment<byte> piece in pieces.Pieces)
         {
             await stream.WriteAsync(piece, CancellationToken.None);
             pieces.NoteProgress(piece.Count);
         }
-        await stream.FlushAsync();
     }
 
     public override void StopReceiving() => connection.StopReceiving();
@@ -46,5 +56,18 @@ internal sealed class TlsTransport(ClientStream connection, SslStream stream) : 
     public override async ValueTask FinishAsync() => await stream.ShutdownAsync();
 
     // Dispose the socket, not the stream. The stream must not be disposed during a read, and garbage collection suffices for it.
-    public override void Dispose() => connection.Socket.Dispose();
+    public override void Dispose() => connection.Abort();
+
+    private async ValueTask SendJoinedAsync(ReplyBuffer pieces)
+    {
+        byte[] joined = ArrayPool<byte>.Shared.Rent((int)pieces.Bytes);
+        int length = 0;
+        for (int i = 0; i < pieces.Pieces.Count; i++)
+        {
+            pieces.Pieces[i].CopyTo(joined, length);
+            length += pieces.Pieces[i].Count;
+        }
+        await stream.WriteAsync(joined.AsMemory(0, length), CancellationToken.None).ConfigureAwait(false);
+        ArrayPool<byte>.Shared.Return(joined);
+    }
 }

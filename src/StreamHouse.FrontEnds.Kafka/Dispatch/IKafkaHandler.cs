@@ -23,6 +23,12 @@ internal interface IKafkaHandler<TRequest, TResponse>
     /// <exception cref="FrameException">Closes the connection, if the method throws it before it returns.</exception>
     ValueTask<TResponse> HandleAsync(TRequest request, KafkaCall call);
 
+    /// <summary>Whether <see cref="IsShort"/> is ever true. If not, the event loop does not parse the requests.</summary>
+    bool HasShortRequests => false;
+
+    /// <summary>Whether the event loop may start a request. See <see cref="KafkaApi.TryBeginShort"/>.</summary>
+    bool IsShort(TRequest request) => false;
+
     /// <summary>
     /// Creates the response for a request that failed as a whole. If the response has no overall error field, every part carries the error.
     /// </summary>

@@ -25,8 +25,8 @@ internal readonly record struct RequestFrame(BufferSlice Bytes, RequestHeader He
 /// </summary>
 internal abstract class KafkaApi
 {
-    /// <summary><see cref="TryBeginShort"/> is only called for requests up to this size.</summary>
-    public const int ShortBytesMax = 8 * 1024;
+    /// <summary><see cref="TryBeginShort"/> is only called for requests up to this size. That includes the default batch of Java's producer.</summary>
+    public const int ShortBytesMax = 32 * 1024;
 
     /// <summary>Starts a request. See <see cref="IKafkaHandler{TRequest, TResponse}.HandleAsync"/> for the order.</summary>
     /// <exception cref="KafkaFormatException">The body is not a valid request. The server closes the connection.</exception>

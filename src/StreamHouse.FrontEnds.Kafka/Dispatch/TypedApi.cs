@@ -10,18 +10,26 @@ internal sealed class TypedApi<TRequest, TResponse>(IKafkaHandler<TRequest, TRes
     where TRequest : IKafkaMessage<TRequest>
     where TResponse : IKafkaMessage<TResponse>
 {
-    public override PendingReply Begin(in RequestFrame frame)
+    // Generated codecs create an object for every few bytes.
+    private const int ShortBodyBytesMax = 1024;
+
+    public override PendingReply Begin(in RequestFrame frame) => Begin(Read(frame), frame);
+
+    public override PendingReply? TryBeginShort(in RequestFrame frame) =>
+        handler.HasShortRequests && frame.Body.Length <= ShortBodyBytesMax && Read(frame) is var request && handler.IsShort(request)
+            ? Begin(request, frame) : null;
+
+    public override PendingReply Refuse(in RequestFrame frame, KafkaErrorCode error, string message) =>
+        TypedReply.Of(handler.Refuse(Read(frame), error, message), frame, metrics);
+
+    private static TRequest Read(in RequestFrame frame)
     {
         KafkaReader reader = new(frame.Body);
-        var request = TRequest.Read(ref reader, frame.Header.ApiVersion);
-        return new TypedReply<TResponse>(HandleAsync(request, frame.Call), frame.Header, frame.Arrived, metrics) { RequestBytes = frame.Bytes.Length };
+        return TRequest.Read(ref reader, frame.Header.ApiVersion);
     }
 
-    public override PendingReply Refuse(in RequestFrame frame, KafkaErrorCode error, string message)
-    {
-        KafkaReader reader = new(frame.Body);
-        return TypedReply.Of(handler.Refuse(TRequest.Read(ref reader, frame.Header.ApiVersion), error, message), frame, metrics);
-    }
+    private TypedReply<TResponse> Begin(TRequest request, in RequestFrame frame) =>
+        new(HandleAsync(request, frame.Call), frame.Header, frame.Arrived, metrics) { RequestBytes = frame.Bytes.Length };
 
     private ValueTask<TResponse> HandleAsync(TRequest request, KafkaCall call)
     {

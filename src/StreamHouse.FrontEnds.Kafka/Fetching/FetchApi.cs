@@ -25,6 +25,7 @@ internal sealed class FetchApi(
 
     // Reading that many partitions takes about as long as waking a thread.
     private const int ShortPartitionsMax = 32;
+    private const int ShortRecordsMax = 256;
 
     private readonly ConcurrentBag<FetchRequestView> _views = [];
     private readonly FetchDetours _detours = new(broker);
@@ -111,8 +112,8 @@ internal sealed class FetchApi(
         {
             if (EventLoop.IsCurrent)
             {
-                // Leave the event loop to read records, because many small batches or objects may take long. Stay on it to wait for new ones.
-                if (request.WaitMax > TimeSpan.Zero && await IsAtEndAsync(fetch, request))
+                // Leave the event loop to read many records, or objects. Stay on it to read the newest ones, or to wait for them.
+                if (request.WaitMax > TimeSpan.Zero && await IsNearEndAsync(fetch, request))
                 {
                     EventLoop.Stay();
                 }
@@ -153,15 +154,17 @@ internal sealed class FetchApi(
         return denied;
     }
 
-    private static async ValueTask<bool> IsAtEndAsync(CheckedFetch fetch, FetchRequest request)
+    private static async ValueTask<bool> IsNearEndAsync(CheckedFetch fetch, FetchRequest request)
     {
         using FetchResult marks = await fetch.ReadAsync(
             request with { WaitMax = TimeSpan.Zero, Budget = NoBytes.Instance }, CancellationToken.None);
+        long behind = 0;
         for (int i = 0; i < marks.Partitions.Count; i++)
         {
             PartitionFetch partition = marks.Partitions[i];
             long end = request.Isolation == IsolationLevel.ReadCommitted ? partition.LastStableOffset : partition.HighWatermark;
-            if (partition.Error != BrokerErrorCode.None || end > request.Partitions[i].Offset)
+            behind += Math.Max(0, end - request.Partitions[i].Offset);
+            if (partition.Error != BrokerErrorCode.None || partition.IsBelowTail || behind > ShortRecordsMax)
             {
                 return false;
             }

@@ -97,8 +97,7 @@ internal sealed class FetchReply : PendingReply
 
     public override void Prepare()
     {
-        // The event loop has other connections to serve.
-        if (!EventLoop.IsCurrent)
+        if (!EventLoop.IsShared)
         {
             Result?.Dispose();
         }

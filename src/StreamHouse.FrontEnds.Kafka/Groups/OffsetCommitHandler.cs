@@ -19,6 +19,10 @@ internal sealed class OffsetCommitHandler(IBroker broker) : IKafkaHandler<Offset
     // From this version on, a commit for a deleted topic cannot reach a new topic of the same name.
     private const short TopicIdVersion = 10;
 
+    public bool HasShortRequests => true;
+
+    public bool IsShort(OffsetCommitRequest request) => !broker.Groups.IsBusy(request.GroupId);
+
     public async ValueTask<OffsetCommitResponse> HandleAsync(OffsetCommitRequest request, KafkaCall call)
     {
         call.Caller.Demand(Right.UseGroup, request.GroupId);

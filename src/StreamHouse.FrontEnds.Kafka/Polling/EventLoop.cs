@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Win32.SafeHandles;
+using StreamHouse.Contracts.Threading;
 
 namespace StreamHouse.FrontEnds.Kafka.Polling;
 
@@ -51,6 +52,9 @@ internal sealed class EventLoop : IDisposable
     /// <summary>Whether the current thread belongs to an event loop.</summary>
     public static bool IsCurrent => _current is not null;
 
+    /// <summary>Whether other connections wait for the current thread, because it belongs to a loop or syncs the node log.</summary>
+    public static bool IsShared => IsCurrent || SyncingThread.IsCurrent;
+
     /// <summary>
     /// From here on the awaits of an asynchronous method resume on this thread if it belongs to a loop. The caller gets its own context back. Tasks
     /// started meanwhile also return to the loop for their whole life, so none of their steps may take long.
@@ -77,9 +81,9 @@ internal sealed class EventLoop : IDisposable
     /// <summary>Resumes on the loop's thread. Later awaits resume on the thread that completes them.</summary>
     public EnterAwaiter EnterAsync() => new(this);
 
-    /// <summary>Resumes on a pool thread if the current thread belongs to a loop.</summary>
+    /// <summary>Resumes on a pool thread if <see cref="IsShared"/> is true.</summary>
     public static ConfiguredTaskAwaitable LeaveAsync() =>
-        Task.CompletedTask.ConfigureAwait(_current is not null ? ConfigureAwaitOptions.ForceYielding : ConfigureAwaitOptions.None);
+        Task.CompletedTask.ConfigureAwait(IsShared ? ConfigureAwaitOptions.ForceYielding : ConfigureAwaitOptions.None);
 
     /// <summary>Starts watching a socket.</summary>
     /// <param name="socket">The socket.</param>

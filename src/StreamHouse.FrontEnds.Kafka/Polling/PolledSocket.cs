@@ -33,31 +33,20 @@ internal sealed class PolledSocket : IDisposable
     public Socket Socket => _socket;
 
     /// <summary>
-    /// Completes when there is data to receive or the client has stopped sending. Resumes on the event loop, unless data was already available. Must
-    /// be the first call.
+    /// Completes when there is data to receive or the client has stopped sending. Resumes on the event loop, unless data was already available.
     /// </summary>
     /// <returns>Zero.</returns>
     /// <exception cref="IOException">The socket cannot be watched.</exception>
     /// <exception cref="ObjectDisposedException">The socket was closed locally.</exception>
-    public ValueTask<int> WaitReadableAsync()
-    {
-        ValueTask<int> wait = _readable.WaitAsync(onPool: false);
-        if (!_isWatched)
-        {
-            // Start watching only now, so that the first request starts on the loop even if it has already arrived.
-            _isWatched = true;
-            Watch();
-        }
-        return wait;
-    }
+    public ValueTask<int> WaitReadableAsync() => WaitAsync(_readable, onPool: false);
 
     /// <summary>Completes when there may be data to receive. Resumes on the pool.</summary>
     /// <returns>Zero.</returns>
-    public ValueTask<int> WaitReadableOnPoolAsync() => _readable.WaitAsync(onPool: true);
+    public ValueTask<int> WaitReadableOnPoolAsync() => WaitAsync(_readable, onPool: true);
 
     /// <summary>Completes when there may be room to send. Resumes on the pool.</summary>
     /// <returns>Zero.</returns>
-    public ValueTask<int> WaitWritableOnPoolAsync() => _writable.WaitAsync(onPool: true);
+    public ValueTask<int> WaitWritableOnPoolAsync() => WaitAsync(_writable, onPool: true);
 
     /// <summary>Receives the available data without waiting.</summary>
     /// <returns>Number of bytes; 0 if the client will send no more; negative if no data is available.</returns>
@@ -119,6 +108,18 @@ internal sealed class PolledSocket : IDisposable
         {
             _readable.Signal(mayRun: true);
         }
+    }
+
+    private ValueTask<int> WaitAsync(Readiness direction, bool onPool)
+    {
+        ValueTask<int> wait = direction.WaitAsync(onPool);
+        if (!_isWatched)
+        {
+            // Start watching only now, so that the first request starts on the loop even if it has already arrived.
+            _isWatched = true;
+            Watch();
+        }
+        return wait;
     }
 
     private void Watch()

@@ -26,6 +26,7 @@ internal sealed class ProduceApi(IBroker broker, BrokerDirectory directory, Fron
     // From this version on, a producer needs no separate request to add partitions to its transaction (KIP-890).
     private const short AddsPartitionsVersionMin = 12;
     private const short TopicIdVersionMin = 13;
+    private const int ShortExpandedBytesMax = 2 << 20;
 
     private readonly ConcurrentBag<ProduceRequestView> _views = [];
 
@@ -63,9 +64,11 @@ internal sealed class ProduceApi(IBroker broker, BrokerDirectory directory, Fron
     // A compressed batch may grow ten thousandfold, and all of it is checked. Compressing for a topic takes long too.
     private bool MayTakeLong(ReadOnlySpan<byte> body, ProduceRequestView request)
     {
+        long bytes = 0;
         foreach (ref readonly ProducePartitionView partition in request.Partitions)
         {
-            if (ProducedBatch.MayBeCompressed(RecordsOf(body, partition)))
+            bytes += ProducedBatch.ExpandedBytesMax(RecordsOf(body, partition));
+            if (bytes > ShortExpandedBytesMax)
             {
                 return true;
             }

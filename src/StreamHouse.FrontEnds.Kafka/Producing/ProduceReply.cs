@@ -1,5 +1,6 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.FrontEnds.Kafka.Metadata;
@@ -176,7 +177,7 @@ internal sealed class ProduceReply : PendingReply
         return false;
     }
 
-    private void AwaitNext() => (_hints ?? (Task)_parts[_waitingFor].Append!).GetAwaiter().UnsafeOnCompleted(_step!);
+    private void AwaitNext() => SyncingThread.ContinueAfter(_hints ?? (Task)_parts[_waitingFor].Append!, _step!);
 
     private void Step()
     {

@@ -38,9 +38,15 @@ internal static class ProducedBatch
         return TryMeasure(records[bytes..], out int next) ?? (next == 0 ? null : Second);
     }
 
-    /// <summary>Whether the first batch may be compressed. Also true if there may be several.</summary>
-    public static bool MayBeCompressed(ReadOnlySpan<byte> records) =>
-        records.Length >= RecordBatchLayout.Records && (SizeOf(records) != records.Length || CodecOf(records) != CompressionCodec.None);
+    /// <summary>The most bytes that the records can have without compression. <see cref="int.MaxValue"/> if there is no useful bound.</summary>
+    public static long ExpandedBytesMax(ReadOnlySpan<byte> records) =>
+        records.Length >= RecordBatchLayout.Records && SizeOf(records) != records.Length ? int.MaxValue : CodecOf(records) switch
+        {
+            CompressionCodec.None => records.Length,
+            CompressionCodec.Snappy => 22L * records.Length,
+            CompressionCodec.Lz4 => 255L * records.Length,
+            _ => int.MaxValue,
+        };
 
     /// <summary>Whether the first batch belongs to a transaction.</summary>
     public static bool IsTransactional(ReadOnlySpan<byte> records) =>

@@ -140,6 +140,7 @@ internal sealed class Engine : IAsyncDisposable
             metrics, logs)
         {
             FreeMemory = MemoryPages.Release,
+            AllocateHugePages = MemoryPages.HasHugePages ? MemoryPages.AllocateForDisk : null,
             Tracer = tracer,
             Replicas = quorum?.Replicas,
             Objects = quorum?.Parking ?? stores.Objects,

@@ -61,6 +61,7 @@ internal sealed class WebListener : IAsyncDisposable
             });
         });
         builder.Services.AddSingleton<SocketTransportFactory>();
+        SocketBlocks.AddTo(builder.Services);
         if (endpoint.Socket is { } socket)
         {
             builder.Services.Configure<SocketTransportOptions>(transport => transport.CreateBoundListenSocket = _ => socket);

@@ -1,12 +1,33 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
+using StreamHouse.Contracts.Buffers;
 
 namespace StreamHouse.Storage.Files;
 
-/// <summary>Gives memory of unused arrays back to the operating system, long before the garbage collector would.</summary>
+/// <summary>Asks the operating system for huge pages, and gives unused pages back long before the garbage collector would.</summary>
 public static partial class MemoryPages
 {
     private const int DontNeed = 4;
+    private const int HugePage = 14;
+
+    /// <summary>Whether this system may have transparent huge pages of the usual size.</summary>
+    public static bool HasHugePages => OperatingSystem.IsLinux() && Environment.SystemPageSize == AlignedMemory.AlignmentBytes;
+
+    /// <summary>Allocates pinned memory for direct reads or writes. From 512 KiB on it asks for huge pages, which a disk transfers faster.</summary>
+    public static ArraySegment<byte> AllocateForDisk(int bytes)
+    {
+        const int PageBytes = AlignedMemory.HugePageBytes;
+        if (!HasHugePages || bytes < PageBytes / 4)
+        {
+            return AlignedMemory.Allocate(bytes);
+        }
+        ArraySegment<byte> pages = AlignedMemory.Allocate((bytes + PageBytes - 1) / PageBytes * PageBytes, PageBytes);
+        _ = madvise((nuint)Marshal.UnsafeAddrOfPinnedArrayElement(pages.Array!, pages.Offset), (nuint)pages.Count, HugePage);
+
+        // Memory that was used before would keep its small pages.
+        Release(pages.Array);
+        return pages[..bytes];
+    }
 
     /// <summary>
     /// Frees the memory pages that lie completely inside an unused array. The array can be used again, but its content is lost. Linux only.

@@ -23,7 +23,7 @@ internal static class ManifestSql
             $"""
             {SegmentQuery} AND s.end_offset > @from AND s.base_offset >= coalesce((SELECT max(b.base_offset) FROM segments b
                WHERE b.topic_id = @topic AND b.partition = @partition AND b.base_offset <= @from), 0)
-             ORDER BY s.base_offset LIMIT @limit
+             ORDER BY s.base_offset LIMIT @limit + 0
             """,
             Map, ("@topic", partition.Topic.Value), ("@partition", partition.Partition), ("@from", fromOffset), ("@limit", limit));
 

@@ -1,4 +1,6 @@
 using System.Threading.Tasks.Sources;
+using StreamHouse.Contracts.Threading;
+using StreamHouse.Storage.Files.Systems;
 
 namespace StreamHouse.Storage.NodeLogs;
 
@@ -9,6 +11,7 @@ namespace StreamHouse.Storage.NodeLogs;
 internal sealed class DeviceThread : IDisposable
 {
     private readonly Queue<DeviceOperation> _queue = new();
+    private readonly ThreadSemaphore _queued = ThreadSemaphore.ForThisSystem();
     private readonly Thread _thread;
     private bool _stopping;
 
@@ -45,12 +48,9 @@ internal sealed class DeviceThread : IDisposable
                 return false;
             }
             _queue.Enqueue(operation);
-            if (_queue.Count == 1)
-            {
-                Monitor.Pulse(_queue);
-            }
-            return true;
         }
+        _queued.Release();
+        return true;
     }
 
     /// <summary>Runs a rare operation on the thread.</summary>
@@ -67,8 +67,8 @@ internal sealed class DeviceThread : IDisposable
         lock (_queue)
         {
             _stopping = true;
-            Monitor.Pulse(_queue);
         }
+        _queued.Release();
         if (Thread.CurrentThread != _thread)
         {
             _thread.Join();
@@ -77,21 +77,21 @@ internal sealed class DeviceThread : IDisposable
 
     private void Run()
     {
+        SyncingThread.Begin();
         while (true)
         {
+            _queued.Wait();
             DeviceOperation? operation;
             lock (_queue)
             {
-                while (!_queue.TryDequeue(out operation))
+                // Only Dispose wakes the thread without an operation.
+                if (!_queue.TryDequeue(out operation))
                 {
-                    if (_stopping)
-                    {
-                        return;
-                    }
-                    Monitor.Wait(_queue);
+                    return;
                 }
             }
             operation.Run();
+            SyncingThread.RunCollected();
         }
     }
 

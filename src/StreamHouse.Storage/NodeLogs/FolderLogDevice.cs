@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Win32.SafeHandles;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Files.Systems;
 
@@ -36,6 +36,9 @@ public sealed class FolderLogDevice : ILogDevice, IDisposable
         _thread = new DeviceThread("node log");
     }
 
+    /// <summary>The turns of the objects on the same disk. Null if there are none.</summary>
+    public DiskTurns? Turns { get; init; }
+
     /// <inheritdoc/>
     public ValueTask EnterAsync()
     {
@@ -47,7 +50,10 @@ public sealed class FolderLogDevice : ILogDevice, IDisposable
     }
 
     /// <inheritdoc/>
-    public Memory<byte> AllocateBuffer(int bytes) => AlignedMemory.Allocate(bytes);
+    public void NoteCompleted() => SyncingThread.RunCollected();
+
+    /// <inheritdoc/>
+    public Memory<byte> AllocateBuffer(int bytes) => MemoryPages.AllocateForDisk(bytes);
 
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<string>> ListAsync(CancellationToken ct) => RunAsync<IReadOnlyList<string>>(
@@ -125,7 +131,7 @@ public sealed class FolderLogDevice : ILogDevice, IDisposable
             file = _files.CreateReserved(path, bytes);
             _files.Sync(file, path);
             _files.SyncFolder(_folder);
-            return Track(new FolderLogFile(this, _thread, _files, path, file));
+            return Track(new FolderLogFile(this, _thread, _files, path, file) { Unwritten = new UnwrittenBlocks(bytes) });
         }
         catch (IOException e)
         {

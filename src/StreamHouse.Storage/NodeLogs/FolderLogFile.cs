@@ -33,6 +33,9 @@ internal sealed class FolderLogFile : AwaitedOperation, ILogFile
     /// <inheritdoc/>
     public long Length { get; }
 
+    /// <summary>Null unless this process has created the file.</summary>
+    public UnwrittenBlocks? Unwritten { get; init; }
+
     /// <inheritdoc/>
     public ValueTask<int> ReadAsync(long position, Memory<byte> destination, CancellationToken ct)
     {
@@ -142,7 +145,9 @@ internal sealed class FolderLogFile : AwaitedOperation, ILogFile
             {
                 _files.Write(_handle, data.Span, position, _path);
             }
+            Unwritten?.NoteWrite(_direct, position, data.Length);
             _files.SyncData(_handle, _path);
+            _device.Turns?.NoteSync(data.Length);
         }
         catch (IOException e) when (_files.IsFull(e))
         {

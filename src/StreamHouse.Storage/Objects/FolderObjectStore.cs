@@ -33,8 +33,8 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
             throw new ArgumentException(problem, nameof(options));
         }
         _root = Path.GetFullPath(options.Path);
-        _writer = new FolderWriter(platform.Files(), _root, AlignedMemory.RoundDown(options.WriteChunkBytes));
-        _reader = new FolderReader(platform.Files(), _root, TimeProvider.System);
+        _writer = new FolderWriter(platform.Files(), _root, AlignedMemory.RoundDown(options.WriteChunkBytes), Turns);
+        _reader = new FolderReader(platform.Files(), _root, Turns, TimeProvider.System);
         if (prepare)
         {
             FolderErrors.Wrap("prepare", _root, _writer.Prepare);
@@ -49,6 +49,9 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
 
     /// <inheritdoc/>
     public bool IsLocal => true;
+
+    /// <summary>Give this to a node log on the same disk.</summary>
+    public DiskTurns Turns { get; } = new(TimeProvider.System);
 
     /// <summary>Opens a folder that a running server may own, or that does not exist. The caller must only read and list.</summary>
     public static FolderObjectStore OpenForReading(FolderStoreOptions options) => new(options, Platform.Native, prepare: false);

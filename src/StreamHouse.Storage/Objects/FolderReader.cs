@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using Microsoft.Win32.SafeHandles;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Buffers;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Files.Systems;
 
@@ -9,20 +11,18 @@ namespace StreamHouse.Storage.Objects;
 /// Reads for the folder store. It bypasses the page cache, because filling cache pages costs more than reading a fast disk again. While the disk is
 /// slow, it uses the page cache (ADR 11). Blocking; safe for concurrent use.
 /// </summary>
-internal sealed class FolderReader(DurableFiles files, string root, TimeProvider clock)
+internal sealed class FolderReader(DurableFiles files, string root, DiskTurns turns, TimeProvider clock)
 {
+    private const int StepBytes = 1 << 20;
+
+    private readonly ConcurrentBag<Memory<byte>> _steps = [];
     private readonly DiskSpeed _disk = new(clock);
 
     /// <summary>See <see cref="IObjectStore.ReadAsync"/>.</summary>
     public int Read(string key, long position, Span<byte> destination)
     {
         string path = Path.Join(root, key);
-        long began = clock.GetTimestamp();
-        int done = _disk.IsSlow ? 0 : DirectFile.TryRead(files, path, position, destination);
-        if (done > 0)
-        {
-            _disk.Add(done, clock.GetElapsedTime(began));
-        }
+        int done = _disk.IsSlow ? 0 : TryReadDirect(path, position, destination);
         try
         {
             return done > 0 && done == destination.Length ? done : ReadRest(path, position, destination, done);
@@ -31,6 +31,42 @@ internal sealed class FolderReader(DurableFiles files, string root, TimeProvider
         {
             throw new ObjectNotFoundException(key, e);
         }
+    }
+
+    // Merges and compaction read long ranges that are not aligned. A copy through one buffer costs them less than filling the page cache.
+    private int TryReadDirect(string path, long position, Span<byte> destination)
+    {
+        int done = TryReadAligned(path, position, destination);
+        if (done > 0 || destination.Length <= StepBytes)
+        {
+            return done;
+        }
+        Memory<byte> step = _steps.TryTake(out Memory<byte> idle) ? idle : MemoryPages.AllocateForDisk(StepBytes);
+        while (done < destination.Length)
+        {
+            int skipped = (int)((position + done) % AlignedMemory.AlignmentBytes);
+            Span<byte> piece = step.Span[..turns.WaitForStep(StepBytes)];
+            int read = Math.Min(TryReadAligned(path, position + done - skipped, piece) - skipped, destination.Length - done);
+            if (read <= 0)
+            {
+                break;
+            }
+            step.Span.Slice(skipped, read).CopyTo(destination[done..]);
+            done += read;
+        }
+        _steps.Add(step);
+        return done;
+    }
+
+    private int TryReadAligned(string path, long position, Span<byte> destination)
+    {
+        long began = clock.GetTimestamp();
+        int done = DirectFile.TryRead(files, path, position, destination);
+        if (done > 0)
+        {
+            _disk.Add(done, clock.GetElapsedTime(began));
+        }
+        return done;
     }
 
     private static int ReadRest(string path, long position, Span<byte> destination, int done)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Storage.Files.Systems;
 
 namespace StreamHouse.Storage.Objects;
 
@@ -9,6 +10,7 @@ internal sealed class FolderThreads : IDisposable
     private const int StackBytes = 256 * 1024;
 
     private readonly BlockingCollection<Call> _queue;
+    private readonly ThreadSemaphore _queued = ThreadSemaphore.ForThisSystem();
     private readonly Thread[] _threads;
 
     public FolderThreads(string name, int threads, int queuedCallsMax)
@@ -33,6 +35,7 @@ internal sealed class FolderThreads : IDisposable
             return Task.FromException<T>(
                 new ObjectStoreException($"The object folder is overloaded: {_queue.BoundedCapacity} calls are waiting. Retry later."));
         }
+        _queued.Release();
         return call.Task;
     }
 
@@ -40,6 +43,7 @@ internal sealed class FolderThreads : IDisposable
     public void Dispose()
     {
         _queue.CompleteAdding();
+        Array.ForEach(_threads, _ => _queued.Release());
         foreach (Thread thread in _threads)
         {
             thread.Join();
@@ -49,7 +53,8 @@ internal sealed class FolderThreads : IDisposable
 
     private void Work()
     {
-        foreach (Call call in _queue.GetConsumingEnumerable())
+        // Only Dispose wakes a thread without a call. The queue's own wait would spin first.
+        for (_queued.Wait(); _queue.TryTake(out Call? call); _queued.Wait())
         {
             call.Run();
         }

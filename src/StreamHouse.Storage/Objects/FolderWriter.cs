@@ -1,13 +1,13 @@
 using System.Collections.Concurrent;
 using Microsoft.Win32.SafeHandles;
 using StreamHouse.Broker.Segments;
-using StreamHouse.Contracts.Buffers;
+using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Files.Systems;
 
 namespace StreamHouse.Storage.Objects;
 
 /// <summary>Writes and deletes for the folder store. Blocking.</summary>
-internal sealed class FolderWriter(DurableFiles files, string root, int stepBytes)
+internal sealed class FolderWriter(DurableFiles files, string root, int stepBytes, DiskTurns turns)
 {
     /// <summary>In the object folder, so that a rename never crosses file systems. Keys cannot begin with a dot.</summary>
     private const string TemporaryFolder = ".tmp";
@@ -98,10 +98,10 @@ internal sealed class FolderWriter(DurableFiles files, string root, int stepByte
         {
             total += piece.Length;
         }
-        Memory<byte> step = _steps.TryTake(out Memory<byte> idle) ? idle : AlignedMemory.Allocate(stepBytes);
+        Memory<byte> step = _steps.TryTake(out Memory<byte> idle) ? idle : MemoryPages.AllocateForDisk(stepBytes);
         try
         {
-            using ObjectFile file = new(files, path, total, step);
+            using ObjectFile file = new(files, path, total, step) { Turns = total > stepBytes ? turns : null };
             foreach (ReadOnlyMemory<byte> piece in content)
             {
                 file.Append(piece.Span, ct);

@@ -19,6 +19,7 @@ internal sealed class ObjectFile : IDisposable
     private readonly DirectFile? _direct;
     private long _written;
     private int _used;
+    private int _stepBytes;
 
     /// <param name="files">The system's files.</param>
     /// <param name="path">The file, which must not exist.</param>
@@ -32,16 +33,23 @@ internal sealed class ObjectFile : IDisposable
         _direct = bytes >= AlignedMemory.AlignmentBytes ? new DirectFile(files, path) : null;
     }
 
+    /// <summary>Null if the file is written without pauses.</summary>
+    public DiskTurns? Turns { get; init; }
+
     /// <summary>Appends bytes. Cancellation takes effect between two writes to disk.</summary>
     public void Append(ReadOnlySpan<byte> bytes, CancellationToken ct)
     {
         while (!bytes.IsEmpty)
         {
-            int taken = Math.Min(bytes.Length, _step.Length - _used);
+            if (_used == 0)
+            {
+                _stepBytes = Turns?.WaitForStep(_step.Length) ?? _step.Length;
+            }
+            int taken = Math.Min(bytes.Length, _stepBytes - _used);
             bytes[..taken].CopyTo(_step.Span[_used..]);
             bytes = bytes[taken..];
             _used += taken;
-            if (_used == _step.Length)
+            if (_used == _stepBytes)
             {
                 ct.ThrowIfCancellationRequested();
                 WriteStep();

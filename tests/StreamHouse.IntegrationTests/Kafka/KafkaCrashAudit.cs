@@ -21,7 +21,10 @@ internal sealed class KafkaCrashAudit(S3Server s3, int seed)
 
     // With short timeouts, even a short outage makes the server refuse batches and leave others unanswered.
     private static readonly string[] Settings =
-        ["Tail:WaitTimeout=500ms", "S3:AttemptTimeout=5s", "S3:AttemptsMax=2", "LocalUploads:FlushInterval=1s", "ObjectUploads:RetryDelayMax=500ms"];
+    [
+        "Tail:WaitTimeout=500ms", "S3:AttemptTimeout=5s", "S3:AttemptsMax=2", "LocalUploads:FlushInterval=1s", "ObjectUploads:RetryDelayMax=500ms",
+        "NodeLog:BypassBytes=4096",
+    ];
 
     private static readonly (string Name, int Partitions, RecordDurability Durability)[] Topics =
         [("logged", 4, RecordDurability.Local), ("stored", 2, RecordDurability.Object)];

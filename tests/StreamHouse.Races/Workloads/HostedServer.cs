@@ -11,7 +11,7 @@ internal sealed record HostedServer(IPEndPoint Kafka, string Grpc, StreamHouseCl
     private static readonly string[] Settings =
     [
         "GrpcPort=0", "HttpPort=0", "KafkaPort=0",
-        "NodeLog:FileBytes=4194304", "LocalUploads:FlushInterval=200ms", "Tail:RetainedBytesMax=0",
+        "NodeLog:FileBytes=4194304", "NodeLog:BypassBytes=16384", "LocalUploads:FlushInterval=200ms", "Tail:RetainedBytesMax=0",
         "SegmentCache:BlockBytes=65536", "SegmentCache:BytesMax=1048576", "Merging:Interval=500ms", "Merging:ObjectsMin=4",
         "Lifecycle:RetentionInterval=500ms", "Compaction:Interval=500ms", "Compaction:DirtyBytesMin=0", "Kafka:ConnectionRequestsMax=8",
     ];

@@ -52,6 +52,7 @@ internal sealed record DeliberateBreak(string Name, string Rule, string Scenario
         Engine(EngineBreak.JudgeUploadsByTotalTime, "judge an upload by its total time", "slow line", 1, 5),
         Engine(EngineBreak.CommitOutOfOrder, "a later upload commits before an earlier one of the same partition", "single", 2, 40),
         Engine(EngineBreak.CommitNewestCopy, "commit a copy that has not arrived", "single", 14, 60),
+        Engine(EngineBreak.AcknowledgeBypassedEarly, "acknowledge a batch that bypasses the log before its commit", "long writes", 1, 10),
         Engine(EngineBreak.ReleaseBeforeCommit, "release a lease before the commit", "moves", 1, 10),
         Engine(EngineBreak.AppendWhileMoving, "append to a partition that moves", "moves", 1, 10),
         Engine(EngineBreak.SendClientsAwayTooEarly, "send clients away before the successor leads", "moves", 1, 10),

@@ -132,6 +132,9 @@ internal enum EngineBreak
     /// <summary>Commits the newest copy of a stalled upload, although an older one has arrived.</summary>
     CommitNewestCopy,
 
+    /// <summary>Acknowledges a batch that bypasses the node log before its object is committed.</summary>
+    AcknowledgeBypassedEarly,
+
     /// <summary>Releases the lease of a moving partition before its last records are committed.</summary>
     ReleaseBeforeCommit,
 

@@ -37,6 +37,7 @@ internal static class EnginePatches
             "if (append.Stamp is null && !append.Answer.IsCompleted) { Mutant.Overdue.Enqueue(append); }"),
         new(AppendOverdueAgain, "AppendSequencer", "«»\n    }\n\n    /// <summary>Drops all batches that are not durable.",
             "while (Mutant.Overdue.TryDequeue(out var a)) { Sequence(new AppendRequest(partition.Partition, a.Batch, Acks.None), a.Count, null); }"),
+        new(AcknowledgeBypassedEarly, "BypassedBatches", "«»End = append.EndOffset;", "append.Acknowledge();"),
         new(SnapshotWithPendingState, "PartitionWriter.Tiering", "«»Task earlier = _lastUpload;",
             "state = state with { Snapshot = _producers.Snapshot(sequenced: true, expiredBeforeMs) };"),
 

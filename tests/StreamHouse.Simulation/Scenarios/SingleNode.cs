@@ -1,3 +1,4 @@
+using StreamHouse.Broker;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -28,7 +29,12 @@ internal sealed class SingleNode : Scenario
         {
             run.Add(new OperatorActor(run, "operator", alone: true));
         }
-        TimeSpan length = TimeSpan.FromSeconds(run.Random.Between(30, 600));
+        await WorkAndAuditAsync(run, node, TimeSpan.FromSeconds(run.Random.Between(30, 600)));
+    }
+
+    /// <summary>Lets the clients work with faults. Then audits the server, before and after a power failure.</summary>
+    public static async Task WorkAndAuditAsync(SimRun run, SimNode node, TimeSpan length)
+    {
         await run.WorkAsync(FaultPlan.Draw(run.Random.Fork(), 1, length), length);
 
         await run.HealAsync();
@@ -45,9 +51,9 @@ internal sealed class SingleNode : Scenario
     }
 
     /// <summary>Starts a unified server, and restarts it when it ends.</summary>
-    public static async Task<SimNode> StartAsync(SimRun run)
+    public static async Task<SimNode> StartAsync(SimRun run, BrokerOptions? options = null)
     {
-        SimNode node = run.World.AddNode(EngineOptions.Small);
+        SimNode node = run.World.AddNode(options ?? EngineOptions.Small);
         run.Watch(alone: true);
         node.Start();
         await run.UntilAsync(() => node.Broker is not null, "the first start");

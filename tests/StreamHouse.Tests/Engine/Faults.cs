@@ -70,6 +70,8 @@ internal sealed class GatedLogDevice(ILogDevice inner) : ILogDevice
 
     public ValueTask EnterAsync() => inner.EnterAsync();
 
+    public void NoteCompleted() => inner.NoteCompleted();
+
     public Memory<byte> AllocateBuffer(int bytes) => inner.AllocateBuffer(bytes);
 
     public ValueTask<IReadOnlyList<string>> ListAsync(CancellationToken ct) => inner.ListAsync(ct);
@@ -152,6 +154,8 @@ internal sealed class FaultyObjectStore(MemoryObjectStore inner) : IObjectStore
     public MemoryObjectStore Stored => inner;
 
     public string Location => inner.Location;
+
+    public bool IsLocal => inner.IsLocal;
 
     public void Close() => _gate.Close();
 

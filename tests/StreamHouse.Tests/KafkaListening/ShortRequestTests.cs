@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
+using StreamHouse.Broker.Groups;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka;
@@ -38,6 +39,8 @@ public sealed class ShortRequestTests : IAsyncLifetime
         { "a second batch behind the first", [.. EngineRig.Batch(["a"]), .. Compressed(EngineRig.Batch(["b"]))], false },
         { "a length that runs over", [.. EngineRig.Batch(["a"])[..8], 0x7f, 0xff, 0xff, 0xff, .. EngineRig.Batch(["a"])[12..]], false },
         { "shorter than a header", EngineRig.Batch(["a"])[..30], true },
+        { "LZ4 that may grow a little", Compressed(EngineRig.Batch(["a"]), codec: 3), true },
+        { "LZ4 that may grow to megabytes", Compressed(EngineRig.Batch([new string('x', 9000)]), codec: 3), false },
         { "long", EngineRig.Batch([new string('x', KafkaApi.ShortBytesMax)]), false },
     };
 
@@ -53,6 +56,7 @@ public sealed class ShortRequestTests : IAsyncLifetime
             _engine.Broker, new BrokerDirectory(_engine.Broker.Cluster, options), new FetchMemory(options.FetchesBytesMax, TimeProvider.System),
             metrics, kafkaMetrics, TimeProvider.System, options));
         _handlers.Add(new HeartbeatHandler(_engine.Broker.Groups));
+        _handlers.Add(new OffsetCommitHandler(_engine.Broker));
         IPEndPoint address = new(IPAddress.Loopback, 9092);
         _client = new KafkaClient(ListenerRig.Loopback("internal"), address, address, TestAccess.Open());
     }
@@ -66,7 +70,7 @@ public sealed class ShortRequestTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Batches))]
-    public async Task Produce_is_short_when_it_holds_little_and_nothing_compressed(string what, byte[] batch, bool isShort)
+    public async Task Produce_is_short_when_it_holds_little_and_cannot_grow_much(string what, byte[] batch, bool isShort)
     {
         TopicDescription topic = await _engine.CreateTopicAsync("t", 1);
 
@@ -99,12 +103,25 @@ public sealed class ShortRequestTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_offset_commit_is_short_unless_its_group_is_busy()
+    {
+        byte[] commit = RawClient.Frame(new OffsetCommitRequest { GroupId = "g", MemberId = "" }, 8, 1);
+        GroupTable groups = ((GroupCoordinator)_engine.Broker.Groups).Table;
+
+        ConsumerGroup busy = groups.AcquireOrAdd("g");
+        (await IsShortAsync(commit)).ShouldBeFalse();
+        groups.Release(busy);
+
+        (await IsShortAsync(commit)).ShouldBeTrue();
+    }
+
+    [Fact]
     public async Task Other_requests_are_not_short() =>
         (await IsShortAsync(RawClient.Frame(new HeartbeatRequest { GroupId = "g", MemberId = "m" }, 4, 1))).ShouldBeFalse();
 
-    private static byte[] Compressed(byte[] batch)
+    private static byte[] Compressed(byte[] batch, byte codec = 4)
     {
-        batch[22] |= 4;
+        batch[22] |= codec;
         return batch;
     }
 

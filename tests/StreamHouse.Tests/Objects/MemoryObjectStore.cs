@@ -12,7 +12,7 @@ internal sealed class MemoryObjectStore : IObjectStore
 
     public string Location => "memory";
 
-    public bool IsLocal { get; init; }
+    public bool IsLocal { get; set; }
 
     /// <summary>Number of reads.</summary>
     public int Reads => Volatile.Read(ref _reads);

@@ -36,6 +36,29 @@ public sealed class RepairTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
     [Fact]
+    public async Task An_upload_that_bypassed_the_log_before_a_crash_does_not_replace_later_records()
+    {
+        _rig.Objects.Stored.IsLocal = true;
+        _rig.NextOptions = _rig.NextOptions with { NodeLog = _rig.NextOptions.NodeLog with { BypassBytes = 1 } };
+        await _rig.RestartAsync();
+        TopicDescription topic = await _rig.CreateTopicAsync();
+        await DumpAsync();
+        await _rig.AppendAsync(topic, "logged");
+        _rig.Metadata.BeforeCommit = _ => new TaskCompletionSource().Task;
+        _rig.Broker.Uploads.Flush();
+        await EngineRig.UntilAsync(() => _rig.Segments().Count == 1);
+        _rig.Log.Close();
+        _ = _rig.Append(topic, EngineRig.Batch(["never acknowledged"]));
+        await EngineRig.UntilAsync(() => _rig.Segments().Count == 2);
+        await _rig.CrashAsync();
+        await _rig.AppendAsync(topic, "acknowledged");
+
+        await RestoreAsync();
+
+        (await _rig.ReadAllAsync(topic)).ShouldBe(["0:logged", "1:acknowledged"]);
+    }
+
+    [Fact]
     public async Task The_replay_stops_at_a_gap_and_says_so()
     {
         TopicDescription topic = await CreateAsync("t");

@@ -105,6 +105,7 @@ public abstract class ClientSocketsContract(Platform platform)
         stream.StopReceiving();
 
         (await reading.WaitAsync(Patience, Token)).ShouldBe(0);
+        await EventLoop.LeaveAsync();
     }
 
     private static async Task ShouldBreakAsync(Task transfer) =>

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using StreamHouse.Storage.Files.Systems;
 
 namespace StreamHouse.Storage.Metadata.Sqlite;
 
@@ -11,6 +12,7 @@ internal sealed class SqlThread
     private readonly Action<SqlSession, List<SqlWork>> _run;
     private readonly int _batchMax;
     private readonly Task _mayClose;
+    private readonly ThreadSemaphore _arrived = ThreadSemaphore.ForThisSystem();
 
     /// <summary>Starts the thread. It closes its connection only after <paramref name="mayClose"/> has completed.</summary>
     public SqlThread(string name, SqlSession session, ChannelReader<SqlWork> queue, int batchMax, Action<SqlSession, List<SqlWork>> run, Task mayClose)
@@ -29,15 +31,17 @@ internal sealed class SqlThread
     private void Loop()
     {
         List<SqlWork> batch = [];
-        while (_queue.WaitToReadAsync().AsTask().GetAwaiter().GetResult())
+        while (WaitForWork() is { } first)
         {
-            while (batch.Count < _batchMax && _queue.TryRead(out SqlWork? work))
+            SqlWork? work = first;
+            do
             {
                 if (work.TryStart())
                 {
                     batch.Add(work);
                 }
             }
+            while (batch.Count < _batchMax && _queue.TryRead(out work));
             if (batch.Count > 0)
             {
                 _run(_session, batch);
@@ -47,5 +51,17 @@ internal sealed class SqlThread
         _mayClose.GetAwaiter().GetResult();
         _session.Dispose();
         _ended.SetResult();
+    }
+
+    // Null if the channel is closed. A read wakes one of the channel's threads, whereas WaitToReadAsync would wake all.
+    private SqlWork? WaitForWork()
+    {
+        Task<SqlWork> read = _queue.ReadAsync().AsTask();
+        if (!read.IsCompleted)
+        {
+            read.GetAwaiter().UnsafeOnCompleted(_arrived.Release);
+            _arrived.Wait();
+        }
+        return read.Exception is null ? read.Result : null;
     }
 }

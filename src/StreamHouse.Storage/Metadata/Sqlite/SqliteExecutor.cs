@@ -19,9 +19,14 @@ internal sealed class SqliteExecutor : ISqlExecutor
     private SqliteExecutor(SqliteOptions options, DiskReserve reserve, SqlSession writer, IReadOnlyList<SqlSession> readers)
     {
         _reserve = reserve;
-        _writes = Channel.CreateBounded<SqlWork>(new BoundedChannelOptions(options.QueueRequestsMax) { SingleReader = true });
-        _reads = Channel.CreateBounded<SqlWork>(options.QueueRequestsMax);
-        SqliteWriter batches = new(writer);
+        // The only continuation of a reader wakes its thread. That needs no pool thread in between.
+        BoundedChannelOptions queue = new(options.QueueRequestsMax) { AllowSynchronousContinuations = true };
+        _writes = Channel.CreateBounded<SqlWork>(queue);
+        _reads = Channel.CreateBounded<SqlWork>(queue);
+        SqliteWriter batches = new(writer)
+        {
+            TakeLate = count => count < options.CommitBatchMax && _writes.Reader.TryRead(out SqlWork? late) && late.TryStart() ? late : null,
+        };
         Failed = batches.Failed;
         foreach (SqlSession reader in readers)
         {

@@ -16,19 +16,25 @@ internal sealed class SqliteWriter(SqlSession session)
     private readonly List<(SqlWork Work, Exception Error)> _refused = [];
     private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Exception? _poison;
+    private int _lastCount;
 
     /// <summary>Completes with the cause if a sync of the file has failed. The writer then refuses all writes.</summary>
     public Task<Exception> Failed => _failed.Task;
 
+    /// <summary>Returns a started write that joins an open transaction of so many writes, or null.</summary>
+    public Func<int, SqlWork?>? TakeLate { get; init; }
+
     public void Run(List<SqlWork> batch)
     {
-        if (batch.Count == 1 || _poison is not null || !TryRunTogether(batch))
+        // The callers of the last commit return one after the other. The first of them must not take a whole sync for itself.
+        if ((batch.Count == 1 && _lastCount <= 1) || _poison is not null || !TryRunTogether(batch))
         {
             foreach (SqlWork work in batch)
             {
                 RunAlone(work);
             }
         }
+        _lastCount = batch.Count;
     }
 
     /// <returns>False if the database failed before the commit. Nothing took effect, and the caller runs each write alone.</returns>
@@ -42,6 +48,11 @@ internal sealed class SqliteWriter(SqlSession session)
             foreach (SqlWork work in batch)
             {
                 RunInSavepoint(work);
+            }
+            while (TakeLate?.Invoke(batch.Count) is { } late)
+            {
+                batch.Add(late);
+                RunInSavepoint(late);
             }
         }
         catch (DbException e)

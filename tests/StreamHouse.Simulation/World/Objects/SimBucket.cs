@@ -12,6 +12,9 @@ internal sealed class SimBucket(SimKernel kernel, SimRandom random)
 
     public SimKernel Kernel => kernel;
 
+    /// <summary>Whether the engine takes the bucket for a folder.</summary>
+    public bool IsLocal { get; set; }
+
     /// <summary>Current behaviour.</summary>
     public ObjectFaults Faults { get; set; } = new();
 

@@ -14,6 +14,9 @@ internal sealed class SimObjectStore(SimBucket bucket, SimProcess process) : IOb
     public string Location => "simulated bucket";
 
     /// <inheritdoc/>
+    public bool IsLocal => bucket.IsLocal;
+
+    /// <inheritdoc/>
     public async Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct)
     {
         ObjectKey.ThrowIfInvalid(key);

@@ -1,0 +1,67 @@
+namespace StreamHouse.Broker.Partitions;
+
+/// <summary>
+/// The batches of a partition that bypass the node log and are not durable yet. They keep their space in the log, so it can take them at any time.
+/// Not safe for concurrent use: the partition's lock guards it.
+/// </summary>
+internal sealed class BypassedBatches(PartitionWriter partition, PartitionServices services)
+{
+    private readonly Queue<PendingAppend> _batches = new();
+
+    /// <summary>The end of the newest batch that has ever taken the bypass. Everything below it may be uploaded before it is durable.</summary>
+    public long End { get; private set; }
+
+    /// <summary>Takes a sequenced batch, unless it must go to the log.</summary>
+    public bool TryAdd(PendingAppend append)
+    {
+        // A batch must follow the waiting ones. After a crash, the log would otherwise have a gap that no object fills.
+        if (_batches.Count == 0 && !(partition.Durability.UsesNodeLog && services.Bypass.TryEnter(partition, append.Batch.Length)))
+        {
+            return false;
+        }
+        _batches.Enqueue(append);
+        End = append.EndOffset;
+        partition.ReadyForUpload(partition, append.Batch.Length);
+        services.Bypass.NoteReady();
+        return true;
+    }
+
+    /// <summary>Notes that the manifest has everything below an offset.</summary>
+    public void OnCommitted(long endOffset)
+    {
+        if (RemoveBelow(endOffset) is > 0 and long bytes)
+        {
+            services.Metrics.NodeLogBypassed(bytes);
+            services.Bypass.NoteDurable();
+            services.NodeLog.MarkTiered(partition.Group, endOffset);
+            services.NodeLog.WriteHints();
+        }
+    }
+
+    /// <summary>Gives up the space of the batches below an offset, because they are committed or their partition is closed.</summary>
+    /// <returns>Their size in bytes.</returns>
+    public long RemoveBelow(long endOffset)
+    {
+        long bytes = 0;
+        while (_batches.TryPeek(out PendingAppend? append) && append.EndOffset <= endOffset)
+        {
+            bytes += append.Batch.Length;
+            services.NodeLog.Cancel(_batches.Dequeue().Batch.Length);
+        }
+        if (bytes > 0 && _batches.Count == 0)
+        {
+            services.Bypass.Leave(partition);
+        }
+        return bytes;
+    }
+
+    /// <summary>Passes all batches to the log, also those whose upload has begun.</summary>
+    public void Log()
+    {
+        while (_batches.TryDequeue(out PendingAppend? append))
+        {
+            services.NodeLog.Append(append);
+        }
+        services.Bypass.Leave(partition);
+    }
+}

@@ -1,0 +1,60 @@
+using StreamHouse.Contracts.Buffers;
+
+namespace StreamHouse.Storage.Files;
+
+/// <summary>
+/// Lets a node log go first on the disk that it shares with objects. A sync waits for all that the disk has taken before it. So while the log syncs
+/// small frames in quick succession, long transfers take short steps with pauses. Thread-safe.
+/// </summary>
+public sealed class DiskTurns(TimeProvider clock)
+{
+    private const int StepBytesMin = 128 << 10;
+
+    // Objects must be written faster than the log fills.
+    private const int Lead = 3;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(1);
+
+    // Shorter than the delay of the empty frames of an idle log.
+    private static readonly TimeSpan Succession = TimeSpan.FromMilliseconds(3);
+    private static readonly TimeSpan Memory = TimeSpan.FromMilliseconds(20);
+
+    private readonly Lock _lock = new();
+    private long? _syncedAt;
+    private long _busyAt;
+    private int _run;
+    private double _bytesPerPause;
+
+    /// <summary>Notes a write that the log has synced.</summary>
+    internal void NoteSync(int bytes)
+    {
+        const int RunMin = 8;
+        long now = clock.GetTimestamp();
+        lock (_lock)
+        {
+            TimeSpan since = _syncedAt is { } at ? clock.GetElapsedTime(at, now) : TimeSpan.MaxValue;
+            (_syncedAt, _run) = (now, since < Succession ? Math.Min(_run + 1, RunMin) : 0);
+            _busyAt = _run == RunMin ? now : _busyAt;
+            _bytesPerPause = (_bytesPerPause * Math.Max(0, 1 - (since / Memory))) + (bytes * (Pause / Memory));
+        }
+    }
+
+    /// <summary>Blocks until the next step of a long transfer may begin. Returns its size, which is aligned if the wanted size is.</summary>
+    internal int WaitForStep(int wanted)
+    {
+        double bytes;
+        lock (_lock)
+        {
+            bool isBusy = _busyAt != 0 && clock.GetElapsedTime(_busyAt) < Memory;
+            bytes = isBusy ? Math.Max(StepBytesMin, Lead * _bytesPerPause) : double.MaxValue;
+        }
+
+        // A log with that much data needs throughput more than a low latency.
+        if (bytes > 8 * StepBytesMin)
+        {
+            return wanted;
+        }
+        Thread.Sleep(Pause);
+        return Math.Min(wanted, AlignedMemory.RoundDown((int)bytes));
+    }
+}

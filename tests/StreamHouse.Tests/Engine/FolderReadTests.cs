@@ -1,0 +1,71 @@
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Tests.Engine;
+
+/// <summary>How much a fetch reads from the objects in a folder, and from the manifest.</summary>
+public sealed class FolderReadTests
+{
+    [Theory]
+    [InlineData(true, 1, 128 << 10)]
+    [InlineData(true, 2, 1 << 20)]
+    [InlineData(false, 1, 1 << 20)]
+    public async Task A_reader_that_skips_the_neighbours_of_a_partition_loads_small_blocks(bool isFolder, int partitions, int loaded)
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        TopicDescription topic = await FillAsync(rig, partitions: 100, valueBytes: 30_000);
+        rig.Objects.Stored.IsLocal = isFolder;
+
+        using FetchResult result = await FetchAsync(rig, topic, Enumerable.Range(2, partitions));
+
+        List<string> records = [];
+        EngineRig.Decode(result.Partitions[0], 0, records);
+        records.ShouldBe([$"0:{"2".PadRight(30_000)}"]);
+        rig.Broker.Engine.Core.Cache.Bytes.ShouldBe(loaded);
+    }
+
+    [Theory]
+    [InlineData(131_072, 0)]
+    [InlineData(999, 1000)]
+    public async Task The_manifest_of_a_thousand_partitions_stays_cached_within_the_limit(int rowsMax, int queries)
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { Manifest = new() { RowsMax = rowsMax } });
+        TopicDescription topic = await FillAsync(rig, partitions: 1000, valueBytes: 10);
+        (await FetchAsync(rig, topic, Enumerable.Range(0, 1000))).Dispose();
+        int listed = 0;
+        rig.Metadata.OnCall = name => Interlocked.Add(ref listed, name == "ListSegmentsAsync" ? 1 : 0);
+
+        using FetchResult again = await FetchAsync(rig, topic, Enumerable.Range(0, 1000));
+
+        again.Partitions.ShouldAllBe(partition => partition.Bytes > 0);
+        listed.ShouldBe(queries);
+    }
+
+    [Fact]
+    public async Task The_next_object_loads_before_a_reader_reaches_it()
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        TopicDescription topic = await FillAsync(rig, partitions: 1, valueBytes: 600_000);
+        await rig.AppendAsync(topic, new string('b', 600_000));
+        await rig.TierAsync(topic);
+        await rig.RestartAsync();
+
+        (await rig.FetchAsync(topic, 0, bytesMax: 1000, ct: TestContext.Current.CancellationToken)).Dispose();
+
+        await EngineRig.UntilAsync(() => rig.Broker.Engine.Core.Cache.Bytes == 2 << 20);
+    }
+
+    private static async Task<TopicDescription> FillAsync(EngineRig rig, int partitions, int valueBytes)
+    {
+        TopicDescription topic = await rig.CreateTopicAsync(partitions: partitions);
+        await Task.WhenAll(Enumerable.Range(0, partitions).Select(p => rig.Append(topic, EngineRig.Batch([$"{p}".PadRight(valueBytes)]), p)));
+        await rig.TierAsync(topic, partitions - 1);
+        await rig.RestartAsync();
+        return topic;
+    }
+
+    private static ValueTask<FetchResult> FetchAsync(EngineRig rig, TopicDescription topic, IEnumerable<int> partitions) =>
+        rig.Broker.Partitions.FetchAsync(
+            new FetchRequest([.. partitions.Select(p => new FetchPartition(new(topic.Id, p), 0, 1 << 20))], 1, 50 << 20, TimeSpan.FromMinutes(1)),
+            TestContext.Current.CancellationToken);
+}
