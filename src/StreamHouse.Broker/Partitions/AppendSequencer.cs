@@ -214,7 +214,7 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         {
             return AdmissionOutcome.Admitted;
         }
-        if (check == SequenceCheck.Duplicate)
+        if (check == SequenceCheck.Duplicate && !_transactions.RepeatsEnded(request, stamp, original))
         {
             answer = AnswerDuplicate(original, count, request.Acks);
             return AdmissionOutcome.Refused;

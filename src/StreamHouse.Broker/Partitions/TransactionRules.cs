@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Partitions;
 
@@ -36,6 +37,14 @@ internal sealed class TransactionRules(PartitionWriter partition, PartitionTrans
         return transactions.OpenCount < openMax ? null : AppendResult.Refused(
             BrokerErrorCode.Overloaded, $"{partition.Name} has {openMax} open transactions. Retry later, or raise Tail:ProducersPerPartitionMax.");
     }
+
+    /// <summary>
+    /// Whether a transactional batch repeats the sequences of a batch whose transaction has ended. librdkafka does that with new records, after it
+    /// has aborted a batch without a response. An acknowledgement would lose them.
+    /// </summary>
+    public bool RepeatsEnded(in AppendRequest request, in ProducerStamp stamp, long originalOffset) =>
+        new RecordBatchView(request.Batch.Span) is { IsTransactional: true, IsControl: false }
+        && (transactions.FindOpen(stamp.ProducerId) is not { } open || originalOffset < open.FirstOffset);
 
     private static AppendResult Invalid(string message) => AppendResult.Refused(BrokerErrorCode.InvalidTransactionState, message);
 }
