@@ -43,8 +43,9 @@ if [ ${#others[@]} -gt 0 ] || [ "$only" = tail ] || [ "$only" = growth ]; then
 fi
 case $only in
   '') ;;
-  native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | raft | cluster | console | search | quorum)
+  native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | raft | cluster | console | search)
     parts=("$only") ;;
+  quorum) parts=(quorum) ;;
   *) usage ;;
 esac
 

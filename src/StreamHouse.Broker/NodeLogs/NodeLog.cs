@@ -142,7 +142,7 @@ public sealed class NodeLog : IAsyncDisposable
     /// <summary>Frees the space of an admitted batch that will not be appended.</summary>
     internal void Cancel(int batchBytes) => _space.Cancel(batchBytes);
 
-    /// <summary>Records the calls of <see cref="MarkTiered"/> soon, even if no batch follows. Recovery can then tell that metadata is too old.</summary>
+    /// <summary>Records the calls of <see cref="MarkTiered"/> soon, even if no batch follows. Recovery then notices old metadata.</summary>
     internal void WriteHints() => _writer.WriteHints();
 
     /// <summary>Queues a batch for the writer. Never blocks. Batches are written and completed in the order of the calls.</summary>

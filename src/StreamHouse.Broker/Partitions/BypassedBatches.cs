@@ -21,6 +21,7 @@ internal sealed class BypassedBatches(PartitionWriter partition, PartitionServic
         }
         _batches.Enqueue(append);
         End = append.EndOffset;
+        append.IsCountedForUpload = true;
         partition.ReadyForUpload(partition, append.Batch.Length);
         services.Bypass.NoteReady();
         return true;
@@ -32,7 +33,7 @@ internal sealed class BypassedBatches(PartitionWriter partition, PartitionServic
         if (RemoveBelow(endOffset) is > 0 and long bytes)
         {
             services.Metrics.NodeLogBypassed(bytes);
-            services.Bypass.NoteDurable();
+            services.Bypass.NoteDurable(partition);
             services.NodeLog.MarkTiered(partition.Group, endOffset);
             services.NodeLog.WriteHints();
         }

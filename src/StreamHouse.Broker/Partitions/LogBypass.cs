@@ -38,15 +38,17 @@ internal sealed class LogBypass(
     public static readonly TimeSpan UploadTime = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
-    private readonly HashSet<PartitionWriter> _partitions = [];
+
+    // The partitions with waiting batches, and when each last made progress.
+    private readonly Dictionary<PartitionWriter, long> _partitions = [];
     private bool _isOpen;
     private bool _isStopped = bytesMin == 0;
     private long _movedAt;
 
-    /// <summary>Decides whether a partition begins to bypass the log with a batch. If so, the partition must call <see cref="Leave"/> later.</summary>
+    /// <summary>Decides whether a partition begins to bypass the log with a batch. If so, it must call <see cref="Leave"/> later.</summary>
     public bool TryEnter(PartitionWriter partition, int batchBytes)
     {
-        if (batchBytes < bytesMin / BatchesPerObjectMax)
+        if (batchBytes < bytesMin / BatchesPerObjectMax || !partition.CanSeal)
         {
             return false;
         }
@@ -56,14 +58,14 @@ internal sealed class LogBypass(
             {
                 return false;
             }
-            _partitions.Add(partition);
+            _partitions[partition] = clock.GetTimestamp();
             if (_isOpen)
             {
                 return true;
             }
             (_isOpen, _movedAt) = (true, clock.GetTimestamp());
         }
-        _ = loops.RunOrFailAsync(BackgroundLoop.Uploads, WatchAsync, loops.Latch.Fail);
+        StartWatch();
         return true;
     }
 
@@ -71,7 +73,17 @@ internal sealed class LogBypass(
     public void NoteReady() => uploads.FlushFrom(bytesMin);
 
     /// <summary>Notes that such a batch has become durable.</summary>
-    public void NoteDurable() => Volatile.Write(ref _movedAt, clock.GetTimestamp());
+    public void NoteDurable(PartitionWriter partition)
+    {
+        lock (_lock)
+        {
+            _movedAt = clock.GetTimestamp();
+            if (_partitions.ContainsKey(partition))
+            {
+                _partitions[partition] = _movedAt;
+            }
+        }
+    }
 
     /// <summary>Notes that a partition has no such batches left.</summary>
     public void Leave(PartitionWriter partition)
@@ -85,15 +97,32 @@ internal sealed class LogBypass(
     /// <summary>Closes the bypass for good. Call it while the node log is open.</summary>
     public void Stop() => Close(isFinal: true);
 
-    private async Task WatchAsync()
+    private void StartWatch()
     {
+        // The watch takes the locks of partitions, and the caller holds one. So it must begin on another stack.
+        TaskCompletionSource started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = loops.RunOrFailAsync(BackgroundLoop.Uploads, () => WatchAsync(started.Task), loops.Latch.Fail);
+        started.SetResult();
+    }
+
+    private async Task WatchAsync(Task started)
+    {
+        await started;
         do
         {
-            // A delay that has already ended must not continue here, under the lock of a partition.
-            await Task.Delay(FillTime / 3, clock).ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await Task.Delay(FillTime / 3, clock);
         }
-        while (storage.Fault is null && clock.GetElapsedTime(Volatile.Read(ref _movedAt)) < (uploads.InFlight > 0 ? UploadTime : FillTime));
+        while (storage.Fault is null && IsMoving());
         Close(isFinal: false);
+    }
+
+    private bool IsMoving()
+    {
+        lock (_lock)
+        {
+            return clock.GetElapsedTime(_movedAt) < (uploads.InFlight > 0 ? UploadTime : FillTime)
+                && (_partitions.Count == 0 || clock.GetElapsedTime(_partitions.Values.Min()) < UploadTime);
+        }
     }
 
     private void Close(bool isFinal)
@@ -102,7 +131,7 @@ internal sealed class LogBypass(
         lock (_lock)
         {
             (_isOpen, _isStopped) = (false, _isStopped || isFinal);
-            partitions = [.. _partitions];
+            partitions = [.. _partitions.Keys];
         }
         foreach (PartitionWriter partition in partitions)
         {

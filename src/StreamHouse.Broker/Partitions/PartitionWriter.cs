@@ -236,7 +236,7 @@ internal sealed partial class PartitionWriter : IReadablePartition
     /// <summary>Completes a batch that the node log or a majority of the replicas has synced.</summary>
     public void OnLogged(PendingAppend append)
     {
-        int unsealedBytes;
+        int newBytes;
         lock (_lock)
         {
             if (_closed is null && append.EndOffset <= Math.Min(_log.TieredEnd, _sequencer.Bypassed.End))
@@ -249,10 +249,10 @@ internal sealed partial class PartitionWriter : IReadablePartition
             {
                 return;
             }
-            unsealedBytes = append.EndOffset > _log.SealedEnd ? append.Batch.Length : 0;
+            newBytes = append.EndOffset > _log.SealedEnd && !append.IsCountedForUpload ? append.Batch.Length : 0;
         }
         // An upload that is requested after the acknowledgement must include the batch.
-        ReadyForUpload(this, unsealedBytes);
+        ReadyForUpload(this, newBytes);
         append.Acknowledge();
     }
 

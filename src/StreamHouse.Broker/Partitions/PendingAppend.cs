@@ -36,6 +36,9 @@ internal sealed class PendingAppend(PartitionWriter partition, PartitionServices
     /// <summary>Whether the producer gets its answer when the batch is sequenced.</summary>
     public bool IsAnsweredEarly { get; init; }
 
+    /// <summary>Whether the uploader has learned of the batch before it became durable.</summary>
+    public bool IsCountedForUpload { get; set; }
+
     /// <inheritdoc/>
     public AppendSteps Steps
     {

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace StreamHouse.Contracts.Buffers;
 
@@ -17,7 +18,9 @@ internal sealed class HugePageArena(Func<int, ArraySegment<byte>> allocate, Acti
     private const uint AllFree = (1u << BuffersPerChunk) - 1;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<byte[], Chunk> _chunks = [];
+
+    // Weak, so that buffers which are never freed are still collected.
+    private readonly ConditionalWeakTable<byte[], Chunk> _chunks = [];
     private readonly List<Chunk> _withRoom = [];
 
     public ArraySegment<byte> Take()
@@ -29,15 +32,12 @@ internal sealed class HugePageArena(Func<int, ArraySegment<byte>> allocate, Acti
                 _withRoom.Add(new Chunk(allocate(BuffersPerChunk * BufferBytes)));
                 _chunks.Add(_withRoom[0].Memory.Array!, _withRoom[0]);
             }
-            Chunk chunk = _withRoom[^1];
-
-            // The other half of a used page costs no more memory.
-            uint halves = chunk.Free & ~(((chunk.Free & 0x5555) << 1) | ((chunk.Free >> 1) & 0x5555));
-            int index = BitOperations.TrailingZeroCount(halves != 0 ? halves : chunk.Free);
+            Chunk chunk = _withRoom.FindLast(static c => c.Halves != 0) ?? _withRoom[^1];
+            int index = BitOperations.TrailingZeroCount(chunk.Halves != 0 ? chunk.Halves : chunk.Free);
             chunk.Free &= ~(1u << index);
             if (chunk.Free == 0)
             {
-                _withRoom.RemoveAt(_withRoom.Count - 1);
+                _withRoom.Remove(chunk);
             }
             return chunk.Memory.Slice(index * BufferBytes, BufferBytes);
         }
@@ -47,7 +47,7 @@ internal sealed class HugePageArena(Func<int, ArraySegment<byte>> allocate, Acti
     {
         lock (_lock)
         {
-            Chunk chunk = _chunks[buffer.Array!];
+            Chunk chunk = _chunks.GetValue(buffer.Array!, static _ => throw new ArgumentException("The buffer is from elsewhere."));
             int index = (buffer.Offset - chunk.Memory.Offset) / BufferBytes;
             if (chunk.Free == 0)
             {
@@ -72,5 +72,8 @@ internal sealed class HugePageArena(Func<int, ArraySegment<byte>> allocate, Acti
 
         /// <summary>One bit for each buffer.</summary>
         public uint Free { get; set; } = AllFree;
+
+        /// <summary>The free buffers whose page is in use. They cost no more memory.</summary>
+        public uint Halves => Free & ~(((Free & 0x5555) << 1) | ((Free >> 1) & 0x5555));
     }
 }

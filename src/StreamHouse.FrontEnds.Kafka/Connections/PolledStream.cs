@@ -3,7 +3,7 @@ using StreamHouse.FrontEnds.Kafka.Polling;
 
 namespace StreamHouse.FrontEnds.Kafka.Connections;
 
-/// <summary>A socket on an event loop, as the stream below TLS. Reads resume on the loop, except those of the handshake, whose steps take long.</summary>
+/// <summary>A socket on an event loop, as the stream below TLS. Reads resume on the loop, except those of the slow handshake.</summary>
 internal sealed class PolledStream(PolledSocket polled) : ClientStream(polled.Socket)
 {
     // A short request needs fewer. Then the loop's other connections must get their turn.

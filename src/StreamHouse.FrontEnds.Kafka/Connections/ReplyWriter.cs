@@ -1,6 +1,8 @@
 using System.Net.Sockets;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.FrontEnds.Kafka.Frames;
+using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.FrontEnds.Kafka.Replies;
 using StreamHouse.Kafka;
 using StreamHouse.Services.Security.Limits;
@@ -66,6 +68,11 @@ internal sealed class ReplyWriter
         PendingReply? last = null;
         while (true)
         {
+            // All producers wait for the node log's thread. So it makes one send of brief responses, and no more.
+            if (SyncingThread.IsCurrent && _replies.PeekReady() is { } next && (last is not null || !next.IsBrief))
+            {
+                await EventLoop.LeaveAsync();
+            }
             if (!TryCollect())
             {
                 // Another thread may send from here on.
@@ -123,7 +130,8 @@ internal sealed class ReplyWriter
                 Write(reply);
             }
         }
-        while (_output.Bytes < BytesPerSend && (!_isLastSend || _connection.IsClosed) && _replies.TryTake(last: false, out reply));
+        while (_output.Bytes < BytesPerSend && (!_isLastSend || _connection.IsClosed)
+            && (!SyncingThread.IsCurrent || _replies.PeekReady() is { IsBrief: true }) && _replies.TryTake(last: false, out reply));
         return true;
     }
 

@@ -25,7 +25,7 @@ internal readonly record struct RequestFrame(BufferSlice Bytes, RequestHeader He
 /// </summary>
 internal abstract class KafkaApi
 {
-    /// <summary><see cref="TryBeginShort"/> is only called for requests up to this size. That includes the default batch of Java's producer.</summary>
+    /// <summary><see cref="TryBeginShort"/> is only called for requests up to this size. That includes Java's default batch.</summary>
     public const int ShortBytesMax = 32 * 1024;
 
     /// <summary>Starts a request. See <see cref="IKafkaHandler{TRequest, TResponse}.HandleAsync"/> for the order.</summary>

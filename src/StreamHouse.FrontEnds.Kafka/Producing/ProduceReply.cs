@@ -18,6 +18,7 @@ internal sealed class ProduceReply : PendingReply
 {
     private const short HintVersionMin = 10;
     private const short AbortableVersionMin = 11;
+    private const int BriefPartsMax = 64;
 
     private readonly RequestHeader _header;
     private readonly long _arrived;
@@ -59,6 +60,8 @@ internal sealed class ProduceReply : PendingReply
     public override ApiKey Api => ApiKey.Produce;
 
     public override bool IsCompleted => _completed;
+
+    public override bool IsBrief => _parts.Length <= BriefPartsMax;
 
     /// <summary>Completes when no append uses the request's buffer. Appends continue after a time-out.</summary>
     public override Task Settled => Array.TrueForAll(_parts, static p => p.Append is null or { IsCompleted: true })

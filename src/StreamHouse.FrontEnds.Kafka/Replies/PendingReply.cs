@@ -27,6 +27,9 @@ internal abstract class PendingReply
     /// <summary>Whether <see cref="Write"/> may be called.</summary>
     public abstract bool IsCompleted { get; }
 
+    /// <summary>Whether the response is so short that the node log's thread may write it.</summary>
+    public virtual bool IsBrief => false;
+
     /// <summary>Calls <paramref name="continuation"/> on completion.</summary>
     public abstract void OnCompleted(Action continuation);
 

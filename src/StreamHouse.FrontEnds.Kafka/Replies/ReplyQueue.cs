@@ -99,6 +99,15 @@ internal sealed class ReplyQueue(int countMax, int bytesMax)
         }
     }
 
+    /// <summary>Returns the oldest reply if it is ready. Only the writer may call this.</summary>
+    public PendingReply? PeekReady()
+    {
+        lock (_gate)
+        {
+            return _replies.TryPeek(out PendingReply? first) && first.IsCompleted ? first : null;
+        }
+    }
+
     /// <summary>Takes the oldest reply if it is ready.</summary>
     /// <param name="last">Whether a return value of false ends the caller's role as writer.</param>
     /// <param name="reply">The reply.</param>

@@ -7,7 +7,7 @@ using StreamHouse.Simulation.World.Nodes;
 
 namespace StreamHouse.Simulation.Scenarios;
 
-/// <summary>Busy producers of a unified server with objects in a folder. Their batches bypass the node log and return to it, under all faults.</summary>
+/// <summary>Busy producers of a unified server with objects in a folder. Their batches bypass the node log and return to it.</summary>
 internal sealed class LongWrites : Scenario
 {
     public override string Name => "long writes";

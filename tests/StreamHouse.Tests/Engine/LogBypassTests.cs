@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using System.Reflection;
 using System.Text;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Broker.Uploads;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -126,6 +128,56 @@ public sealed class LogBypassTests : IAsyncLifetime
         await AnswerAsync(await BypassAsync(isFolder: false));
 
         IsLogged('d').ShouldBeTrue();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_log_takes_a_batch_whose_upload_hangs_whatever_other_partitions_do(bool othersWrite)
+    {
+        Task<AppendResult> first = await BypassAsync();
+        _rig.Objects.Open();
+        await AnswerAsync(first);
+        TaskCompletionSource hanging = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _rig.Objects.BeforePut = (_, ct) =>
+        {
+            _rig.Objects.BeforePut = null;
+            return hanging.Task.WaitAsync(ct);
+        };
+        Task<AppendResult> stuck = _rig.Append(_topic, EngineRig.Batch([new string('e', BypassBytes)]));
+        await EngineRig.UntilAsync(() => _rig.Objects.BeforePut is null);
+
+        for (int i = 0; i < 40 && !stuck.IsCompleted; i++)
+        {
+            _clock.Advance(LogBypass.UploadTime / 4);
+            await AnswerAsync(_rig.Append(_topic, EngineRig.Batch([new string('x', othersWrite ? BypassBytes : 1)]), partition: 1));
+        }
+
+        try
+        {
+            // The clock stands still now, ten times the limit after the append.
+            await EngineRig.UntilAsync(() => stuck.IsCompleted);
+        }
+        finally
+        {
+            hanging.SetResult();
+        }
+    }
+
+    [Fact]
+    public async Task A_batch_that_the_log_takes_after_all_counts_once_towards_the_next_upload()
+    {
+        Task<AppendResult> first = await BypassAsync();
+        _rig.Objects.Open();
+        await AnswerAsync(first);
+        await EngineRig.UntilAsync(() => _rig.Broker.Uploads.InFlight == 0);
+        byte[] batch = EngineRig.Batch([new string('e', BypassBytes / 2)]);
+
+        await PassAsync(_rig.Append(_topic, batch), TimeSpan.FromMilliseconds(5));
+
+        object queue = typeof(SegmentUploader).GetField("_queue", BindingFlags.NonPublic | BindingFlags.Instance)!
+            .GetValue(_rig.Broker.Uploads.Local)!;
+        ((UploadQueue<PartitionWriter>)queue).Bytes.ShouldBe(batch.Length);
     }
 
     private static async Task<AppendResult> AnswerAsync(Task<AppendResult> append)

@@ -46,6 +46,8 @@ internal sealed class ListenerRig : IAsyncDisposable
     /// <summary>Number of connections closed because of their clients.</summary>
     public long Rejected => Volatile.Read(ref _rejected);
 
+    public Meter Meter => _metrics.Meter;
+
     public EngineRig Engine { get; }
 
     public KafkaListener Listener { get; }

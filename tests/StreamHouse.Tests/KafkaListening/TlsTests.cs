@@ -60,6 +60,25 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
+    public async Task A_stop_answers_a_waiting_fetch_and_ends_handshakes_and_half_sent_records()
+    {
+        await using ListenerRig rig = await ListenerRig.StartAsync(null, null, ListenerRig.Loopback("internal", tls: CreateTls()));
+        await rig.CreateTopicAsync();
+        RawClient silent = await rig.ConnectAsync();
+        using RawClient half = await RawClient.ConnectAsync(rig.Endpoint, SecureAsync);
+        half.Socket.Send([23, 3, 3, 1, 0, 1]);
+        using RawClient waiting = await RawClient.ConnectAsync(rig.Endpoint, SecureAsync);
+        await waiting.BeginAsync(RawClient.Frame(RawClient.FetchOf("t", 0, waitMs: 60_000), 12, 1));
+
+        await rig.Listener.StopAsync(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+
+        (await waiting.ReceiveAsync<FetchResponse>(12)).CorrelationId.ShouldBe(1);
+        await waiting.ShouldBeClosedAsync();
+        await silent.ShouldBeClosedAsync();
+        await rig.WaitForConnectionsAsync(0);
+    }
+
+    [Fact]
     public void Certificate_that_cannot_be_read_stops_the_start()
     {
         string missing = Path.Combine(_folder, "missing.pem");
