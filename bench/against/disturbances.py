@@ -79,7 +79,8 @@ def objects(server: Server, count: int, _: ExitStack) -> None:
 
 
 def growth(tools: Path, checkout: Path) -> Rows:
-    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     for grow, few in ((partitions, 1000), (connections, 500), (groups, 1000), (objects, 200)):
         with serve(tools, checkout, "Merging:Enabled=false") as server, ExitStack() as held:
             server.client("one", server.create("other", 1), 2000)

@@ -12,6 +12,9 @@ internal sealed class FetchCoordinator(
     TieredReader tiered, AbortedFinder aborted, ReadBarrier barrier, TimeProvider clock, BrokerMetrics metrics, FetchOptions options,
     ITracer? tracer = null)
 {
+    // A response counts with the whole blocks that it uses. A small one would be full after a few small slices in large blocks.
+    private const int WideBytesMin = 16 << 20;
+
     private readonly WaitTimeouts _timeouts = new(clock);
     private int _waiting;
 
@@ -128,6 +131,7 @@ internal sealed class FetchCoordinator(
         PartitionFetch[] results, FetchRequest request, IFetchSource?[]? remote, int bytesMax, bool mayRead, FetchHold? hold, CancellationToken ct)
     {
         long total = 0;
+        bool isFull = false;
         ReadLimit time = new(clock, clock.GetTimestamp(), request.BytesMin, request.WaitMax);
         for (int i = 0; i < results.Length; i++)
         {
@@ -160,10 +164,14 @@ internal sealed class FetchCoordinator(
             }
             fetch.Source = belowTail ? ReadSource.Segment : ReadSource.Tail;
             time = time with { BytesBefore = total };
-            if (belowTail && (limit > 0 || wholeFirst) && !time.IsReached(0))
+            if (belowTail && !isFull && (limit > 0 || wholeFirst) && !time.IsReached(0))
             {
-                fetch.IsScattered = !AreNeighbours(request.Partitions, i - 1) && !AreNeighbours(request.Partitions, i);
+                fetch.IsScattered = request.BytesMax < WideBytesMin
+                    || !(AreNeighbours(request.Partitions, i - 1) || AreNeighbours(request.Partitions, i));
                 fetch = results[i] = await ReadObjectsAsync(partition, wanted, fetch, limit, wholeFirst, time, ct);
+
+                // Otherwise each further partition would load a block, only to find that its batch does not fit either.
+                isFull = total > 0 && limit < wanted.BytesMax && fetch is { Bytes: 0, Records: 0, Error: BrokerErrorCode.None };
             }
             if (request.Isolation == IsolationLevel.ReadCommitted && fetch.Bytes > 0)
             {

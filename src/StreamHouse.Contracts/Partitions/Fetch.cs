@@ -168,7 +168,7 @@ public sealed class PartitionFetch
     /// <summary>Whether the requested offset is only in objects, so that reading it may take long.</summary>
     public bool IsBelowTail => Source == ReadSource.Segment;
 
-    /// <summary>Whether the reader skips the partitions that are stored next to this one.</summary>
+    /// <summary>Whether the response will probably lack the partitions that are stored next to this one.</summary>
     internal bool IsScattered { get; set; }
 
     /// <summary>What to load when the answer has been sent. Null if there is nothing.</summary>

@@ -42,6 +42,19 @@ public sealed class FolderReadTests
     }
 
     [Fact]
+    public async Task A_full_response_loads_no_blocks_for_its_other_partitions()
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        TopicDescription topic = await FillAsync(rig, partitions: 100, valueBytes: 30_000);
+        rig.Objects.Stored.IsLocal = true;
+
+        using FetchResult result = await FetchAsync(rig, topic, Enumerable.Range(0, 100), bytesMax: 100_000);
+
+        result.Partitions.Count(partition => partition.Bytes > 0).ShouldBe(3);
+        rig.Broker.Engine.Core.Cache.Bytes.ShouldBe(128 << 10);
+    }
+
+    [Fact]
     public async Task The_next_object_loads_before_a_reader_reaches_it()
     {
         await using EngineRig rig = await EngineRig.StartAsync();
@@ -64,8 +77,8 @@ public sealed class FolderReadTests
         return topic;
     }
 
-    private static ValueTask<FetchResult> FetchAsync(EngineRig rig, TopicDescription topic, IEnumerable<int> partitions) =>
+    private static ValueTask<FetchResult> FetchAsync(EngineRig rig, TopicDescription topic, IEnumerable<int> partitions, int bytesMax = 50 << 20) =>
         rig.Broker.Partitions.FetchAsync(
-            new FetchRequest([.. partitions.Select(p => new FetchPartition(new(topic.Id, p), 0, 1 << 20))], 1, 50 << 20, TimeSpan.FromMinutes(1)),
+            new FetchRequest([.. partitions.Select(p => new FetchPartition(new(topic.Id, p), 0, 1 << 20))], 1, bytesMax, TimeSpan.FromMinutes(1)),
             TestContext.Current.CancellationToken);
 }
