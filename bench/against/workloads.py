@@ -115,7 +115,7 @@ def dotnet(server: Server) -> Rows:
 def tls(tools: Path, checkout: Path) -> Rows:
     with serve(tools, checkout, f"Kafka:TlsCertificatePath={tools}/certificate.pem", f"Kafka:TlsKeyPath={tools}/key.pem") as server:
         server.load("create", "secret", 1, 1, 1, *TLS)
-        server.load("waiting", "secret", 2500, 100, 1, "linger.ms=0", *TLS)
+        server.load("waiting", "secret", 5000, 100, 1, "linger.ms=0", *TLS)
         server.settle()
         rate, processor = one_at_a_time(server, lambda: server.load("waiting", "secret", 2000, 100, 1, "linger.ms=0", *TLS), 2000)
     yield "TLS: one at a time, records/s", rate
