@@ -15,6 +15,10 @@ internal sealed class AddPartitionsToTxnHandler(IBroker broker) : IKafkaHandler<
 {
     private const short FencedVersion = 2;
 
+    public bool HasShortRequests => true;
+
+    public bool IsShort(AddPartitionsToTxnRequest request) => true;
+
     public async ValueTask<AddPartitionsToTxnResponse> HandleAsync(AddPartitionsToTxnRequest request, KafkaCall call)
     {
         call.Caller.Demand(Right.UseTransaction, request.TransactionalId);

@@ -13,6 +13,10 @@ internal sealed class EndTxnHandler(IBroker broker) : IKafkaHandler<EndTxnReques
     private const short FencedVersion = 2;
     private const short BumpVersion = 5;
 
+    public bool HasShortRequests => true;
+
+    public bool IsShort(EndTxnRequest request) => true;
+
     public async ValueTask<EndTxnResponse> HandleAsync(EndTxnRequest request, KafkaCall call)
     {
         try

@@ -23,7 +23,7 @@ public sealed partial class SqlMetadataStore
         _sql.WriteAsync<IReadOnlyList<bool>>(s => ReplicaSql.Change(s, changes), ct);
 
     /// <inheritdoc/>
-    public Task<bool> RefoundAsync(Refounding plan, CancellationToken ct) => _sql.WriteAsync(s => ReplicaSql.Refound(s, plan), ct);
+    public Task<bool> RefoundAsync(Refounding plan, CancellationToken ct) => EndTransactionsAsync(s => ReplicaSql.Refound(s, plan), ct);
 
     /// <inheritdoc/>
     public Task ForgetHolderAsync(int holder, CancellationToken ct) => _sql.WriteAsync(s => HolderSql.Forget(s, holder), ct);

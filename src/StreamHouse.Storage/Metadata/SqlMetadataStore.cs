@@ -18,10 +18,12 @@ namespace StreamHouse.Storage.Metadata;
 /// </summary>
 public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAccessStore, IAsyncDisposable
 {
+    // Null if other processes share the database.
+    private readonly RecentTransactions? _recent;
     private ISqlExecutor _sql;
 
     /// <summary>Leaves the schema as it is.</summary>
-    internal SqlMetadataStore(ISqlExecutor sql) => _sql = sql;
+    internal SqlMetadataStore(ISqlExecutor sql) => (_sql, _recent) = (sql, sql is SqliteExecutor ? new() : null);
 
     /// <summary>The executor, for tests that inspect the tables.</summary>
     internal ISqlExecutor Executor => _sql;
@@ -352,10 +354,11 @@ public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAcc
         _sql.WriteAsync(s => RepairSql.Adopt(s, milestone, adoption), ct);
 
     /// <inheritdoc/>
-    public Task TakeVerdictsAsync(long milestone, CancellationToken ct) => _sql.WriteAsync(s => CutSql.TakeVerdicts(s, milestone), ct);
+    public Task TakeVerdictsAsync(long milestone, CancellationToken ct) => EndTransactionsAsync(s => CutSql.TakeVerdicts(s, milestone), ct);
 
     /// <inheritdoc/>
-    public Task<int> CutAsync(long milestone, NodeLogTails tails, CancellationToken ct) => _sql.WriteAsync(s => CutSql.Cut(s, milestone, tails), ct);
+    public Task<int> CutAsync(long milestone, NodeLogTails tails, CancellationToken ct) =>
+        EndTransactionsAsync(s => CutSql.Cut(s, milestone, tails), ct);
 
     /// <inheritdoc/>
     public Task<bool> FinishCutAsync(HeldLease lease, Guid holder, CancellationToken ct) => _sql.WriteAsync(s => CutSql.Finish(s, lease, holder), ct);
@@ -479,7 +482,8 @@ public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAcc
 
     /// <inheritdoc/>
     public Task<StoredTransaction?> FindTransactionAsync(string agentGroup, string transactionalId, CancellationToken ct) =>
-        _sql.QueryAsync(s => TransactionSql.Find(s, agentGroup, transactionalId), ct);
+        _recent?.Find(agentGroup, transactionalId) is { } row ? Task.FromResult<StoredTransaction?>(row)
+        : _sql.QueryAsync(s => TransactionSql.Find(s, agentGroup, transactionalId), ct);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<StoredTransaction>> ListTransactionsAsync(string agentGroup, bool onlyUnfinished, CancellationToken ct) =>
@@ -490,8 +494,13 @@ public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAcc
         _sql.WriteAsync(s => TransactionSql.TryAdd(s, agentGroup, added, idsMax), ct);
 
     /// <inheritdoc/>
-    public Task<bool> TryChangeTransactionAsync(string agentGroup, TransactionChange change, CancellationToken ct) =>
-        _sql.WriteAsync(s => TransactionSql.TryChange(s, agentGroup, change), ct);
+    public Task<bool> TryChangeTransactionAsync(string agentGroup, TransactionChange change, CancellationToken ct)
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        return _recent?.ChangeAsync(agentGroup, change.After, WriteAsync) ?? WriteAsync();
+
+        Task<bool> WriteAsync() => _sql.WriteAsync(s => TransactionSql.TryChange(s, agentGroup, change), ct);
+    }
 
     /// <inheritdoc/>
     public async Task<int> ExpireTransactionsAsync(string agentGroup, DateTimeOffset before, CancellationToken ct) =>
@@ -509,4 +518,8 @@ public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAcc
             return work(session);
         },
         ct);
+
+    // Runs a write that may abort or remove unfinished transactions.
+    private Task<T> EndTransactionsAsync<T>(Func<SqlSession, T> work, CancellationToken ct) =>
+        _recent is null ? _sql.WriteAsync(work, ct) : _recent.ForgetAfterAsync(_sql.WriteAsync(work, ct));
 }

@@ -30,6 +30,35 @@ public abstract class TransactionStoreContract : MetadataStoreContract
     }
 
     [Fact]
+    public async Task A_read_sees_each_earlier_change_of_racing_writers()
+    {
+        await AddAsync(Row("x", 1));
+        int changes = 0;
+
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(
+            async () =>
+            {
+                for (int i = 0; i < 40; i++)
+                {
+                    int known = Volatile.Read(ref changes);
+                    StoredTransaction row = (await Store.FindTransactionAsync("", "x", Ct))!;
+                    row.Version.ShouldBeGreaterThanOrEqualTo(known);
+                    row.ChangedAt.ShouldBe(Time);
+                    StoredTransaction next = row with
+                    {
+                        Version = row.Version + 1,
+                        ChangedAt = Time.AddTicks(5),
+                        State = i % 3 == 0 ? TransactionState.CompleteAbort : TransactionState.Ongoing,
+                    };
+                    Interlocked.Add(ref changes, await Store.TryChangeTransactionAsync("", new(row, next), Ct) ? 1 : 0);
+                }
+            },
+            Ct)));
+
+        (await Store.FindTransactionAsync("", "x", Ct))!.Version.ShouldBe(changes);
+    }
+
+    [Fact]
     public async Task Id_is_added_once_and_only_below_the_limit_of_its_agent_group()
     {
         (await Store.TryAddTransactionAsync("", Row("a", 1), 2, Ct)).ShouldBeTrue();
