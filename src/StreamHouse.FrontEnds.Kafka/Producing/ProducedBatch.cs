@@ -45,6 +45,7 @@ internal static class ProducedBatch
             CompressionCodec.None => records.Length,
             CompressionCodec.Snappy => 22L * records.Length,
             CompressionCodec.Lz4 => 255L * records.Length,
+            CompressionCodec.Zstd => ZstdBound.Of(records[RecordBatchLayout.Records..]),
             _ => int.MaxValue,
         };
 
