@@ -19,7 +19,7 @@ namespace StreamHouse.Broker.Partitions;
 /// </remarks>
 internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, FailureLatch latch)
 {
-    private readonly List<FetchWaiter> _waiters = [];
+    private readonly HashSet<FetchWaiter> _waiters = [];
 
     /// <summary>Batches in memory.</summary>
     public HotTail Tail { get; } = new(memory);
@@ -84,9 +84,9 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, F
         Invariant.Check(end >= HighWatermark, "Readers never lose records that they have seen.", latch);
         HighWatermark = end;
         CheckMarks();
-        for (int i = 0; i < _waiters.Count; i++)
+        foreach (FetchWaiter waiter in _waiters)
         {
-            _waiters[i].BytesVisible(bytes);
+            waiter.BytesVisible(bytes);
         }
         if (Transactions.Show(end))
         {
@@ -212,7 +212,14 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, F
     }
 
     /// <summary>Removes a waiting fetch.</summary>
-    public void EndWait(FetchWaiter waiter) => _waiters.Remove(waiter);
+    public void EndWait(FetchWaiter waiter)
+    {
+        // Each append walks the empty places too.
+        if (_waiters.Remove(waiter) && _waiters.Capacity > 64 * (_waiters.Count + 1))
+        {
+            _waiters.TrimExcess();
+        }
+    }
 
     /// <summary>Wakes all waiting fetches.</summary>
     public void WakeReaders()

@@ -8,17 +8,17 @@ internal sealed class FetchFrames
 {
     private const int KeptMax = 64;
 
-    private readonly ConcurrentBag<FetchResponseFrame> _idle = [];
+    private readonly ConcurrentQueue<FetchResponseFrame> _idle = [];
 
     /// <summary>Takes a frame from the pool, or creates one.</summary>
-    public FetchResponseFrame Rent() => _idle.TryTake(out FetchResponseFrame? frame) ? frame : new FetchResponseFrame();
+    public FetchResponseFrame Rent() => _idle.TryDequeue(out FetchResponseFrame? frame) ? frame : new FetchResponseFrame();
 
     /// <summary>Returns a frame to the pool.</summary>
     public void Return(FetchResponseFrame frame)
     {
         if (_idle.Count < KeptMax)
         {
-            _idle.Add(frame);
+            _idle.Enqueue(frame);
         }
         else
         {

@@ -88,6 +88,12 @@ internal sealed class FetchSessions(KafkaOptions options, TimeProvider clock)
 
     private FetchPlan BeginFull(FetchRequestView request, bool usesTopicIds, int denied)
     {
+        // One partition cannot repeat, so it needs no table.
+        if (request is { SessionEpoch: FinalEpoch, SessionId: 0, Topics: [var topic], Partitions: [var only], ForgottenTopics: [] })
+        {
+            SessionPartition partition = new(new FetchKey(topic.Name, topic.TopicId, only.PartitionIndex));
+            return new FetchPlan(KafkaErrorCode.None, 0, [new FetchTarget(partition, only)], null, IsIncremental: false);
+        }
         bool wantsSession = request.SessionEpoch == InitialEpoch && request.Partitions.Length > 0;
         FetchSession session;
         lock (_gate)
