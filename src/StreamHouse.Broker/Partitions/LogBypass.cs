@@ -42,13 +42,13 @@ internal sealed class LogBypass(
     // The partitions with waiting batches, and when each last made progress.
     private readonly Dictionary<PartitionWriter, long> _partitions = [];
     private bool _isOpen;
-    private bool _isStopped = bytesMin == 0;
+    private bool _isStopped;
     private long _movedAt;
 
     /// <summary>Decides whether a partition begins to bypass the log with a batch. If so, it must call <see cref="Leave"/> later.</summary>
     public bool TryEnter(PartitionWriter partition, int batchBytes)
     {
-        if (batchBytes < bytesMin / BatchesPerObjectMax || !partition.CanSeal)
+        if (bytesMin == 0 || batchBytes < bytesMin / BatchesPerObjectMax || !partition.CanSeal)
         {
             return false;
         }
