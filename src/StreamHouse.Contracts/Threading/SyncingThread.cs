@@ -29,6 +29,16 @@ public static class SyncingThread
         }
     }
 
+    /// <summary>Runs one step of a dedicated thread, and then the continuations that it has collected.</summary>
+    public static T Run<T>(Func<T> step)
+    {
+        ArgumentNullException.ThrowIfNull(step);
+        _collected ??= new();
+        T result = step();
+        RunCollected();
+        return result;
+    }
+
     /// <summary>Continues on the thread that completes the task if that one collects continuations, and otherwise on the pool.</summary>
     /// <param name="task">The task.</param>
     /// <param name="continuation">Must be short, and must neither block nor throw.</param>

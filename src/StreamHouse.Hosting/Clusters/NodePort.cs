@@ -4,7 +4,9 @@ using Grpc.AspNetCore.Server.Model;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Raft.Hosting;
+using StreamHouse.Raft.Hosting.Loops;
 using StreamHouse.Raft.Hosting.Ports;
 using StreamHouse.Raft.Hosting.Transport;
 using StreamHouse.Replication.Ports;
@@ -178,6 +180,10 @@ internal sealed partial class NodePort : IAsyncDisposable
 
     private sealed class RaftPorts(NodePort port, PeerAccess access, string service) : SystemPorts(access), IAsyncDisposable
     {
+        // The thread that applies a batch also sends its acknowledgement.
+        public override IHostLoop CreateLoop(HostLoopKind kind, Func<TimeSpan> step) =>
+            base.CreateLoop(kind, kind == HostLoopKind.Groups && service == ReplicasService ? () => SyncingThread.Run(step) : step);
+
         public override Task<IAsyncDisposable> ListenAsync(RaftHostOptions options, ITransportEvents events, CancellationToken ct)
         {
             port._hosts[service] = events;

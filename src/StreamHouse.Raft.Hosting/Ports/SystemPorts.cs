@@ -15,7 +15,8 @@ internal class SystemPorts(PeerAccess? access = null) : IHostPorts
 
     public void FillRandom(Span<byte> bytes) => RandomNumberGenerator.Fill(bytes);
 
-    public IHostLoop CreateLoop(HostLoopKind kind, Func<TimeSpan> step) => new ThreadLoop($"raft {kind.ToString().ToLowerInvariant()}", step);
+    public virtual IHostLoop CreateLoop(HostLoopKind kind, Func<TimeSpan> step) =>
+        new ThreadLoop($"raft {kind.ToString().ToLowerInvariant()}", step);
 
     public IPeerLink CreateLink(EndPoint address, Lane lane, Greeting greeting, ITransportEvents events) =>
         new PeerLink(address, lane, greeting, events) { Access = access };
