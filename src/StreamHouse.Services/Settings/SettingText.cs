@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Numerics;
 
 namespace StreamHouse.Services.Settings;
 
@@ -24,11 +25,11 @@ internal static class SettingText
         }
         if (type == typeof(int))
         {
-            return int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int number) ? number : throw Expected(text, "a whole number");
+            return int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int number) ? number : throw NoInteger(text);
         }
         if (type == typeof(long))
         {
-            return long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number) ? number : throw Expected(text, "a whole number");
+            return long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number) ? number : throw NoInteger(text);
         }
         if (type == typeof(double))
         {
@@ -102,6 +103,10 @@ internal static class SettingText
         }
         return duration.ToString("c", CultureInfo.InvariantCulture);
     }
+
+    private static FormatException NoInteger(string text) =>
+        BigInteger.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _)
+            ? new($"'{text}' is too large or too small.") : Expected(text, "a whole number");
 
     private static FormatException Expected(string text, string what) => new($"'{text}' is not {what}.");
 }

@@ -91,6 +91,14 @@ public sealed class ServerSettingsTests : IDisposable
     }
 
     [Fact]
+    public void A_number_that_is_too_large_is_not_called_a_fraction()
+    {
+        (_, string error, _) = TryRead(["--set", "LocalUploads:FlushBytes=3000000000"], []);
+
+        error.ShouldContain("'3000000000' is too large or too small");
+    }
+
+    [Fact]
     public void All_errors_are_reported_at_once_with_key_and_source()
     {
         string file = Write("""{ "GrpcPort": "x", "Nope": 1, "Consume": { "WaitMax": "5 parsecs" }, "HttpPort": [1] }""");
