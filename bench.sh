@@ -23,6 +23,8 @@
 #   console    the first page of the web console, and the cost of an open tab
 # --against measures the servers of other checkouts in turn with this one, and compares each row with the best of them.
 # The groups of its rows are requests, writing, reading, coordinating, idle, tls and dotnet. It needs 3 GB of disk for each checkout.
+# The groups disk (a long write alone) and bucket (reading from an S3 server) run only on request.
+# BENCH_REPORT names a file that gets the table so far after each round of --against.
 set -euo pipefail
 cd "$(dirname "$0")"
 parts=(native kafka) rounds=3 others=() only=

@@ -7,4 +7,9 @@ work=$(mktemp -d)
 prepare_kafka
 dotnet build bench/StreamHouse.ConfluentBenchmark --configuration Release --output "$work/confluent" --nologo --verbosity quiet >&2
 openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -keyout "$work/key.pem" -out "$work/certificate.pem" 2>/dev/null
+if [[ ,$only, = *,bucket,* ]]; then
+  . bench/fleet/lib.sh
+  start_stores
+  unset DATABASE_URL STREAMHOUSE_BUCKET
+fi
 python3 -B bench/against/compare.py --tools "$work" --rounds "$rounds" --only "$only" "${others[@]}" .

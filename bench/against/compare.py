@@ -42,6 +42,8 @@ def main() -> None:
         order = -1 if done % 2 else 1
         run_in_turn(sides[::order], [measure(options.tools, checkout, groups) for checkout in options.checkouts[::order]])
         run_in_turn([peers], [measure_peers(options.tools, options.checkouts[-1], groups)])
+        if report := os.environ.get("BENCH_REPORT"):
+            Path(report).write_text(table(names, sides, peers))
     model = Path("/proc/cpuinfo").read_text().partition("model name")[2].partition(":")[2].partition("\n")[0].strip()
     print(f"Machine: {model}, {os.cpu_count()} cores, shared by clients and server\n")
     print(table(names, sides, peers))

@@ -1,7 +1,9 @@
 """The work behind the rows. Each group yields (row, figure). A row that ends with "/s" is a rate; in all others, less is better."""
 
+import time
 from collections.abc import Callable
 from pathlib import Path
+from uuid import uuid4
 
 from disturbances import growth, tail
 from programs import Broker, Rows, Server, figures, serve, serve_peer
@@ -122,15 +124,36 @@ def tls(tools: Path, checkout: Path) -> Rows:
     yield "TLS: processor time of that request, µs", processor
 
 
+def disk(tools: Path, checkout: Path) -> Rows:
+    """A long write alone, for a run on a slow disk."""
+    with serve(tools, checkout) as server:
+        produce(server, "warm", 40_000, 1024, 1, *LARGE_BATCHES)
+        server.settle()
+        rate = produce(server, "long", 600_000, 1024, 1, *LARGE_BATCHES)
+    yield "produce 600 MB of 1 KiB, large batches, MB/s", rate * 1024 / 1e6
+
+
+def bucket(tools: Path, checkout: Path) -> Rows:
+    # With these limits, the server keeps none of the records in memory.
+    settings = (f"S3:Bucket={uuid4()}", "S3:CreateBucket=true", "Tail:RetainedBytesMax=0", "LocalUploads:FlushInterval=500ms")
+    with serve(tools, checkout, *settings) as server:
+        for topic, count, size, partitions in (("one", 150_000, 1024, 1), ("thousand", 500_000, 100, 1000)):
+            produce(server, topic, count, size, partitions, "linger.ms=20")
+            time.sleep(1)
+            server.settle()
+            rate = server.load("consume", topic, count, size, partitions, *READING)
+            yield f"bucket: read {size:,} B, {partitions:,} partition{'s' * (partitions > 1)}, records/s", rate
+
+
 SHARING_A_SERVER: dict[str, Callable[[Server], Rows]] = {group.__name__: group for group in (requests, writing, reading, coordinating, idle, dotnet)}
 GROUPS = [*SHARING_A_SERVER, "tls"]
-ON_REQUEST = ["tail", "growth"]
+ON_REQUEST = ["tail", "growth", "disk", "bucket"]
 
 
 def measure(tools: Path, checkout: Path, groups: list[str]) -> Rows:
     if SHARING_A_SERVER.keys() & groups:
         yield from measure_one_server(tools, checkout, groups)
-    for group in (tls, tail, growth):
+    for group in (tls, tail, growth, disk, bucket):
         if group.__name__ in groups:
             yield from group(tools, checkout)
 
@@ -139,20 +162,21 @@ def measure_one_server(tools: Path, checkout: Path, groups: list[str]) -> Rows:
     with serve(tools, checkout) as server:
         warm_up(server)
         for name, group in SHARING_A_SERVER.items():
+            if group is dotnet:
+                yield "peak memory over all of the above, MiB", server.mebibytes("VmHWM")
             for row in group(server) if name in groups else ():
                 server.settle()
                 yield row
-        yield "peak memory over all of the above, MiB", server.mebibytes("VmHWM")
 
 
 def measure_peers(tools: Path, checkout: Path, groups: list[str]) -> Rows:
     """Measures what some targets refer to: the disk, the mock broker, the floor and Confluent.Kafka."""
     if not SHARING_A_SERVER.keys() & groups:
         return
-    disk = figures(tools / "disk", tools / "disk.bin", 1000, 1000)
-    yield "disk: write 1 GB and sync once, MB/s", disk["megabytesPerSecond"]
+    synced = figures(tools / "disk", tools / "disk.bin", 1000, 1000)
+    yield "disk: write 1 GB and sync once, MB/s", synced["megabytesPerSecond"]
     yield "disk: the same with a sync every 8 MiB, MB/s", figures(tools / "disk", tools / "disk.bin", 1000, 1, 8)["megabytesPerSecond"]
-    yield "disk: write 4 KiB and sync, p50, ms", disk["syncP50"]
+    yield "disk: write 4 KiB and sync, p50, ms", synced["syncP50"]
     with serve_peer(tools, "client", "mock") as mock:
         if "requests" in groups:
             yield f"mock broker: {ONE_AT_A_TIME}", mock.client("one", "one", 3000)["p50"]
@@ -164,6 +188,9 @@ def measure_peers(tools: Path, checkout: Path, groups: list[str]) -> Rows:
             yield from ((f"floor.c: {row}", figure) for row, figure in idle(floor))
     if "dotnet" in groups:
         with serve(tools, checkout) as server:
-            rates = figures("dotnet", tools / "confluent/StreamHouse.ConfluentBenchmark.dll", server.kafka, server.create("peer", 1), 1_000_000)
-        yield "Confluent.Kafka: produce 100 B, records/s", rates["produced"]
-        yield "Confluent.Kafka: consume 100 B, records/s", rates["consumed"]
+            program = ("dotnet", tools / "confluent/StreamHouse.ConfluentBenchmark.dll")
+            theirs = figures(*program, server.kafka, server.create("theirs", 1), 600_000)
+            ours = figures(*program, server.grpc, server.create("ours", 1), 3_000_000)
+        for work in ("produce", "consume"):
+            yield f"Confluent.Kafka: {work} 100 B, records/s", theirs[work]
+            yield f"our .NET client in the same program: {work}, times that", ours[work] / theirs[work]
