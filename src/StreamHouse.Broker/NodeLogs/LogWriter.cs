@@ -162,13 +162,14 @@ internal sealed class LogWriter : IAsyncDisposable
     {
         Volatile.Write(ref _closing, true);
         _stopping.Cancel();
-        bool proved = false;
+        long framesBeforeProof = -1;
         while (true)
         {
             Task quiet;
             lock (_gate)
             {
-                bool prove = (_unproven || _hasUrgentHints) && !proved && _failure is null;
+                // Hints can take several frames. A full log takes none.
+                bool prove = (_unproven || _hasUrgentHints) && Interlocked.Read(ref _frames) != framesBeforeProof && _failure is null;
                 if (!_running && !prove)
                 {
                     break;
@@ -177,7 +178,7 @@ internal sealed class LogWriter : IAsyncDisposable
                 quiet = _quiet.Task;
                 if (!_running)
                 {
-                    proved = _running = true;
+                    (framesBeforeProof, _running) = (Interlocked.Read(ref _frames), true);
                     _ = RunAsync(prove);
                 }
             }

@@ -17,6 +17,7 @@ internal sealed class AddPartitionsToTxnHandler(IBroker broker) : IKafkaHandler<
 
     public bool HasShortRequests => true;
 
+    // Only small rows are in memory. A large transaction leaves the event loop when it waits for its row.
     public bool IsShort(AddPartitionsToTxnRequest request) => true;
 
     public async ValueTask<AddPartitionsToTxnResponse> HandleAsync(AddPartitionsToTxnRequest request, KafkaCall call)

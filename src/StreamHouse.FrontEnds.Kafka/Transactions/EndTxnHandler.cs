@@ -15,6 +15,7 @@ internal sealed class EndTxnHandler(IBroker broker) : IKafkaHandler<EndTxnReques
 
     public bool HasShortRequests => true;
 
+    // Only small rows are in memory. A large transaction leaves the event loop when it waits for its row.
     public bool IsShort(EndTxnRequest request) => true;
 
     public async ValueTask<EndTxnResponse> HandleAsync(EndTxnRequest request, KafkaCall call)

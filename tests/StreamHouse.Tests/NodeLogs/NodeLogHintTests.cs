@@ -21,6 +21,7 @@ public sealed class NodeLogHintTests
 
     [Theory]
     [InlineData(1)]
+    [InlineData(300)] // More than one block holds.
     public void A_stop_writes_the_requested_hints(int groups)
     {
         LogRig rig = WithUnwrittenHints(groups);
