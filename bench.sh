@@ -39,7 +39,7 @@ while [ $# -gt 0 ]; do
   shift
 done
 
-if [ ${#others[@]} -gt 0 ] || [ "$only" = tail ] || [ "$only" = growth ]; then
+if [ ${#others[@]} -gt 0 ] || [[ $only =~ ^(tail|growth|disk|bucket)$ ]]; then
   . bench/against.sh
   exit
 fi

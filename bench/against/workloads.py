@@ -187,10 +187,11 @@ def measure_peers(tools: Path, checkout: Path, groups: list[str]) -> Rows:
         with serve_peer(tools, "floor") as floor:
             yield from ((f"floor.c: {row}", figure) for row, figure in idle(floor))
     if "dotnet" in groups:
+        program = ("dotnet", tools / "confluent/StreamHouse.ConfluentBenchmark.dll")
         with serve(tools, checkout) as server:
-            program = ("dotnet", tools / "confluent/StreamHouse.ConfluentBenchmark.dll")
-            theirs = figures(*program, server.kafka, server.create("theirs", 1), 600_000)
-            ours = figures(*program, server.grpc, server.create("ours", 1), 3_000_000)
+            theirs = figures(*program, server.kafka, server.create("peer", 1), 2_000_000)
+        with serve(tools, checkout) as server:
+            ours = figures(*program, server.grpc, server.create("peer", 1), 2_000_000)
         for work in ("produce", "consume"):
             yield f"Confluent.Kafka: {work} 100 B, records/s", theirs[work]
-            yield f"our .NET client in the same program: {work}, times that", ours[work] / theirs[work]
+            yield f"our .NET client, by batches: {work}, times that", ours[work] / theirs[work]
