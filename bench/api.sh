@@ -1,5 +1,5 @@
 # Compares clients of an API server with clients of the agent behind it, over a real PostgreSQL and a real S3 server on this machine.
-# Sourced by bench.sh.
+# Sourced by bench.sh. BENCH_ROWS=steady measures only the latency at 50,000 records/s.
 
 . bench/fleet/lib.sh
 
@@ -14,14 +14,16 @@ prepare_api() {
 
 # The measurements whose table also shows the difference of each pair.
 paired=(durable sequenced steady arrival busy)
+[ "${BENCH_ROWS:-}" != steady ] || paired=(steady)
 
 round_api() {
   local server i producers name value
   # The order changes, because the machine is seldom equally busy.
   for server in $([ $(($1 % 2)) = 0 ] && echo agent api || echo api agent); do
+    keep steady "$server" < <(run "$server" produce bench --count 250000 --warm-up 50000 --rate 50000 --acks leader)
+    [ "${BENCH_ROWS:-}" != steady ] || continue
     keep durable "$server" < <(run "$server" produce bench --count 350 --warm-up 50 --one-at-a-time)
     keep sequenced "$server" < <(run "$server" produce bench --count 3000 --warm-up 500 --one-at-a-time --acks leader)
-    keep steady "$server" < <(run "$server" produce bench --count 250000 --warm-up 50000 --rate 50000 --acks leader)
     keep million "$server" < <(run "$server" produce bench --count 1000000 --batch-records 10000 --latency)
 
     producers=()
