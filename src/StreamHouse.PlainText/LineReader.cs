@@ -1,0 +1,122 @@
+using System.Text;
+using System.Text.Unicode;
+
+namespace StreamHouse.PlainText;
+
+/// <summary>Splits a stream into lines of UTF-8, by the rules of <see cref="TextInput"/>. It holds one line, until the next read.</summary>
+/// <param name="input">The stream, read from its current position.</param>
+/// <param name="lineBytesMax">Size of the longest line, in bytes.</param>
+/// <param name="isRaw">Decodes nothing, and ends lines only at LF or CR LF.</param>
+internal sealed class LineReader(Stream input, int lineBytesMax = LineReader.DefaultLineBytesMax, bool isRaw = false)
+{
+    /// <summary>The size of the largest record that a server can be configured to accept.</summary>
+    public const int DefaultLineBytesMax = 32 << 20;
+
+    private const int ReadBytes = 64 << 10;
+
+    private readonly byte[] _read = new byte[ReadBytes];
+    private (Encoding Encoding, Decoder Decoder, char[] Chars)? _wide;
+    private byte[] _buffer = [];
+    private int _start, _searched, _end;
+    private bool _isEncodingKnown, _isAtEnd, _isAfterCr;
+
+    /// <summary>The line without its end.</summary>
+    public ReadOnlyMemory<byte> Current { get; private set; }
+
+    /// <summary>Number of the <see cref="Current"/> line, from 1.</summary>
+    public long LineNumber { get; private set; }
+
+    /// <summary>Reads the next line. Returns false at the end. The last line needs no line end.</summary>
+    /// <exception cref="InvalidDataException">A line is too long, or is not text.</exception>
+    public ValueTask<bool> ReadAsync(CancellationToken ct) => TryTake() ? new(true) : FillAndTakeAsync(ct);
+
+    /// <summary>Reads the next line as a string. Returns null at the end.</summary>
+    public async Task<string?> ReadTextAsync(CancellationToken ct) => await ReadAsync(ct) ? Encoding.UTF8.GetString(Current.Span) : null;
+
+    private bool TryTake()
+    {
+        // The LF of a CR LF can arrive with the next read.
+        if (_isAfterCr && _start < _end)
+        {
+            _isAfterCr = false;
+            _searched = _start += _buffer[_start] == '\n' ? 1 : 0;
+        }
+        int found = _buffer.AsSpan(_searched.._end).IndexOfAny((byte)'\n', (byte)(isRaw ? '\n' : '\r'));
+        _searched = found < 0 ? _end : _searched + found;
+        if (_searched - _start > lineBytesMax)
+        {
+            throw new InvalidDataException($"Line {LineNumber + 1} is longer than {lineBytesMax} bytes.");
+        }
+        if (found < 0 && (!_isAtEnd || _start == _end))
+        {
+            return false;
+        }
+        ReadOnlyMemory<byte> line = _buffer.AsMemory(_start.._searched);
+        _isAfterCr = found >= 0 && _buffer[_searched++] == '\r';
+        _start = _searched;
+        LineNumber++;
+        Current = isRaw ? (found >= 0 && line.Span.EndsWith((byte)'\r') ? line[..^1] : line)
+            : Utf8.IsValid(line.Span) ? TextInput.WithoutMark(line)
+            : throw new InvalidDataException(TextInput.ExplainEncoding(line, LineNumber));
+        return true;
+    }
+
+    private async ValueTask<bool> FillAndTakeAsync(CancellationToken ct)
+    {
+        while (!_isAtEnd)
+        {
+            int count = 0;
+            do
+            {
+                // Reading from a terminal cannot be cancelled, so stop waiting for it instead.
+                ct.ThrowIfCancellationRequested();
+                int read = await input.ReadAsync(_read.AsMemory(count), CancellationToken.None).AsTask().WaitAsync(ct);
+                (count, _isAtEnd) = (count + read, read == 0);
+            }
+            while (!_isEncodingKnown && !_isAtEnd && count < TextInput.MarkBytes && (_read[count - 1] != '\n' || _read.AsSpan(0, count).Contains((byte)0)));
+            Append(_read.AsSpan(0, count));
+            if (TryTake())
+            {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void Append(ReadOnlySpan<byte> bytes)
+    {
+        if (!_isEncodingKnown && !isRaw && TextInput.WideEncodingOf(bytes) is { } found)
+        {
+            _wide = (found, found.GetDecoder(), new char[ReadBytes]);
+        }
+        _isEncodingKnown = true;
+        Span<byte> free = MakeRoom();
+        if (_wide is not var (encoding, decoder, chars))
+        {
+            bytes.CopyTo(free);
+            _end += bytes.Length;
+            return;
+        }
+        try
+        {
+            _end += Encoding.UTF8.GetBytes(chars.AsSpan(0, decoder.GetChars(bytes, chars, flush: _isAtEnd)), free);
+        }
+        catch (DecoderFallbackException e)
+        {
+            throw new InvalidDataException($"Line {LineNumber + 1} or a later one cannot be read. {TextInput.Broken(encoding)}", e);
+        }
+    }
+
+    // UTF-8 takes up to half as much again as UTF-16.
+    private Span<byte> MakeRoom()
+    {
+        if (_buffer.Length - _end < 2 * ReadBytes)
+        {
+            int kept = _end - _start;
+            byte[] target = _buffer.Length - kept < 2 * ReadBytes ? new byte[Math.Min(2 * kept, lineBytesMax) + (3 * ReadBytes)] : _buffer;
+            _buffer.AsSpan(_start, kept).CopyTo(target);
+            (_buffer, _searched, _end, _start) = (target, _searched - _start, kept, 0);
+        }
+        return _buffer.AsSpan(_end);
+    }
+}
