@@ -95,10 +95,15 @@ round_kafka() {
   note kafka_idle_floor "$(field corePercent <<<"$out")"
   kill "$FLOOR_PID"; wait "$FLOOR_PID" 2>/dev/null || true
 
-  start_server "$data"
-  out=$(timeout 60 "$work/connections" open "${kafka_address##*:}" 10000 "$server_pid")
-  note kafka_connections "$(field mib <<<"$out")"
-  stop_server; rm -rf "$data"
+  # The listeners share the limit of open files, so gRPC and HTTP must leave Kafka's port its 10,000.
+  if [ "$(ulimit -Hn)" = unlimited ] || [ "$(ulimit -Hn)" -ge 11000 ]; then
+    start_server "$data" --set ConnectionsMax=100
+    out=$(timeout 60 "$work/connections" open "${kafka_address##*:}" 10000 "$server_pid")
+    note kafka_connections "$(field mib <<<"$out")"
+    stop_server; rm -rf "$data"
+  else
+    echo "10,000 connections are not measured: they need a limit of 11,000 open files (ulimit -n)." >&2
+  fi
 
   start_server "$data"
   artifacts/streamctl topic create wide --partitions 10000 >/dev/null

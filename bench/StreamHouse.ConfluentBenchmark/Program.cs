@@ -2,10 +2,17 @@ using System.Diagnostics;
 using System.Globalization;
 using StreamHouse.ConfluentBenchmark;
 
+// Counts the orders of a topic as a member of a new group, and prints the rate of the second half.
+if (args is ["handlers", string kind, string server, string orders])
+{
+    Console.WriteLine((long)await TypedHandlers.MeasureAsync(kind, server, int.Parse(orders, CultureInfo.InvariantCulture)));
+    return 0;
+}
+
 // Writes records of 100 bytes to one partition, and reads them. Prints both rates. An address with "http://" chooses StreamHouse's client.
 if (args is not [string address, string topic, string number] || !int.TryParse(number, CultureInfo.InvariantCulture, out int count))
 {
-    await Console.Error.WriteLineAsync("usage: ADDRESS TOPIC COUNT");
+    await Console.Error.WriteLineAsync("usage: ADDRESS TOPIC COUNT | handlers streamhouse|confluent|confluent-default|serializer ADDRESS COUNT");
     return 2;
 }
 await using IMeasuredClient client =

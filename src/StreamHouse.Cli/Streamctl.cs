@@ -55,12 +55,16 @@ internal static class Streamctl
             if (parse.Action is null or ParseErrorAction)
             {
                 // A group of commands without a command: show what can follow.
-                await root.Parse([.. args, "--help"]).InvokeAsync(new InvocationConfiguration { Output = terminal.Error }, ct);
+                await root.Parse([.. args, "--help"]).InvokeAsync(new InvocationConfiguration { Output = terminal.OwnText }, ct);
                 return ExitCode.Usage;
             }
             if (parse.Action is not HelpWithExamples && OutputTemplate.Of(parse) is { } template)
             {
-                terminal.Output = new TemplatedOutput(terminal.Output, template);
+                terminal.Output = new TemplatedOutput(terminal.Output, template, terminal.IsOutputInteractive);
+            }
+            if (parse.Action is not HelpWithExamples)
+            {
+                TimeText.Echo(parse, terminal.Error);
             }
             using StreamWriter output = terminal.OpenText();
             return await parse.InvokeAsync(

@@ -151,6 +151,26 @@ public sealed class Admin : IAdmin
         return answer.Transaction is { } found ? Conversions.ToInfo(found) : null;
     }
 
+    /// <summary>Aborts an open transaction of another producer, so that consumers need not wait for its timeout. Its records are discarded.</summary>
+    /// <param name="transaction">The transaction, as it was listed or described.</param>
+    /// <exception cref="StreamHouseException"><see cref="StreamHouseErrorCode.InvalidTransactionState"/> if it has ended meanwhile.</exception>
+    public Task AbortTransactionAsync(TransactionInfo transaction, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(transaction);
+        AbortTransactionRequest request = new()
+        {
+            TransactionalId = transaction.TransactionalId, StartedMs = transaction.StartedAt?.ToUnixTimeMilliseconds() ?? -1,
+        };
+        return _caller.CallAsync(TransactionService.Abort, request, isRepeatable: false, ct);
+    }
+
+    /// <summary>Lists the settings with which the server that responds has started.</summary>
+    public async Task<IReadOnlyList<ServerSettingInfo>> ListServerSettingsAsync(CancellationToken ct = default) =>
+    [
+        .. (await _caller.CallAsync(InspectionService.ListServerSettings, new ListServerSettingsRequest(), isRepeatable: true, ct)).Settings
+            .Select(s => new ServerSettingInfo(s.Name, s.HasValue ? s.Value : null, s.Source, s.Variable)),
+    ];
+
     /// <inheritdoc/>
     public async Task<IReadOnlyList<string>> ListGroupsAsync(CancellationToken ct = default) =>
         [.. (await ListConsumerGroupsAsync(ct)).Select(g => g.Group)];

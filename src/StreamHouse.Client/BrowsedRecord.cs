@@ -54,6 +54,9 @@ public sealed class BrowsedRecord
     /// <summary>The key, or null.</summary>
     public ReadOnlyMemory<byte>? Key => _shown.HasKey ? _shown.Key.Memory : default(ReadOnlyMemory<byte>?);
 
+    /// <summary>A binary key as text, if it is a big-endian number, a UUID or MessagePack. Otherwise null.</summary>
+    public string? DecodedKey => _shown.DecodedKey.Length > 0 ? _shown.DecodedKey : null;
+
     /// <summary>The value, or null.</summary>
     public ReadOnlyMemory<byte>? Value => _shown.HasValue ? _shown.Value.Memory : default(ReadOnlyMemory<byte>?);
 

@@ -49,6 +49,7 @@ public sealed class ConsumedBatch
     {
         Topic = topic;
         Partition = item.Cursor!.Partition;
+        Cursor = item.Cursor;
         FirstOffset = item.From;
         NextOffset = item.Delivery!.NextOffset;
         HighWatermark = item.Delivery.HighWatermark;
@@ -76,6 +77,9 @@ public sealed class ConsumedBatch
 
     /// <summary>The encoded batches, back to back. The first may begin below <see cref="FirstOffset"/>.</summary>
     public ReadOnlyMemory<byte> Encoded => _delivery.Batches;
+
+    /// <summary>The consumer's position in the partition. Null if no consumer has read the batch.</summary>
+    internal PartitionCursor? Cursor { get; }
 
     /// <summary>Enumerates the records by offset.</summary>
     /// <exception cref="StreamHouseException">Thrown while enumerating: a batch is damaged or cannot be decompressed.</exception>

@@ -68,7 +68,7 @@ public sealed class ConsumedRecord
     /// <summary>The headers in order.</summary>
     public IReadOnlyList<RecordHeader> Headers { get; }
 
-    private static List<RecordHeader> HeadersOf(in Record record)
+    internal static List<RecordHeader> HeadersOf(in Record record)
     {
         List<RecordHeader> headers = new(record.HeaderCount);
         foreach (RecordHeaderView header in record.Headers)

@@ -62,6 +62,12 @@ public sealed class Consumer : IConsumer, IDisposable
     public string? MemberId => _member?.MemberId;
 
     /// <inheritdoc/>
+    public IRecordSerializer Serializer { get; internal init; } = JsonRecordSerializer.Default;
+
+    /// <summary>Holds back the next batch while handlers are behind. The member stays in its group meanwhile, and can release partitions.</summary>
+    internal Func<CancellationToken, Task>? WaitForRoom { get; set; }
+
+    /// <inheritdoc/>
     public void Subscribe(IReadOnlyCollection<string> topics, IRebalanceListener? listener = null)
     {
         ArgumentNullException.ThrowIfNull(topics);
@@ -161,6 +167,12 @@ public sealed class Consumer : IConsumer, IDisposable
             }
             while (true)
             {
+                if (WaitForRoom?.Invoke(ct) is { IsCompletedSuccessfully: false } room)
+                {
+                    _hand.SetAsking(true);
+                    await room;
+                    _hand.SetAsking(false);
+                }
                 Prefetched item = await NextAsync(ct);
                 PartitionCursors cursors = item.Cursors!;
                 bool isInHand = false;

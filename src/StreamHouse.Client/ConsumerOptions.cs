@@ -51,6 +51,9 @@ public sealed record ConsumerOptions
     /// <summary>The waits before the consumer reconnects.</summary>
     public RetryOptions Retry { get; init; } = new();
 
+    /// <summary>Reads typed values. Null uses <see cref="StreamHouseClientOptions.Serializer"/>.</summary>
+    public IRecordSerializer? Serializer { get; init; }
+
     internal void Validate()
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(FetchBytesMax, 1);

@@ -26,12 +26,22 @@ public sealed class GroupBrowser
             request.After = after;
         }
 
-        // In a fleet, each coordinator adds a page.
-        return
-        [
-            .. (await _caller.CallAsync(InspectionService.SearchGroups, request, isRepeatable: true, ct)).Groups.Take(limit)
-                .Select(g => new GroupWithLag(g.Group, GroupConversions.ToState(g.State), g.Members, g.Lag, ToSamples(g.History, g.History.Lags))),
-        ];
+        return [.. (await FindAsync(request, ct)).Take(limit)];
+    }
+
+    /// <summary>Finds the groups with the largest lag, the largest first. A server refuses to measure more than 10,000.</summary>
+    /// <param name="search">Text that their names contain.</param>
+    /// <param name="topic">Selects the groups that read this topic, and counts only their lag in it.</param>
+    /// <param name="limit">The most groups: 1 to 100.</param>
+    public async Task<IReadOnlyList<GroupWithLag>> RankByLagAsync(
+        string search = "", string? topic = null, int limit = 100, CancellationToken ct = default)
+    {
+        SearchGroupsRequest request = new() { Search = search, Limit = limit, ByLag = true };
+        if (topic is not null)
+        {
+            request.Topic = topic;
+        }
+        return [.. (await FindAsync(request, ct)).OrderByDescending(g => g.Lag).Take(limit)];
     }
 
     /// <summary>Returns a group's state and up to 100 of its members.</summary>
@@ -128,4 +138,9 @@ public sealed class GroupBrowser
         }));
         return _caller.CallAsync(InspectionService.ApplyReset, request, isRepeatable: true, ct);
     }
+
+    // In a fleet, each coordinator adds a page.
+    private async Task<IEnumerable<GroupWithLag>> FindAsync(SearchGroupsRequest request, CancellationToken ct) =>
+        (await _caller.CallAsync(InspectionService.SearchGroups, request, isRepeatable: true, ct)).Groups
+            .Select(g => new GroupWithLag(g.Group, GroupConversions.ToState(g.State), g.Members, g.Lag, ToSamples(g.History, g.History.Lags)));
 }

@@ -1,3 +1,6 @@
+using System.ComponentModel;
+using Microsoft.Extensions.Configuration;
+
 namespace StreamHouse.Client;
 
 /// <summary>Settings of a <see cref="Consumer"/> as a group member. They apply once it subscribes.</summary>
@@ -7,7 +10,24 @@ public sealed record GroupMemberOptions
     /// Assignment strategies, best first. The group uses one that all members support; if there is none, joining fails. Members keep reading during a
     /// rebalance only if all strategies here are cooperative. Default cooperative-sticky.
     /// </summary>
+    [ConfigurationKeyName("Strategies of the program")]
     public IReadOnlyList<AssignmentStrategy> Strategies { get; init; } = [AssignmentStrategy.CooperativeSticky];
+
+    /// <summary>
+    /// Sets <see cref="Strategies"/> from configuration. It always reads as empty, because the binder adds its items to those of a property. It takes
+    /// names, because the binder drops a misspelt item of an enum in silence.
+    /// </summary>
+    [ConfigurationKeyName(nameof(Strategies))]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public IReadOnlyList<string> ConfiguredStrategies
+    {
+        get => [];
+        init => Strategies = value is not { Count: > 0 } ? Strategies :
+        [
+            .. value.Select(name => Enum.TryParse(name?.Replace("-", "", StringComparison.Ordinal), ignoreCase: true, out AssignmentStrategy known)
+                ? known : throw new ArgumentException($"'{name}' is not a strategy. Write {string.Join(", ", Enum.GetNames<AssignmentStrategy>())}.")),
+        ];
+    }
 
     /// <summary>
     /// Makes this a static member with a name that is unique in the group. If it restarts within <see cref="SessionTimeout"/>, it gets its partitions

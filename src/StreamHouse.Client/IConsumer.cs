@@ -12,6 +12,9 @@ public interface IConsumer : IAsyncEnumerable<ConsumedRecord>, IAsyncDisposable
     /// <summary>The member id that the server gave this consumer, or null while it is not a member.</summary>
     string? MemberId { get; }
 
+    /// <summary>Reads the values of <see cref="TypedConsuming"/>.</summary>
+    IRecordSerializer Serializer => JsonRecordSerializer.Default;
+
     /// <summary>
     /// Joins <see cref="ConsumerOptions.Group"/>, which divides the partitions of these topics among its members. Each partition starts at its
     /// committed offset, or as <see cref="ConsumerOptions.OffsetReset"/> says if there is none. Calling it again replaces the topics. A topic may be

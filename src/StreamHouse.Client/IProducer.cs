@@ -8,6 +8,9 @@ public interface IProducer : IAsyncDisposable
     /// <summary>Bytes of records that await acknowledgement.</summary>
     long BufferedBytes { get; }
 
+    /// <summary>Writes the keys and values of <see cref="TypedProducing"/>.</summary>
+    IRecordSerializer Serializer => JsonRecordSerializer.Default;
+
     /// <summary>
     /// Writes a record. Completes when the record is acknowledged, or fails permanently. Key, value and headers are copied before the method returns.
     /// </summary>

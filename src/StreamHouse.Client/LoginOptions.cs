@@ -1,3 +1,5 @@
+using StreamHouse.PlainText;
+
 namespace StreamHouse.Client;
 
 /// <summary>
@@ -40,11 +42,34 @@ public sealed class LoginOptions
         string? problem = secrets.Count(isSet => isSet) > 1 ? "A login takes one password or one token, not several."
             : User.Length > 0 != HasPassword ? "A user needs a password, and a password needs a user. A token needs neither."
             : User.Contains(':', StringComparison.Ordinal) ? "A user whose name has a colon can log in only with a Kafka client."
-            : PasswordPath + TokenPath is { Length: > 0 } path && !File.Exists(path) ? $"The file '{path}' does not exist."
+            : PasswordPath + TokenPath is { Length: > 0 } path && ProblemOf(path) is { } unusable ? unusable
             : null;
         if (problem is not null)
         {
             throw new ArgumentException(problem);
+        }
+    }
+
+    private static string? ProblemOf(string path)
+    {
+        try
+        {
+            // A pipe has no length, and can be read only once.
+            FileInfo file = new(HomePath.Expand(path));
+            if (file.Exists && (file.ResolveLinkTarget(returnFinalTarget: true) ?? file) is FileInfo { Exists: true, Length: > 0 })
+            {
+                TextInput.ReadSecret(path);
+            }
+            return file.Exists ? null : $"The file '{path}' does not exist.";
+        }
+        catch (InvalidDataException e)
+        {
+            return $"The file '{path}' cannot be read: {e.Message}";
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The file may be in the middle of a renewal. Each request reads it again.
+            return null;
         }
     }
 }

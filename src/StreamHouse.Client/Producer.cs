@@ -11,7 +11,7 @@ namespace StreamHouse.Client;
 
 /// <summary>
 /// Writes records. Thread-safe; one producer serves many topics. Records of a partition are appended in call order and exactly once, despite retries
-/// (see <see cref="ProducerOptions.Idempotent"/>). Keys map to the same partitions as with Kafka's clients. Records without a key change the
+/// (see <see cref="ProducerOptions.Idempotent"/>). <see cref="ProducerOptions.Partitioner"/> places keys. Records without a key change the
 /// partition with every batch.
 /// </summary>
 public sealed class Producer : IProducer, IDisposable
@@ -35,6 +35,9 @@ public sealed class Producer : IProducer, IDisposable
 
     /// <inheritdoc/>
     public long BufferedBytes => _core.Budget.UsedBytes;
+
+    /// <inheritdoc/>
+    public IRecordSerializer Serializer { get; internal init; } = JsonRecordSerializer.Default;
 
     /// <inheritdoc/>
     public ValueTask<RecordMetadata> SendAsync(
@@ -125,6 +128,9 @@ public sealed class Producer : IProducer, IDisposable
 
     /// <summary>Closes the producer like <see cref="DisposeAsync"/>, but blocks the thread.</summary>
     public void Dispose() => BlockingDispose.Run(this);
+
+    /// <summary>Names the line of the next records, so that an import can tell where a failed batch began.</summary>
+    internal void NoteLine(long line) => _core.Line = line;
 
     private static async ValueTask<RecordMetadata> WaitAsync(PendingRecord pending, ValueTask<RecordMetadata> acknowledged)
     {

@@ -1,4 +1,5 @@
 using StreamHouse.Records;
+using StreamHouse.Records.Partitioning;
 
 namespace StreamHouse.Client;
 
@@ -63,6 +64,12 @@ public sealed record ProducerOptions
     /// The longest time from accepting a record to its acknowledgement, including retries. After that the record fails. Default 2 minutes.
     /// </summary>
     public TimeSpan DeliveryTimeout { get; init; } = TimeSpan.FromMinutes(2);
+
+    /// <summary>How keys map to partitions. Null follows the topic's <c>streamhouse.partitioner</c>, which is murmur2 by default.</summary>
+    public KeyHash? Partitioner { get; init; }
+
+    /// <summary>Writes typed keys and values. Null uses <see cref="StreamHouseClientOptions.Serializer"/>.</summary>
+    public IRecordSerializer? Serializer { get; init; }
 
     /// <summary>
     /// Whether records without a key go to partitions that are led in <see cref="StreamHouseClientOptions.Zone"/>, if there are any. Default true.

@@ -127,6 +127,7 @@ public sealed class RecordBrowser
             {
                 Key = query.Key ?? "", Header = query.Header ?? "", Text = query.Text ?? "", JsonPath = query.JsonPath ?? "",
                 Regex = query.Regex ?? "",
+                ExactKey = query.ExactKey, IgnoreCase = query.IgnoreCase,
             },
         };
         if (query.Offset is { } offset)

@@ -15,7 +15,11 @@ public readonly record struct RecordMetadata(int Partition, long Offset, long Ti
 /// <param name="Durability">The durability reached when the server responded.</param>
 /// <param name="Error">The failure, or null.</param>
 public readonly record struct BatchDelivery(
-    string Topic, int Partition, long BaseOffset, int RecordCount, RecordDurability Durability, StreamHouseException? Error);
+    string Topic, int Partition, long BaseOffset, int RecordCount, RecordDurability Durability, StreamHouseException? Error)
+{
+    /// <summary>The line of the first record, if an import has sent the batch and it has failed.</summary>
+    internal long FirstLine { get; init; }
+}
 
 /// <summary>How durable a record was when the server acknowledged it.</summary>
 public enum RecordDurability

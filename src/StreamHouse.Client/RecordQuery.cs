@@ -60,6 +60,12 @@ public sealed record RecordQuery(string Topic)
     /// <summary>A regular expression that matches in the value. Backreferences and lookarounds are refused.</summary>
     public string? Regex { get; init; }
 
+    /// <summary>Whether the key must equal <see cref="Key"/>.</summary>
+    public bool ExactKey { get; init; }
+
+    /// <summary>Whether all conditions but <see cref="JsonPath"/> match in upper and lower case.</summary>
+    public bool IgnoreCase { get; init; }
+
     /// <summary>How values are turned into JSON.</summary>
     public ValueDecoding Decoding { get; init; }
 

@@ -71,3 +71,10 @@ public sealed record ListenerInfo(string Protocol, string Address, int Connectio
     [Obsolete("Take Connections too.")]
     public void Deconstruct(out string Protocol, out string Address) => (Protocol, Address) = (this.Protocol, this.Address);
 }
+
+/// <summary>A setting of a running server.</summary>
+/// <param name="Name">Its key.</param>
+/// <param name="Value">Its value. Null if it may contain a secret.</param>
+/// <param name="Source">The file, variable or flag that has set it. Empty for a default.</param>
+/// <param name="Variable">The environment variable that sets it.</param>
+public sealed record ServerSettingInfo(string Name, string? Value, string Source, string Variable);

@@ -87,15 +87,23 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
     /// <summary>Reads a partition once, with a chosen consistency.</summary>
     public PartitionReader Partitions { get; }
 
+    internal ConsumerOptions ConsumerDefaults => _options.Consumer;
+
     /// <summary>Creates a producer. Disposing of it delivers the records it still buffers.</summary>
     /// <param name="options">The producer's options; null uses <see cref="StreamHouseClientOptions.Producer"/>.</param>
     public Producer CreateProducer(ProducerOptions? options = null) =>
-        new(_transport, _server, options ?? _options.Producer, _clock, _random, _logs.CreateLogger<Producer>(), _options.Zone);
+        new(_transport, _server, options ?? _options.Producer, _clock, _random, _logs.CreateLogger<Producer>(), _options.Zone)
+        {
+            Serializer = (options ?? _options.Producer).Serializer ?? _options.Serializer ?? JsonRecordSerializer.Default,
+        };
 
     /// <summary>Creates a consumer. It reads nothing until it subscribes or is assigned partitions.</summary>
     /// <param name="options">The consumer's options; null uses <see cref="StreamHouseClientOptions.Consumer"/>.</param>
     public Consumer CreateConsumer(ConsumerOptions? options = null) =>
-        new(_transport, Admin, options ?? _options.Consumer, _clock, _random, _logs.CreateLogger<Consumer>());
+        new(_transport, Admin, options ?? _options.Consumer, _clock, _random, _logs.CreateLogger<Consumer>())
+        {
+            Serializer = (options ?? _options.Consumer).Serializer ?? _options.Serializer ?? JsonRecordSerializer.Default,
+        };
 
     /// <summary>Closes the connections. Unfinished operations fail.</summary>
     public async ValueTask DisposeAsync()

@@ -64,6 +64,9 @@ public sealed record StreamHouseClientOptions
     /// <summary>Default options of consumers.</summary>
     public ConsumerOptions Consumer { get; set; } = new();
 
+    /// <summary>Writes and reads typed keys and values. Null uses <see cref="JsonRecordSerializer.Default"/>.</summary>
+    public IRecordSerializer? Serializer { get; set; }
+
     /// <summary>
     /// The addresses to use. The default is not in <see cref="Addresses"/>, because configuration adds its addresses to those of a property.
     /// </summary>

@@ -48,7 +48,10 @@ public sealed class TopicBrowser
         ListTopicSettingsRequest request = new() { Topic = topic };
         ListTopicSettingsResponse all =
             await Admin.AboutAsync(topic, _caller.CallAsync(InspectionService.ListTopicSettings, request, isRepeatable: true, ct));
-        return [.. all.Settings.Select(s => new TopicSettingInfo(s.Name, s.Value, s.DefaultValue, s.IsSet, s.HasEffect, s.Help, s.Accepted))];
+        return [.. all.Settings.Select(s => new TopicSettingInfo(s.Name, s.Value, s.DefaultValue, s.IsSet, s.HasEffect, s.Help, s.Accepted)
+        {
+            Choices = s.Choices.Count > 0 ? s.Choices : [],
+        })];
     }
 
     /// <summary>Shows which objects hold which offsets.</summary>

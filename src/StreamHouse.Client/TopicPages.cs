@@ -11,6 +11,9 @@ public enum TopicOrder
 
     /// <summary>The one with the most partitions first.</summary>
     Partitions,
+
+    /// <summary>The most bytes per second first, written and read together.</summary>
+    Traffic,
 }
 
 /// <summary>A topic with its size.</summary>
@@ -37,7 +40,11 @@ public sealed record PartitionPage(TopicInfo Topic, long? Bytes, IReadOnlyList<P
 /// <param name="HasEffect">Whether the server uses it for this topic.</param>
 /// <param name="Help">What it does, or why it has no effect.</param>
 /// <param name="Accepted">The accepted values, in words.</param>
-public sealed record TopicSettingInfo(string Name, string Value, string Default, bool IsSet, bool HasEffect, string Help, string Accepted);
+public sealed record TopicSettingInfo(string Name, string Value, string Default, bool IsSet, bool HasEffect, string Help, string Accepted)
+{
+    /// <summary>The usual values, if there are only a few.</summary>
+    public IReadOnlyList<string> Choices { get; init; } = [];
+}
 
 /// <summary>Which objects hold which offsets, for a page of a topic's partitions.</summary>
 /// <param name="Total">The number of the topic's partitions.</param>

@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -27,6 +28,7 @@ using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Web;
+using StreamHouse.Services.Settings;
 
 namespace StreamHouse.FrontEnds.Http;
 
@@ -45,6 +47,11 @@ internal static class HttpApi
         services.TryAddSingleton<MetricsCollector>();
         services.AddSingleton<ReadinessProbe>();
         services.AddSingleton<RequestBodies>();
+        services.AddSingleton(new OwnHosts(options.Hosts)).AddSingleton(static provider =>
+        {
+            ServerOptions server = provider.GetService<ServerSettings>()?.Get<ServerOptions>() ?? new();
+            return new RebindingGuard([new(server.AdvertisedHost), .. provider.GetServices<OwnHosts>()], IPAddress.IsLoopback(server.BindAddress));
+        });
         services.AddSingleton<AuditReader>();
         services.AddSingleton<ResponseMemory>();
         services.AddSingleton<RecordPlacement>();
@@ -80,6 +87,8 @@ internal static class HttpApi
     public static void MapHttpApi(this WebApplication endpoints)
     {
         endpoints.UseHttpGate();
+        endpoints.Use(endpoints.Services.GetRequiredService<RebindingGuard>().ServeAsync);
+        endpoints.Use(SizeParameters.ResolveAsync);
         endpoints.Services.GetRequiredService<MetricsCollector>();
         HttpApiOptions options = endpoints.Services.GetRequiredService<HttpApiOptions>();
         RouteGroupBuilder root = endpoints.MapGroup("").AddEndpointFilterFactory(KnownParameters.Require)

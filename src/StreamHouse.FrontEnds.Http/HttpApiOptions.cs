@@ -61,4 +61,7 @@ public sealed record HttpApiOptions : TlsSettings
     /// <summary>Maximum number of segments in one page of a list.</summary>
     [Range(1, 10_000)]
     public int SegmentsPageMax { get; init; } = 1000;
+
+    /// <summary>The names under which clients without a login and without TLS reach the port, separated by commas.</summary>
+    public string Hosts { get; init; } = "";
 }

@@ -29,7 +29,9 @@ internal sealed class OperatorAborts(
                 await rows.TryChangeAsync(row, await rows.FinishAsync(row, ct), ct);
                 continue;
             }
-            bool isCovered = row is { State: TransactionState.Ongoing } && row.Partitions.Intersect(partitions).Any();
+            // A transaction with only offsets has no partition to name.
+            bool isCovered = row is { State: TransactionState.Ongoing }
+                && (row.Partitions.Intersect(partitions).Any() || row.Partitions.Count + partitions.Count == 0);
             if (isCovered && row!.Producer == producer)
             {
                 if (await TryStoreAsync(row, row.Decide(commits: false, services.Latch).Bump(mayContinue: true), ct))

@@ -3,6 +3,7 @@ using StreamHouse.Cli.Producing;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Cli.Topics;
 using StreamHouse.Client;
+using StreamHouse.PlainText;
 using StreamHouse.Records;
 
 namespace StreamHouse.Cli.Bench;
@@ -21,14 +22,14 @@ internal static class BenchCommands
     {
         Argument<string> topic = TopicCommands.Name();
         Option<long> count = Number("--count", "-n", 1_000_000, 1, long.MaxValue, "Records to write");
-        Option<long> size = Number("--size", "-s", 100, 0, 16 * 1024 * 1024, "Size of each value in bytes");
+        Option<long> size = Size("--size", "-s", 100, 0, 16 * 1024 * 1024, "Size of each value in bytes");
         Option<long> rate = Number("--rate", "-r", 0, 0, 100_000_000, "Records per second; 0 means as fast as possible");
         Option<bool> oneAtATime = new("--one-at-a-time") { Description = "Wait for each record's acknowledgement before sending the next" };
         Option<bool> latency = new("--latency") { Description = "Without --rate, measure the latency of every record, not of a sample" };
         Option<long> warmUp = Number("--warm-up", "-w", 0, 0, 100_000_000, "Leave the first records out of the latency");
         Option<int[]> partitions = Partitions("Write only to this partition (repeatable)");
         Option<long> batchRecords = Number("--batch-records", null, 1000, 1, 1_000_000, "Largest number of records in a batch");
-        Option<long> batchBytes = Number("--batch-bytes", null, 1_000_000, 100, 32 * 1024 * 1024, "Largest size of a batch in bytes");
+        Option<long> batchBytes = Size("--batch-bytes", null, 1_000_000, 100, 32 * 1024 * 1024, "Largest size of a batch in bytes");
         Option<TimeSpan?> linger = new("--linger")
         {
             Description = "How long to collect records while the previous batch of their partition is in flight. "
@@ -95,7 +96,7 @@ internal static class BenchCommands
         Option<bool> fromEnd = new("--from-end") { Description = "Read only new records, and measure their age on arrival" };
         Option<int[]> partitions = Partitions("Read only this partition (repeatable)");
         Option<long> connections = Number("--connections", null, 2, 1, 64, "Number of connections to the server");
-        Option<long> fetchBytes = Number("--fetch-bytes", null, 1024 * 1024, 1, 32 * 1024 * 1024, "Largest size of a response in bytes");
+        Option<long> fetchBytes = Size("--fetch-bytes", null, 1024 * 1024, 1, 32 * 1024 * 1024, "Largest size of a response in bytes");
         Option<OutputFormat> output = Output.Option();
         HelpfulCommand command = new(
             "consume",
@@ -163,6 +164,16 @@ internal static class BenchCommands
     {
         Description = description, HelpName = "N", DefaultValueFactory = _ => [], CustomParser = NumberText.ParseAll<int>,
     };
+
+    private static Option<long> Size(string name, string? alias, long value, long min, long max, string description)
+    {
+        Option<long> option = Number(name, alias, value, min, max, description);
+        option.CustomParser = result => result.Tokens[0].Value is [>= '0' and <= '9', .., > '9']
+            ? result.Read(text => Sizes.Parse(text) is var bytes && bytes >= min && bytes <= max
+                ? bytes : throw new FormatException($"{name} must be from {min} to {max}."))
+            : NumberText.Parse<long>(result);
+        return option;
+    }
 
     private static Option<long> Number(string name, string? alias, long value, long min, long max, string description) =>
         new(name, alias is null ? [] : [alias])

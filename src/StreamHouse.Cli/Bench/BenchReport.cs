@@ -25,14 +25,14 @@ internal static class BenchReport
                     Culture,
                     $"{now.Elapsed.TotalSeconds,6:0.0} s  {100.0 * now.Records / count,5:0.0} %  {now.Records,14:N0} records  "
                     + $"{rate,12:N0}/s{Latencies(now.Latency)}");
-                terminal.Error.Write(terminal.IsErrorInteractive ? $"\r{line}\u001b[K" : $"{line}\n");
+                terminal.OwnText.Write(terminal.IsErrorInteractive ? $"\r{line}\u001b[K" : $"{line}\n");
             }
         }
         catch (OperationCanceledException)
         {
             if (terminal.IsErrorInteractive)
             {
-                terminal.Error.Write("\r\u001b[K");
+                terminal.OwnText.Write("\r\u001b[K");
             }
         }
     }

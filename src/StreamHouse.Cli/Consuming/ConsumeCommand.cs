@@ -105,7 +105,8 @@ internal static class ConsumeCommand
                 Follows = parse.GetValue(follow) || parse.GetValue(fromEnd),
                 RecordsMax = parse.GetValue(limit) ?? long.MaxValue,
             };
-            using RecordFormatter formatter = RecordFormatter.Of(parse.GetValue(output), parse.GetValue(separator), parse.GetValue(nullText));
+            using RecordFormatter formatter = RecordFormatter.Of(
+                parse.GetValue(output), OptionValues.Separator(parse.GetValue(separator)), parse.GetValue(nullText));
             bool isInterrupted = await new RecordPrinter(client, request, formatter, terminal).RunAsync(ct);
 
             // With --follow, an interrupt is the normal end.

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using StreamHouse.Cli.Shell;
+using StreamHouse.PlainText;
 using StreamHouse.Records;
 
 namespace StreamHouse.Cli.Consuming;
@@ -64,7 +65,7 @@ internal sealed class PlainFormatter : RecordFormatter
         foreach (RecordHeaderView header in record.Headers)
         {
             output.Write("\t"u8);
-            EscapedText.Write(output, header.Key);
+            ForeignText.Write(output, header.Key);
             output.Write("="u8);
             WriteOptional(output, header.Value);
         }
@@ -78,7 +79,7 @@ internal sealed class PlainFormatter : RecordFormatter
             output.Write("(null)"u8);
             return;
         }
-        EscapedText.Write(output, bytes.Span);
+        ForeignText.Write(output, bytes.Span);
     }
 }
 

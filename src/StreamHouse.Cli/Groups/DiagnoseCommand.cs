@@ -77,7 +77,11 @@ internal static class DiagnoseCommand
             p.Now.Partition.Topic, Text(p.Now.Partition.Partition), p.Now.Committed is { } offset ? Text(offset) : "none", Text(p.Now.Lag),
             $"+{Text(p.Written)}", $"+{Text(p.Committed)}", p.Now.Owner?.MemberId ?? "none",
         }));
-        Output.Text(terminal, $"\n{string.Join('\n', diagnosis.Findings.DefaultIfEmpty("The group keeps up, or is catching up."))}\n");
+        Output.Text(terminal, "\n");
+        foreach (string finding in diagnosis.Findings.DefaultIfEmpty("The group keeps up, or is catching up."))
+        {
+            Output.Line(terminal, finding);
+        }
     }
 
     private static void WriteJson(Terminal terminal, GroupDiagnosis diagnosis) => Output.Json(terminal, json =>

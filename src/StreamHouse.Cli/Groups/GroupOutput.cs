@@ -38,11 +38,10 @@ internal static class GroupOutput
             Output.Json(terminal, json => WriteJson(json, group));
             return;
         }
-        Output.Text(terminal, string.Create(
-            CultureInfo.InvariantCulture,
-            $"group       {group.Group}\nstate       {NameOf(group.State)}\nprotocol    {(group.Protocol.Length > 0 ? group.Protocol : "none")}"
-            + $"{(group is { ServerAssigns: true, Members.Count: > 0 } ? ", on the server" : "")}\n"
-            + $"generation  {group.Generation}\nmembers     {group.Members.Count}\n"));
+        string assigner = group is { ServerAssigns: true, Members.Count: > 0 } ? ", on the server" : "";
+        new Fields().Add("group", group.Group).Add("state", NameOf(group.State))
+            .Add("protocol", (group.Protocol.Length > 0 ? group.Protocol : "none") + assigner)
+            .Add("generation", $"{group.Generation}").Add("members", $"{group.Members.Count}").Write(terminal);
         if (group.Members.Count > 0)
         {
             Output.Text(terminal, "\n");

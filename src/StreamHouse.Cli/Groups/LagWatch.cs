@@ -10,8 +10,6 @@ internal sealed class LagWatch(Terminal terminal, OutputFormat format)
 {
     public static readonly TimeSpan IntervalDefault = TimeSpan.FromSeconds(2);
 
-    private const string ClearScreen = "\e[H\e[J";
-
     private (long At, long Lag)? _before;
 
     /// <summary>Measures until the count is reached or the user interrupts. Once it has measured, it retries if the server goes away.</summary>
@@ -63,8 +61,8 @@ internal sealed class LagWatch(Terminal terminal, OutputFormat format)
         }
         else
         {
-            string start = terminal.IsOutputInteractive ? ClearScreen : _before is null ? "" : "\n";
-            Output.Text(terminal, string.Create(CultureInfo.InvariantCulture, $"{start}{time}  lag {lag}{Trend(lag, perSecond)}\n"));
+            Output.BeginScreen(terminal, isFirst: _before is null);
+            Output.Text(terminal, string.Create(CultureInfo.InvariantCulture, $"{time}  lag {lag}{Trend(lag, perSecond)}\n"));
             GroupOutput.WriteLag(terminal, format, rows);
         }
         _before = (now, lag);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Nodes;
 

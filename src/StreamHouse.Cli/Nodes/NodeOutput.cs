@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Nodes;
 
@@ -18,7 +19,7 @@ internal static class NodeOutput
             Output.Json(terminal, json => Write(json, cluster));
             return;
         }
-        Output.Table(terminal, Columns, cluster.Nodes.Select(node => Array.ConvertAll(RowOf(cluster, node), ForeignText.Printable)));
+        Output.Table(terminal, Columns, cluster.Nodes.Select(node => RowOf(cluster, node)));
         Output.Text(terminal, $"\n{string.Concat(NotesOn(cluster).Select(line => $"{ForeignText.Printable(line)}\n"))}");
     }
 

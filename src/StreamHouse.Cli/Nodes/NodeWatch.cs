@@ -1,5 +1,6 @@
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Nodes;
 

@@ -4,7 +4,10 @@ using System.Text;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Cli.Topics;
 using StreamHouse.Client;
+using StreamHouse.Client.Topics;
+using StreamHouse.PlainText;
 using StreamHouse.Records;
+using StreamHouse.Records.Partitioning;
 
 namespace StreamHouse.Cli.Producing;
 
@@ -40,6 +43,9 @@ internal static class ProduceCommand
             HelpName = "N",
             CustomParser = NumberText.ParseOptional<int>,
         };
+        Option<InputFormat?> input = ProduceOptions.Input();
+        Option<KeyHash?> partitioner = ProduceOptions.Partitioner();
+        Option<bool> keep = new("--keep-partitions") { Description = "With --input json: write exported records to the partitions they came from" };
         Option<ProducerAcks> acks = ProduceOptions.Acks();
         Option<CompressionCodec> compression = ProduceOptions.Compression();
         Option<OutputFormat> output = Output.Option();
@@ -49,9 +55,10 @@ internal static class ProduceCommand
             "streamctl produce orders 'hello' 'world'",
             "streamctl produce orders --key alice --value '{\"amount\": 3}' --header source=web",
             "tail -F app.log | streamctl produce logs --compression zstd",
-            "streamctl produce orders --file orders.txt --key-separator : --output json")
+            "streamctl produce orders --file orders.txt --key-separator : --output json",
+            "streamctl consume orders --output json | streamctl produce orders-copy --input json")
         {
-            topic, records, values, file, key, separator, nullText, headers, partition, acks, compression, output,
+            topic, records, values, file, input, key, separator, nullText, headers, partition, partitioner, keep, acks, compression, output,
         };
         command.Check(
             parse => parse.GetValue(key) is not null && parse.GetValue(separator) is not null,
@@ -61,24 +68,34 @@ internal static class ProduceCommand
             parse => parse.GetValue(file) is not null && (parse.GetValue(records)!.Length > 0 || parse.GetValue(values)!.Length > 0),
             "Pass records either as arguments or with --file.");
         command.Check(parse => parse.GetValue(partition) < 0, "--partition must be 0 or more.");
+        command.Check(
+            parse => parse.GetValue(input) == InputFormat.Json && (parse.GetValue(key) ?? parse.GetValue(separator) ?? parse.GetValue(nullText)) is not null,
+            "With --input json, each line has its own key and value. Leave out --key, --key-separator and --null.");
+        command.Check(parse => parse.GetValue(keep) && parse.GetValue(input) != InputFormat.Json, "--keep-partitions needs --input json.");
         command.SetAction(async (parse, ct) =>
         {
             RecordSplitter splitter = new(parse.GetValue(key), parse.GetValue(separator), parse.GetValue(nullText));
             string[] arguments = [.. parse.GetValue(records)!, .. parse.GetValue(values)!];
             string? path = parse.GetValue(file);
-            await using Stream? opened = path is null ? null : File.OpenRead(path);
+            await using Stream? opened = path is null ? null : File.OpenRead(HomePath.Expand(path));
             RetryReasons retries = new();
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct, producers: retries);
             DeliverySummary summary = new();
-            await using Producer producer = client.CreateProducer(new ProducerOptions
+            ProducerOptions options = new()
             {
                 Acks = parse.GetValue(acks),
                 Compression = parse.GetValue(compression),
+                Partitioner = parse.GetValue(partitioner),
                 OnDelivery = summary.Add,
-            });
-            RecordSender sender = new(producer, splitter, parse.GetValue(topic)!, ParseHeaders(parse.GetValue(headers)!), parse.GetValue(partition));
+            };
+            TopicLimits limits = await TopicLimits.TryReadAsync(client.Admin, parse.GetValue(topic)!, ct);
+            await using RecordImport import = new(client, parse.GetValue(topic)!, limits, options) { KeepsPartitions = parse.GetValue(keep) };
+            InputLines lines = new(parse.GetValue(input), splitter, ParseHeaders(parse.GetValue(headers)!), parse.GetValue(partition), terminal.Error)
+            {
+                KeylessPartition = arguments.Length > 1 && limits.Partitions is { } count ? Random.Shared.Next(count) : null,
+            };
             await using StallWatch watch = new(
-                () => (sender.Sent, summary.Done), token => NodeTrouble.DescribeAsync(parse, terminal, token), retries, terminal.Error);
+                () => (import.Sent, summary.Done), token => NodeTrouble.DescribeAsync(parse, terminal, token), retries, terminal.Error);
             await using CancellationTokenRegistration told = ct.Register(
                 () => terminal.Error.WriteLine("Interrupted. Waiting for the records in flight. Press Ctrl+C again to stop at once."));
             if (arguments.Length == 0 && path is null && terminal.IsInputInteractive)
@@ -88,14 +105,31 @@ internal static class ProduceCommand
             bool isComplete = false;
             try
             {
-                bool isInterrupted = arguments.Length > 0
-                    ? await sender.SendAsync(arguments, ct)
-                    : await sender.SendAsync(opened ?? terminal.Input, ct);
+                await (arguments.Length > 0
+                    ? import.RunAsync([.. arguments.Select(Encoding.UTF8.GetBytes)], lines.ParseArgument, ct)
+                    : import.RunAsync(new LineReader(opened ?? terminal.Input, isRaw: parse.GetValue(input) == InputFormat.Raw), lines.ParseLine, ct));
                 isComplete = true;
-                return isInterrupted ? ExitCode.Interrupted : ExitCode.Success;
+                return ExitCode.Success;
+            }
+            catch (OperationCanceledException)
+            {
+                isComplete = true;
+                return ExitCode.Interrupted;
+            }
+            catch (FormatException e)
+            {
+                throw new CommandException(ExitCode.Usage, e.Message, "To store each line as a value, leave out --input json.");
+            }
+            catch (InvalidDataException e) when (parse.GetValue(input) is null or InputFormat.Text)
+            {
+                throw new CommandException(ExitCode.Failure, e.Message, "To store bytes that are not text, pass --input raw.");
             }
             finally
             {
+                foreach (string note in isComplete || arguments.Length > 0 ? import.Warnings : import.Warnings.Append(import.Outcome))
+                {
+                    terminal.Error.WriteLine($"streamctl: {note}");
+                }
                 // After an error, the user needs to know which records are in the topic.
                 if (isComplete || summary.HasRecords)
                 {
@@ -115,7 +149,7 @@ internal static class ProduceCommand
         {
             result =>
             {
-                foreach (Token token in result.Tokens.Where(t => !t.Value.Contains('=', StringComparison.Ordinal)))
+                foreach (Token token in result.Tokens.Where(t => HeaderText.Split(t.Value) is null))
                 {
                     result.AddError($"'{token.Value}' does not have the form NAME=VALUE.");
                 }
@@ -123,9 +157,6 @@ internal static class ProduceCommand
         },
     };
 
-    private static RecordHeader[] ParseHeaders(string[] texts) => [.. texts.Select(text =>
-    {
-        int at = text.IndexOf('=', StringComparison.Ordinal);
-        return new RecordHeader(text[..at], Encoding.UTF8.GetBytes(text[(at + 1)..]));
-    })];
+    private static RecordHeader[] ParseHeaders(string[] texts) =>
+        [.. texts.Select(text => HeaderText.Split(text)!.Value).Select(header => new RecordHeader(header.Name, Encoding.UTF8.GetBytes(header.Value)))];
 }

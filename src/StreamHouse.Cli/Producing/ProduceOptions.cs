@@ -1,11 +1,13 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.Records;
+using StreamHouse.Records.Partitioning;
 
 namespace StreamHouse.Cli.Producing;
 
-/// <summary>Options that <c>produce</c> and <c>bench produce</c> share.</summary>
+/// <summary>Options of <c>produce</c>. <c>bench produce</c> shares some.</summary>
 internal static class ProduceOptions
 {
     public static Option<ProducerAcks> Acks() => new("--acks")
@@ -22,9 +24,25 @@ internal static class ProduceOptions
         CustomParser = ParseCompression,
     };
 
+    public static Option<KeyHash?> Partitioner() => new("--partitioner")
+    {
+        Description = "How keys map to partitions: murmur2 as in Java, crc32 as in librdkafka and kcat. Default: the topic's setting",
+        HelpName = "murmur2|crc32",
+        CustomParser = result => result.Read(
+            text => KeyPartitioner.FindHash(text) ?? throw new FormatException($"--partitioner must be murmur2 or crc32, not '{text}'.")),
+    };
+
+    public static Option<InputFormat?> Input() => new("--input", "-i")
+    {
+        Description = "What a line is: text (default), json (a whole record, as 'consume -o json' writes it), or raw (any bytes, also none)",
+        HelpName = "text|json|raw",
+        CustomParser = result => result.Read(text => text.All(char.IsAsciiLetter) && Enum.TryParse(text, ignoreCase: true, out InputFormat format)
+            ? format : throw new FormatException($"--input must be text, json or raw, not '{text}'.")),
+    };
+
     private static ProducerAcks ParseAcks(ArgumentResult result)
     {
-        switch (result.Tokens[0].Value)
+        switch (result.Tokens[0].Value.ToLowerInvariant())
         {
             case "all" or "-1":
                 return ProducerAcks.All;
@@ -40,7 +58,7 @@ internal static class ProduceOptions
 
     private static CompressionCodec ParseCompression(ArgumentResult result)
     {
-        switch (result.Tokens[0].Value)
+        switch (result.Tokens[0].Value.ToLowerInvariant())
         {
             case "none":
                 return CompressionCodec.None;

@@ -1,6 +1,7 @@
 using System.Text;
 using StreamHouse.Cli.Shell;
-using StreamHouse.Records;
+using StreamHouse.PlainText;
+using StreamHouse.Records.Json;
 
 namespace StreamHouse.Cli.Producing;
 
@@ -11,35 +12,31 @@ namespace StreamHouse.Cli.Producing;
 internal sealed class RecordSplitter(string? key, string? separator, string? nullText)
 {
     private readonly byte[]? _key = key is null ? null : Encoding.UTF8.GetBytes(key);
-    private readonly byte[]? _separator = separator is null ? null : Encoding.UTF8.GetBytes(separator);
+    private readonly byte[]? _separator = separator is null ? null : Encoding.UTF8.GetBytes(OptionValues.Separator(separator)!);
+    private readonly byte[] _literal = Encoding.UTF8.GetBytes(separator ?? "");
     private readonly byte[]? _null = nullText is null ? null : Encoding.UTF8.GetBytes(nullText);
 
+    /// <summary>Whether a line holds nothing: no text, no separator, and not the text of null.</summary>
+    public bool IsBlank(ReadOnlyMemory<byte> line) =>
+        TextInput.IsBlank(line.Span) && (_separator is null ? OrNull(line) is not null : line.Span.IndexOf(_separator) < 0);
+
     /// <summary>Splits one line.</summary>
-    /// <param name="line">The line.</param>
-    /// <param name="lineNumber">Its number, for the error message.</param>
-    /// <param name="recordKey">The key.</param>
-    /// <param name="value">The value.</param>
     /// <exception cref="CommandException">The line has no separator.</exception>
-    public void Split(ReadOnlySpan<byte> line, long lineNumber, out OptionalBytes recordKey, out OptionalBytes value)
+    public IncomingRecord Split(ReadOnlyMemory<byte> line, long lineNumber)
     {
-        recordKey = _key;
-        ReadOnlySpan<byte> rest = line;
-        if (_separator is { } separator)
+        if (_separator is null)
         {
-            int at = line.IndexOf(separator);
-            if (at < 0)
-            {
-                throw new CommandException(
-                    ExitCode.Usage,
-                    $"Record {lineNumber} does not contain the separator '{Encoding.UTF8.GetString(separator)}'.",
-                    "The records before it were sent. Correct it, or choose another --key-separator.");
-            }
-            recordKey = OrNull(line[..at]);
-            rest = line[(at + separator.Length)..];
+            return new IncomingRecord(null, _key is null ? default(ReadOnlyMemory<byte>?) : _key, OrNull(line), null, []);
         }
-        value = OrNull(rest);
+        // A file can also have the two characters of \t as its separator.
+        byte[] used = line.Span.IndexOf(_separator) >= 0 ? _separator : _literal;
+        return line.Span.IndexOf(used) is >= 0 and var at
+            ? new IncomingRecord(null, OrNull(line[..at]), OrNull(line[(at + used.Length)..]), null, [])
+            : throw new CommandException(
+                ExitCode.Usage, $"Record {lineNumber} does not contain the separator '{Encoding.UTF8.GetString(_literal)}'.",
+                "The records before it were sent. Correct it, or choose another --key-separator.");
     }
 
-    private OptionalBytes OrNull(ReadOnlySpan<byte> bytes) =>
-        _null is { } text && bytes.SequenceEqual(text) ? OptionalBytes.Null : new OptionalBytes(bytes);
+    private ReadOnlyMemory<byte>? OrNull(ReadOnlyMemory<byte> bytes) =>
+        _null is { } text && bytes.Span.SequenceEqual(text) ? default(ReadOnlyMemory<byte>?) : bytes;
 }

@@ -1,5 +1,3 @@
-using StreamHouse.Cli.Shell;
-
 namespace StreamHouse.Cli.Producing;
 
 /// <summary>Tells the user why records wait, long before their delivery times out.</summary>
@@ -49,7 +47,7 @@ internal sealed class StallWatch : IAsyncDisposable
             }
             if (reason is not null && reasons.Count < ReasonsMax && reasons.Add(reason))
             {
-                await error.WriteLineAsync($"streamctl: Still trying. The last attempt failed: {ForeignText.Printable(reason)}");
+                await error.WriteLineAsync($"streamctl: Still trying. The last attempt failed: {reason}");
             }
         }
     }

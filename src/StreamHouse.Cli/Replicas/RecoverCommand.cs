@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Runtime.CompilerServices;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Replicas;
 
@@ -104,9 +105,7 @@ internal sealed class RecoverCommand(ReplicaAdmin replicas, Terminal terminal, O
             throw new CommandException(ExitCode.Usage, "Nothing was changed, because the recovery needs a confirmation.", "Pass --yes.");
         }
         terminal.Error.Write($"Type 'yes' to recover {Plural.Of(partitions, "partition")}: ");
-        using StreamReader input = new(terminal.Input, leaveOpen: true);
-        // A read of the terminal cannot be cancelled.
-        if ((await Task.Run(input.ReadLine, ct).WaitAsync(ct))?.Trim() != "yes")
+        if ((await terminal.Answers.ReadTextAsync(ct))?.Trim() != "yes")
         {
             throw new CommandException(ExitCode.Failure, "Nothing was changed.");
         }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Replicas;
 

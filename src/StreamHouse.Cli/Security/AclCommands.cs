@@ -46,7 +46,7 @@ internal static class AclCommands
         command.Check(parse => !Resources(parse).Any(), "Name what the ACL applies to: --topic, --group, --transactional-id or --cluster.");
         command.Check(
             parse =>
-                !parse.GetValue(operations)!.Split(',').All(Operations.ContainsKey), $"The operations are: {string.Join(", ", Operations.Keys)}.");
+                OperationsIn(parse.GetValue(operations)!).Contains(default), $"The operations are: {string.Join(", ", Operations.Keys)}.");
         command.Check(
             parse => Resources(parse).Any(r => r.Name.EndsWith('*') && (r.Name != "*" || parse.GetValue(prefix))),
             "A * cannot be part of a name. Use * alone for all names, or pass the beginning of the names with --prefix.");
@@ -54,8 +54,8 @@ internal static class AclCommands
             security,
             [
                 .. from resource in Resources(parse)
-                   from operation in parse.GetValue(operations)!.Split(',').Distinct()
-                   select new AccessRule(PrincipalOf(parse.GetValue(user)!), Operations[operation], resource.Kind, resource.Name)
+                   from operation in OperationsIn(parse.GetValue(operations)!).Distinct()
+                   select new AccessRule(PrincipalOf(parse.GetValue(user)!), operation, resource.Kind, resource.Name)
                    {
                        IsPrefix = parse.GetValue(prefix) && resource.Kind != AccessResource.Cluster,
                        Host = parse.GetValue(host) ?? "*",
@@ -73,6 +73,10 @@ internal static class AclCommands
         ];
     }
 
+    // Kafka's tools write DescribeConfigs or DESCRIBE_CONFIGS. An unknown name gives 0.
+    private static IEnumerable<AccessOperation> OperationsIn(string list) => list.Split(',').Select(name => Operations.Values.FirstOrDefault(
+        known => known.ToString().Equals(string.Concat(name.Where(c => c is not ('-' or '_' or ' '))), StringComparison.OrdinalIgnoreCase)));
+
     private static string PrincipalOf(string user) => user.StartsWith(UserPrefix, StringComparison.Ordinal) ? user : UserPrefix + user;
 
     private static async Task AddAsync(Terminal terminal, SecurityAdmin security, AccessRule[] rules, CancellationToken ct)
@@ -84,7 +88,7 @@ internal static class AclCommands
     private static async Task RemoveAsync(Terminal terminal, SecurityAdmin security, AccessRule[] rules, CancellationToken ct)
     {
         int removed = (await security.RemoveAclsAsync(rules, ct)).Count;
-        Output.Text(terminal, removed > 0 ? $"Removed {removed} of {rules.Length}." : throw new CommandException(
+        Output.Line(terminal, removed > 0 ? $"Removed {removed} of {rules.Length}." : throw new CommandException(
             ExitCode.NotFound, "There is no such ACL.", "List them with 'streamctl acl list'. --prefix, --host and --deny must match too."));
     }
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client.Contexts;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Security;
 
@@ -27,7 +28,7 @@ internal static class ContextCommands
             ContextFile file = ContextFile.Load(terminal.Environment);
             string done = change(file, parse.GetValue(name)!, parse, terminal);
             file.Save();
-            Output.Text(terminal, done);
+            Output.Line(terminal, done);
             return ExitCode.Success;
         });
         return command;
@@ -49,7 +50,7 @@ internal static class ContextCommands
         file.Current = file.Contexts.Count == 1 ? name : file.Current;
         return $"Stored the context {name} in {file.Path}.{(file.Current == name ? " It is the current one." : "")}";
 
-        static string Absolute(string path) => path.Length > 0 ? Path.GetFullPath(path) : "";
+        static string Absolute(string path) => path.Length > 0 ? Path.GetFullPath(HomePath.Expand(path)) : "";
     }
 
     private static string Use(ContextFile file, string name, ParseResult parse, Terminal terminal)

@@ -37,8 +37,7 @@ internal static class Listing
         bool isSet => isSet ? "yes" : "no",
         double number => number.ToString("0.###", CultureInfo.InvariantCulture),
 
-        // Kafka's clients can store names with escape sequences.
-        _ => string.Concat($"{value}".Select(c => char.IsControl(c) ? '?' : c)),
+        _ => $"{value}",
     };
 
     private static void WriteJson<T>(Utf8JsonWriter json, IEnumerable<T> rows, (string Name, Func<T, object?> Read)[] columns)

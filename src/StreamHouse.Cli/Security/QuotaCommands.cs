@@ -1,7 +1,7 @@
 using System.CommandLine;
-using System.Globalization;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Security;
 
@@ -24,7 +24,7 @@ internal static class QuotaCommands
     private static HelpfulCommand Set(GlobalOptions globals, Terminal terminal)
     {
         Argument<string[]> values = new("NAME=VALUE") { Description = $"The quotas: {Names}", Arity = ArgumentArity.OneOrMore };
-        HelpfulCommand command = new("set", "Sets quotas", "streamctl quota set --for-user alice producer_byte_rate=1048576") { values };
+        HelpfulCommand command = new("set", "Sets quotas", "streamctl quota set --for-user alice producer_byte_rate=1MiB/s") { values };
         command.Check(parse => parse.GetValue(values)!.Any(text => Parse(text) is null), "A quota has the form NAME=NUMBER.");
         return Change(command, globals, terminal, parse => parse.GetValue(values)!.Select(text => Parse(text)!.Value));
     }
@@ -37,8 +37,8 @@ internal static class QuotaCommands
     }
 
     private static (string Name, double? Value)? Parse(string text) =>
-        text.Split('=', 2) is [{ } name, { } value] && double.TryParse(value, NumberStyles.Float, CultureInfo.InvariantCulture, out double number)
-            ? (name, number) : null;
+        text.Split('=', 2, StringSplitOptions.TrimEntries) is [{ } name, { } value] && value.Any(char.IsAsciiDigit)
+            ? (name, OptionValues.Read(name, () => SettingUnits.ToQuota(name, value))) : null;
 
     private static HelpfulCommand Change(
         HelpfulCommand command, GlobalOptions globals, Terminal terminal, Func<ParseResult, IEnumerable<(string Name, double? Value)>> read)

@@ -30,7 +30,7 @@ internal static class UserCommands
             string user = parse.GetValue(name)!;
             bool hasLogins = (await security.WhoAmIAsync(ct)).ServerHasLogins;
             await security.AddUserAsync(user, await ReadPasswordAsync(terminal, user, ct), ct);
-            Output.Text(terminal, $"Added the user {user}. Give it rights with 'streamctl acl add'.");
+            Output.Line(terminal, $"Added the user {user}. Give it rights with 'streamctl acl add'.");
             if (!hasLogins)
             {
                 terminal.Error.WriteLine("streamctl: warning: the server has no logins, so anyone may do everything. Start it with --create-admin.");
@@ -46,7 +46,7 @@ internal static class UserCommands
         {
             string user = parse.GetValue(name)!;
             await security.ChangePasswordAsync(user, await ReadPasswordAsync(terminal, user, ct), ct);
-            Output.Text(terminal, $"Changed the password of {user}.");
+            Output.Line(terminal, $"Changed the password of {user}.");
         });
     }
 
@@ -58,7 +58,7 @@ internal static class UserCommands
         return command.Does(globals, async (parse, security, ct) =>
         {
             await security.RemoveUserAsync(parse.GetValue(name)!, ct);
-            Output.Text(terminal, $"Removed the user {parse.GetValue(name)}.");
+            Output.Line(terminal, $"Removed the user {parse.GetValue(name)}.");
         });
     }
 
@@ -75,7 +75,7 @@ internal static class UserCommands
         new HelpfulCommand("whoami", "Shows who you are to the server", "streamctl user whoami").Does(globals, async (_, security, ct) =>
         {
             ClientIdentity me = await security.WhoAmIAsync(ct);
-            Output.Text(terminal, me.ServerHasLogins
+            Output.Line(terminal, me.ServerHasLogins
                 ? $"{me.User} (login: {me.Login}{(me.IsSuperUser ? ", super user" : "")})" : $"{me.User} (the server has no logins)");
         });
 
@@ -86,8 +86,7 @@ internal static class UserCommands
             string typed = ask($"New password of {user}: ");
             return typed == ask("Again: ") ? typed : throw new CommandException(ExitCode.Usage, "The passwords differ. Nothing was changed.");
         }
-        using StreamReader input = new(terminal.Input, leaveOpen: true);
-        return await input.ReadLineAsync(ct) ?? throw new CommandException(
+        return await terminal.Answers.ReadTextAsync(ct) ?? throw new CommandException(
             ExitCode.Usage, $"Standard input has no password for {user}.", "Pass it as the first line. --password is for your own login.");
     }
 }

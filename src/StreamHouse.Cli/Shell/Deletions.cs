@@ -65,7 +65,7 @@ internal sealed class Deletions(string kind, bool isDryRun, StreamHouseErrorCode
         }
         else
         {
-            _deleted.ForEach(name => Output.Text(terminal, $"{(isDryRun ? "Can delete" : "Deleted")} {kind} {name}.\n"));
+            _deleted.ForEach(name => Output.Line(terminal, $"{(isDryRun ? "Can delete" : "Deleted")} {kind} {name}."));
         }
         _absent.ForEach(name => terminal.Error.WriteLine($"The {kind} {name} does not exist."));
         foreach ((string name, FailureReport report) in _failed)

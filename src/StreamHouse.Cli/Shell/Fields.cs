@@ -1,4 +1,5 @@
 using System.Text;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Shell;
 
@@ -10,7 +11,7 @@ internal sealed class Fields
     /// <summary>Adds a line.</summary>
     public Fields Add(string name, string value)
     {
-        _fields.Add((name, value));
+        _fields.Add((ForeignText.Printable(name), ForeignText.Printable(value)));
         return this;
     }
 

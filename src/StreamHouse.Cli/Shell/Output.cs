@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Spectre.Console;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Shell;
 
@@ -41,12 +42,12 @@ internal static class Output
                 // The command writes JSON, and Streamctl puts the template before the output.
                 return OutputFormat.Json;
             }
-            if (!choices.Contains(text))
+            if (!choices.Contains(text, StringComparer.OrdinalIgnoreCase))
             {
                 result.AddError($"--output must be {string.Join(" or ", choices)} or {OutputTemplate.Prefix}TEXT, not '{text}'.");
                 return default;
             }
-            return text switch
+            return text.ToLowerInvariant() switch
             {
                 "json" => OutputFormat.Json,
                 "raw" => OutputFormat.Raw,
@@ -87,7 +88,7 @@ internal static class Output
         }
         foreach (string[] row in rows)
         {
-            table.AddRow(row.Select(cell => new Text(cell)));
+            table.AddRow(row.Select(cell => new Text(ForeignText.Printable(cell))));
         }
         StringWriter text = new();
         IAnsiConsole console = AnsiConsole.Create(new AnsiConsoleSettings
@@ -111,10 +112,17 @@ internal static class Output
         Text(terminal, lines.ToString());
     }
 
-    /// <summary>Writes text unchanged.</summary>
+    /// <summary>Writes text with its line ends and tabs. Pass names through <see cref="Line"/>, a table or <see cref="Fields"/>.</summary>
     public static void Text(Terminal terminal, string text)
     {
-        terminal.Output.Write(Encoding.UTF8.GetBytes(text));
+        terminal.Output.Write(Encoding.UTF8.GetBytes(ForeignText.Printable(text, kept: "\n\t")));
         terminal.Output.Flush();
     }
+
+    /// <summary>Writes exactly one line.</summary>
+    public static void Line(Terminal terminal, string text) => Text(terminal, ForeignText.Printable(text) + "\n");
+
+    /// <summary>Clears a terminal for the next table. Elsewhere, an empty line separates the tables.</summary>
+    public static void BeginScreen(Terminal terminal, bool isFirst) =>
+        terminal.Output.Write(terminal.IsOutputInteractive ? "\e[H\e[J"u8 : isFirst ? [] : "\n"u8);
 }

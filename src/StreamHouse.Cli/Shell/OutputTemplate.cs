@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using System.Text.Json;
 using Fluid;
 using Fluid.Values;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Shell;
 
@@ -33,13 +34,13 @@ internal sealed class OutputTemplate
 
     /// <summary>Writes a line for a document, or for each item if it is a list. Empty lines are left out, so that a condition can filter.</summary>
     /// <exception cref="CommandException">The template names a field or a filter that does not exist.</exception>
-    public void Write(JsonElement document, TextWriter output)
+    public void Write(JsonElement document, TextWriter output, bool isTerminal)
     {
         foreach (JsonElement item in document.ValueKind == JsonValueKind.Array ? document.EnumerateArray() : Enumerable.Repeat(document, 1))
         {
             if (Render(item) is { Length: > 0 } line)
             {
-                output.Write(line);
+                output.Write(isTerminal ? ForeignText.Printable(line, kept: "\n\t") : line);
                 output.Write(line.EndsWith('\n') ? "" : "\n");
             }
         }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using StreamHouse.Client;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Shell;
 

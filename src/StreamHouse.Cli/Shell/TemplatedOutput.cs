@@ -7,7 +7,7 @@ namespace StreamHouse.Cli.Shell;
 /// Replaces each JSON document that a command writes with the lines of a template. So every command with JSON output has templates, also one that
 /// writes a document for each record or event. A document must end with a line end.
 /// </summary>
-internal sealed class TemplatedOutput(Stream inner, OutputTemplate template) : Stream
+internal sealed class TemplatedOutput(Stream inner, OutputTemplate template, bool isTerminal) : Stream
 {
     private readonly ArrayBufferWriter<byte> _pending = new();
 
@@ -41,7 +41,7 @@ internal sealed class TemplatedOutput(Stream inner, OutputTemplate template) : S
             {
                 break;
             }
-            template.Write(document.Value, lines);
+            template.Write(document.Value, lines, isTerminal);
             rest = rest[(int)reader.BytesConsumed..];
         }
         byte[] incomplete = rest.ToArray();

@@ -1,4 +1,5 @@
 using System.Text;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Shell;
 
@@ -12,7 +13,13 @@ internal sealed class Terminal
     public required Stream Output { get; set; }
 
     /// <summary>Standard error, for messages and progress.</summary>
-    public required TextWriter Error { get; init; }
+    public required TextWriter Error { get; init => (field, OwnText) = (new MessageWriter(value), value); }
+
+    /// <summary>Standard error without escapes, for help and for lines that overwrite themselves.</summary>
+    public TextWriter OwnText { get; private init; } = TextWriter.Null;
+
+    /// <summary>The lines of standard input, for answers and passwords.</summary>
+    public LineReader Answers => field ??= new LineReader(Input, lineBytesMax: 64 << 10);
 
     /// <summary>The input comes from a terminal.</summary>
     public bool IsInputInteractive { get; init; }
@@ -52,7 +59,7 @@ internal sealed class Terminal
     {
         // Ctrl+C must be read as a key. As a signal, it would leave this thread waiting for the next one.
         Console.TreatControlCAsInput = true;
-        Console.Error.Write(prompt);
+        Console.Error.Write(ForeignText.Printable(prompt));
         StringBuilder typed = new();
         char key;
         while ((key = Console.ReadKey(intercept: true).KeyChar) is not ('\r' or '\n' or '\x03' or '\x04'))

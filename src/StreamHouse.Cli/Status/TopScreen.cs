@@ -8,8 +8,6 @@ namespace StreamHouse.Cli.Status;
 /// <summary>The output of <c>streamctl top</c>. On a terminal, each screen replaces the one before. JSON has one line for each.</summary>
 internal sealed class TopScreen(Terminal terminal, OutputFormat format)
 {
-    private const string ClearScreen = "\e[H\e[J";
-
     private static readonly string[] TrafficColumns = [">RECORDS IN/S", ">BYTES IN/S", ">RECORDS OUT/S", ">BYTES OUT/S"];
 
     /// <summary>The number of screens so far.</summary>
@@ -37,9 +35,6 @@ internal sealed class TopScreen(Terminal terminal, OutputFormat format)
         : ["-", "-", "-", "-"];
 
     private static string StateOf(ServerOverview server) => server.PerSecond is null ? "silent" : server.State.ToString().ToLowerInvariant();
-
-    // Clients choose the names of groups. They must not send commands to the terminal.
-    private static string Printable(string name) => string.Concat(name.Select(c => char.IsControl(c) ? '?' : c));
 
     private static void WriteTraffic(Utf8JsonWriter json, TrafficInfo? traffic)
     {
@@ -77,7 +72,7 @@ internal sealed class TopScreen(Terminal terminal, OutputFormat format)
     {
         ActivityPoint now = overview.Now;
         string[] traffic = Cells(now.PerSecond);
-        Output.Text(terminal, terminal.IsOutputInteractive ? ClearScreen : Shown > 0 ? "\n" : "");
+        Output.BeginScreen(terminal, isFirst: Shown == 0);
         new Fields()
             .Add("time", TimeText.Format(now.Time.ToUnixTimeMilliseconds()))
             .Add("health", HealthCommand.Summarize(overview.Health))
@@ -89,7 +84,7 @@ internal sealed class TopScreen(Terminal terminal, OutputFormat format)
         WriteTable(
             ["SERVER", "STATE", ">LEADS", .. TrafficColumns], overview.Servers, s => [s.Id, StateOf(s), Number(s.Partitions), .. Cells(s.PerSecond)]);
         WriteTable(["TOPIC", .. TrafficColumns], topics, t => [t.Topic, .. Cells(t.PerSecond)]);
-        WriteTable(["GROUP", ">LAG"], overview.LaggingGroups, g => [Printable(g.Group), Number(g.Lag)]);
+        WriteTable(["GROUP", ">LAG"], overview.LaggingGroups, g => [g.Group, Number(g.Lag)]);
     }
 
     private void WriteTable<T>(string[] columns, IReadOnlyList<T> rows, Func<T, string[]> cells)

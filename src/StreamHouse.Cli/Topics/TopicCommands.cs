@@ -2,6 +2,8 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
+using StreamHouse.Client.Topics;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Topics;
 
@@ -47,7 +49,7 @@ internal static class TopicCommands
             "create",
             "Creates a topic",
             "streamctl topic create orders",
-            "streamctl topic create orders --partitions 12 --config retention.ms=86400000",
+            "streamctl topic create orders --partitions 12 --config retention.ms=3d",
             "streamctl topic create payments --durability quorum --replication-factor 3",
             "streamctl topic create audit --durability object --if-not-exists")
         {
@@ -138,14 +140,15 @@ internal static class TopicCommands
             CustomParser = NumberText.ParseOptional<int>,
         };
         Option<OutputFormat> output = Output.Option();
+        Confirmation confirmation = new(terminal);
         HelpfulCommand command = new(
             "alter",
             "Changes the settings or the replication factor of a topic, or adds partitions",
-            "streamctl topic alter orders --config retention.ms=3600000",
+            "streamctl topic alter orders --config retention.ms=12h",
             "streamctl topic alter orders --replication-factor 5",
             "streamctl topic alter orders --reset retention.ms --partitions 24")
         {
-            name, config, reset, partitions, factor, output,
+            name, config, reset, partitions, factor, confirmation.Yes, output,
         };
         bool HasOthers(ParseResult parse) =>
             parse.GetValue(config)!.Length > 0 || parse.GetValue(reset)!.Length > 0 || parse.GetValue(partitions) is not null;
@@ -163,6 +166,7 @@ internal static class TopicCommands
                 ResetConfig = parse.GetValue(reset)!,
                 Partitions = parse.GetValue(partitions),
             };
+            await confirmation.AskAsync(parse, await Losses.OfChangeAsync(client, parse.GetValue(name)!, changes, terminal.Clock.GetUtcNow(), ct), ct);
             TopicInfo altered = await (parse.GetValue(factor) is { } wanted
                 ? SetFactorAsync(client, parse.GetValue(name)!, wanted, terminal, ct)
                 : client.Admin.AlterTopicAsync(parse.GetValue(name)!, changes, ct));
@@ -177,17 +181,27 @@ internal static class TopicCommands
         Argument<string[]> names = new("TOPIC") { Description = "Names of topics", Arity = ArgumentArity.OneOrMore };
         Option<bool> ifExists = new("--if-exists") { Description = "Succeed even if a topic does not exist" };
         Option<OutputFormat> output = Output.Option();
+        Confirmation confirmation = new(terminal);
         HelpfulCommand command = new(
             "delete",
             "Deletes topics and their records",
             "streamctl topic delete orders",
             "streamctl topic delete a b c --if-exists")
         {
-            names, ifExists, output,
+            names, ifExists, confirmation.Yes, output,
         };
         command.SetAction(async (parse, ct) =>
         {
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
+            List<string> losses = [];
+            foreach (string name in parse.GetValue(names)!.Distinct())
+            {
+                if (await Losses.CountAsync(client.Admin, name, ct) is not 0 and var records)
+                {
+                    losses.Add($"{Losses.Describe(records)} of {name}");
+                }
+            }
+            await confirmation.AskAsync(parse, losses.Count > 0 ? $"This deletes {string.Join(", ", losses)}." : null, ct);
             Deletions deletions = new("topic", isDryRun: false, parse.GetValue(ifExists) ? StreamHouseErrorCode.UnknownTopic : null);
             await deletions.RunAsync(parse.GetValue(names)!, name => client.Admin.DeleteTopicAsync(name, ct), ct);
             return deletions.Write(terminal, parse.GetValue(output));
@@ -216,7 +230,7 @@ internal static class TopicCommands
 
     private static Option<string[]> Config() => new("--config", "-c")
     {
-        Description = "A setting with Kafka's name, such as retention.ms=3600000 (repeatable)",
+        Description = "A setting with Kafka's name, such as retention.ms=12h (repeatable)",
         HelpName = "NAME=VALUE",
         DefaultValueFactory = _ => [],
         Validators =
@@ -237,14 +251,15 @@ internal static class TopicCommands
         foreach (string text in texts)
         {
             int at = text.IndexOf('=', StringComparison.Ordinal);
-            settings[text[..at]] = text[(at + 1)..];
+            string name = text[..at].Trim();
+            settings[name] = OptionValues.Read(name, () => SettingUnits.ToStored(name, text[(at + 1)..]));
         }
         return settings;
     }
 
     private static RecordDurability? ParseDurability(ArgumentResult result)
     {
-        switch (result.Tokens[0].Value)
+        switch (result.Tokens[0].Value.ToLowerInvariant())
         {
             case "local":
                 return RecordDurability.Local;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
+using StreamHouse.Client.Topics;
 
 namespace StreamHouse.Cli.Topics;
 
@@ -31,6 +32,7 @@ internal static class TrimCommand
         };
         Option<bool> dryRun = new("--dry-run") { Description = "Only show what would be deleted" };
         Option<OutputFormat> output = Output.Option();
+        Confirmation confirmation = new(terminal);
         HelpfulCommand command = new(
             "trim",
             "Deletes the oldest records of a topic",
@@ -38,7 +40,7 @@ internal static class TrimCommand
             "streamctl topic trim orders --partition 0 --before-offset 4711",
             "streamctl topic trim orders --all --dry-run")
         {
-            name, offset, time, all, partitions, dryRun, output,
+            name, offset, time, all, partitions, dryRun, confirmation.Yes, output,
         };
         command.Check(
             parse => (parse.GetValue(offset) is null ? 0 : 1) + (parse.GetValue(time) is null ? 0 : 1) + (parse.GetValue(all) ? 1 : 0) != 1,
@@ -57,6 +59,8 @@ internal static class TrimCommand
             bool isDryRun = parse.GetValue(dryRun);
             if (!isDryRun)
             {
+                long records = trims.Sum(trim => trim.NewStart - trim.OldStart);
+                await confirmation.AskAsync(parse, records > 0 ? $"This deletes {Losses.Describe(records)} of {topic}." : null, ct);
                 IReadOnlyDictionary<int, long> starts = await client.Admin.DeleteRecordsAsync(
                     topic, trims.ToDictionary(trim => trim.Partition, trim => trim.NewStart), ct);
                 trims = [.. trims.Select(trim => trim with { NewStart = starts[trim.Partition] })];

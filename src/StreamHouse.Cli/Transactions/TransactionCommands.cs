@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
@@ -10,10 +9,11 @@ namespace StreamHouse.Cli.Transactions;
 internal static class TransactionCommands
 {
     public static Command Build(GlobalOptions globals, Terminal terminal) =>
-        new HelpfulCommand("transaction", "Lists and describes the transactions of producers")
+        new HelpfulCommand("transaction", "Lists, describes and aborts the transactions of producers")
         {
             List(globals, terminal),
             Describe(globals, terminal),
+            Abort(globals, terminal),
         };
 
     private static HelpfulCommand List(GlobalOptions globals, Terminal terminal)
@@ -44,13 +44,38 @@ internal static class TransactionCommands
         command.SetAction(async (parse, ct) =>
         {
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
-            TransactionInfo found = await client.Admin.DescribeTransactionAsync(parse.GetValue(id)!, ct) ?? throw new CommandException(
-                ExitCode.NotFound, $"No producer has the transactional id {parse.GetValue(id)}.", "See 'streamctl transaction list'.");
+            TransactionInfo found = await RequireAsync(client, parse.GetValue(id)!, ct);
             WriteDetails(terminal, parse.GetValue(output), found);
             return ExitCode.Success;
         });
         return command;
     }
+
+    private static HelpfulCommand Abort(GlobalOptions globals, Terminal terminal)
+    {
+        Argument<string> id = new("ID") { Description = "The transactional id" };
+        Option<OutputFormat> output = Output.Option();
+        Confirmation confirmation = new(terminal);
+        HelpfulCommand command = new("abort", "Aborts the open transaction of an id, so that consumers go on", "streamctl transaction abort billing-1")
+        {
+            id, confirmation.Yes, output,
+        };
+        command.SetAction(async (parse, ct) =>
+        {
+            await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
+            TransactionInfo found = await RequireAsync(client, parse.GetValue(id)!, ct);
+            string loss = $"This discards what {found.TransactionalId} has written to {Plural.Of(found.Partitions.Count, "partition")} since {StartOf(found)}.";
+            await confirmation.AskAsync(parse, found.State == TransactionState.Ongoing ? loss : null, ct);
+            await client.Admin.AbortTransactionAsync(found, ct);
+            WriteDetails(terminal, parse.GetValue(output), await RequireAsync(client, found.TransactionalId, ct));
+            return ExitCode.Success;
+        });
+        return command;
+    }
+
+    private static async Task<TransactionInfo> RequireAsync(StreamHouseClient client, string id, CancellationToken ct) =>
+        await client.Admin.DescribeTransactionAsync(id, ct)
+            ?? throw new CommandException(ExitCode.NotFound, $"No producer has the transactional id {id}.", "See 'streamctl transaction list'.");
 
     private static void WriteList(Terminal terminal, OutputFormat format, IReadOnlyList<TransactionInfo> all)
     {
@@ -82,11 +107,9 @@ internal static class TransactionCommands
     {
         if (format != OutputFormat.Json)
         {
-            Output.Text(terminal, string.Create(
-                CultureInfo.InvariantCulture,
-                $"id          {found.TransactionalId}\nstate       {found.State}\nproducer    {found.ProducerId}, epoch {found.ProducerEpoch}\n"
-                + $"started     {StartOf(found)}\ntimeout     {TimeText.FormatDuration(found.Timeout)}\n"
-                + $"partitions  {(found.Partitions.Count == 0 ? "none" : string.Join(", ", found.Partitions))}\n"));
+            new Fields().Add("id", found.TransactionalId).Add("state", $"{found.State}").Add("producer", $"{found.ProducerId}, epoch {found.ProducerEpoch}")
+                .Add("started", StartOf(found)).Add("timeout", TimeText.FormatDuration(found.Timeout))
+                .Add("partitions", found.Partitions.Count == 0 ? "none" : string.Join(", ", found.Partitions)).Write(terminal);
             return;
         }
         Output.Json(terminal, json =>

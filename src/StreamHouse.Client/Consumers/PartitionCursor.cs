@@ -20,6 +20,12 @@ internal sealed class PartitionCursor(int partition, ConsumerStart start)
     /// <summary>The offset after the last processed record. A record counts as processed when the user requests the next one.</summary>
     public long? Done { get; private set; }
 
+    /// <summary>Returns the first offset that handlers have taken and not finished. Null without handlers.</summary>
+    public Func<long>? FirstUnfinished { get; set; }
+
+    /// <summary>The offset that an automatic commit may store.</summary>
+    public long? Committable => Done is { } done && FirstUnfinished is { } first ? Math.Min(done, first()) : Done;
+
     public bool IsPaused { get; set; }
 
     /// <summary>Whether the partition is being revoked: nothing more is read or returned.</summary>

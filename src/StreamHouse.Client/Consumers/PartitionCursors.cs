@@ -136,7 +136,7 @@ internal sealed class PartitionCursors(string topic) : IDisposable
         {
             foreach (PartitionCursor cursor in _cursors.Values)
             {
-                if ((doneOnly ? cursor.Done : cursor.Position) is { } position && position != cursor.Committed)
+                if ((doneOnly ? cursor.Committable : cursor.Position) is { } position && position != cursor.Committed)
                 {
                     found.Add(new OffsetToCommit(new TopicPartition(topic, cursor.Partition), position, offset => cursor.Committed = offset));
                 }

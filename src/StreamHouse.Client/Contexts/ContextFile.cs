@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Client.Contexts;
 
@@ -27,9 +28,13 @@ internal sealed class ContextFile
         {
             if (File.Exists(file.Path))
             {
-                file.Read(JsonNode.Parse(File.ReadAllText(file.Path))?.AsObject() ?? []);
+                file.Read(JsonNode.Parse(TextInput.ReadFile(file.Path))?.AsObject() ?? []);
             }
             return file;
+        }
+        catch (InvalidDataException e)
+        {
+            throw new InvalidDataException($"The file {file.Path} cannot be read: {e.Message}", e);
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or ArgumentException)
         {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Diagnostics.Metrics;
 
 namespace StreamHouse.Client.Diagnostics;
@@ -12,6 +13,9 @@ internal static class ClientMetrics
 
     private static readonly Counter<long> ConsumedRecords = Meter.CreateCounter<long>(
         "messaging.client.consumed.messages", "{message}", "Records that consumers have returned to the program.");
+
+    private static readonly Counter<long> HandledRecords = Meter.CreateCounter<long>(
+        "streamhouse.handler.records", "{message}", "Records that handlers have finished, retried, copied to the dead letters, or stopped at.");
 
     private static readonly Histogram<double> Duration = Meter.CreateHistogram(
         "messaging.client.operation.duration", "s", "Time to send a batch, or to wait for the next one.",
@@ -42,6 +46,16 @@ internal static class ClientMetrics
         if (Duration.Enabled)
         {
             Duration.Record(duration.TotalSeconds, MessagingTags.Of(operation, topic, partition: null, group, error));
+        }
+    }
+
+    public static void Handled(TopicPartition partition, string group, string outcome, long count)
+    {
+        if (HandledRecords.Enabled)
+        {
+            TagList tags = MessagingTags.Of("process", partition.Topic, partition.Partition, group);
+            tags.Add("outcome", outcome);
+            HandledRecords.Add(count, tags);
         }
     }
 }

@@ -54,6 +54,9 @@ internal sealed class ProducerBatch : IDisposable
     /// <summary>The pending response.</summary>
     public Task<ProduceOutcome>? Answer { get; set; }
 
+    /// <summary>See <see cref="ProducerCore.Line"/>.</summary>
+    public long FirstLine { get; set; }
+
     /// <summary>The number of records from <see cref="Producer.EnqueueAsync"/>, whose senders do not wait.</summary>
     public int UnawaitedCount => RecordCount - _waiting.Count;
 

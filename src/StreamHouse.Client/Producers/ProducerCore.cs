@@ -63,6 +63,9 @@ internal sealed class ProducerCore : IDisposable
         set => _transaction = value;
     }
 
+    /// <summary>The line that an import is adding. Each batch keeps that of its first record.</summary>
+    public long Line { get; set; }
+
     /// <summary>The zone whose partitions get the records without a key. Empty for all zones.</summary>
     public string PreferredZone { get; init; } = "";
 
@@ -79,6 +82,7 @@ internal sealed class ProducerCore : IDisposable
             _kept.TryPop(out batch);
         }
         batch ??= new ProducerBatch();
+        batch.FirstLine = Line;
         batch.CreatedAt = Clock.GetTimestamp();
         return batch;
     }
@@ -108,7 +112,7 @@ internal sealed class ProducerCore : IDisposable
             }
             if (batch.UnawaitedCount > 0)
             {
-                Failures.Add(new BatchDelivery(topic, partition, -1, batch.UnawaitedCount, RecordDurability.Eventual, error));
+                Failures.Add(new BatchDelivery(topic, partition, -1, batch.UnawaitedCount, RecordDurability.Eventual, error) { FirstLine = batch.FirstLine });
             }
         }
         if (Options.OnDelivery is { } onDelivery)

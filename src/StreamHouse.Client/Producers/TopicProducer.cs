@@ -21,6 +21,7 @@ internal sealed class TopicProducer(ProducerCore core, string name)
     // Never shrinks, even if the topic does. A new producer for a partition would repeat its sequences, and the server would drop its records.
     private PartitionProducer[] _partitions = [];
     private volatile int _count;
+    private volatile KeyHash _hash;
     private int _refreshes;
     private long _refreshedAt;
     private bool _isDraining;
@@ -119,7 +120,7 @@ internal sealed class TopicProducer(ProducerCore core, string name)
         int sticky = _sticky.Current;
         int partitions = _count;
         isSticky = partition is null && record.Key.IsNull;
-        chosen = partition ?? (isSticky ? sticky : KeyPartitioner.PartitionOf(record.Key.Span, partitions));
+        chosen = partition ?? (isSticky ? sticky : KeyPartitioner.PartitionOf(record.Key.Span, partitions, _hash));
         return (uint)chosen < (uint)partitions;
     }
 
@@ -357,6 +358,7 @@ internal sealed class TopicProducer(ProducerCore core, string name)
                 }
                 Volatile.Write(ref _partitions, after);
             }
+            _hash = core.Options.Partitioner ?? KeyPartitioner.FindHash(answer.Partitioner) ?? KeyHash.Murmur2;
             _count = count;
             _refreshes++;
             _sticky.Learn(answer);

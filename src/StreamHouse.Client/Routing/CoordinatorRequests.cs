@@ -34,6 +34,7 @@ internal static class CoordinatorRequests
         InitTransactionsRequest init => new(init.TransactionalId, IsTransaction: true),
         EndTransactionRequest end => new(end.TransactionalId, IsTransaction: true),
         DescribeTransactionRequest describe => new(describe.TransactionalId, IsTransaction: true),
+        AbortTransactionRequest abort => new(abort.TransactionalId, IsTransaction: true),
         _ => null,
     };
 

@@ -1,5 +1,6 @@
 using System.Net.Http.Headers;
 using System.Text;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Client.Transport;
 
@@ -39,7 +40,7 @@ internal sealed class LoginHandler(LoginOptions login, TimeProvider clock, HttpM
         }
         if (_file is not { } known || clock.GetElapsedTime(known.Item2) > FileAgeMax)
         {
-            _file = known = Tuple.Create(File.ReadAllText(path).TrimEnd('\r', '\n'), clock.GetTimestamp());
+            _file = known = Tuple.Create(TextInput.ReadSecret(path), clock.GetTimestamp());
         }
         return known.Item1;
     }

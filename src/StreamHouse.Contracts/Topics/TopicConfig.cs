@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using StreamHouse.Records;
+using StreamHouse.Records.Partitioning;
 
 namespace StreamHouse.Contracts.Topics;
 
@@ -34,6 +35,9 @@ public enum CleanupPolicy
 /// </summary>
 public sealed class TopicConfig : IEquatable<TopicConfig>
 {
+    /// <summary>The name of <see cref="Partitioner"/>.</summary>
+    public const string PartitionerName = "streamhouse.partitioner";
+
     internal const string AgentGroupName = "streamhouse.agent.group";
 
     private TopicConfig(ImmutableSortedDictionary<string, string> overrides)
@@ -41,6 +45,7 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
         Overrides = overrides;
         CleanupPolicy = PolicyOf(this["cleanup.policy"]);
         AgentGroup = this[AgentGroupName];
+        Partitioner = KeyPartitioner.FindHash(this[PartitionerName]) ?? KeyHash.Murmur2;
         RetentionMs = Number("retention.ms");
         RetentionBytes = Number("retention.bytes");
         DeleteRetentionMs = Number("delete.retention.ms");
@@ -76,6 +81,9 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
 
     /// <summary><c>streamhouse.agent.group</c>: the group of servers that leads the partitions. Empty for the default group.</summary>
     public string AgentGroup { get; }
+
+    /// <summary><c>streamhouse.partitioner</c>: how keys map to partitions, unless the producer chooses.</summary>
+    public KeyHash Partitioner { get; }
 
     /// <summary><c>retention.ms</c>: age in milliseconds after which records may be deleted; -1 keeps them forever.</summary>
     public long RetentionMs { get; }

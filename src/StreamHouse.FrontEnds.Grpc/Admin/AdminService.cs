@@ -12,6 +12,7 @@ using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
 using StreamHouse.Services.Security.Web;
+using StreamHouse.Services.Settings;
 
 namespace StreamHouse.FrontEnds.Grpc.Admin;
 
@@ -37,7 +38,7 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
 
     public override async Task<CreateTopicResponse> CreateTopic(CreateTopicRequest request, ServerCallContext context)
     {
-        var config = TopicConfig.Parse(request.Configs);
+        var config = TopicConfig.Parse(request.Configs.ToDictionary(c => c.Key, c => TopicValues.ToStored(c.Key, c.Value)));
         Durability? durability = AdminMessages.DurabilityOf(request.Durability);
         int? partitions = request.Partitions switch
         {
@@ -56,7 +57,7 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
     {
         TopicDescription topic = await broker.RequireAsync(request.Topic, request.TopicId);
         IClusterView? cluster = await broker.Cluster.ReadAsync();
-        GetTopicResponse response = new() { Topic = Describe(context, topic) };
+        GetTopicResponse response = new() { Topic = Describe(context, topic), Partitioner = topic.Config[TopicConfig.PartitionerName] };
         if (context.Caller().May(Right.DescribeTopicSettings, topic.Name))
         {
             response.EffectiveConfigs.Add(topic.Config.Effective().ToDictionary());
@@ -100,7 +101,7 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
         TopicConfigChange[] changes =
         [
             .. request.ResetConfigs.Select(static name => new TopicConfigChange(name, TopicConfigOperation.Reset)),
-            .. request.SetConfigs.Select(static c => new TopicConfigChange(c.Key, TopicConfigOperation.Set, c.Value)),
+            .. request.SetConfigs.Select(static c => new TopicConfigChange(c.Key, TopicConfigOperation.Set, TopicValues.ToStored(c.Key, c.Value))),
         ];
         topic = await Changes(context).AlterTopicAsync(
             topic, request.Partitions == 0 ? null : request.Partitions, changes, context.CancellationToken);

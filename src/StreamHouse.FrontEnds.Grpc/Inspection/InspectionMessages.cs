@@ -34,7 +34,7 @@ internal static class InspectionMessages
     public static ListTopicSettingsResponse.Types.Setting Of(SettingRow row) => new()
     {
         Name = row.Name, Value = row.Value, DefaultValue = row.Default, IsSet = row.IsSet, HasEffect = row.HasEffect, Help = row.Help,
-        Accepted = row.Accepted,
+        Accepted = row.Accepted, Choices = { row.Choices },
     };
 
     public static MapObjectsResponse Of(ObjectMap map) => new()

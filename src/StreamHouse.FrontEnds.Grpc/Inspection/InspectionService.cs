@@ -5,14 +5,17 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Grpc.Groups;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Services.Insight;
 using StreamHouse.Services.Inspection;
+using StreamHouse.Services.Settings;
 
 namespace StreamHouse.FrontEnds.Grpc.Inspection;
 
 /// <summary>Serves <c>streamhouse.v1.InspectionService</c>.</summary>
-internal sealed class InspectionService(IBroker broker, TimeProvider clock) : Rpc.V1.InspectionService.InspectionServiceBase
+internal sealed class InspectionService(IBroker broker, TimeProvider clock, FleetInsight insight, ServerSettings? settings = null)
+    : Rpc.V1.InspectionService.InspectionServiceBase
 {
-    private readonly TopicBrowser _topics = new(broker, clock);
+    private readonly TopicBrowser _topics = new(broker, clock, insight);
 
     public override async Task<SearchTopicsResponse> SearchTopics(SearchTopicsRequest request, ServerCallContext context)
     {
@@ -46,7 +49,8 @@ internal sealed class InspectionService(IBroker broker, TimeProvider clock) : Rp
     public override async Task<SearchGroupsResponse> SearchGroups(SearchGroupsRequest request, ServerCallContext context)
     {
         IReadOnlyList<FoundGroup> found = await new GroupBrowser(broker, context.Caller()).SearchAsync(
-            request.Search, request.HasAfter ? request.After : null, request.HasLimit ? request.Limit : null, context.CancellationToken);
+            new GroupQuery(request.Search, request.HasAfter ? request.After : null, request.HasTopic ? request.Topic : null, request.ByLag),
+            request.HasLimit ? request.Limit : null, context.CancellationToken);
         return new SearchGroupsResponse
         {
             IsComplete = broker.Server.ForwardsAll || broker.Cluster.View is null,
@@ -93,6 +97,21 @@ internal sealed class InspectionService(IBroker broker, TimeProvider clock) : Rp
         await (request.Undo
             ? resets.UndoAsync(request.Group, moves, context.CancellationToken) : resets.ApplyAsync(request.Group, moves, context.CancellationToken));
         return new ApplyResetResponse();
+    }
+
+    public override Task<ListServerSettingsResponse> ListServerSettings(ListServerSettingsRequest request, ServerCallContext context)
+    {
+        ListServerSettingsResponse response = new();
+        foreach (SettingInForce row in settings?.InForce ?? [])
+        {
+            ListServerSettingsResponse.Types.Setting setting = new() { Name = row.Setting.Key, Source = row.Source, Variable = row.Setting.EnvironmentVariable };
+            if (row.Shown is { } value)
+            {
+                setting.Value = value;
+            }
+            response.Settings.Add(setting);
+        }
+        return Task.FromResult(response);
     }
 
     private static Page PageOf(ListPage? page, int limitMax = Page.LimitMax) =>

@@ -76,6 +76,7 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
             .Prepend(new(Right.UseTransaction, r.TransactionalId)),
         EndTransactionRequest r => [new(Right.UseTransaction, r.TransactionalId)],
         DescribeTransactionRequest r => [new(Right.DescribeTransaction, r.TransactionalId)],
+        AbortTransactionRequest => [new(Right.AbortTransaction)],
 
         // Clients need these to route requests and check their login. The handlers return only the fields for that.
         GetStatusRequest { WithoutUsage: true } or DescribeClusterRequest { AddressesOnly: true } or WhoAmIRequest => [],
@@ -86,7 +87,7 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         JoinNodeRequest or LeaveNodeRequest => [new(Right.AlterCluster)],
         MoveReplicasRequest or UndoMoveRequest or SetReplicationFactorRequest => [new(Right.AlterCluster)],
         ElectLeadersRequest or RecoverPartitionRequest => [new(Right.AlterCluster)],
-        ListSettingsRequest or ListQuotasRequest => [new(Right.DescribeClusterSettings)],
+        ListSettingsRequest or ListServerSettingsRequest or ListQuotasRequest => [new(Right.DescribeClusterSettings)],
         ChangeSettingsRequest or ChangeQuotasRequest => [new(Right.AlterClusterSettings)],
         ListUsersRequest or ListAclsRequest => [new(Right.DescribeCluster)],
         AddUserRequest or RemoveUserRequest or AddAclsRequest or RemoveAclsRequest => [new(Right.AlterCluster)],

@@ -81,6 +81,21 @@ internal sealed class TransactionService(IBroker broker) : Rpc.V1.TransactionSer
         };
     }
 
+    /// <inheritdoc/>
+    public override async Task<AbortTransactionResponse> Abort(AbortTransactionRequest request, ServerCallContext context)
+    {
+        TransactionalIds.ThrowIfInvalid(request.TransactionalId);
+        TransactionDescription? found = await broker.Transactions.DescribeAsync(request.TransactionalId, context.CancellationToken);
+        if (found is not { State: Contracts.Transactions.TransactionState.Ongoing }
+            || (request.HasStartedMs && request.StartedMs != found.StartedAt?.ToUnixTimeMilliseconds()))
+        {
+            throw new BrokerException(
+                BrokerErrorCode.InvalidTransactionState, $"The transaction of '{request.TransactionalId}' is not open. Nothing was aborted.");
+        }
+        await Changes(context).AbortTransactionAsync(found.Producer, found.Partitions, context.CancellationToken);
+        return new AbortTransactionResponse();
+    }
+
     private static ProducerIdentity Read(TransactionProducer? producer) => producer is { Id: >= 0, Epoch: >= 0 and <= short.MaxValue }
         ? new ProducerIdentity(producer.Id, (short)producer.Epoch)
         : throw new BrokerException(BrokerErrorCode.InvalidRequest, "The request needs the producer that the last Init or End has returned.");

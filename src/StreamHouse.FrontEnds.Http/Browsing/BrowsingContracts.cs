@@ -15,7 +15,8 @@ internal sealed record RecordPage(
 /// <summary>A decoded and masked record. Bytes that are not UTF-8 are in the fields that end with Base64.</summary>
 internal sealed record BrowsedRecord(
     int Partition, long Offset, long Timestamp, IReadOnlyList<BrowsedHeader> Headers, string Format, int ValueBytes, bool IsCut, bool IsMasked,
-    string? Key = null, string? KeyBase64 = null, JsonElement? Value = null, string? ValueBase64 = null, string? Problem = null);
+    string? Key = null, string? KeyBase64 = null, JsonElement? Value = null, string? ValueBase64 = null, string? Problem = null,
+    string? DecodedKey = null, string? StoredBase64 = null);
 
 /// <summary>A header of a <see cref="BrowsedRecord"/>.</summary>
 internal sealed record BrowsedHeader(string Key, string? Value = null, string? ValueBase64 = null);

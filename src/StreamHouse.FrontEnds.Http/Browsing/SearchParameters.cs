@@ -38,6 +38,12 @@ internal sealed class SearchParameters
     [FromQuery(Name = "regex")]
     public string? Regex { get; init; }
 
+    [FromQuery(Name = "exactKey")]
+    public bool? ExactKey { get; init; }
+
+    [FromQuery(Name = "ignoreCase")]
+    public bool? IgnoreCase { get; init; }
+
     [FromQuery(Name = "decoding")]
     public string? Decoding { get; init; }
 
@@ -75,6 +81,7 @@ internal sealed class SearchParameters
                 new SearchConditions { Key = Key ?? "", Header = Header ?? "", Text = Text ?? "", JsonPath = Path ?? "", Regex = Regex ?? "" },
             Decoding = ParseDecoding(Decoding), Limit = Limit ?? 0, BytesMax = BytesMax ?? 0, Cursor = Cursor ?? "",
         };
+        (request.Conditions.ExactKey, request.Conditions.IgnoreCase) = (ExactKey ?? false, IgnoreCase ?? false);
         if (Offset is { } offset)
         {
             request.Offset = offset;

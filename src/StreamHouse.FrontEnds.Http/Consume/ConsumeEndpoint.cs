@@ -7,6 +7,7 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Records;
+using StreamHouse.Records.Json;
 using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Reading;
@@ -40,7 +41,7 @@ internal sealed class ConsumeEndpoint(
     {
         StartPosition start = StartPosition.Parse(offset, timestamp, from, OffsetQuery.Earliest)
             with { Consistency = Arguments.Consistency(nameof(consistency), consistency) };
-        FieldEncodings encodings = FieldEncodings.Parse(encoding, keyEncoding);
+        FieldEncodings encodings = Arguments.Encodings(encoding, keyEncoding);
         HttpApiOptions options = endpoint.Options;
         int limitWanted = Arguments.InRange(nameof(limit), limit, LimitDefault, 1, options.FetchRecordsMax);
         int bytesWanted = Arguments.InRange(nameof(maxBytes), maxBytes, BytesDefault, 1, options.FetchBytesMax);

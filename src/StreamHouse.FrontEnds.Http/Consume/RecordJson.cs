@@ -2,6 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
 using StreamHouse.Records;
+using StreamHouse.Records.Json;
 
 namespace StreamHouse.FrontEnds.Http.Consume;
 

@@ -3,6 +3,7 @@ using System.Text.Json;
 using StreamHouse.FrontEnds.Http.Consume;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Records;
+using StreamHouse.Records.Json;
 using StreamHouse.Services.Reading;
 
 namespace StreamHouse.FrontEnds.Http.Events;

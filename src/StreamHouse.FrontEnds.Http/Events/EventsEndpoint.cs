@@ -6,6 +6,7 @@ using StreamHouse.FrontEnds.Http.Consume;
 using StreamHouse.FrontEnds.Http.Problems;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Records;
+using StreamHouse.Records.Json;
 using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Reading;
@@ -42,7 +43,7 @@ internal sealed class EventsEndpoint(
         EventsEndpoint endpoint)
     {
         StartPosition start = StartPosition.Parse(null, timestamp, from, OffsetQuery.LatestStable);
-        return endpoint.FollowAsync(context, topic, partitions, start, FieldEncodings.Parse(encoding, keyEncoding));
+        return endpoint.FollowAsync(context, topic, partitions, start, Arguments.Encodings(encoding, keyEncoding));
     }
 
     private async Task FollowAsync(HttpContext context, string topicName, string? partitions, StartPosition start, FieldEncodings encodings)

@@ -29,10 +29,12 @@ internal static class LagEndpoints
             .WithSummary("Lists a page of a group's members, with their partitions.").Produces<MemberList>();
     }
 
-    private static async Task<IResult> SearchAsync(string? search, string? after, int? limit, HttpContext context, IBroker broker)
+    private static async Task<IResult> SearchAsync(
+        string? search, string? after, string? topic, string? order, int? limit, HttpContext context, IBroker broker)
     {
+        bool isByLag = order is null or "name" or "lag" ? order == "lag" : throw Arguments.Invalid($"'order' is '{order}'. It must be name or lag.");
         IReadOnlyList<FoundGroup> found =
-            await new GroupBrowser(broker, context.Caller()).SearchAsync(search ?? "", after, limit, context.RequestAborted);
+            await new GroupBrowser(broker, context.Caller()).SearchAsync(new(search ?? "", after, topic, isByLag), limit, context.RequestAborted);
         return Results.Json(new LaggingGroups([.. found.Select(Summarize)]), ApiJson.Context.LaggingGroups);
     }
 

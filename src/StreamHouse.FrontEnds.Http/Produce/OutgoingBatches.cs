@@ -3,6 +3,7 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Http.Answers;
 using StreamHouse.Records;
+using StreamHouse.Records.Json;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
@@ -15,10 +16,13 @@ internal sealed class OutgoingBatches(TopicDescription topic) : IDisposable
     private readonly List<RecordBatchBuilder> _builders = [];
     private readonly List<int> _partitions = [];
     private readonly Dictionary<int, int> _open = [];
-    private readonly List<(int Batch, int Index)> _places = [];
+    private readonly List<(int Batch, int Index, long Line)> _places = [];
 
     /// <summary>Number of records.</summary>
     public int Count => _places.Count;
+
+    /// <summary>Returns the line of a record, or 0 if the body has no lines.</summary>
+    public long LineOf(int record) => _places[record].Line;
 
     public void Add(in IncomingRecord record, int partition, long nowMs)
     {
@@ -35,7 +39,7 @@ internal sealed class OutgoingBatches(TopicDescription topic) : IDisposable
                 _builders[batch].Add(record.TimestampMs ?? nowMs, record.Key, record.Value, record.Headers);
             }
         }
-        _places.Add((batch, _builders[batch].Count - 1));
+        _places.Add((batch, _builders[batch].Count - 1, record.Line));
     }
 
     /// <summary>Appends the batches in order. The results have the same order.</summary>
@@ -57,7 +61,7 @@ internal sealed class OutgoingBatches(TopicDescription topic) : IDisposable
         var outcomes = new RecordOutcome[_places.Count];
         for (int i = 0; i < outcomes.Length; i++)
         {
-            (int batch, int index) = _places[i];
+            (int batch, int index, _) = _places[i];
             outcomes[i] = RecordOutcome.Of(_partitions[batch], index, results[batch], leaders[batch]);
         }
         return outcomes;

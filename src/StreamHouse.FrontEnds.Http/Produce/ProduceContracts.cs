@@ -1,5 +1,6 @@
 using System.Text.Json;
 using StreamHouse.FrontEnds.Http.Answers;
+using StreamHouse.Records.Json;
 
 namespace StreamHouse.FrontEnds.Http.Produce;
 
@@ -25,11 +26,14 @@ internal sealed record ProduceRecord
     /// <summary>The key. Optional.</summary>
     public string? Key { get; init; }
 
-    /// <summary>The partition. Without it, the key decides as in Kafka's clients. Without a key, the server chooses.</summary>
+    /// <summary>The partition. Without it, the hash of the key decides. Without a key, the server chooses.</summary>
     public int? Partition { get; init; }
 
     /// <summary>Timestamp in milliseconds since 1970. Without it, the time of arrival.</summary>
     public long? Timestamp { get; init; }
+
+    /// <summary>Like <c>timestamp</c>, but also takes a number that looks like seconds or like a date.</summary>
+    public long? TimestampMs { get; init; }
 
     /// <summary>An object of names and values, or an array of <c>{"key":…,"value":…}</c> if order or repeated names matter.</summary>
     public JsonElement? Headers { get; init; }

@@ -6,7 +6,10 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Http.Answers;
 using StreamHouse.FrontEnds.Http.Problems;
 using StreamHouse.FrontEnds.Http.Requests;
+using StreamHouse.PlainText;
 using StreamHouse.Records;
+using StreamHouse.Records.Json;
+using StreamHouse.Records.Partitioning;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
@@ -32,8 +35,13 @@ internal sealed class ProduceEndpoint(
 
     private static Task<IResult> HandleAsync(
         string topic, string? acks, string? encoding, string? keyEncoding, string? key, int? partition, string? timestamp,
-        HttpContext context, ProduceEndpoint endpoint) =>
-        endpoint.ProduceAsync(context, topic, new Parameters(ParseAcks(acks), FieldEncodings.Parse(encoding, keyEncoding), key, partition, timestamp));
+        string? partitioner, bool? keepPartitions, HttpContext context, ProduceEndpoint endpoint) =>
+        endpoint.ProduceAsync(context, topic, new Parameters(ParseAcks(acks), Arguments.Encodings(encoding, keyEncoding), key, partition, timestamp)
+        {
+            Hash = partitioner is null ? null
+                : KeyPartitioner.FindHash(partitioner) ?? throw Arguments.Invalid($"'partitioner' is '{partitioner}'. It must be murmur2 or crc32."),
+            KeepsPartitions = keepPartitions ?? false,
+        });
 
     private async Task<IResult> ProduceAsync(HttpContext context, string topicName, Parameters parameters)
     {
@@ -57,7 +65,7 @@ internal sealed class ProduceEndpoint(
             }
             Array.ForEach(results, static r => r.Timing?.Answered());
             code = Array.Find(results, r => r.Error != BrokerErrorCode.None).Error;
-            return Answer(context, topic, batches.Outcomes(broker, results), Array.Find(results, r => r.Error != BrokerErrorCode.None));
+            return Answer(context, topic, batches, batches.Outcomes(broker, results), Array.Find(results, r => r.Error != BrokerErrorCode.None));
         }
         catch (BrokerException e)
         {
@@ -83,18 +91,18 @@ internal sealed class ProduceEndpoint(
         {
             broker.Server.Zones.Received(topic.Id, ClientZone.Of(context.Request), body.Bytes.Length);
             context.Caller().Charge(QuotaKind.ProducedBytes, body.Bytes.Length);
-            List<IncomingRecord> records = parse(body.Bytes);
+            List<IncomingRecord> records = Arguments.Parsed("", () => parse(body.Bytes), " No record was written.");
             int sticky = placement.NextSticky(broker, topic);
             long nowMs = clock.GetUtcNow().ToUnixTimeMilliseconds();
             RecordHeader[] trace = RequestTraces.HeadersOfCaller();
             for (int i = 0; i < records.Count; i++)
             {
-                IncomingRecord record = records[i];
+                IncomingRecord record = records[i] with { Partition = records[i].PartitionAmong(topic.Partitions, parameters.KeepsPartitions) };
                 if (trace.Length > 0 && TraceHeaders.Read(record.Headers) is null)
                 {
                     record = record with { Headers = [.. record.Headers, .. trace] };
                 }
-                batches.Add(record, RecordPlacement.Place(topic, record, i, sticky), nowMs);
+                batches.Add(record, RecordPlacement.Place(topic, record, i, sticky, parameters.Hash ?? topic.Config.Partitioner), nowMs);
             }
         }
         return batches.Append(new CheckedProduce(broker, context.Caller()).To(topic.Name, topic).ThrowIfRefused(), parameters.Acks);
@@ -113,21 +121,27 @@ internal sealed class ProduceEndpoint(
         }
         return type?.ToLowerInvariant() switch
         {
-            MediaTypeNames.Application.Json => body => RecordsJson.ReadDocument(body, parameters.Encodings, options.ProduceRecordsMax),
-            NdJson or JsonLines => body => RecordsJson.ReadLines(body, parameters.Encodings, options.ProduceRecordsMax),
+            MediaTypeNames.Application.Json => body => RecordsJson.ReadDocument(TextOf(body), parameters.Encodings, options.ProduceRecordsMax),
+            NdJson or JsonLines => body => RecordsJson.ReadLines(TextOf(body), parameters.Encodings, options.ProduceRecordsMax),
             _ => throw new BadHttpRequestException(ProblemMiddleware.UnsupportedType, StatusCodes.Status415UnsupportedMediaType),
         };
     }
 
-    private static IResult Answer(HttpContext context, TopicDescription topic, RecordOutcome[] outcomes, in AppendResult refused)
+    // The parser checks each field, so that an error names it.
+    private static ReadOnlyMemory<byte> TextOf(ReadOnlyMemory<byte> body) => TextInput.ToUtf8(body, isLenient: true);
+
+    private static IResult Answer(
+        HttpContext context, TopicDescription topic, OutgoingBatches batches, RecordOutcome[] outcomes, in AppendResult refused)
     {
         if (refused.Error == BrokerErrorCode.None)
         {
             return Results.Json(new ProduceAnswer(topic.Name, outcomes), ApiJson.Context.ProduceAnswer);
         }
         int failed = outcomes.Count(o => o.Code is not null);
+        string line = batches.LineOf(Array.FindIndex(outcomes, o => o.Code is not null)) is > 0 and var first
+            ? $" The first is in line {first}. Records written: {outcomes.Length - failed}." : "";
         Problem problem = Problem.Of(
-            context, refused.Error, $"{failed} of {outcomes.Length} records were not acknowledged: {refused.Message}") with { Records = outcomes };
+            context, refused.Error, $"{failed} of {outcomes.Length} records were not acknowledged: {refused.Message}{line}") with { Records = outcomes };
         return new ProblemResult(problem);
     }
 
@@ -139,5 +153,10 @@ internal sealed class ProduceEndpoint(
         _ => throw Arguments.Invalid($"'acks' is '{acks}'. It must be all, 1 or 0."),
     };
 
-    private sealed record Parameters(Acks Acks, FieldEncodings Encodings, string? Key, int? Partition, string? Timestamp);
+    private sealed record Parameters(Acks Acks, FieldEncodings Encodings, string? Key, int? Partition, string? Timestamp)
+    {
+        public KeyHash? Hash { get; init; }
+
+        public bool KeepsPartitions { get; init; }
+    }
 }

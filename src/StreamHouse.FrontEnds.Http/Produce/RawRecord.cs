@@ -1,6 +1,7 @@
 using System.Text;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Records;
+using StreamHouse.Records.Json;
 
 namespace StreamHouse.FrontEnds.Http.Produce;
 

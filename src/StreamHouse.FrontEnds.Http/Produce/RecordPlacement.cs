@@ -1,12 +1,13 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records.Json;
 using StreamHouse.Records.Partitioning;
 using StreamHouse.Services.Routing;
 
 namespace StreamHouse.FrontEnds.Http.Produce;
 
 /// <summary>
-/// Chooses the partition of a record: the requested one, or by key as Kafka's clients do. Records with neither go to one partition for each
+/// Chooses the partition of a record: the requested one, or by the hash of its key. Records with neither go to one partition for each
 /// request, and requests rotate through the nearest partitions.
 /// </summary>
 internal sealed class RecordPlacement
@@ -17,7 +18,7 @@ internal sealed class RecordPlacement
     public int NextSticky(IBroker broker, TopicDescription topic) => broker.ChooseKeyless(topic, (uint)Interlocked.Increment(ref _requests));
 
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.UnknownPartition"/>. The message names the record.</exception>
-    public static int Place(TopicDescription topic, in IncomingRecord record, int index, int sticky)
+    public static int Place(TopicDescription topic, in IncomingRecord record, int index, int sticky, KeyHash hash)
     {
         if (record.Partition is { } wanted)
         {
@@ -25,8 +26,9 @@ internal sealed class RecordPlacement
                 ? wanted
                 : throw new BrokerException(
                     BrokerErrorCode.UnknownPartition,
-                    $"'records[{index}].partition' is {wanted}. Topic '{topic.Name}' has the partitions 0 to {topic.Partitions - 1}.");
+                    $"'{(record.Line > 0 ? $"line {record.Line}" : $"records[{index}]")}.partition' is {wanted}. "
+                        + $"Topic '{topic.Name}' has the partitions 0 to {topic.Partitions - 1}.");
         }
-        return record.Key is { } key ? KeyPartitioner.PartitionOf(key.Span, topic.Partitions) : sticky;
+        return record.Key is { } key ? KeyPartitioner.PartitionOf(key.Span, topic.Partitions, hash) : sticky;
     }
 }

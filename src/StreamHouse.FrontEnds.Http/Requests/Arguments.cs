@@ -1,6 +1,8 @@
 using System.Globalization;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.PlainText;
+using StreamHouse.Records.Json;
 
 namespace StreamHouse.FrontEnds.Http.Requests;
 
@@ -20,41 +22,30 @@ internal static class Arguments
             : throw Invalid($"'{name}' is {given}. It must be from {min} to {max}.");
     }
 
-    /// <summary>Parses a time: milliseconds since 1970, or ISO 8601 (UTC unless it has an offset). Returns milliseconds since 1970.</summary>
-    public static long TimestampMs(string name, string value)
-    {
-        if (long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out long ms))
-        {
-            return ms;
-        }
-        return DateTimeOffset.TryParse(value, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time)
-            && time >= DateTimeOffset.UnixEpoch
-            ? time.ToUnixTimeMilliseconds()
-            : throw Invalid($"'{name}' is '{value}'. It must be milliseconds since 1970 or a time such as 2026-01-31T12:00:00Z.");
-    }
+    /// <summary>Parses a time. Returns milliseconds since 1970.</summary>
+    public static long TimestampMs(string name, string value) =>
+        Parsed($"'{name}': ", () => Times.ParseMs(value, DateTimeOffset.UtcNow)) is >= 0 and var ms
+            ? ms : throw Invalid($"'{name}' is '{value}'. It must not be before 1970.");
 
-    /// <summary>Parses a duration: milliseconds, or a number with the unit <c>ms</c>, <c>s</c> or <c>m</c>. A missing one is zero.</summary>
-    public static TimeSpan Duration(string name, string? value, TimeSpan max)
+    /// <summary>Parses the parameters <c>encoding</c> and <c>keyEncoding</c>.</summary>
+    public static FieldEncodings Encodings(string? encoding, string? keyEncoding) => Parsed("", () => FieldEncodings.Parse(encoding, keyEncoding));
+
+    /// <summary>Parses a duration. A number without a unit counts milliseconds. A missing one is zero.</summary>
+    public static TimeSpan Duration(string name, string? value, TimeSpan max) => value is null ? TimeSpan.Zero
+        : !value.StartsWith('-') && Parsed($"'{name}': ", () => Durations.Parse(value, bareUnit: "ms")) is var time && time <= max ? time
+        : throw Invalid(string.Create(CultureInfo.InvariantCulture, $"'{name}' is '{value}'. It must be from 0 to {max.TotalSeconds} s."));
+
+    /// <summary>Runs a parser, and makes its error that of the request.</summary>
+    public static T Parsed<T>(string prefix, Func<T> parse, string suffix = "")
     {
-        if (value is null)
+        try
         {
-            return TimeSpan.Zero;
+            return parse();
         }
-        (string digits, double unitMs) = value switch
+        catch (Exception e) when (e is FormatException or InvalidDataException)
         {
-            _ when value.EndsWith("ms", StringComparison.Ordinal) => (value[..^2], 1),
-            _ when value.EndsWith('s') => (value[..^1], 1000),
-            _ when value.EndsWith('m') => (value[..^1], 60_000),
-            _ => (value, 1.0),
-        };
-        if (!double.TryParse(digits, NumberStyles.AllowDecimalPoint | NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out double number))
-        {
-            throw Invalid($"'{name}' is '{value}'. It must be milliseconds, or a number with ms, s or m.");
+            throw Invalid(prefix + e.Message + suffix);
         }
-        double ms = number * unitMs;
-        return ms >= 0 && ms <= max.TotalMilliseconds
-            ? TimeSpan.FromMilliseconds(ms)
-            : throw Invalid(string.Create(CultureInfo.InvariantCulture, $"'{name}' is '{value}'. It must be from 0 to {max.TotalSeconds} s."));
     }
 
     /// <summary>Parses the consistency of a read. The default is strong.</summary>

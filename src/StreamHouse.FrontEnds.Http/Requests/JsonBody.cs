@@ -1,9 +1,9 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.RegularExpressions;
 using StreamHouse.Contracts;
 using StreamHouse.FrontEnds.Http.Problems;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.FrontEnds.Http.Requests;
 
@@ -23,7 +23,7 @@ internal static partial class JsonBody
         // Count the body until the request ends, as an estimate of the decoded objects.
         RequestBody body = await context.RequestServices.GetRequiredService<RequestBodies>().ReadAsync(context);
         context.Response.RegisterForDispose(body);
-        ReadOnlyMemory<byte> json = body.Bytes.Span.StartsWith(Encoding.UTF8.Preamble) ? body.Bytes[Encoding.UTF8.Preamble.Length..] : body.Bytes;
+        ReadOnlyMemory<byte> json = Arguments.Parsed("The body is invalid: ", () => TextInput.ToUtf8(body.Bytes));
         if (json.Span.Trim(" \t\r\n"u8).IsEmpty)
         {
             throw new BrokerException(BrokerErrorCode.InvalidRequest, "The body is empty. It must be a JSON object.");
@@ -44,7 +44,8 @@ internal static partial class JsonBody
         error.Message.Contains("nullability annotation", StringComparison.Ordinal) ? $"{error.Path} must not be null."
         : error.Message.Contains("could not be converted", StringComparison.Ordinal) ? $"{error.Path} has the wrong type, or is out of range."
         : error.Message.Split("missing required properties including: ") is [_, string names] ? $"{error.Path} lacks {names}"
-        : TypeName().Replace(error.Message, "");
+        : error.InnerException is JsonException syntax ? $"line {syntax.LineNumber + 1} is not valid JSON: {JsonText.Explain(syntax)}"
+            : TypeName().Replace(error.Message, "");
 
     [GeneratedRegex(@" (contained in|for|of|on|in) type '[^']*'")]
     private static partial Regex TypeName();

@@ -9,6 +9,7 @@ using StreamHouse.Services.Listening;
 using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security.Rights;
 using StreamHouse.Services.Security.Web;
+using StreamHouse.Services.Settings;
 
 namespace StreamHouse.FrontEnds.Http.Topics;
 
@@ -18,7 +19,7 @@ internal static class TopicEndpoints
     public static void MapTopics(this RouteGroupBuilder api)
     {
         api.MapGet("/topics", ListAsync).NeedsLogin()
-            .WithSummary("Lists the topics whose names contain 'search', ordered by name, size or partitions.").Produces<TopicList>();
+            .WithSummary("Lists the topics whose names contain 'search', ordered by name, size, partitions or traffic.").Produces<TopicList>();
         api.MapPost("/topics", CreateAsync).NeedsLogin()
             .WithSummary("Creates a topic. It is ready for use when the response arrives.")
             .Accepts<CreateTopic>("application/json").Produces<TopicDetails>(StatusCodes.Status201Created);
@@ -44,7 +45,8 @@ internal static class TopicEndpoints
             null or "name" => TopicOrder.Name,
             "size" => TopicOrder.Size,
             "partitions" => TopicOrder.Partitions,
-            _ => throw Arguments.Invalid($"'order' is '{order}'. It must be name, size or partitions."),
+            "traffic" => TopicOrder.Traffic,
+            _ => throw Arguments.Invalid($"'order' is '{order}'. It must be name, size, partitions or traffic."),
         };
         FoundTopics found = await browser.SearchAsync(context.Caller(), search ?? "", chosen, Page.OrAll(skip, limit), context.RequestAborted);
         return Results.Json(new TopicList([.. found.Topics.Select(Summarize)], found.Total), ApiJson.Context.TopicList);
@@ -142,7 +144,7 @@ internal static class TopicEndpoints
 
     private static string SettingText(string name, JsonElement value) => value.ValueKind switch
     {
-        JsonValueKind.String => value.GetString()!,
+        JsonValueKind.String => TopicValues.ToStored(name, value.GetString()!),
         JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False => value.GetRawText(),
         _ => throw new BrokerException(BrokerErrorCode.InvalidConfig, $"Setting '{name}' must be a string, a number or a boolean."),
     };

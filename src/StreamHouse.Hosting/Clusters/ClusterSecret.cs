@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
+using StreamHouse.PlainText;
 using StreamHouse.Services.Starting;
 
 namespace StreamHouse.Hosting.Clusters;
@@ -25,18 +26,16 @@ internal sealed class ClusterSecret
         const string Advice = "Make one with 'openssl rand -hex 32 > secret', and give every server a copy (Peers:SecretPath).";
         try
         {
-            using StreamReader file = new(path);
-            char[] buffer = new char[FileBytesMax];
-            string text = new string(buffer, 0, file.ReadBlock(buffer)).Trim();
+            string text = TextInput.ReadFile(path, isLenient: true).Trim();
             if (text.Contains('\uFFFD', StringComparison.Ordinal))
             {
                 // Decoding has replaced some bytes, so different files would give the same secret.
                 throw new StartupException(ExitCode.InvalidConfiguration, $"The secret in '{path}' is not text. {Advice}");
             }
-            return text.Length >= LengthMin && file.Peek() < 0 ? new(text) : throw new StartupException(
+            return text.Length is >= LengthMin and <= FileBytesMax ? new(text) : throw new StartupException(
                 ExitCode.InvalidConfiguration, $"The secret in '{path}' must have {LengthMin} to {FileBytesMax} characters. {Advice}");
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             throw new StartupException(ExitCode.InvalidConfiguration, $"The secret '{path}' cannot be read: {e.Message} {Advice}", e);
         }

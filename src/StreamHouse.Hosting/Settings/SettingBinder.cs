@@ -13,6 +13,7 @@ internal static class SettingBinder
     {
         List<string> failures = [.. values.Failures];
         Dictionary<string, object> options = [];
+        List<SettingInForce> inForce = [];
         // The section with the limit of the whole process comes first.
         long memoryBytes = MemoryShares.AutomaticBytes;
         foreach (OptionSection section in values.Catalog.Sections)
@@ -33,6 +34,8 @@ internal static class SettingBinder
                     setting.Property.SetValue(record, Convert.ChangeType(share, setting.Property.PropertyType, CultureInfo.InvariantCulture));
                 }
             }
+            inForce.AddRange(values.Catalog.Of(section).Select(
+                setting => new SettingInForce(setting, record, values.TryGet(setting, out SettingValue given) ? given.Source : "")));
             // Invalid settings keep their defaults here, so that one run reports the errors of the other settings too.
             string prefix = section.Name.Length == 0 ? "" : section.Name + ":";
             failures.AddRange(section.Problems(record).Select(p => prefix + p));
@@ -45,7 +48,7 @@ internal static class SettingBinder
             options.Add(options.ContainsKey(section.Name) ? prefix + record.GetType().Name : section.Name, record);
             memoryBytes = (record as ServerOptions)?.MemoryBytesMax ?? memoryBytes;
         }
-        ServerSettings settings = new(options, [.. values.Warnings, .. values.FindLeftovers()]);
+        ServerSettings settings = new(options, [.. values.Warnings, .. values.FindLeftovers()]) { InForce = inForce };
         failures.AddRange(values.Catalog.FindProblems(settings));
         return failures.Count == 0 ? settings : throw new InvalidSettingsException([.. failures, .. values.FindLeftovers()]);
     }
@@ -59,7 +62,7 @@ internal static class SettingBinder
         }
         try
         {
-            object parsed = SettingText.Parse(setting.Property.PropertyType, value.Text);
+            object parsed = setting.Parse(setting.Property.PropertyType == typeof(string) ? PathSettings.Expand(setting.Key, value.Text) : value.Text);
             if (setting.Accepts(parsed))
             {
                 setting.Property.SetValue(record, parsed);

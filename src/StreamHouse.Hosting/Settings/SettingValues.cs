@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Text.Json;
+using StreamHouse.PlainText;
 using StreamHouse.Services.Settings;
 using StreamHouse.Storage.Objects;
 
@@ -11,7 +12,7 @@ namespace StreamHouse.Hosting.Settings;
 internal readonly record struct SettingValue(string Text, string Source);
 
 /// <summary>
-/// Collects the settings from appsettings.json, the environment and the command line, in this order; a later value replaces an earlier one.
+/// Collects the settings from their file, the environment and the command line, in this order; a later value replaces an earlier one.
 /// An unknown key is an error. An unknown environment variable is only a warning.
 /// </summary>
 internal sealed class SettingValues(SettingCatalog catalog)
@@ -28,6 +29,9 @@ internal sealed class SettingValues(SettingCatalog catalog)
 
     /// <summary>Suspicious values that do not stop the server.</summary>
     public List<string> Warnings { get; } = [];
+
+    /// <summary>The keys at the top level of the files.</summary>
+    public List<string> FileKeys { get; } = [];
 
     /// <summary>
     /// Warnings about variables that have kept the quotes or line ends of a file, as with <c>docker run --env-file</c>. They quote no value.
@@ -54,21 +58,22 @@ internal sealed class SettingValues(SettingCatalog catalog)
     {
         try
         {
-            using FileStream file = File.OpenRead(path);
-            using var document = JsonDocument.Parse(
-                file, new JsonDocumentOptions { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true });
+            ReadOnlyMemory<byte> bytes = TextInput.ReadBytes(path);
+            using JsonDocument document = Parse(bytes);
             if (document.RootElement.ValueKind != JsonValueKind.Object)
             {
                 Failures.Add($"{path}: the top level is not a JSON object.");
                 return;
             }
+            FileKeys.AddRange(document.RootElement.EnumerateObject().Select(member => member.Name));
             AddObject(document.RootElement, "", path);
         }
         catch (JsonException e)
         {
-            Failures.Add($"{path}: line {e.LineNumber + 1} is not valid JSON: {e.Message}");
+            Failures.Add($"{path}: line {e.LineNumber + 1} is not valid JSON: {JsonText.Explain(e)}");
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException or InvalidOperationException
+            or ArgumentException)
         {
             Failures.Add($"{path}: cannot be read: {e.Message}");
         }
@@ -112,6 +117,28 @@ internal sealed class SettingValues(SettingCatalog catalog)
         {
             Failures.Add($"{key}: there is no such setting ({value.Source}).");
         }
+    }
+
+    // Comments may have any encoding.
+    private static JsonDocument Parse(ReadOnlyMemory<byte> bytes)
+    {
+        bool isSound = false;
+        try
+        {
+            var document = JsonDocument.Parse(
+                TextInput.Clean(TextInput.Decode(bytes, isLenient: true)),
+                new JsonDocumentOptions { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true });
+            isSound = !HasReplacement(document.RootElement);
+            return document;
+        }
+        finally
+        {
+            // This throws if the encoding is the cause.
+            _ = isSound ? default : TextInput.ToUtf8(bytes);
+        }
+
+        static bool HasReplacement(JsonElement value) => value.ValueKind == JsonValueKind.Object
+            ? value.EnumerateObject().Any(member => HasReplacement(member.Value)) : value.GetRawText().Contains('\uFFFD');
     }
 
     // The profile and AWS_DEFAULT_REGION serve all AWS tools of a user, so they are only defaults and do not replace the server's own file.

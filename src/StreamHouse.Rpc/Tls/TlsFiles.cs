@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Rpc.Tls;
 
@@ -35,9 +36,9 @@ internal sealed record TlsFiles(string Certificate, string Key, string Authority
     {
         try
         {
-            return path.Length == 0 ? "" : File.ReadAllText(path);
+            return path.Length == 0 ? "" : TextInput.ReadFile(path, isLenient: true);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             throw new InvalidDataException($"The file '{path}' cannot be read: {e.Message}", e);
         }

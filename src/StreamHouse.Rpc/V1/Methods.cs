@@ -27,6 +27,7 @@ public static partial class InspectionService
     internal static Method<SearchTopicsRequest, SearchTopicsResponse> SearchTopics => __Method_SearchTopics;
     internal static Method<ListPartitionsRequest, ListPartitionsResponse> ListPartitions => __Method_ListPartitions;
     internal static Method<ListTopicSettingsRequest, ListTopicSettingsResponse> ListTopicSettings => __Method_ListTopicSettings;
+    internal static Method<ListServerSettingsRequest, ListServerSettingsResponse> ListServerSettings => __Method_ListServerSettings;
     internal static Method<MapObjectsRequest, MapObjectsResponse> MapObjects => __Method_MapObjects;
     internal static Method<SearchGroupsRequest, SearchGroupsResponse> SearchGroups => __Method_SearchGroups;
     internal static Method<ListMembersRequest, ListMembersResponse> ListMembers => __Method_ListMembers;
@@ -114,4 +115,5 @@ public static partial class TransactionService
     internal static Method<EndTransactionRequest, EndTransactionResponse> End => __Method_End;
     internal static Method<DescribeTransactionRequest, DescribeTransactionResponse> Describe => __Method_Describe;
     internal static Method<ListTransactionsRequest, ListTransactionsResponse> List => __Method_List;
+    internal static Method<AbortTransactionRequest, AbortTransactionResponse> Abort => __Method_Abort;
 }

@@ -55,12 +55,25 @@ internal static class ShownRecordJson
         json.WriteNumber("valueBytes", record.ValueBytes);
         json.WriteBoolean("isCut", record.IsValueCut || record.IsKeyOrHeaderCut);
         json.WriteBoolean("isMasked", record.IsMasked);
+        if (record.DecodedKey.Length > 0)
+        {
+            json.WriteString("decodedKey", record.DecodedKey);
+        }
+        if (StoredBytesOf(record) is { } stored)
+        {
+            json.WriteBase64String("storedBase64", stored.Span);
+        }
         if (record.Problem.Length > 0)
         {
             json.WriteString("problem", record.Problem);
         }
         json.WriteEndObject();
     }
+
+    // An import needs them if the value was decoded, or if the line cannot hold its white space.
+    private static ByteString? StoredBytesOf(ShownRecord record) => record.HasStoredValue ? record.StoredValue
+        : record is { Format: ShownFormat.Json, IsValueCut: false, IsMasked: false, Value.Span: var json }
+            && (json.ContainsAny("\r\n"u8) || json.Trim(" \t"u8).Length < json.Length) ? record.Value : null;
 
     private static void WriteBytes(Utf8JsonWriter json, string name, ByteString? bytes)
     {

@@ -5,17 +5,15 @@ namespace StreamHouse.Server.CommandLine;
 /// <summary>Finds the settings file if the command line names none.</summary>
 internal static class DefaultSettingsFile
 {
-    private const string Name = "appsettings.json";
-
-    /// <summary>Keys that the templates of .NET write, and that the server does not have.</summary>
-    private static readonly string[] ForeignKeys = ["Logging:", "AllowedHosts:", "ConnectionStrings:"];
+    private const string OwnName = "streamhouse.json", SharedName = "appsettings.json";
 
     /// <summary>Returns the file's path, or null. It warns of a file that it leaves out.</summary>
     public static string? Find(SettingValues values)
     {
-        foreach (string path in new[] { Name, Path.Combine(AppContext.BaseDirectory, Name) }.Where(File.Exists))
+        string beside = AppContext.BaseDirectory;
+        foreach (string path in new[] { OwnName, SharedName, Path.Combine(beside, OwnName), Path.Combine(beside, SharedName) }.Where(File.Exists))
         {
-            if (!BelongsToAnotherProgram(path, values.Catalog))
+            if (Path.GetFileName(path) == OwnName || !BelongsToAnotherProgram(path, values.Catalog))
             {
                 return path;
             }
@@ -29,7 +27,6 @@ internal static class DefaultSettingsFile
     {
         SettingValues read = new(catalog);
         read.AddFile(path);
-        return read.Failures.Exists(failure => ForeignKeys.Any(key => failure.StartsWith(key, StringComparison.Ordinal)))
-            && !catalog.All.Any(setting => read.TryGet(setting, out _));
+        return read.FileKeys.Count > 0 && !catalog.All.Any(setting => read.TryGet(setting, out _));
     }
 }

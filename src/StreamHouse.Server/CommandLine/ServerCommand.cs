@@ -13,7 +13,7 @@ internal sealed class ServerCommand
 {
     private readonly Option<string?> _config = new("--config")
     {
-        Description = "JSON file with settings. Default: appsettings.json in the working directory or, if there is none, beside the executable.",
+        Description = "JSON file with settings. Default: streamhouse.json or appsettings.json, in the working directory or beside the executable.",
         HelpName = "file",
     };
 

@@ -4,6 +4,7 @@ using StreamHouse.Hosting.Clusters;
 using StreamHouse.Hosting.Peers;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.Hosting.Stores;
+using StreamHouse.PlainText;
 using StreamHouse.Services.Settings;
 using StreamHouse.Services.Starting;
 using StreamHouse.Storage.Checking;
@@ -106,10 +107,10 @@ internal sealed class StoresCheck(ServerSettings settings, TextWriter output)
         {
             if (index == 0)
             {
-                output.WriteLine(Plain(heading));
+                output.WriteLine(ForeignText.Printable(heading));
             }
             string verdict = finding.Verdict switch { StoreVerdict.Holds => "ok", StoreVerdict.Warning => "warning", _ => "FAILS" };
-            output.WriteLine($"  {verdict,-7}  {finding.Requirement,-20}  {Plain(finding.ToString())}");
+            output.WriteLine($"  {verdict,-7}  {finding.Requirement,-20}  {ForeignText.Printable(finding.ToString())}");
             _warnings += finding.Verdict == StoreVerdict.Warning ? 1 : 0;
             if (finding.Verdict == StoreVerdict.Fails && _failures++ == 0)
             {
@@ -117,7 +118,4 @@ internal sealed class StoresCheck(ServerSettings settings, TextWriter output)
             }
         }
     }
-
-    // The stores' messages are foreign text, and must not control the terminal.
-    private static string Plain(string text) => string.Concat(text.Select(c => char.IsControl(c) ? ' ' : c));
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Hosting.Peers;
 using StreamHouse.Services.Features;
 using StreamHouse.Services.Listening;
@@ -22,6 +23,7 @@ internal static class ConsoleFeature
     {
         ConsoleOptions console = parts.Settings.Get<ConsoleOptions>();
         AccessControl access = parts.Get<AccessControl>();
+        services.AddSingleton(new OwnHosts(console.Hosts));
         if (console.Enabled ?? (IPAddress.IsLoopback(parts.Settings.Get<ServerOptions>().BindAddress) || access.HasLogins))
         {
             ConsoleConnections connections = new(parts.Get<ServerIdentity>(), parts.Get<IBroker>().Cluster, parts.Find<PeerTls>());

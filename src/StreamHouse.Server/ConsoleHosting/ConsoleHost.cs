@@ -42,6 +42,19 @@ internal sealed class ConsoleHost(AccessControl access, ConsoleOptions options, 
         }
     }
 
+    public async Task<bool> TryLogOutAsync(string proof)
+    {
+        try
+        {
+            await access.Passes.EndAsync(proof).WaitAsync(TimeSpan.FromSeconds(10), access.Clock);
+            return true;
+        }
+        catch (Exception e) when (e is BrokerException or TimeoutException)
+        {
+            return false;
+        }
+    }
+
     public async Task<IConsoleUser?> AdmitAsync(HttpContext context, string? proof)
     {
         Login? login = HasLogins && proof is not null ? access.Passes.Read(proof)?.Login : null;
@@ -64,6 +77,6 @@ internal sealed class ConsoleHost(AccessControl access, ConsoleOptions options, 
     private Login WithLifetime(Login login)
     {
         DateTimeOffset end = access.Clock.GetUtcNow() + options.LoginLifetime;
-        return login with { Expiry = login.Expiry < end ? login.Expiry : end };
+        return login with { Expiry = login.Expiry < end ? login.Expiry : end, Began = login.Began ?? access.Clock.GetUtcNow() };
     }
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Server.Logs;
 
@@ -15,11 +16,14 @@ internal sealed class TextLogFormatter() : ConsoleFormatter(FormatterName)
     {
         string time = DateTime.UtcNow.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
         // Values from clients must not look like lines of their own.
-        string message = logEntry.Formatter(logEntry.State, logEntry.Exception).ReplaceLineEndings(" ");
+        string message = ForeignText.Printable(logEntry.Formatter(logEntry.State, logEntry.Exception));
         textWriter.WriteLine($"{time} {NameOf(logEntry.LogLevel)} {logEntry.Category}: {message}");
         if (logEntry.Exception is not null)
         {
-            textWriter.WriteLine(logEntry.Exception);
+            foreach (string line in logEntry.Exception.ToString().Split(Environment.NewLine))
+            {
+                textWriter.WriteLine($"  {ForeignText.Printable(line)}");
+            }
         }
     }
 

@@ -82,7 +82,8 @@ internal sealed class RecordReplayer(IBroker broker, BrowsingTurns turns, Respon
                 unseen.Remove(record.Offset);
                 RecordAddress position = new() { Partition = part.Key, Offset = record.Offset };
                 TopicPartition to = new(
-                    target.Id, record.IsKeyNull ? part.Key % target.Partitions : KeyPartitioner.PartitionOf(record.Key.Span, target.Partitions));
+                    target.Id, record.IsKeyNull ? part.Key % target.Partitions
+                        : KeyPartitioner.PartitionOf(record.Key.Span, target.Partitions, target.Config.Partitioner));
                 if (!broker.Server.ForwardsAll && !broker.Partitions.Describe(to).Online)
                 {
                     elsewhere ??= to;

@@ -18,23 +18,39 @@ internal sealed class GroupBrowser(IBroker broker, Caller caller)
     public const int RowsMax = 100;
 
     private const int MemberPartitionsMax = 100;
+    private const int MeasuredGroupsMax = 10_000;
 
-    /// <summary>Finds the first groups after an id that contain a text, in upper or lower case. A fleet's agent finds only its own.</summary>
-    public async Task<IReadOnlyList<FoundGroup>> SearchAsync(string search, string? after, int? limit, CancellationToken ct)
+    /// <summary>Finds the first groups of a query. A fleet's agent finds only its own.</summary>
+    public async Task<IReadOnlyList<FoundGroup>> SearchAsync(GroupQuery query, int? limit, CancellationToken ct)
     {
         Page page = Page.Of(0, limit, RowsMax);
         IEnumerable<GroupListing> matches = (await broker.Groups.ListAsync(GroupFilter.All, ct)).Where(g =>
-            string.CompareOrdinal(g.Group, after) > 0 && g.Group.Contains(search, StringComparison.OrdinalIgnoreCase)
+            string.CompareOrdinal(g.Group, query.After) > 0 && g.Group.Contains(query.Search, StringComparison.OrdinalIgnoreCase)
             && caller.May(Right.DescribeGroup, g.Group));
-        List<FoundGroup> found = [];
-        foreach (GroupListing group in page.Cut(matches))
+        List<GroupListing> measured = [.. query is { IsByLag: false, Topic: null } ? page.Cut(matches) : matches.Take(MeasuredGroupsMax + 1)];
+        if (measured.Count > MeasuredGroupsMax)
         {
-            int members = group.State == GroupState.Empty ? 0 : (await broker.Groups.DescribeAsync(group.Group, ct)).Members.Count;
-            Dictionary<TopicPartition, long> committed = await ReadCommittedAsync(group.Group, ct);
-            long lag = (await broker.Partitions.ReadAsync([.. committed.Keys], ct)).Sum(log => log.CountFrom(committed[log.Partition]));
-            found.Add(new FoundGroup(group, members, lag, broker.Server.ReadLagHistory(group.Group, [], IsVisible)));
+            throw new BrokerException(BrokerErrorCode.InvalidRequest, $"More than {MeasuredGroupsMax} groups match. Search for a part of their ids.");
         }
-        return found;
+        List<(GroupListing Group, int Members, long Lag)> found = [];
+        foreach (GroupListing group in measured)
+        {
+            GroupDescription? active = group.State == GroupState.Empty ? null : await broker.Groups.DescribeAsync(group.Group, ct);
+            Dictionary<TopicPartition, long> committed = await ReadCommittedAsync(group.Group, ct);
+            List<TopicPartition> read = [.. committed.Keys.Where(p => IsSelected(p.Topic))];
+            if (query.Topic is null || read.Count > 0 || active?.Members.Any(m => OwnedBy(m, active).Any(p => p.Topic.Name == query.Topic)) == true)
+            {
+                long lag = (await broker.Partitions.ReadAsync(read, ct)).Sum(log => log.CountFrom(committed[log.Partition]));
+                found.Add((group, active?.Members.Count ?? 0, lag));
+            }
+        }
+        return
+        [
+            .. page.Cut(found.OrderByDescending(g => query.IsByLag ? g.Lag : 0))
+                .Select(g => new FoundGroup(g.Group, g.Members, g.Lag, broker.Server.ReadLagHistory(g.Group.Group, [], IsSelected))),
+        ];
+
+        bool IsSelected(TopicId topic) => IsVisible(topic) && (query.Topic is null || broker.Topics.Find(topic)?.Name == query.Topic);
     }
 
     /// <exception cref="BrokerException">The group does not exist.</exception>

@@ -3,6 +3,13 @@ using StreamHouse.Contracts.Groups;
 
 namespace StreamHouse.Services.Inspection;
 
+/// <summary>Selects groups.</summary>
+/// <param name="Search">Text that the id contains, in upper or lower case.</param>
+/// <param name="After">Selects the ids after this one.</param>
+/// <param name="Topic">Selects the groups that read this topic, and only their lag in it.</param>
+/// <param name="IsByLag">Whether the largest lag comes first. Otherwise they are ordered by id.</param>
+internal sealed record GroupQuery(string Search, string? After, string? Topic, bool IsByLag);
+
 /// <summary>A group in a list, with its lag and the history of that lag.</summary>
 internal sealed record FoundGroup(GroupListing Group, int Members, long Lag, LagSamples History);
 

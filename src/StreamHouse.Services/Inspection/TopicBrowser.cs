@@ -1,14 +1,16 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Insight;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Services.Insight;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
 
 namespace StreamHouse.Services.Inspection;
 
 /// <summary>Shows topics, their partitions and their objects, a page at a time. The front ends demand the rights on a named topic.</summary>
-internal sealed class TopicBrowser(IBroker broker, TimeProvider clock)
+internal sealed class TopicBrowser(IBroker broker, TimeProvider clock, FleetInsight insight)
 {
     /// <summary>The most partitions in an object map.</summary>
     public const int MappedPartitionsMax = 32;
@@ -26,7 +28,8 @@ internal sealed class TopicBrowser(IBroker broker, TimeProvider clock)
         [
             .. TopicSettings.All.Select(s => new SettingRow(
                 s.Name, topic.Config[s.Name], s.Default, topic.Config.Overrides.ContainsKey(s.Name), !unused.Contains(s.Name),
-                s.Description, s.Accepted)),
+                s.Description, s.Accepted,
+                ChoicesOf(s))),
         ];
     }
 
@@ -43,6 +46,7 @@ internal sealed class TopicBrowser(IBroker broker, TimeProvider clock)
             TopicOrder.Name => found,
             TopicOrder.Size => found.OrderByDescending(t => sizes?.GetValueOrDefault(t.Id)),
             TopicOrder.Partitions => found.OrderByDescending(t => t.Partitions),
+            TopicOrder.Traffic => ByTraffic(found, await insight.ReadTopicRatesAsync(caller, [], TopicRate.CountMax, ct)),
             _ => throw new BrokerException(BrokerErrorCode.InvalidRequest, $"{(int)order} is not an order of topics."),
         };
         return new FoundTopics(found.Count, [.. page.Cut(ordered).Select(t => new SizedTopic(t, sizes?.GetValueOrDefault(t.Id)))]);
@@ -95,6 +99,19 @@ internal sealed class TopicBrowser(IBroker broker, TimeProvider clock)
                 lane.Log.Partition.Partition, lane.Log.LogStartOffset, lane.Log.TieredEndOffset, lane.Log.HighWatermark,
                 [.. lane.Rows.Select(row => new MappedSlice(row.BaseOffset, row.EndOffset, row.Length, indexes[row.Key]))])),
             objects);
+    }
+
+    private static string[] ChoicesOf(TopicSetting setting) => setting.Kind switch
+    {
+        TopicSettingKind.Flag => ["true", "false"],
+        TopicSettingKind.List => [.. setting.Choices, string.Join(',', setting.Choices)],
+        _ => [.. setting.Choices],
+    };
+
+    private static IEnumerable<TopicDescription> ByTraffic(List<TopicDescription> topics, TopicRates rates)
+    {
+        Dictionary<string, double> bytes = rates.Topics.ToDictionary(r => r.Topic, r => r.PerSecond.BytesIn + r.PerSecond.BytesOut);
+        return topics.OrderByDescending(t => bytes.GetValueOrDefault(t.Name));
     }
 
     private Task<IReadOnlyList<PartitionStatus>> ReadAsync(TopicDescription topic, Page page, CancellationToken ct) =>

@@ -12,6 +12,9 @@ internal enum TopicOrder
 
     /// <summary>The one with the most partitions first.</summary>
     Partitions,
+
+    /// <summary>The most bytes per second first.</summary>
+    Traffic,
 }
 
 /// <summary>A topic with its bytes, which are null if unknown.</summary>
@@ -39,7 +42,9 @@ internal sealed record PartitionRow(
 /// <param name="HasEffect">Whether the server uses it for this topic.</param>
 /// <param name="Help">What it does, or why it has no effect.</param>
 /// <param name="Accepted">The accepted values, in words.</param>
-internal sealed record SettingRow(string Name, string Value, string Default, bool IsSet, bool HasEffect, string Help, string Accepted);
+/// <param name="Choices">The usual values, if there are only a few.</param>
+internal sealed record SettingRow(
+    string Name, string Value, string Default, bool IsSet, bool HasEffect, string Help, string Accepted, IReadOnlyList<string> Choices);
 
 /// <summary>Which objects hold which offsets, for a page of a topic's partitions.</summary>
 /// <param name="Total">The number of the topic's partitions.</param>

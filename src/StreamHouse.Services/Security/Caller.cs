@@ -36,8 +36,8 @@ internal sealed class Caller(AccessControl access, Login login, Origin origin)
             Standing? known = _standing;
             return known?.Version == rules.Identity ? known : _standing = new Standing(
                 rules.Identity, rules.Acls.Of(login.User, origin.Address, login.Alias), access.IsSuper(login, rules),
-                IsRemoved: login.Method == LoginMethod.Password
-                    && (login.UserId is null || rules.Users.GetValueOrDefault(login.User)?.Id != login.UserId));
+                IsRemoved: login.IsLoggedOut(rules) || (login.Method == LoginMethod.Password
+                    && (login.UserId is null || rules.Users.GetValueOrDefault(login.User)?.Id != login.UserId)));
         }
     }
 

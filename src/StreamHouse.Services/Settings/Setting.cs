@@ -2,6 +2,7 @@ using System.ComponentModel.DataAnnotations;
 using System.Globalization;
 using System.Reflection;
 using System.Text;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Services.Settings;
 
@@ -62,6 +63,16 @@ internal sealed class Setting
             }
         }
     }
+
+    /// <summary>Whether the setting counts bytes, or bytes per second.</summary>
+    public bool IsSize => Property.Name.Contains("Bytes", StringComparison.Ordinal)
+        && Type.GetTypeCode(Nullable.GetUnderlyingType(Property.PropertyType) ?? Property.PropertyType) is TypeCode.Int32 or TypeCode.Int64;
+
+    /// <summary>Parses a value. A size may have a unit.</summary>
+    /// <exception cref="FormatException">The text is not a value of the setting's type.</exception>
+    public object Parse(string text) => SettingText.Parse(
+        Property.PropertyType,
+        IsSize && text.Any(char.IsAsciiDigit) && !text.TrimStart('-').All(char.IsAsciiDigit) ? SettingText.Format(Sizes.ParseRate(text)) : text);
 
     /// <summary>Whether a parsed value is in the range.</summary>
     public bool Accepts(object value)

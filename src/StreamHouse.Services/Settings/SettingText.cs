@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Numerics;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Services.Settings;
 
@@ -62,29 +63,8 @@ internal static class SettingText
         _ => value.ToString() ?? "",
     };
 
-    private static TimeSpan ParseDuration(string text)
-    {
-        int digits = text.AsSpan().IndexOfAnyExceptInRange('0', '9');
-        if (digits > 0 && long.TryParse(text.AsSpan(0, digits), NumberStyles.None, CultureInfo.InvariantCulture, out long count) && count < 1L << 40)
-        {
-            TimeSpan? unit = text[digits..] switch
-            {
-                "ms" => TimeSpan.FromMilliseconds(1),
-                "s" => TimeSpan.FromSeconds(1),
-                "m" => TimeSpan.FromMinutes(1),
-                "h" => TimeSpan.FromHours(1),
-                "d" => TimeSpan.FromDays(1),
-                _ => null,
-            };
-            if (unit is { } found && count <= TimeSpan.MaxValue.Ticks / found.Ticks)
-            {
-                return count * found;
-            }
-        }
-        // TryParse would read 24:00:00 as 24 days.
-        return text.Contains(':') && TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out TimeSpan duration)
-            ? duration : throw Expected(text, "a duration such as 250ms, 30s, 5m, 1h, 7d or 00:00:30");
-    }
+    // In the settings of .NET programs, 01:30 has a fixed meaning: hours and minutes.
+    private static TimeSpan ParseDuration(string text) => Durations.Parse(text.AsSpan().Count(':') == 1 ? $"{text.TrimEnd()}:00" : text);
 
     private static string FormatDuration(TimeSpan duration)
     {

@@ -1,3 +1,5 @@
+using StreamHouse.PlainText;
+
 namespace StreamHouse.Storage.Objects;
 
 /// <summary>Finds the endpoint and the region of S3 in environment variables and in the profile, in the order of the AWS CLI.</summary>
@@ -53,9 +55,9 @@ public sealed class AwsEnvironment(Func<string, string?> read)
     {
         try
         {
-            return File.Exists(path) ? File.ReadAllLines(path) : [];
+            return File.Exists(path) ? TextInput.Clean(TextInput.ReadFile(path, isLenient: true)).Split('\n') : [];
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             // The file belongs to another user, as after sudo. The AWS CLI ignores such a file too.
             return [];

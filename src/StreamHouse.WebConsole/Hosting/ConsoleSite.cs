@@ -25,6 +25,7 @@ public sealed class ConsoleSite : IAsyncDisposable
     [
         "/topics", "/groups", "/cluster", "/nodes", "/replicas", "/latency", "/audit", LoginEndpoints.LoginPath, LoginEndpoints.LogoutPath,
         Gate.Circuits, Assets.Root,
+        "/transactions", "/users", "/acls", "/quotas", "/settings",
     ];
 
     private readonly ServiceProvider _services;
@@ -99,8 +100,8 @@ public sealed class ConsoleSite : IAsyncDisposable
             circuits.PersistedCircuitInMemoryMaxRetained = 1;
         }).AddHubOptions(hub =>
         {
-            // The text of a form's field arrives as one message.
-            hub.MaximumReceiveMessageSize = 2 << 20;
+            // The text of a form's field arrives as one message. fields.js keeps it below this limit.
+            hub.MaximumReceiveMessageSize = 4 << 20;
             hub.HandshakeTimeout = TimeSpan.FromSeconds(60);
             hub.KeepAliveInterval = TimeSpan.FromSeconds(5);
 

@@ -20,11 +20,20 @@ internal static class LoginEndpoints
         LoginCookie cookie = endpoints.ServiceProvider.GetRequiredService<LoginCookie>();
         endpoints.MapGet(LoginPath, context => host.HasLogins ? ShowAsync(context, "", problem: null) : ContinueAsync(context, "/"));
         endpoints.MapPost(LoginPath, context => host.HasLogins ? LogInAsync(context, host, cookie) : ContinueAsync(context, "/"));
-        endpoints.MapPost(LogoutPath, context =>
-        {
-            cookie.Remove(context);
-            return ContinueAsync(context, LoginPath);
-        });
+        endpoints.MapPost(LogoutPath, context => LogOutAsync(context, host, cookie));
+    }
+
+    private static async Task LogOutAsync(HttpContext context, IConsoleHost host, LoginCookie cookie)
+    {
+        cookie.Remove(context);
+        await (cookie.Read(context) is not { } proof || await host.TryLogOutAsync(proof)
+            ? ContinueAsync(context, LoginPath)
+            : new RazorComponentResult<RefusalPage>(new
+            {
+                Title = "Only this browser is logged out",
+                Text = "The server could not store the logout. Close your other tabs. A copy of the login works until it expires or the password changes.",
+            })
+            { StatusCode = StatusCodes.Status503ServiceUnavailable }.ExecuteAsync(context));
     }
 
     private static async Task LogInAsync(HttpContext context, IConsoleHost host, LoginCookie cookie)

@@ -49,9 +49,23 @@ public abstract class FormDialog : ComponentBase
             Refuse(FieldOf(e.Code), e.Message + (e.IsOutcomeUnknown ? " The change may have been made. Check before you repeat it." : ""));
             return false;
         }
+        catch (Exception e) when (e is FormatException or ArgumentException)
+        {
+            Refuse(FieldOf(StreamHouseErrorCode.InvalidConfig), e.Message);
+            return false;
+        }
         finally
         {
             IsBusy = false;
+        }
+    }
+
+    /// <summary>Sends a request, and closes the dialog if it succeeds.</summary>
+    protected async Task SendAndCloseAsync(Func<Task> request)
+    {
+        if (await SendAsync(request))
+        {
+            Dialog.Close();
         }
     }
 }

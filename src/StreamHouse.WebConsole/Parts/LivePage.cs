@@ -110,6 +110,24 @@ public abstract class LivePage : ComponentBase, IAsyncDisposable
         return isDone;
     }
 
+    /// <summary>Opens a dialog. If it makes its change, says so and loads the page again.</summary>
+    protected async Task EditAsync<T>(string title, string success, DialogParameters<T>? parameters = null)
+        where T : IComponent
+    {
+        IDialogReference dialog = await Dialogs.ShowAsync<T>(title, parameters ?? []);
+        await ReportAsync(await dialog.Result is { Canceled: false }, success);
+    }
+
+    /// <summary>Says that a dialog has made its change, and loads the page again.</summary>
+    protected async Task ReportAsync(bool isDone, string success)
+    {
+        if (isDone)
+        {
+            Snackbar.Add(success, Severity.Success);
+            await RefreshAsync();
+        }
+    }
+
     /// <summary>Puts a part of the page's state into its address. Null or an empty text removes the parameter.</summary>
     protected void SetQuery(string name, object? value) => SetQuery((name, value));
 
@@ -163,7 +181,7 @@ public abstract class LivePage : ComponentBase, IAsyncDisposable
             Failure = e;
             IsLoaded &= IsServerAway;
         }
-        catch (ArgumentException e)
+        catch (Exception e) when (e is ArgumentException or FormatException)
         {
             // The client refuses a value from the address.
             (IsLoaded, Failure) = (false, new StreamHouseException(StreamHouseErrorCode.InvalidRequest, e.Message));

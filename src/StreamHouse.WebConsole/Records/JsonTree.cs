@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using Microsoft.AspNetCore.Components;
 using Microsoft.AspNetCore.Components.Rendering;
@@ -5,30 +6,30 @@ using Microsoft.AspNetCore.Components.Rendering;
 namespace StreamHouse.WebConsole.Records;
 
 /// <summary>Draws JSON as a tree. The browser folds it by itself. The first two levels are open.</summary>
-internal sealed class JsonTree
+internal sealed class JsonTree(Highlight marks)
 {
     private const int OpenLevels = 2;
 
     private int _nodesLeft = 3000;
 
-    public static RenderFragment Of(ReadOnlyMemory<byte> json) => builder =>
+    public static RenderFragment Of(ReadOnlyMemory<byte> json, Highlight marks) => builder =>
     {
         using var document = JsonDocument.Parse(json);
-        new JsonTree().Draw(builder, null, document.RootElement, 0);
+        new JsonTree(marks).Draw(builder, null, document.RootElement, 0);
     };
 
-    private static void Span(RenderTreeBuilder builder, string kind, string text)
+    private void Span(RenderTreeBuilder builder, string kind, string text)
     {
         builder.OpenRegion(0);
         builder.OpenElement(0, "span");
         builder.AddAttribute(1, "class", kind);
-        builder.AddContent(2, RecordText.Visible(text));
+        builder.AddContent(2, kind == "muted" ? plain => plain.AddContent(0, text) : marks.In(text));
         builder.CloseElement();
         builder.CloseRegion();
     }
 
     // JsonProperty.Name throws on an escape that is half a character.
-    private static string NameOf(JsonProperty member) => RecordText.Plain(System.Runtime.InteropServices.JsonMarshal.GetRawUtf8PropertyName(member));
+    private static string NameOf(JsonProperty member) => RecordText.Unescaped(JsonMarshal.GetRawUtf8PropertyName(member));
 
     private void Draw(RenderTreeBuilder builder, string? name, JsonElement value, int level)
     {
@@ -40,7 +41,7 @@ internal sealed class JsonTree
         {
             builder.OpenElement(0, "div");
             Span(builder, "json-name", name is null ? "" : $"{name}: ");
-            Span(builder, value.ValueKind == JsonValueKind.String ? "json-text" : "json-plain", value.GetRawText());
+            Span(builder, value.ValueKind == JsonValueKind.String ? "json-text" : "json-plain", RecordText.Unescaped(JsonMarshal.GetRawUtf8Value(value)));
         }
         else
         {

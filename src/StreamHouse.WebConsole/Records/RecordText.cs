@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
 using StreamHouse.Client;
+using StreamHouse.PlainText;
 using StreamHouse.WebConsole.Parts;
 
 namespace StreamHouse.WebConsole.Records;
@@ -13,6 +14,15 @@ internal static class RecordText
 
     /// <summary>Returns UTF-8 as text, and other bytes as hex.</summary>
     public static string Of(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) ? Plain(bytes) : Hex(bytes);
+
+    /// <summary>Like <see cref="Of"/>, but shows the escapes of JSON as their characters.</summary>
+    public static string Decoded(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) && JsonText.HasEscapes(bytes) ? Unescaped(bytes) : Of(bytes);
+
+    public static string Unescaped(ReadOnlySpan<byte> json) => Plain(JsonText.Unescape(json, new byte[json.Length], staysJson: true));
+
+    /// <summary>Returns a record's key in the chosen view.</summary>
+    public static string KeyOf(BrowsedRecord record, string? view) => record.DecodedKey is { } decoded ? Visible(decoded)
+        : view is "text" or "hex" ? Of(record.Key.GetValueOrDefault().Span) : Decoded(record.Key.GetValueOrDefault().Span);
 
     /// <summary>Shows control characters as symbols. Otherwise they would be invisible, or would reverse the text around them.</summary>
     public static string Plain(ReadOnlySpan<byte> bytes) => Visible(Encoding.UTF8.GetString(bytes));

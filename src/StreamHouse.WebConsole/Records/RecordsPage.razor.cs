@@ -16,6 +16,10 @@ public sealed partial class RecordsPage
 
     private readonly HashSet<RecordPosition> _selected = [];
     private SearchForm _form = new();
+    private SearchFields _fields = null!;
+    private Highlights _marks = null!;
+    private RecordQuery? _query;
+    private int _round;
     private (string, SearchForm, string?, ValueDecoding)? _searched;
     private RecordFeed? _feed;
     private CancellationTokenSource? _running;
@@ -57,6 +61,12 @@ public sealed partial class RecordsPage
 
     [SupplyParameterFromQuery] private string? Until { get; set; }
 
+    [SupplyParameterFromQuery]
+    private string? Exact { get; set; }
+
+    [SupplyParameterFromQuery]
+    private string? AnyCase { get; set; }
+
     private RecordPosition? OpenPosition { get; set; }
 
     private ValueDecoding Decoding =>
@@ -78,15 +88,23 @@ public sealed partial class RecordsPage
         _feed.IsLive && _feed.Remaining > 0 ? $"{Formats.Number(_feed.Remaining)} behind" : null,
         _feed.PartitionsLeft > 0 ? $"{Formats.Number(_feed.PartitionsLeft)} more partitions to read" : null,
         _feed.HasSkipped ? "some were skipped to keep up" : null,
+        !_feed.IsLive && _query?.Since is { } since ? $"since {Formats.Time(since)} UTC" : null,
+        !_feed.IsLive && _query?.Until is { } until ? $"until {Formats.Time(until)} UTC" : null,
     }.OfType<string>());
 
     /// <inheritdoc/>
     protected override Task OnParametersSetAsync()
     {
+        if (new Uri(Navigation.Uri).AbsolutePath == Links.Topic(Topic) && !Session.May(AccessOperation.Read, AccessResource.Topic, Topic))
+        {
+            Navigation.NavigateTo($"{Links.Topic(Topic)}/partitions", replace: true);
+            return Task.CompletedTask;
+        }
         _form = new SearchForm
         {
             Text = Text, Key = Key, Header = Header, Path = Path, Regex = Regex,
             Partitions = Partitions, Offset = Offset, Since = Since, Until = Until,
+            ExactKey = Exact is not null, IgnoreCase = AnyCase is not null,
         };
         OpenPosition = Record?.Split('-') is [var p, var o] && int.TryParse(p, out int partition) && long.TryParse(o, out long offset)
             ? new RecordPosition(partition, offset) : null;
@@ -108,6 +126,7 @@ public sealed partial class RecordsPage
             _rules = await Client.Records.GetRulesAsync(Topic, ct);
             ct.ThrowIfCancellationRequested();
             _mayReplay = Session.MayAny(AccessOperation.Write, AccessResource.Topic);
+            (_query, _marks, _round) = (query, _form.ToMarks(), _round + 1);
             _selected.Clear();
             (_searched, _feed) = (wanted, new RecordFeed(Session, query, _form.HasConditions, Clock, StateHasChanged));
             Run();
@@ -168,6 +187,9 @@ public sealed partial class RecordsPage
         SetQuery(form.ToAddress());
     }
 
+    // The rows must match the fields, so this applies what is typed too.
+    private void Choose(string name, string? value) => SetQuery([.. _fields.Typed.ToAddress(), (name, value)]);
+
     private void Open(RecordPosition position)
     {
         _mustFocus = true;
@@ -190,6 +212,19 @@ public sealed partial class RecordsPage
 
     private Task ProduceAsync() => ShowAsync<ProduceDialog>($"Produce to {Topic}", restarts: Order != "live", new() { { d => d.Topic, Topic } });
 
+    private async Task ImportAsync()
+    {
+        // A failed or cancelled import has written records too.
+        await ShowAsync<ImportDialog>($"Import into {Topic}", restarts: false, new() { { d => d.Topic, Topic } });
+        await RestartAsync();
+    }
+
+    private Task RestartAsync()
+    {
+        _searched = null;
+        return RefreshAsync();
+    }
+
     private Task EditSchemaAsync() =>
         ShowAsync<SchemaDialog>($"Schema of {Topic}", restarts: true, new() { { d => d.Topic, Topic }, { d => d.Schema, _rules!.Schema } });
 
@@ -197,7 +232,8 @@ public sealed partial class RecordsPage
         ShowAsync<MasksDialog>($"Masks of {Topic}", restarts: true, new() { { d => d.Topic, Topic }, { d => d.Masks, _rules!.Masks } });
 
     private Task ReplayAsync() => SelectedCount == 0 ? Task.CompletedTask : ShowAsync<ReplayDialog>(
-        $"Replay {RecordText.Count(SelectedCount)}", restarts: false, new() { { d => d.Topic, Topic }, { d => d.Positions, Chosen } });
+        $"Replay {RecordText.Count(SelectedCount)}", restarts: false,
+        new() { { d => d.Topic, Topic }, { d => d.Records, _feed!.Rows.FindAll(row => _selected.Contains(row.Position)) } });
 
     private async Task ShowAsync<T>(string title, bool restarts, DialogParameters<T> parameters)
         where T : IComponent
@@ -205,13 +241,13 @@ public sealed partial class RecordsPage
         IDialogReference dialog = await Dialogs.ShowAsync<T>(title, parameters);
         if (await dialog.Result is { Canceled: false } && restarts)
         {
-            _searched = null;
-            await RefreshAsync();
+            await RestartAsync();
         }
     }
 
-    private Task ExportAsync(RecordPosition[] positions, bool isDownload) =>
-        ExportAsync(positions, static record => record.ToJson() + "\n", isDownload ? $"{Topic}.jsonl" : null);
+    // An import writes the lines in their order, so the oldest must come first.
+    private Task ExportAsync(RecordPosition[] positions, bool isDownload) => ExportAsync(
+        [.. positions.OrderBy(p => p.Partition).ThenBy(p => p.Offset)], static record => record.ToJson() + "\n", isDownload ? $"{Topic}.jsonl" : null);
 
     private Task CopyValueAsync(RecordPosition position) => ExportAsync([position], ValueOf, file: null);
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using StreamHouse.Client;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.WebConsole.Records;
 
@@ -27,6 +28,10 @@ public sealed record SearchForm
 
     internal string? Until { get; set; }
 
+    internal bool ExactKey { get; set; }
+
+    internal bool IgnoreCase { get; set; }
+
     internal bool HasConditions => $"{Text}{Key}{Header}{Path}{Regex}".Length > 0;
 
     internal bool IsEmpty => !HasConditions && $"{Partitions}{Offset}{Since}{Until}".Length == 0;
@@ -34,13 +39,15 @@ public sealed record SearchForm
     internal (string Name, object? Value)[] ToAddress() =>
     [
         ("text", Text), ("key", Key), ("header", Header), ("path", Path), ("regex", Regex), ("partitions", Partitions), ("offset", Offset),
-        ("since", Since), ("until", Until),
+        ("since", Since), ("until", Until), ("exact", ExactKey ? "1" : null), ("anycase", IgnoreCase ? "1" : null),
     ];
+
+    internal Highlights ToMarks() => new(new(Key, IgnoreCase), new(Text, IgnoreCase, Regex), new(HeaderText.Split(Header ?? "")?.Value, IgnoreCase));
 
     /// <exception cref="ArgumentException">A field is invalid.</exception>
     internal RecordQuery ToQuery(string topic, DateTimeOffset now) => new(topic)
     {
-        Text = Text, Key = Key, Header = Header, JsonPath = Path, Regex = Regex,
+        Text = Text, Key = Key, Header = Header, JsonPath = Path, Regex = Regex, ExactKey = ExactKey, IgnoreCase = IgnoreCase,
         Partitions =
             [.. (Partitions ?? "").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries).SelectMany(ParsePartitions).Take(PartitionsMax + 1)],
         Offset = string.IsNullOrWhiteSpace(Offset) ? null
@@ -54,12 +61,5 @@ public sealed record SearchForm
             ? Enumerable.Range(first, Math.Min(last - first, PartitionsMax) + 1)
             : throw new ArgumentException($"'{text}' is not a partition. Write numbers or ranges, such as 0, 4-7.");
 
-    private static DateTimeOffset? ParseTime(string? text, DateTimeOffset now) => text?.Trim() switch
-    {
-        null or "" => null,
-        [.. string count, ('s' or 'm' or 'h' or 'd') and var unit] when ushort.TryParse(count, out ushort units) =>
-            now.AddSeconds(-(double)units * unit switch { 's' => 1, 'm' => 60, 'h' => 3600, _ => 86_400 }),
-        _ => DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time)
-            ? time : throw new ArgumentException($"'{text}' is not a time. Write 2026-03-01 14:05 in UTC, or an age such as 15m, 2h or 7d."),
-    };
+    private static DateTimeOffset? ParseTime(string? text, DateTimeOffset now) => string.IsNullOrWhiteSpace(text) ? null : Times.Parse(text, now);
 }

@@ -29,6 +29,9 @@ public interface IConsoleHost
     /// <exception cref="UnauthorizedAccessException">The login is refused. The message is for the person.</exception>
     Task<string> LogInAsync(HttpContext context, string? user, string secret);
 
+    /// <summary>Ends a login on all servers. Returns false if the metadata did not confirm that.</summary>
+    Task<bool> TryLogOutAsync(string proof);
+
     /// <summary>Finds out who sends a request: by the proof of an earlier login, or else as the HTTP API does.</summary>
     /// <returns>Null if the person must log in first.</returns>
     Task<IConsoleUser?> AdmitAsync(HttpContext context, string? proof);

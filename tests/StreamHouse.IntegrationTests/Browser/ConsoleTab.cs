@@ -116,6 +116,30 @@ public sealed class ConsoleTab
         width.ShouldBeLessThanOrEqualTo(360, $"The page '{name}' scrolls sideways on a narrow screen.");
     }
 
+    /// <summary>Like <see cref="InspectAsync"/>. At 390 pixels, axe must pass too, and an element must be whole on the screen. Saves NAME-phone.png.</summary>
+    public async Task InspectWithPhoneAsync(string name, ILocator needed)
+    {
+        await needed.WaitForAsync();
+        await InspectAsync(name);
+        await Page.SetViewportSizeAsync(390, Height);
+        await SaveAsync($"{name}-phone");
+        (await RunAxeAsync("phone", new AxeRunOptions())).ShouldBeEmpty();
+        (await needed.EvaluateAsync<double>("element => element.getBoundingClientRect().right")).ShouldBeInRange(1, 390 - 12);
+        await Page.SetViewportSizeAsync(Width, Height);
+    }
+
+    /// <summary>Types into the first field of a dialog without a click. A tab character moves to the next field, and a line end presses Enter.</summary>
+    public async Task TypeAsync(string firstField, string keys)
+    {
+        await Assertions.Expect(Field(firstField)).ToBeFocusedAsync();
+        await Page.Keyboard.PressAsync("Control+A");
+        foreach ((int index, string text) in keys.Split('\t').Index())
+        {
+            await (index > 0 ? Page.Keyboard.PressAsync("Tab") : Task.CompletedTask);
+            await Page.Keyboard.TypeAsync(text);
+        }
+    }
+
     internal async Task CloseAsync(bool hasFailed)
     {
         if (hasFailed && !Page.IsClosed)

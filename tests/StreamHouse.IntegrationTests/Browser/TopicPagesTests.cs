@@ -23,6 +23,7 @@ public sealed class TopicPagesTests(ConsoleFixture fixture) : BrowserTest(fixtur
         await tab.Field("Object").CheckAsync();
         await tab.Field("Name").PressAsync("Enter");
         await Expect(tab.Heading).ToHaveTextAsync("life.cycle");
+        await tab.Link("Partitions").ClickAsync();
         await Expect(tab.Main).ToContainTextAsync("Durability object");
 
         await tab.Button("Add partitions").ClickAsync();

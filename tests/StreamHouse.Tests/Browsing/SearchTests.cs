@@ -73,7 +73,7 @@ public sealed class SearchTests(BrowsingRig rig)
         (RecordQuery, long[])[] cases =
         [
             (all with { Key = "anna" }, [0, 1]), (all with { Key = "anna", Header = "trace=b" }, [0]), (all with { Header = "trace" }, [0, 1]),
-            (all with { Header = "tra" }, []), (all with { Text = "Köln" }, [0, 3]), (all with { Regex = @"(?i)^timeout.*\d+" }, [2]),
+            (all with { Header = "tra" }, []), (all with { Text = "Köln" }, [0, 1, 3]), (all with { Regex = @"(?i)^timeout.*\d+" }, [2]),
             (all with { JsonPath = "$.city == \"Köln\"" }, [0, 1]), (all with { JsonPath = "$.id == 9007199254740993" }, [0]),
             (all with { JsonPath = "$.items[*].n > 7" }, [0]), (all with { JsonPath = "$.items[0].n > 7" }, []),
             (all with { JsonPath = "$..n <= 1" }, [0]), (all with { JsonPath = "$['a b'] == null" }, [1]), (all with { JsonPath = "$.items" }, [0]),

@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Cli.Producing;
 using StreamHouse.Client;
+using StreamHouse.Client.Topics;
+using StreamHouse.PlainText;
 using StreamHouse.Tests.Client;
 
 namespace StreamHouse.Tests.Cli;
@@ -18,16 +20,17 @@ public sealed class RecordSenderTests : IAsyncDisposable
         _cluster.Topics["orders"] = 1;
         _cluster.IsDown = true;
         StreamHouseClient client = new(new StreamHouseClientOptions(), _cluster, _time, new Random(1), NullLoggerFactory.Instance);
-        RecordSender sender = new(client.CreateProducer(), new RecordSplitter(null, null, null), "orders", [], partition: null);
+        RecordImport import = new(client, "orders", TopicLimits.Unknown, new ProducerOptions());
+        InputLines lines = new(null, new RecordSplitter(null, null, null), [], partition: null, TextWriter.Null);
         using CancellationTokenSource signal = new();
 
-        Task sent = sender.SendAsync(new MemoryStream("a\n"u8.ToArray()), signal.Token);
+        Task sent = import.RunAsync(new LineReader(new MemoryStream("a\n"u8.ToArray())), lines.ParseLine, signal.Token);
         _time.Advance(TimeSpan.FromSeconds(1));
         signal.Cancel();
         _time.Advance(TimeSpan.FromSeconds(1));
         sent.IsCompleted.ShouldBeFalse("the server is away");
         _cluster.IsDown = false;
-        _time.Await(sent);
+        Should.Throw<OperationCanceledException>(() => _time.Await(sent));
 
         _cluster.Partition("orders", 0).Values.ShouldBe(["a"]);
     });

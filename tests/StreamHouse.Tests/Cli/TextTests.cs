@@ -1,11 +1,10 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
-using StreamHouse.Client;
-using StreamHouse.Cli.Consuming;
-using StreamHouse.Cli.Producing;
 using StreamHouse.Cli.Segments;
 using StreamHouse.Cli.Shell;
+using StreamHouse.Client;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Tests.Cli;
 
@@ -37,7 +36,7 @@ public sealed class TextTests
     [InlineData("2d", 172_800_000)]
     public void Durations_are_read(string text, long ms)
     {
-        TimeText.TryParseDuration(text, out TimeSpan duration).ShouldBeTrue();
+        TimeSpan duration = Durations.Parse(text);
         duration.TotalMilliseconds.ShouldBe(ms);
     }
 
@@ -50,7 +49,7 @@ public sealed class TextTests
     [InlineData("30m1h")]
     [InlineData("1m1m")]
     [InlineData("99999999999d")]
-    public void Other_texts_are_no_durations(string text) => TimeText.TryParseDuration(text, out _).ShouldBeFalse();
+    public void Other_texts_are_no_durations(string text) => Should.Throw<FormatException>(() => Durations.Parse(text));
 
     [Theory]
     [InlineData("10m", "2026-06-01T11:50:00Z")]
@@ -60,7 +59,7 @@ public sealed class TextTests
     [InlineData("1700000000000", "2023-11-14T22:13:20Z")]
     public void Moments_are_read(string text, string expected)
     {
-        TimeText.TryParseMoment(text, Now, out DateTimeOffset moment).ShouldBeTrue();
+        DateTimeOffset moment = Times.Parse(text, Now);
         moment.ShouldBe(DateTimeOffset.Parse(expected, CultureInfo.InvariantCulture));
     }
 
@@ -99,7 +98,7 @@ public sealed class TextTests
         byte[] bytes = Encoding.UTF8.GetBytes("one\r\n\ntwo\n" + new string('x', 200_000) + "\nlast\r");
         foreach (int readBytes in (int[])[1, 7, 65_536])
         {
-            LineReader reader = new(new SlowStream(bytes, readBytes));
+            LineReader reader = new(new SlowStream(bytes, readBytes), isRaw: true);
             List<string> lines = [];
             while (await reader.ReadAsync(CancellationToken.None))
             {
@@ -134,7 +133,7 @@ public sealed class TextTests
     private static string Escape(byte[] bytes)
     {
         ArrayBufferWriter<byte> output = new();
-        EscapedText.Write(output, bytes);
+        ForeignText.Write(output, bytes);
         return Encoding.UTF8.GetString(output.WrittenSpan);
     }
 

@@ -77,7 +77,7 @@ public sealed class TopicEndpointTests : HttpApiTest
     [InlineData("""{"name":"t","config":{"retention.ms":[1]}}""", BrokerErrorCode.InvalidConfig, "retention.ms")]
     [InlineData("""{"name":"t","config":{"colour":"red"}}""", BrokerErrorCode.InvalidConfig, "colour")]
     [InlineData("""{"name":"t","name":"u"}""", BrokerErrorCode.InvalidRequest, "name")]
-    [InlineData("""{"name":""", BrokerErrorCode.InvalidRequest, "BytePosition")]
+    [InlineData("""{"name":""", BrokerErrorCode.InvalidRequest, "line 1 is not valid JSON: It ends before its closing bracket")]
     [InlineData("null", BrokerErrorCode.InvalidRequest, "null")]
     public async Task A_bad_creation_names_the_wrong_field(string body, BrokerErrorCode code, string words) =>
         (await Server.PostAsync("/v1/topics", body)).ShouldBeProblem(HttpStatusCode.BadRequest, code, words);

@@ -81,7 +81,7 @@ public sealed class TopicBrowsingTests(InspectionRig rig) : IClassFixture<Inspec
     [Theory]
     [InlineData("/v1/topics?limit=1001", "'limit' is 1001")]
     [InlineData("/v1/topics?skip=-1", "'skip' is -1")]
-    [InlineData("/v1/topics?order=age", "name, size or partitions")]
+    [InlineData("/v1/topics?order=age", "name, size, partitions or traffic")]
     [InlineData("/v1/lag?limit=101", "from 1 to 100")]
     [InlineData("/v1/groups/g/lag?history=true&limit=101", "from 1 to 100")]
     public async Task Page_that_is_out_of_range_is_refused(string path, string words)

@@ -8,6 +8,7 @@ using StreamHouse.Services.Listening;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Logins;
 using StreamHouse.Services.Security.Rights;
+using StreamHouse.Services.Security.Rules;
 using StreamHouse.WebConsole.Sessions;
 
 namespace StreamHouse.Tests.Security;
@@ -34,6 +35,34 @@ public sealed class ConsolePassTests
         (await Should.ThrowAsync<StreamHouseException>(refused)).Code.ShouldBe(StreamHouseErrorCode.TopicNotAuthorized);
         (near.MayAny(AccessOperation.Create, AccessResource.Topic), far.MayAny(AccessOperation.Create, AccessResource.Topic)).ShouldBe((true, false));
         rig.Audit.Single(e => e.GetProperty("resource").GetString() == "near").GetProperty("address").GetString().ShouldBe("10.9.8.7");
+    }
+
+    [Fact]
+    public async Task Logout_ends_the_cookie_and_its_open_tabs_but_no_other_login()
+    {
+        await using SecuredRig rig = await SecuredRig.StartAsync();
+        ConsoleHost host = HostOf(rig, new ConsoleOptions());
+        string proof = await host.LogInAsync(RequestFrom(Browser), "alice", "alice-secret");
+        string other = await host.LogInAsync(RequestFrom(Browser), "alice", "alice-secret");
+        IConsoleUser tab = (await host.AdmitAsync(RequestFrom(Browser), proof))!;
+        await using StreamHouseClient client = tab.CreateClient();
+        await client.Security.WhoAmIAsync();
+
+        (await host.TryLogOutAsync(proof)).ShouldBeTrue();
+
+        (tab.HasEnded, rig.Access.Passes.Read(proof) is null, rig.Access.Passes.Read(other) is null).ShouldBe((true, true, false));
+        (await Should.ThrowAsync<StreamHouseException>(client.Security.WhoAmIAsync())).Code.ShouldBe(StreamHouseErrorCode.Unauthenticated);
+    }
+
+    [Fact]
+    public void Many_logouts_stay_ended_in_a_bounded_document()
+    {
+        DateTimeOffset[] logins = [.. Enumerable.Range(0, 200).Select(i => DateTimeOffset.UnixEpoch.AddTicks(i * 7 % 200))];
+
+        Logouts ended = logins.Aggregate(new Logouts("alice", [], null, default), (all, began) => all.With(began, began.AddHours(1)));
+        Logouts stored = Rule.Parse(new Rule(Logouts: ended).Format()).Logouts!;
+
+        (stored.Ended.Count, logins.All(stored.Covers), stored.Covers(logins.Max().AddTicks(1))).ShouldBe((Logouts.ListedMax, true, false));
     }
 
     [Fact]

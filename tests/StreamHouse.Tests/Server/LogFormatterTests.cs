@@ -40,8 +40,8 @@ public sealed class LogFormatterTests
     {
         string[] lines = Write(new TextLogFormatter(), new InvalidOperationException("why")).Split('\n');
 
-        lines[0].ShouldMatch(@"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z WARN  StreamHouse\.Test: Stored 3 records of a\+b <é>$");
-        lines[1].ShouldBe("System.InvalidOperationException: why");
+        lines[0].ShouldMatch(@"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z WARN  StreamHouse\.Test: Stored 3 records\\nof a\+b <é>$");
+        lines[1].ShouldBe("  System.InvalidOperationException: why");
     }
 
     private static string Write(ConsoleFormatter formatter, Exception? exception)

@@ -1,8 +1,7 @@
-using System.Text;
 using System.Text.RegularExpressions;
+using StreamHouse.PlainText;
 using StreamHouse.Records;
 using StreamHouse.Rpc.V1;
-using StreamHouse.Services.Browsing.Decoding;
 using StreamHouse.Services.Browsing.Matching;
 using StreamHouse.Services.Browsing.Showing;
 using Record = StreamHouse.Records.Record;
@@ -16,11 +15,9 @@ internal sealed class RecordFilter
 
     private readonly RecordLens _lens;
     private readonly long _sinceMs, _untilMs;
-    private readonly byte[] _key, _headerName, _headerText, _text;
-    private readonly bool _hasHeader;
+    private readonly TextCondition _key, _text, _regex;
+    private readonly (TextCondition Name, TextCondition Text)[] _headers;
     private readonly JsonCondition? _json;
-    private readonly Regex? _regex;
-    private char[] _chars = [];
 
     /// <exception cref="FormatException">A condition is invalid.</exception>
     public RecordFilter(SearchRecordsRequest request, RecordLens lens, Func<string, Regex> compile)
@@ -32,30 +29,37 @@ internal sealed class RecordFilter
         }
         _lens = lens;
         (_sinceMs, _untilMs) = (request.HasSinceMs ? request.SinceMs : long.MinValue, request.HasUntilMs ? request.UntilMs - 1 : long.MaxValue);
-        (_key, _text) = (Encoding.UTF8.GetBytes(wanted.Key), Encoding.UTF8.GetBytes(wanted.Text));
-        string[] header = wanted.Header.Split('=', 2);
-        (_headerName, _headerText) = (Encoding.UTF8.GetBytes(header[0]), Encoding.UTF8.GetBytes(header.ElementAtOrDefault(1) ?? ""));
-        _hasHeader = wanted.Header.Length > 0;
+        bool ignoresCase = wanted.IgnoreCase;
+        (_key, _text) = (new(wanted.Key, ignoresCase, wanted.ExactKey), new(wanted.Text, ignoresCase));
+        // A stored name can have a colon or spaces, so the literal reading counts too.
+        (string Name, string Value) literal = wanted.Header.Split('=', 2) is [var name, var text] ? (name, text) : (wanted.Header, "");
+        _headers = wanted.Header.Length == 0 ? [] :
+        [
+            .. new[] { literal, HeaderText.Split(wanted.Header) ?? (wanted.Header.Trim(), "") }.Distinct()
+                .Select(header => (new TextCondition(header.Name, ignoresCase, isWhole: true), new TextCondition(header.Value, ignoresCase))),
+        ];
         _json = wanted.JsonPath.Length > 0 ? new JsonCondition(wanted.JsonPath) : null;
-        _regex = wanted.Regex.Length > 0 ? compile(wanted.Regex) : null;
+        _regex = new(wanted.Regex, ignoresCase, regex: wanted.Regex.Length > 0 ? compile((ignoresCase ? "(?i)" : "") + wanted.Regex) : null);
     }
 
     /// <summary>The number of values that were too large to be searched completely.</summary>
     public long PartlySearched { get; private set; }
 
     public bool Matches(in Record record) => record.Timestamp >= _sinceMs && record.Timestamp <= _untilMs
-        && (_key.Length == 0 || (!record.IsKeyNull && _lens.KeyOf(record.Key.Span).IndexOf(_key) >= 0))
-        && (!_hasHeader || MatchesHeader(record))
-        && ((_text.Length == 0 && _json is null && _regex is null) || (!record.IsValueNull && MatchesValue(record.Value.Span)));
+        && (_key.IsEmpty || (!record.IsKeyNull && (_key.Matches(_lens.KeyOf(record.Key.Span)) || _key.Matches(_lens.DecodedKeyOf(record.Key.Span)))))
+        && (_headers.Length == 0 || MatchesHeader(record))
+        && ((_text.IsEmpty && _json is null && _regex.IsEmpty) || (!record.IsValueNull && MatchesValue(record.Value.Span)));
 
     private bool MatchesHeader(in Record record)
     {
         foreach (RecordHeaderView header in record.Headers)
         {
-            if ((_headerName.Length == 0 || header.Key.SequenceEqual(_headerName))
-                && _lens.HeaderOf(header.Key, header.Value.Span).IndexOf(_headerText) >= 0)
+            foreach ((TextCondition name, TextCondition text) in _headers)
             {
-                return true;
+                if (name.Matches(header.Key) && text.Matches(_lens.HeaderOf(header.Key, header.Value.Span)))
+                {
+                    return true;
+                }
             }
         }
         return false;
@@ -64,18 +68,11 @@ internal sealed class RecordFilter
     private bool MatchesValue(ReadOnlySpan<byte> stored)
     {
         ReadOnlySpan<byte> value = _lens.ValueOf(stored);
-        bool isMatch = value.IndexOf(_text) >= 0 && (_json is null || _json.Matches(value)) && (_regex is null || _regex.IsMatch(CharsOf(value)));
-        if (!isMatch && (_lens.WasTooLarge || (_regex is not null && value.Length > BoundedBuffer.ValueBytesMax)))
+        bool isMatch = _text.Matches(value) && (_json is null || _json.Matches(value)) && _regex.Matches(value);
+        if (!isMatch && (_lens.WasTooLarge || _text.IsPartialIn(value) || _regex.IsPartialIn(value)))
         {
             PartlySearched++;
         }
         return isMatch;
-    }
-
-    private ReadOnlySpan<char> CharsOf(ReadOnlySpan<byte> value)
-    {
-        value = value[..Math.Min(value.Length, BoundedBuffer.ValueBytesMax)];
-        _chars = _chars.Length >= value.Length ? _chars : new char[Math.Min(2 * value.Length, BoundedBuffer.ValueBytesMax)];
-        return _chars.AsSpan(0, Encoding.UTF8.GetChars(value, _chars));
     }
 }

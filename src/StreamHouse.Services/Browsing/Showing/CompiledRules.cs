@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using StreamHouse.PlainText;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Browsing.Decoding;
 using StreamHouse.Services.Security.Rules;
@@ -30,8 +31,8 @@ internal sealed record CompiledRules(IValueDecoder? Decoder, ShownFormat Format,
             return schema switch
             {
                 { Text.Length: > SchemaCharsMax } => throw new InvalidDataException("It is larger than 128 KiB."),
-                { Type: "avro", Message: "" } => AvroDecoder.Parse(schema.Text),
-                { Type: "protobuf" } => ProtobufDecoder.Parse(schema.Text, schema.Message),
+                { Type: "avro", Message: "" } => AvroDecoder.Parse(TextInput.Clean(schema.Text)),
+                { Type: "protobuf" } => ProtobufDecoder.Parse(TextInput.Clean(schema.Text), schema.Message),
                 _ => throw new InvalidDataException("Its type must be avro or protobuf. Only protobuf takes the name of a message."),
             };
         }

@@ -20,6 +20,7 @@ internal sealed class RecordLens(CompiledRules rules, ShownDecoding wanted)
     // Another decoding would show masked bytes under other names.
     private readonly ShownDecoding _decoding = rules.Masks is { AppliesToValues: true } ? ShownDecoding.Unspecified : wanted;
     private readonly ValueTranslator _translator = new();
+    private readonly KeyDecoder _keys = new();
     private readonly BoundedBuffer _masked = new();
     private ShownFormat _format;
     private string? _problem;
@@ -29,6 +30,9 @@ internal sealed class RecordLens(CompiledRules rules, ShownDecoding wanted)
     public bool WasTooLarge { get; private set; }
 
     public ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> key) => rules.Masks is { } masks ? Note(key, masks.MaskKey(key)) : key;
+
+    /// <summary>Returns a binary key as text, or nothing. Masks have not seen that text, so a topic with masks gets none.</summary>
+    public ReadOnlySpan<byte> DecodedKeyOf(ReadOnlySpan<byte> key) => rules.Masks is null && _decoding != ShownDecoding.None ? _keys.Decode(key) : [];
 
     public ReadOnlySpan<byte> HeaderOf(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) =>
         rules.Masks is { } masks ? Note(value, masks.MaskHeader(name, value)) : value;
@@ -55,10 +59,15 @@ internal sealed class RecordLens(CompiledRules rules, ShownDecoding wanted)
             shown.Format = _format != ShownFormat.Unspecified ? _format : !Utf8.IsValid(value) ? ShownFormat.Binary
                 : value.Length <= BoundedBuffer.ValueBytesMax && JsonValues.IsJson(value) ? ShownFormat.Json : ShownFormat.Text;
             (shown.ValueBytes, shown.Problem, shown.IsValueCut, isCut) = (record.Value.Span.Length, _problem ?? "", isCut, false);
+            if (_format != ShownFormat.Unspecified && rules.Masks is null && !shown.IsValueCut && shown.ValueBytes <= bytesMax)
+            {
+                shown.StoredValue = ByteString.CopyFrom(record.Value.Span);
+            }
         }
         if (!record.IsKeyNull)
         {
             shown.Key = ByteString.CopyFrom(Cut(KeyOf(record.Key.Span), bytesMax, ref isCut));
+            shown.DecodedKey = Encoding.UTF8.GetString(DecodedKeyOf(record.Key.Span));
         }
         int left = bytesMax;
         foreach (RecordHeaderView header in record.Headers)

@@ -68,7 +68,7 @@ internal sealed class Authenticator : IDisposable
     }
 
     /// <summary>Whether a login's token is still valid, and its password is still the user's.</summary>
-    public bool IsCurrent(Login login) => !(login.Expiry <= _clock.GetUtcNow())
+    public bool IsCurrent(Login login) => !(login.Expiry <= _clock.GetUtcNow()) && !login.IsLoggedOut(_rules.Current)
         && login.Credential?.HasSameKey(_rules.Current.Users.GetValueOrDefault(login.User)?.Find(login.Credential.Mechanism)) != false;
 
     public ValueTask<Login> LogInWithPasswordAsync(Origin origin, string user, string password, CancellationToken ct)

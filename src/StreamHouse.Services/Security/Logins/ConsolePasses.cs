@@ -30,7 +30,7 @@ internal sealed class ConsolePasses(RuleKeeper rules, TimeProvider clock)
     {
         PassContent content = new(
             login.User, login.Method, login.UserId, login.Credential?.Mechanism, Fingerprint(login.Credential), login.Expiry, login.IsReadOnly,
-            address.ToString(), login.Alias);
+            address.ToString(), login.Alias, login.Began);
         byte[] json = JsonSerializer.SerializeToUtf8Bytes(content, PassJson.Default.PassContent);
         return Prefix + Base64Url.EncodeToString([.. Sign(json), .. json]);
     }
@@ -54,10 +54,26 @@ internal sealed class ConsolePasses(RuleKeeper rules, TimeProvider clock)
         Login login = new(content.User, content.Method, content.Expiry, credential)
         {
             UserId = content.UserId, IsReadOnly = content.IsReadOnly, Alias = content.Alias,
+            // The passes of older versions have no beginning. Their expiry tells them apart.
+            Began = content.Began ?? content.Expiry?.AddDays(-30),
         };
-        return content.Expiry <= clock.GetUtcNow() || content.Fingerprint != Fingerprint(credential)
+        return content.Expiry <= clock.GetUtcNow() || content.Fingerprint != Fingerprint(credential) || login.IsLoggedOut(rules.Current)
             ? null : (login, IPAddress.Parse(content.Address));
     }
+
+    /// <summary>Ends the login of a pass on all servers, also for its open tabs and for copies of its cookie.</summary>
+    /// <exception cref="Contracts.BrokerException">The metadata did not respond.</exception>
+    public Task EndAsync(string pass) => Read(pass)?.Login is not { Began: { } began, Expiry: { } expiry } login ? Task.CompletedTask : rules.ChangeAsync(
+        (before, changes) =>
+        {
+            // The hour allows for servers whose clocks are behind.
+            foreach (Logouts expired in before.Logouts.Values.Where(logouts => logouts.Expiry < clock.GetUtcNow().AddHours(-1)))
+            {
+                changes.Remove(expired);
+            }
+            changes.Put((before.Logouts.GetValueOrDefault(login.User) ?? new Logouts(login.User, [], null, expiry)).With(began, expiry));
+        },
+        CancellationToken.None);
 
     private byte[] Sign(ReadOnlySpan<byte> json) => HMACSHA256.HashData(Secret.Derive("console passes"), json);
 
@@ -69,7 +85,7 @@ internal sealed class ConsolePasses(RuleKeeper rules, TimeProvider clock)
 /// <summary>The signed part of a pass.</summary>
 internal sealed record PassContent(
     string User, LoginMethod Method, Guid? UserId, ScramMechanism? Mechanism, string? Fingerprint, DateTimeOffset? Expiry, bool IsReadOnly,
-    string Address, string? Alias = null);
+    string Address, string? Alias = null, DateTimeOffset? Began = null);
 
 /// <summary>The form of a pass.</summary>
 [JsonSerializable(typeof(PassContent))]

@@ -1,3 +1,4 @@
+using StreamHouse.Services.Security.Rules;
 using StreamHouse.Services.Security.Users;
 
 namespace StreamHouse.Services.Security.Logins;
@@ -30,8 +31,13 @@ internal sealed record Login(string User, LoginMethod Method, DateTimeOffset? Ex
     /// <summary>Whether the login comes from a read-only console. It may change nothing then, whatever the ACLs say.</summary>
     public bool IsReadOnly { get; init; }
 
+    /// <summary>When a login at the console began. Null for other clients.</summary>
+    public DateTimeOffset? Began { get; init; }
+
     /// <summary>The login of clients that have none.</summary>
     public static Login Anonymous { get; } = new(Users.User.Anonymous, LoginMethod.None);
+
+    public bool IsLoggedOut(AccessRules rules) => Began is { } began && rules.Logouts.GetValueOrDefault(User)?.Covers(began) == true;
 }
 
 /// <summary>The names of the SASL mechanisms.</summary>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Microsoft.IdentityModel.Tokens;
+using StreamHouse.PlainText;
 using StreamHouse.Services.Logs;
 
 namespace StreamHouse.Services.Security.Logins;
@@ -58,11 +59,12 @@ internal sealed class SigningKeys(string source, TimeProvider clock, ILogger log
     {
         try
         {
-            string document = AddressOf(source) is { } address ? await _http.GetStringAsync(address) : await File.ReadAllTextAsync(source);
+            string document = AddressOf(source) is { } address ? await _http.GetStringAsync(address) : await Task.Run(() => TextInput.ReadFile(source));
             _current = [.. new JsonWebKeySet(document).GetSigningKeys().OfType<AsymmetricSecurityKey>()];
             return _current.Length > 0 ? null : Report("It contains no RSA or EC key for signatures.");
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or HttpRequestException or OperationCanceledException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException
+            or HttpRequestException or OperationCanceledException)
         {
             return Report(e.Message);
         }

@@ -17,6 +17,7 @@ internal sealed class AccessRules
         Quotas = new QuotaIndex([.. byId.Values.Select(r => r.Quota).OfType<Quota>()]);
         Users = byId.Values.Select(r => r.User).OfType<User>().ToDictionary(u => u.Name, StringComparer.Ordinal);
         Records = byId.Values.Select(r => r.Records).OfType<RecordRules>().ToDictionary(r => r.Topic, StringComparer.Ordinal);
+        Logouts = byId.Values.Select(r => r.Logouts).OfType<Logouts>().ToDictionary(l => l.User, StringComparer.Ordinal);
         Credentials = Enum.GetValues<ScramMechanism>().ToDictionary(
             m => m, m => Users.Values.OrderBy(u => u.Id).Select(u => u.Find(m)).OfType<ScramCredential>().ToArray());
     }
@@ -37,6 +38,9 @@ internal sealed class AccessRules
 
     /// <summary>The schemas and masks, by topic.</summary>
     public IReadOnlyDictionary<string, RecordRules> Records { get; }
+
+    /// <summary>The ended logins at the console, by user.</summary>
+    public IReadOnlyDictionary<string, Logouts> Logouts { get; }
 
     /// <summary>The credentials of all users, in the same order on every server.</summary>
     public IReadOnlyDictionary<ScramMechanism, ScramCredential[]> Credentials { get; }

@@ -9,7 +9,8 @@ using StreamHouse.Services.Security.Users;
 namespace StreamHouse.Services.Security.Rules;
 
 /// <summary>One stored document. Exactly one of its parts is set. A document of a newer version may have none that this one knows.</summary>
-internal sealed record Rule(Acl? Acl = null, User? User = null, Quota? Quota = null, ClusterSecret? Secret = null, RecordRules? Records = null)
+internal sealed record Rule(
+    Acl? Acl = null, User? User = null, Quota? Quota = null, ClusterSecret? Secret = null, RecordRules? Records = null, Logouts? Logouts = null)
 {
     public const string SecretId = "secret";
 
@@ -20,6 +21,8 @@ internal sealed record Rule(Acl? Acl = null, User? User = null, Quota? Quota = n
     public static string IdOf(QuotaEntity entity) => Hash("quota", JsonSerializer.SerializeToUtf8Bytes(entity, RuleJson.Default.QuotaEntity));
 
     public static string IdOfRecords(string topic) => Hash("records", Encoding.UTF8.GetBytes(topic));
+
+    public static string IdOfLogouts(string user) => Hash("logouts", Encoding.UTF8.GetBytes(user));
 
     public static Rule Parse(string document) => JsonSerializer.Deserialize(document, RuleJson.Default.Rule)!;
 

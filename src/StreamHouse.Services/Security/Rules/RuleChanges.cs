@@ -27,4 +27,8 @@ internal sealed class RuleChanges
         _byId[Rule.IdOfRecords(rules.Topic)] = rules is { Schema: null, Masks: null } ? null : new Rule(Records: rules);
 
     public void Put(ClusterSecret secret) => _byId[Rule.SecretId] = new Rule(Secret: secret);
+
+    public void Put(Logouts logouts) => _byId[Rule.IdOfLogouts(logouts.User)] = new Rule(Logouts: logouts);
+
+    public void Remove(Logouts logouts) => _byId[Rule.IdOfLogouts(logouts.User)] = null;
 }

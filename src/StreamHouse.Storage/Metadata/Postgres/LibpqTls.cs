@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Npgsql;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Storage.Metadata.Postgres;
 
@@ -93,6 +94,18 @@ internal sealed class LibpqTls
             : throw new AuthenticationException($"The server's certificate is not for the host {name}. Correct the host, or use sslmode=verify-ca.");
     }
 
+    private static string ReadRoots(string path)
+    {
+        try
+        {
+            return TextInput.ReadFile(path, isLenient: true);
+        }
+        catch (InvalidDataException e)
+        {
+            throw new IOException($"The file '{path}' cannot be read: {e.Message}", e);
+        }
+    }
+
     // Reads the file for each connection, so that a new authority needs no restart.
     private X509ChainPolicy ReadPolicy()
     {
@@ -100,7 +113,7 @@ internal sealed class LibpqTls
         if (_roots is not null)
         {
             policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-            policy.CustomTrustStore.ImportFromPemFile(_roots);
+            policy.CustomTrustStore.ImportFromPem(ReadRoots(_roots));
             if (policy.CustomTrustStore.Count == 0)
             {
                 policy.CustomTrustStore.Add(X509CertificateLoader.LoadCertificateFromFile(_roots));

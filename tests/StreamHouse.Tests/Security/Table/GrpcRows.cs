@@ -82,6 +82,7 @@ internal static class GrpcRows
         Row("Cluster/JoinNode", new JoinNodeRequest(), OnCluster(Alter)),
         Row("Cluster/LeaveNode", new LeaveNodeRequest(), OnCluster(Alter)),
         Row("Cluster/ListSettings", new ListSettingsRequest(), OnCluster(DescribeConfigs)),
+        Row("Inspection/ListServerSettings", new ListServerSettingsRequest(), OnCluster(DescribeConfigs)),
         Row("Cluster/ChangeSettings", new ChangeSettingsRequest(), OnCluster(AlterConfigs)),
 
         Row("Consumer/Fetch", new FetchRequest { Topic = Topic }, OnTopic(Read)),
@@ -114,6 +115,7 @@ internal static class GrpcRows
             OnTransaction(Write), OnGroup(Read), OnTopic(Read)),
         Row("Transaction/End", new EndTransactionRequest { TransactionalId = Id }, OnTransaction(Write)),
         Row("Transaction/Describe", new DescribeTransactionRequest { TransactionalId = Id }, OnTransaction(Describe)),
+        Row("Transaction/Abort", new AbortTransactionRequest { TransactionalId = Id }, OnCluster(Alter)),
         Row("Transaction/List", _ => new ListTransactionsRequest(), Id, OnTransaction(Describe)),
 
         Row("Record/Search", new SearchRecordsRequest { Topic = Topic }, OnTopic(Read)),

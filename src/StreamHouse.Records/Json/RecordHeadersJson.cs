@@ -1,18 +1,19 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
-using StreamHouse.FrontEnds.Http.Requests;
-using StreamHouse.Records;
 
-namespace StreamHouse.FrontEnds.Http.Produce;
+namespace StreamHouse.Records.Json;
 
 /// <summary>Reads a record's headers: <c>{"name":"value"}</c>, or <c>[{"key":"name","value":"value"}]</c> to keep order and repeated names.</summary>
 internal static class RecordHeadersJson
 {
+    private static readonly byte[][] Names = JsonField.NamesOf(["key", "name", "value", "valueBase64", "valueEncoding"]);
+
     public static RecordHeader[] Read(JsonField headers, FieldEncoding encoding, string where) => headers.Kind switch
     {
         JsonTokenType.None or JsonTokenType.Null => [],
         JsonTokenType.StartObject => ReadObject(headers, encoding, where),
         JsonTokenType.StartArray => ReadArray(headers, encoding, where),
-        _ => throw Arguments.Invalid($"'{where}' must be an object or an array."),
+        _ => throw new RecordJsonException($"'{where}' must be an object or an array."),
     };
 
     private static RecordHeader[] ReadObject(JsonField headers, FieldEncoding encoding, string where)
@@ -42,26 +43,22 @@ internal static class RecordHeadersJson
     {
         if (header.Kind != JsonTokenType.StartObject)
         {
-            throw Arguments.Invalid($"'{where}' must be an object with 'key' and 'value'.");
+            throw new RecordJsonException($"'{where}' must be an object with 'key' and 'value'.");
         }
-        JsonField key = default, value = default;
-        Utf8JsonReader reader = header.Open();
-        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+        Fields fields = default;
+        if (header.Split(Names, fields) is { } unknown)
         {
-            if (reader.ValueTextEquals("key"u8))
-            {
-                key = JsonField.Take(header.Text, ref reader);
-            }
-            else if (reader.ValueTextEquals("value"u8))
-            {
-                value = JsonField.Take(header.Text, ref reader);
-            }
-            else
-            {
-                throw Arguments.Invalid($"'{where}.{reader.GetString()}' is unknown. A header has the fields key and value.");
-            }
+            throw new RecordJsonException($"'{where}.{unknown}' is unknown. A header has the fields key and value.");
         }
-        string name = key.String($"{where}.key") ?? throw Arguments.Invalid($"'{where}.key' is missing.");
-        return new RecordHeader(name, value.Decode(encoding, $"{where}.value"));
+        (JsonField key, JsonField value, JsonField base64) = (fields[0].IsMissing ? fields[1] : fields[0], fields[2], fields[3]);
+        string name = key.String($"{where}.key") ?? throw new RecordJsonException($"'{where}.key' is missing.");
+        encoding = new FieldEncodings(encoding, null).With(fields[4].String($"{where}.valueEncoding"), null, $"{where}.").Value;
+        return new RecordHeader(name, value.DecodeOr(base64, encoding, $"{where}.value"));
+    }
+
+    [InlineArray(5)]
+    private struct Fields
+    {
+        private JsonField _first;
     }
 }

@@ -1,6 +1,4 @@
-using StreamHouse.FrontEnds.Http.Requests;
-
-namespace StreamHouse.FrontEnds.Http;
+namespace StreamHouse.Records.Json;
 
 /// <summary>How JSON represents the bytes of a record's key, value or header.</summary>
 internal enum FieldEncoding
@@ -20,6 +18,9 @@ internal enum FieldEncoding
 /// <param name="AskedKey">Encoding of the key and of header values, string or base64. Null if the client did not choose one.</param>
 internal readonly record struct FieldEncodings(FieldEncoding Value, FieldEncoding? AskedKey)
 {
+    /// <summary>Whether a value that is no string is stored as its JSON text, without the encoding <c>json</c>.</summary>
+    public bool AcceptsAnyValue { get; init; }
+
     /// <summary>Encoding of the key and of header values. Without a choice of the client: base64 if the value is base64, otherwise string.</summary>
     public FieldEncoding Key => AskedKey ?? (Value == FieldEncoding.Base64 ? FieldEncoding.Base64 : FieldEncoding.String);
 
@@ -36,15 +37,15 @@ internal readonly record struct FieldEncodings(FieldEncoding Value, FieldEncodin
             "string" => FieldEncoding.String,
             "base64" => FieldEncoding.Base64,
             "json" => FieldEncoding.Json,
-            _ => throw Arguments.Invalid($"'{where}encoding' is '{encoding}'. It must be string, base64 or json."),
+            _ => throw new RecordJsonException($"'{where}encoding' is '{encoding}'. It must be string, base64 or json."),
         };
         FieldEncoding? key = keyEncoding switch
         {
             null => AskedKey,
             "string" => FieldEncoding.String,
             "base64" => FieldEncoding.Base64,
-            _ => throw Arguments.Invalid($"'{where}keyEncoding' is '{keyEncoding}'. It must be string or base64."),
+            _ => throw new RecordJsonException($"'{where}keyEncoding' is '{keyEncoding}'. It must be string or base64."),
         };
-        return new FieldEncodings(value, key);
+        return this with { Value = value, AskedKey = key };
     }
 }

@@ -1,8 +1,7 @@
 using System.Text.Json;
 using System.Text.Unicode;
-using StreamHouse.FrontEnds.Http.Requests;
 
-namespace StreamHouse.FrontEnds.Http.Produce;
+namespace StreamHouse.Records.Json;
 
 /// <summary>A value in a JSON text, not decoded yet: its encoding may come later in the text. It refers to the text without a copy.</summary>
 internal readonly struct JsonField
@@ -53,21 +52,48 @@ internal readonly struct JsonField
         }
         if (Kind != JsonTokenType.String)
         {
-            throw Arguments.Invalid($"'{where}' must be a string or null with encoding {(encoding == FieldEncoding.Base64 ? "base64" : "string")}.");
+            throw new RecordJsonException($"'{where}' must be a string or null with encoding {(encoding == FieldEncoding.Base64 ? "base64" : "string")}.");
         }
         Utf8JsonReader reader = Open();
         if (encoding == FieldEncoding.Base64)
         {
-            return reader.TryGetBytesFromBase64(out byte[]? bytes) ? bytes : throw Arguments.Invalid($"'{where}' is not valid base64.");
+            return reader.TryGetBytesFromBase64(out byte[]? bytes) ? bytes : throw new RecordJsonException($"'{where}' is not valid base64.");
         }
         return reader.ValueIsEscaped ? Unescape(ref reader, where) : Unquote(where);
+    }
+
+    /// <summary>Decodes the value, or else its twin whose name ends with Base64.</summary>
+    public ReadOnlyMemory<byte>? DecodeOr(JsonField base64, FieldEncoding encoding, string where) =>
+        base64.Kind is JsonTokenType.None or JsonTokenType.Null ? Decode(encoding, where)
+            : Kind is JsonTokenType.None or JsonTokenType.Null ? base64.Decode(FieldEncoding.Base64, $"{where}Base64")
+            : throw new RecordJsonException($"'{where}' and '{where}Base64' are both set. Remove one.");
+
+    public static byte[][] NamesOf(IEnumerable<string> names) => [.. names.Select(System.Text.Encoding.UTF8.GetBytes)];
+
+    /// <summary>Puts each member of this object at the index of its name. Returns the first unknown name, or null.</summary>
+    public string? Split(byte[][] names, Span<JsonField> members)
+    {
+        Utf8JsonReader reader = Open();
+        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+        {
+            int at = 0;
+            while (!reader.ValueTextEquals(names[at]))
+            {
+                if (++at == names.Length)
+                {
+                    return reader.GetString();
+                }
+            }
+            members[at] = Take(_text, ref reader);
+        }
+        return null;
     }
 
     public string? String(string where) => Kind switch
     {
         JsonTokenType.None or JsonTokenType.Null => null,
         JsonTokenType.String => Text16(where),
-        _ => throw Arguments.Invalid($"'{where}' must be a string."),
+        _ => throw new RecordJsonException($"'{where}' must be a string."),
     };
 
     public long? Number(string where, long min, long max)
@@ -79,7 +105,7 @@ internal readonly struct JsonField
         Utf8JsonReader reader = Open();
         return Kind == JsonTokenType.Number && reader.TryGetInt64(out long number) && number >= min && number <= max
             ? number
-            : throw Arguments.Invalid($"'{where}' must be a whole number from {min} to {max}.");
+            : throw new RecordJsonException($"'{where}' must be a whole number from {min} to {max}.");
     }
 
     /// <summary>Creates a reader at the value's first token.</summary>
@@ -111,6 +137,6 @@ internal readonly struct JsonField
         }
     }
 
-    private static BadHttpRequestException NotText(string where) =>
-        new($"'{where}' is not valid UTF-8 text. Send bytes as base64.", StatusCodes.Status400BadRequest);
+    private static RecordJsonException NotText(string where) =>
+        new($"'{where}' is not valid UTF-8 text. Save text as UTF-8, not in an encoding such as Windows-1252. Send bytes as base64.");
 }

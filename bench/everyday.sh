@@ -1,0 +1,68 @@
+# shellcheck shell=bash disable=SC2154
+# Typed handlers beside Confluent.Kafka, and imports of two sizes. Sourced by bench.sh.
+
+everyday_orders=4000000
+everyday_client=bench/StreamHouse.ConfluentBenchmark
+
+prepare_everyday() {
+  dotnet build $everyday_client --configuration Release --nologo --verbosity quiet -p:RunAnalyzers=false >&2
+  start_server "$work/everyday"
+  "$programs/streamctl" topic create orders --partitions 4 >/dev/null
+  seq $everyday_orders |
+    awk '{ c = "customer-" $1 % 1000; printf "%s\t{\"id\":%d,\"customer\":\"%s\",\"item\":\"book\",\"count\":2,\"total\":19.9}\n", c, $1, c }' |
+    "$programs/streamctl" produce orders --key-separator '\t' >/dev/null
+  "$programs/streamctl" consume orders --output json >"$work/large.jsonl"
+  awk 'NR % 10 == 0' "$work/large.jsonl" >"$work/small.jsonl"
+}
+
+everyday_handlers() { # kind, address, orders
+  note "handlers_$1" "$(timeout 300 $everyday_client/bin/Release/net10.0/StreamHouse.ConfluentBenchmark handlers "$@")"
+}
+
+everyday_import() { # size
+  local seconds mib
+  "$programs/streamctl" topic create imported --partitions 4 >/dev/null
+  read -r seconds mib < <(python3 -c '
+import resource, subprocess, sys, time
+began = time.monotonic()
+subprocess.run(sys.argv[1:], check=True, stdout=subprocess.DEVNULL)
+print(time.monotonic() - began, resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss / 1024)
+' "$programs/streamctl" produce imported --input json --file "$work/$1.jsonl")
+  "$programs/streamctl" topic delete imported --yes >/dev/null 2>&1
+  note "import_$1" "$seconds"
+  note "import_mib_$1" "$mib"
+}
+
+round_everyday() {
+  local side sides=(ours theirs)
+  [ $(($1 % 2)) = 1 ] || sides=(theirs ours)
+  for side in "${sides[@]}"; do
+    case $side in
+      ours) everyday_handlers streamhouse "$STREAMHOUSE_ADDR" $everyday_orders ;;
+      theirs) everyday_handlers confluent "$kafka_address" $everyday_orders ;;
+    esac
+  done
+  everyday_handlers confluent-default "$kafka_address" $((everyday_orders / 4))
+  everyday_handlers serializer - $everyday_orders
+  note handlers_ratio "$(ratio handlers_streamhouse handlers_confluent)"
+  note handlers_default_ratio "$(ratio handlers_streamhouse handlers_confluent-default)"
+  everyday_import large
+  everyday_import small
+  note import_ratio "$(ratio import_large import_small)"
+}
+
+table_everyday() {
+  cat <<T
+| JSON orders of 77 bytes | result | target |
+| --- | --- | --- |
+| handlers, records/s | $(summary handlers_streamhouse) | |
+| Confluent.Kafka with fetch.queue.backoff.ms=10, records/s | $(summary handlers_confluent) | |
+| handlers over that | $(summary handlers_ratio %.2f) | 3 |
+| Confluent.Kafka with its default fetching, records/s | $(summary handlers_confluent-default) | |
+| handlers over that | $(summary handlers_default_ratio %.2f) | 3 |
+| the serializer alone on one thread, records/s | $(summary handlers_serializer) | |
+| import of 400,000 records | $(summary import_small %.2f) s, $(summary import_mib_small) MiB | |
+| import of 4,000,000 records | $(summary import_large %.2f) s, $(summary import_mib_large) MiB | the same memory |
+| the second time over the first | $(summary import_ratio %.1f) | at most 11 |
+T
+}

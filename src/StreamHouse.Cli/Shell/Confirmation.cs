@@ -1,0 +1,29 @@
+using System.CommandLine;
+
+namespace StreamHouse.Cli.Shell;
+
+/// <summary>Says what a command is about to delete, and asks a person first. A script is not asked.</summary>
+internal sealed class Confirmation(Terminal terminal)
+{
+    public Option<bool> Yes { get; } = new("--yes", "-y") { Description = "Do not ask before records are deleted" };
+
+    /// <param name="parse">The command line.</param>
+    /// <param name="loss">What is deleted. Null if nothing is.</param>
+    /// <exception cref="CommandException">The person has not agreed.</exception>
+    public async Task AskAsync(ParseResult parse, string? loss, CancellationToken ct)
+    {
+        if (loss is null)
+        {
+            return;
+        }
+        terminal.Error.WriteLine(loss);
+        if (terminal is { IsInputInteractive: true, IsErrorInteractive: true } && !parse.GetValue(Yes))
+        {
+            terminal.Error.Write("This cannot be undone. Continue? [y/N] ");
+            if ((await terminal.Answers.ReadTextAsync(ct))?.Trim().ToLowerInvariant() is not ("y" or "yes"))
+            {
+                throw new CommandException(ExitCode.Failure, "Nothing was changed.", "Answer y, or pass --yes.");
+            }
+        }
+    }
+}

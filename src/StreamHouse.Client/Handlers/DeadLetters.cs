@@ -1,0 +1,61 @@
+using System.Globalization;
+using System.Text;
+using StreamHouse.Client.Topics;
+using StreamHouse.Records;
+
+namespace StreamHouse.Client.Handlers;
+
+/// <summary>Writes the records that a group cannot handle to their own topic, with the stored key, value and headers. Thread-safe.</summary>
+internal sealed class DeadLetters(StreamHouseClient client, string source, string group, string? name) : IAsyncDisposable
+{
+    private const string Suffix = ".dead-letters";
+    private const int NameCharsMax = 249, HeadersBytesMax = 64 << 10;
+
+    // The application's own producer may have a transactional id, or weaker acknowledgements.
+    private readonly Producer _producer = client.CreateProducer(new ProducerOptions { Compression = CompressionCodec.Zstd });
+
+    public string Topic { get; } = name
+        ?? string.Concat($"{source}.{group}".Take(NameCharsMax - Suffix.Length).Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' ? c : '-')) + Suffix;
+
+    /// <summary>Completes when the copy is durable. It gets the present time, so that retention counts from the failure.</summary>
+    public async Task WriteAsync(ConsumedRecord record, int attempts, string cause, CancellationToken ct)
+    {
+        RecordHeader[] headers =
+        [
+            Header(DeadLetterHeaders.Topic, record.Topic), Header(DeadLetterHeaders.Partition, record.Partition),
+            Header(DeadLetterHeaders.Offset, record.Offset), Header(DeadLetterHeaders.Timestamp, record.TimestampMs),
+            Header(DeadLetterHeaders.Group, group), Header(DeadLetterHeaders.Attempts, attempts), Header(DeadLetterHeaders.Error, cause),
+            .. record.Headers.Where(header => !header.Key.StartsWith(DeadLetterHeaders.Prefix, StringComparison.Ordinal)),
+        ];
+        try
+        {
+            await _producer.SendAsync(Topic, record.Key, record.Value, headers, ct: ct);
+        }
+        catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.UnknownTopic)
+        {
+            await CreateTopicAsync(ct);
+            await _producer.SendAsync(Topic, record.Key, record.Value, headers, ct: ct);
+        }
+    }
+
+    public ValueTask DisposeAsync() => _producer.DisposeAsync();
+
+    private static RecordHeader Header(string name, IConvertible value) => new(name, Encoding.UTF8.GetBytes(value.ToString(CultureInfo.InvariantCulture)));
+
+    private async Task CreateTopicAsync(CancellationToken ct)
+    {
+        TopicDetails like = await client.Admin.GetTopicAsync(source, ct);
+        long bytesMax = Math.Clamp(new TopicLimits(like.EffectiveConfig).BatchBytes, 1 << 20, 32 << 20) + HeadersBytesMax;
+        Dictionary<string, string> settings = new() { ["retention.ms"] = "-1", ["max.message.bytes"] = bytesMax.ToString(CultureInfo.InvariantCulture) };
+        try
+        {
+            await client.Admin.CreateTopicAsync(
+                new NewTopic(Topic) { Partitions = 1, Durability = like.Topic.Durability, ReplicationFactor = like.Topic.ReplicationFactor, Config = settings },
+                ct);
+        }
+        catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.TopicAlreadyExists)
+        {
+            // Another lane or member was faster.
+        }
+    }
+}

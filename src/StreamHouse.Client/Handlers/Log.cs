@@ -1,0 +1,22 @@
+using Microsoft.Extensions.Logging;
+
+namespace StreamHouse.Client.Handlers;
+
+internal static partial class Log
+{
+    [LoggerMessage(1, LogLevel.Warning, "Attempt {Attempt} of {Group} failed at offset {Offset} of {Partition}. Retrying: {Cause}")]
+    public static partial void Retrying(ILogger logger, int attempt, string group, long offset, TopicPartition partition, string cause);
+
+    [LoggerMessage(2, LogLevel.Error, "{Group} has copied offset {Offset} of {Partition} to {DeadLetterTopic}: {Cause}")]
+    public static partial void DeadLettered(
+        ILogger logger, string group, long offset, TopicPartition partition, string deadLetterTopic, string cause, Exception exception);
+
+    [LoggerMessage(3, LogLevel.Error, "{Group} has stopped {Partition} at offset {Offset}: {Cause} Mend the cause, and restart the program")]
+    public static partial void Stopped(ILogger logger, string group, TopicPartition partition, long offset, string cause, Exception exception);
+
+    [LoggerMessage(4, LogLevel.Error, "{Group} cannot read {Topic}: {Cause}")]
+    public static partial void CannotRead(ILogger logger, string group, string topic, string cause);
+
+    [LoggerMessage(5, LogLevel.Warning, "A handler of {Group} ignores its cancellation. {Partition} is released while it runs")]
+    public static partial void StillRunning(ILogger logger, string group, TopicPartition partition);
+}

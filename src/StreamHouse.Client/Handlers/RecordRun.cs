@@ -1,0 +1,84 @@
+using System.Buffers;
+using StreamHouse.Records;
+
+namespace StreamHouse.Client.Handlers;
+
+/// <summary>
+/// Copies of records of one partition, which one lane handles in order. The dispatcher fills it, and then the lane owns its buffers. Other threads
+/// read only its progress.
+/// </summary>
+internal sealed class RecordRun : IDisposable
+{
+    private const int EntryBytes = 40, HeaderBytes = 128;
+
+    private byte[] _bytes = [];
+    private Entry[] _entries = [];
+    private int _length;
+    private long _next, _begun = -1;
+
+    public int Count { get; private set; }
+
+    /// <summary>About the memory of the records.</summary>
+    public long SizeBytes { get; private set; } = 1024;
+
+    /// <summary>The offset of the first record that is not done. <see cref="long.MaxValue"/> if all are.</summary>
+    public long Next => Volatile.Read(ref _next);
+
+    /// <summary>The offset of the last record that the lane has taken, or -1.</summary>
+    public long Begun => Volatile.Read(ref _begun);
+
+    public ref readonly Entry this[int index] => ref _entries[index];
+
+    /// <returns>The bytes that the record adds.</returns>
+    public long Add(in Record record)
+    {
+        ReadOnlySpan<byte> key = record.Key.Span, value = record.Value.Span;
+        Reserve(ref _bytes, _length, key.Length + value.Length);
+        Reserve(ref _entries, Count, 1);
+        key.CopyTo(_bytes.AsSpan(_length));
+        value.CopyTo(_bytes.AsSpan(_length + key.Length));
+        List<RecordHeader>? headers = record.HeaderCount == 0 ? null : ConsumedRecord.HeadersOf(record);
+        _next = Count == 0 ? record.Offset : _next;
+        _entries[Count++] = new Entry(record.Offset, record.Timestamp, _length, record.Key.LengthOrMinusOne, record.Value.LengthOrMinusOne, headers);
+        _length += key.Length + value.Length;
+        long added = EntryBytes + key.Length + value.Length;
+        for (int i = 0; i < headers?.Count; i++)
+        {
+            added += HeaderBytes + (2L * headers[i].Key.Length) + (headers[i].Value?.Length ?? 0);
+        }
+        SizeBytes += added;
+        return added;
+    }
+
+    public OptionalBytes KeyOf(in Entry entry) => entry.KeyBytes < 0 ? default : new(_bytes.AsSpan(entry.At, entry.KeyBytes));
+
+    public OptionalBytes ValueOf(in Entry entry) =>
+        entry.ValueBytes < 0 ? default : new(_bytes.AsSpan(entry.At + Math.Max(0, entry.KeyBytes), entry.ValueBytes));
+
+    /// <summary>Takes a record. It is a full fence: see <see cref="PartitionProgress.TryBegin"/>.</summary>
+    public void Begin(long offset) => Interlocked.Exchange(ref _begun, offset);
+
+    public void Finish(int index) => Volatile.Write(ref _next, index + 1 < Count ? _entries[index + 1].Offset : long.MaxValue);
+
+    public void Dispose()
+    {
+        _entries.AsSpan(0, Count).Clear();
+        ArrayPool<Entry>.Shared.Return(_entries);
+        ArrayPool<byte>.Shared.Return(_bytes);
+        (_entries, _bytes, Count) = ([], [], 0);
+    }
+
+    private static void Reserve<T>(ref T[] array, int used, int more)
+    {
+        if (array.Length - used < more)
+        {
+            T[] larger = ArrayPool<T>.Shared.Rent(Math.Max(used + more, 2 * used));
+            array.AsSpan(0, used).CopyTo(larger);
+            ArrayPool<T>.Shared.Return(array, clearArray: typeof(T) != typeof(byte));
+            array = larger;
+        }
+    }
+
+    /// <summary>A record. A length of -1 stands for null.</summary>
+    public readonly record struct Entry(long Offset, long TimestampMs, int At, int KeyBytes, int ValueBytes, IReadOnlyList<RecordHeader>? Headers);
+}

@@ -1,0 +1,107 @@
+using System.Globalization;
+using StreamHouse.PlainText;
+
+namespace StreamHouse.Client.Topics;
+
+/// <summary>Tells people how many records a step deletes, before they take it. It counts offsets, so markers and gaps count too.</summary>
+internal static class Losses
+{
+    // A topic without a leader cannot be counted, but must still be deletable.
+    private static readonly TimeSpan CountTimeMax = TimeSpan.FromSeconds(5);
+
+    /// <summary>Returns the range of offsets of each partition.</summary>
+    public static async Task<Dictionary<int, (long Start, long End)>> ReadRangesAsync(Admin admin, string topic, CancellationToken ct)
+    {
+        IReadOnlyList<OffsetInfo> starts = await admin.ListOffsetsAsync(topic, OffsetSpec.Earliest, ct: ct);
+        IReadOnlyList<OffsetInfo> ends = await admin.ListOffsetsAsync(topic, OffsetSpec.Latest, ct: ct);
+        return starts.Join(ends, o => o.Partition, o => o.Partition, (start, end) => (start.Partition, (start.Offset, Math.Max(start.Offset, end.Offset))))
+            .ToDictionary();
+    }
+
+    /// <summary>Counts the records of a topic, also those of open transactions. Returns null if the server cannot tell.</summary>
+    public static Task<long?> CountAsync(Admin admin, string topic, CancellationToken ct) => TryAsync(
+        async limit => (await admin.GetTopicAsync(topic, limit)).Partitions is var all && all.All(p => p.Leader.Length > 0 && p.HighWatermark >= 0)
+            ? all.Sum(p => p.HighWatermark - p.LogStartOffset) : null,
+        ct);
+
+    /// <summary>Such as <c>1,204 records</c>.</summary>
+    public static string Describe(long? records) => records is null
+        ? "an unknown number of records" : string.Create(CultureInfo.InvariantCulture, $"{records:N0} record{(records == 1 ? "" : "s")}");
+
+    /// <summary>Says in a sentence what a change of settings deletes. Returns null if it deletes nothing.</summary>
+    public static async Task<string?> OfChangeAsync(StreamHouseClient client, string topic, TopicChanges changes, DateTimeOffset now, CancellationToken ct)
+    {
+        if (!changes.SetConfig.Keys.Concat(changes.ResetConfig).Any(name => name is "retention.ms" or "retention.bytes" or "cleanup.policy"))
+        {
+            return null;
+        }
+        IReadOnlyList<TopicSettingInfo> settings;
+        try
+        {
+            settings = await client.Topics.ListSettingsAsync(topic, ct);
+        }
+        catch (StreamHouseException e) when (e.Code is StreamHouseErrorCode.Protocol or StreamHouseErrorCode.TopicNotAuthorized)
+        {
+            return $"This change may delete records of {topic}.";
+        }
+        TopicLimits before = new(settings.ToDictionary(s => s.Name, s => s.Value));
+        TopicLimits after = new(settings.ToDictionary(
+            s => s.Name, s => changes.SetConfig.GetValueOrDefault(s.Name) ?? (changes.ResetConfig.Contains(s.Name) ? s.Default : s.Value)));
+        List<string> parts = [];
+        if (after.RetentionMs < before.RetentionMs && await TryAsync(limit => CountOlderAsync(client, topic, after, now, limit), ct) is not 0 and var old)
+        {
+            parts.Add($"A retention of {Durations.Format(after.RetentionMs)} deletes {Describe(old)} of {topic}.");
+        }
+        if (after.RetentionBytes < before.RetentionBytes && await TryAsync(limit => CountExcessAsync(client, topic, after, limit), ct) is not 0 and var excess)
+        {
+            parts.Add($"A limit of {Sizes.Format(after.RetentionBytes)} deletes {(excess is null ? "" : "about ")}{Describe(excess)} of {topic}.");
+        }
+        if (after.Compacts && !before.Compacts && await CountAsync(client.Admin, topic, ct) is not 0 and var all)
+        {
+            parts.Add($"Compaction deletes all but the newest record of each key, among {Describe(all)} of {topic}.");
+        }
+        return parts.Count > 0 ? string.Join(' ', parts) : null;
+    }
+
+    private static async Task<long?> CountOlderAsync(StreamHouseClient client, string topic, TopicLimits limits, DateTimeOffset now, CancellationToken ct)
+    {
+        // Retention runs about once a minute. A limit of 3 s must not look harmless because the records are 2 s old.
+        long keptMs = Math.Max(0, now.AddMinutes(1).ToUnixTimeMilliseconds() - limits.RetentionMs);
+        Dictionary<int, (long Start, long End)> ranges = await ReadRangesAsync(client.Admin, topic, ct);
+        return (await client.Admin.ListOffsetsAsync(topic, OffsetSpec.At(DateTimeOffset.FromUnixTimeMilliseconds(keptMs)), ranges.Keys, ct))
+            .Sum(kept => Math.Max(0, (kept.Offset < 0 ? ranges[kept.Partition].End : kept.Offset) - ranges[kept.Partition].Start));
+    }
+
+    // Objects tell the size of each partition. Newer records are estimated by the topic's average.
+    private static async Task<long?> CountExcessAsync(StreamHouseClient client, string topic, TopicLimits limits, CancellationToken ct)
+    {
+        Dictionary<int, (long Start, long End)> ranges = await ReadRangesAsync(client.Admin, topic, ct);
+        Dictionary<int, (long Bytes, long Offsets)> stored = await client.Admin.ListSegmentsAsync(topic, ct: ct)
+            .AggregateBy(s => s.Partition, (0L, 0L), (sum, s) => (sum.Item1 + s.Length, sum.Item2 + s.EndOffset - s.BaseOffset))
+            .ToDictionaryAsync(cancellationToken: ct);
+        long records = ranges.Values.Sum(range => range.End - range.Start);
+        if ((await client.Topics.ListPartitionsAsync(topic, limit: 1, ct: ct)).Bytes is not (> 0 and var bytes) || records == 0)
+        {
+            return records == 0 ? 0 : null;
+        }
+        return ranges.Sum(range =>
+        {
+            (long size, long offsets) = stored.GetValueOrDefault(range.Key, (bytes, records));
+            return (long)Math.Ceiling(Math.Max(0, range.Value.End - range.Value.Start - ((double)limits.RetentionBytes * offsets / Math.Max(1, size))));
+        });
+    }
+
+    private static async Task<long?> TryAsync(Func<CancellationToken, Task<long?>> count, CancellationToken ct)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(CountTimeMax);
+        try
+        {
+            return await count(limit.Token);
+        }
+        catch (Exception e) when (e is StreamHouseException or OperationCanceledException && !ct.IsCancellationRequested)
+        {
+            return e is StreamHouseException { Code: StreamHouseErrorCode.UnknownTopic } ? 0 : null;
+        }
+    }
+}

@@ -1,0 +1,71 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+
+namespace StreamHouse.Client;
+
+/// <summary>Decides the bytes of typed keys and values. Strings are UTF-8 and bytes stay bytes, so that other clients read them as they are.</summary>
+internal static class TypedBytes
+{
+    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    /// <summary>Writes whole numbers and GUIDs as text, so that the key 42 lands where "42" from streamctl does.</summary>
+    public static void WriteKey<T>(this IRecordSerializer serializer, T key, IBufferWriter<byte> output)
+    {
+        if (key is int or long or Guid or uint or ulong or short or ushort or byte or sbyte or char)
+        {
+            ((IUtf8SpanFormattable)key).TryFormat(output.GetSpan(36), out int length, default, CultureInfo.InvariantCulture);
+            output.Advance(length);
+        }
+        else
+        {
+            serializer.Write(key, output);
+        }
+    }
+
+    public static void Write<T>(this IRecordSerializer serializer, T value, IBufferWriter<byte> output)
+    {
+        switch (value)
+        {
+            case null:
+                break;
+            case string text:
+                Strict.GetBytes(text, output);
+                break;
+            case byte[] bytes:
+                output.Write(bytes);
+                break;
+            case ReadOnlyMemory<byte> bytes:
+                output.Write(bytes.Span);
+                break;
+            case Memory<byte> bytes:
+                output.Write(bytes.Span);
+                break;
+            case ArraySegment<byte> bytes:
+                output.Write(bytes);
+                break;
+            default:
+                serializer.Serialize(value, output);
+                break;
+        }
+    }
+
+    /// <summary>Returns the reader of a type. A type that JSON does not know fails here, because that is no fault of a record.</summary>
+    public static Func<ReadOnlySpan<byte>, T> ReaderOf<T>(this IRecordSerializer serializer)
+    {
+        if (typeof(T) == typeof(string))
+        {
+            return static bytes => (T)(object)Strict.GetString(bytes);
+        }
+        if (typeof(T) == typeof(byte[]))
+        {
+            return static bytes => (T)(object)bytes.ToArray();
+        }
+        if (typeof(T) == typeof(ReadOnlyMemory<byte>))
+        {
+            return static bytes => (T)(object)new ReadOnlyMemory<byte>(bytes.ToArray());
+        }
+        (serializer as JsonRecordSerializer)?.InfoOf<T>();
+        return serializer.Deserialize<T>;
+    }
+}

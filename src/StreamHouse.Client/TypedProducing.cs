@@ -1,0 +1,94 @@
+using System.Buffers;
+using StreamHouse.Records;
+
+namespace StreamHouse.Client;
+
+/// <summary>
+/// Writes strings and objects. A string is UTF-8, and so is a key that is a whole number or a GUID. Bytes and null stay as they are.
+/// <see cref="IProducer.Serializer"/> writes all other types.
+/// </summary>
+public static class TypedProducing
+{
+    private const int KeptBytesMax = 64 << 10;
+
+    [ThreadStatic]
+    private static ArrayBufferWriter<byte>? _idle;
+
+    /// <summary>Writes a record, and completes when it is acknowledged. See <see cref="IProducer.SendAsync"/>.</summary>
+    public static ValueTask<RecordMetadata> SendAsync<TKey, TValue>(
+        this IProducer producer, string topic, TKey key, TValue value, ReadOnlySpan<RecordHeader> headers = default,
+        DateTimeOffset? timestamp = null, int? partition = null, CancellationToken ct = default)
+    {
+        using Encoded record = Encode(producer, key, value);
+        return producer.SendAsync(topic, record.Key, record.Value, headers, timestamp, partition, ct);
+    }
+
+    /// <summary>Writes a record whose key is a string or null, and completes when it is acknowledged.</summary>
+    public static ValueTask<RecordMetadata> SendAsync<TValue>(
+        this IProducer producer, string topic, string? key, TValue value, ReadOnlySpan<RecordHeader> headers = default,
+        DateTimeOffset? timestamp = null, int? partition = null, CancellationToken ct = default) =>
+        producer.SendAsync<string?, TValue>(topic, key, value, headers, timestamp, partition, ct);
+
+    /// <summary>Writes a record without headers, and completes when it is acknowledged.</summary>
+    public static ValueTask<RecordMetadata> SendAsync<TKey, TValue>(this IProducer producer, string topic, TKey key, TValue value, CancellationToken ct) =>
+        producer.SendAsync(topic, key, value, [], ct: ct);
+
+    /// <summary>Writes a record without a key, and completes when it is acknowledged.</summary>
+    public static ValueTask<RecordMetadata> SendAsync<TValue>(this IProducer producer, string topic, TValue value, CancellationToken ct = default) =>
+        producer.SendAsync<string?, TValue>(topic, null, value, [], ct: ct);
+
+    /// <summary>Writes a record, without waiting for its acknowledgement. See <see cref="IProducer.EnqueueAsync"/>.</summary>
+    public static ValueTask EnqueueAsync<TKey, TValue>(
+        this IProducer producer, string topic, TKey key, TValue value, ReadOnlySpan<RecordHeader> headers = default,
+        DateTimeOffset? timestamp = null, int? partition = null, CancellationToken ct = default)
+    {
+        using Encoded record = Encode(producer, key, value);
+        return producer.EnqueueAsync(topic, record.Key, record.Value, headers, timestamp, partition, ct);
+    }
+
+    /// <summary>Writes a record whose key is a string or null, without waiting for its acknowledgement.</summary>
+    public static ValueTask EnqueueAsync<TValue>(
+        this IProducer producer, string topic, string? key, TValue value, ReadOnlySpan<RecordHeader> headers = default,
+        DateTimeOffset? timestamp = null, int? partition = null, CancellationToken ct = default) =>
+        producer.EnqueueAsync<string?, TValue>(topic, key, value, headers, timestamp, partition, ct);
+
+    /// <summary>Writes a record without headers, without waiting for its acknowledgement.</summary>
+    public static ValueTask EnqueueAsync<TKey, TValue>(this IProducer producer, string topic, TKey key, TValue value, CancellationToken ct) =>
+        producer.EnqueueAsync(topic, key, value, [], ct: ct);
+
+    /// <summary>Writes a record without a key, without waiting for its acknowledgement.</summary>
+    public static ValueTask EnqueueAsync<TValue>(this IProducer producer, string topic, TValue value, CancellationToken ct = default) =>
+        producer.EnqueueAsync<string?, TValue>(topic, null, value, [], ct: ct);
+
+    /// <summary>Writes a record without a value. It deletes its key from a compacted topic.</summary>
+    public static ValueTask<RecordMetadata> SendTombstoneAsync<TKey>(this IProducer producer, string topic, TKey key, CancellationToken ct = default) =>
+        producer.SendAsync<TKey, string?>(topic, key, null, ct);
+
+    private static Encoded Encode<TKey, TValue>(IProducer producer, TKey key, TValue value)
+    {
+        ArgumentNullException.ThrowIfNull(producer);
+        // The buffer leaves its slot, because a serializer or a callback can send too.
+        (ArrayBufferWriter<byte> buffer, _idle) = (_idle ?? new(), null);
+        producer.Serializer.WriteKey(key, buffer);
+        int keyBytes = buffer.WrittenCount;
+        producer.Serializer.Write(value, buffer);
+        return new Encoded(buffer)
+        {
+            Key = key is null ? OptionalBytes.Null : new(buffer.WrittenSpan[..keyBytes]),
+            Value = value is null ? OptionalBytes.Null : new(buffer.WrittenSpan[keyBytes..]),
+        };
+    }
+
+    private readonly ref struct Encoded(ArrayBufferWriter<byte> buffer)
+    {
+        public OptionalBytes Key { get; init; }
+
+        public OptionalBytes Value { get; init; }
+
+        public void Dispose()
+        {
+            buffer.ResetWrittenCount();
+            _idle = buffer.Capacity <= KeptBytesMax ? buffer : null;
+        }
+    }
+}

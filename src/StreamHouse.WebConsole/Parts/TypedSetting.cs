@@ -1,0 +1,18 @@
+using System.Globalization;
+using StreamHouse.PlainText;
+
+namespace StreamHouse.WebConsole.Parts;
+
+/// <summary>Reads the value of a setting from a form.</summary>
+internal static class TypedSetting
+{
+    /// <summary>Beside "7 d", a person who types 3 does not mean milliseconds. So a small number needs its unit.</summary>
+    /// <exception cref="FormatException">The unit is missing or wrong.</exception>
+    public static string ToStored(string name, string typed) =>
+        int.TryParse(typed, CultureInfo.InvariantCulture, out int number) && number is > 0 and < 1000 && UnitsOf(name) is var (large, small)
+            ? throw new FormatException($"'{number}' is ambiguous without a unit. Write it as {number} {large} or {number} {small}, for example.")
+            : SettingUnits.ToStored(name, typed);
+
+    private static (string, string)? UnitsOf(string name) =>
+        SettingUnits.IsDuration(name) ? ("d", "ms") : SettingUnits.IsSize(name) || SettingUnits.IsRate(name) ? ("MB", "B") : null;
+}

@@ -1,0 +1,146 @@
+using System.Text;
+using Microsoft.Extensions.Hosting;
+using StreamHouse.Client;
+using StreamHouse.Records;
+using StreamHouse.Testing;
+
+namespace StreamHouse.Tests.Handlers;
+
+public sealed class HandlerTests : HandlerRig
+{
+    private const string DeadLetters = "orders.billing.dead-letters";
+
+    [Fact]
+    public async Task Commit_waits_for_a_slow_record_while_other_keys_pass_it()
+    {
+        TaskCompletionSource slow = new();
+        await SendAsync(200, keys: 20, partition: 0);
+
+        await StartAsync((record, _) => record.Offset == 5 ? slow.Task.WaitAsync(Ct) : Task.CompletedTask);
+        await UntilAsync(async () => Done.Count > 100 && await CommittedAsync() >= 5);
+
+        (await CommittedAsync()).ShouldBe(5);
+        Done.ShouldNotContain(record => record.Key == "5");
+        slow.SetResult();
+        await UntilAsync(async () => await CommittedAsync() == 200);
+        ShouldHaveEachOnceInOrder(200);
+        Disposed.Distinct().Count().ShouldBe(200);
+    }
+
+    [Fact]
+    public async Task Members_that_come_and_go_repeat_nothing_and_keep_each_key_in_order()
+    {
+        int sent = 0;
+        IHost? older = null;
+        for (int round = 0; round < 4; round++, sent += 1000)
+        {
+            await SendAsync(1000, keys: 50, first: sent);
+            IHost newer = await StartAsync((_, ct) => Task.Delay(1, ct), options => options.StopTimeout = TimeSpan.FromSeconds(25));
+            await UntilAsync(() => Done.Count > sent + (200 * round));
+            await (older?.StopAsync(Ct) ?? Task.CompletedTask);
+            older = newer;
+        }
+
+        await UntilAsync(async () => await CommittedAsync() == sent);
+        ShouldHaveEachOnceInOrder(sent);
+    }
+
+    [Fact]
+    public async Task Failed_and_unreadable_records_become_dead_letters_that_can_be_replayed()
+    {
+        bool isMended = false;
+        await Producer.SendAsync("orders", "a", new Order(0), [new RecordHeader("trace", "x"u8.ToArray())]);
+        await Producer.SendAsync("orders", "a", "no json");
+        await Producer.SendAsync("orders", "a", new Order(2));
+        await Producer.SendTombstoneAsync("orders", "a");
+
+        await StartAsync((record, _) => record.Attempt < 3 || (record.Value?.Id == 0 && !isMended) ? throw new IOException("away") : Task.CompletedTask);
+        await UntilAsync(async () => await CommittedAsync() == 4);
+
+        Done.Select(record => (record.Offset, record.Attempt, record.IsTombstone)).ShouldBe([(2, 3, false), (3, 3, true)]);
+        BrowsedRecord[] dead = await Client.Records.LookupAsync(DeadLetters, [new(0, 0), new(0, 1), new(0, 2)]).ToArrayAsync(Ct);
+        dead.Select(record => Header(record, DeadLetterHeaders.Attempts)).ShouldBe(["5", "1"]);
+        (Header(dead[0], DeadLetterHeaders.Error), Header(dead[0], "trace")).ShouldBe(("IOException: away", "x"));
+        Header(dead[1], DeadLetterHeaders.Error).ShouldMatch(@"offset 1 of orders/\d cannot be read as Order");
+        dead[1].Value!.Value.ToArray().ShouldBe("no json"u8.ToArray());
+        isMended = true;
+        await Client.Records.ReplayAsync(DeadLetters, [dead[0].Position], Header(dead[0], DeadLetterHeaders.Topic), Ct);
+        await UntilAsync(() => Done.Any(record => record is { Key: "a", Value.Id: 0 }));
+
+        static string Header(BrowsedRecord record, string name) => Encoding.UTF8.GetString(record.Headers.Single(h => h.Key == name).Value!.Value.Span);
+    }
+
+    [Theory]
+    [InlineData(HandlerFailure.StopPartition, "cannot be read as Order")]
+    [InlineData(HandlerFailure.DeadLetter, "refuses the dead letter")]
+    public async Task Record_without_a_way_out_stops_only_its_partition(HandlerFailure onFailure, string cause)
+    {
+        await SendAsync(3, keys: 1, partition: 0);
+        await Producer.SendAsync("orders", 0, "null", partition: 0);
+        await SendAsync(3, keys: 1, partition: 0);
+
+        IHost host = await StartAsync(configure: options => (options.OnFailure, options.DeadLetterTopic) = (onFailure, "not a name"));
+
+        (await DegradedAsync(host)).ShouldMatch($"orders/0 has stopped at offset 3: .*{cause}");
+        await SendAsync(3, keys: 1, partition: 0);
+        await SendAsync(10, keys: 1, partition: 1);
+        await UntilAsync(() => Done.Count >= 13);
+        await host.StopAsync(Ct);
+        (Done.Count, await CommittedAsync()).ShouldBe((13, 13));
+    }
+
+    [Fact]
+    public async Task Record_is_not_committed_before_its_dead_letter_is_stored()
+    {
+        await Server.CreateTopicAsync(DeadLetters);
+        await Producer.SendAsync("orders", 0, "no json", partition: 0);
+        await SendAsync(100, keys: 20, partition: 0);
+
+        using (AppendFault held = Server.HoldAppends(DeadLetters))
+        {
+            await StartAsync();
+            await UntilAsync(() => Done.Count > 50);
+            await Task.Delay(100, Ct);
+            (await CommittedAsync()).ShouldBe(0);
+        }
+
+        await UntilAsync(async () => await CommittedAsync() == 101);
+    }
+
+    [Fact]
+    public async Task Stop_cancels_a_handler_that_hangs_and_leaves_its_record_for_the_next_start()
+    {
+        await SendAsync(10, keys: 1);
+        IHost host = await StartAsync(
+            (record, ct) => Task.Delay(record.Offset == 4 ? -1 : 0, ct), options => (options.StopTimeout, options.AttemptsMax) = (TimeSpan.FromMilliseconds(50), 1));
+        await UntilAsync(async () => await CommittedAsync() == 4);
+
+        await host.StopAsync(Ct);
+        await Server.RestartAsync(Ct);
+        await StartAsync();
+
+        await UntilAsync(async () => await CommittedAsync() == 10);
+        ShouldHaveEachOnceInOrder(10);
+    }
+
+    [Fact]
+    public async Task Small_fetch_that_decompresses_to_very_much_is_handled_whole()
+    {
+        await using Producer packing = Client.CreateProducer(new() { Compression = CompressionCodec.Zstd });
+        for (int id = 0; id < 45; id++)
+        {
+            await packing.SendAsync("orders", "a", new Order(id, new string('x', 450_000)));
+        }
+
+        await StartAsync();
+
+        await UntilAsync(async () => await CommittedAsync() == 45);
+        ShouldHaveEachOnceInOrder(45);
+    }
+
+    private void ShouldHaveEachOnceInOrder(int count)
+    {
+        Done.Select(record => record.Value.Id).Order().ShouldBe(Enumerable.Range(0, count));
+        Done.GroupBy(record => record.Key, record => record.Value.Id).ShouldAllBe(ids => ids.SequenceEqual(ids.Order()));
+    }
+}
