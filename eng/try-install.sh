@@ -136,17 +136,16 @@ first_stream() {
   rm -r data
 }
 
-# The program of the client's page. It reads without an end.
+# The program of the client's page. Its topic exists already, as after the README. It reads without an end.
 first_program() (
   grpc=$(jq -r .grpc data/endpoints.json)
-  STREAMHOUSE_ADDR=$grpc streamctl topic delete orders
   eval "$(block 'First steps' 1 dotnet-client.md)" >"$work/program.log" 2>&1
   block 'First steps' 2 dotnet-client.md | sed "s|http://127.0.0.1:50051|$grpc|" >Program.cs
   dotnet build --no-restore --verbosity quiet >>"$work/program.log" || fail "The client's program does not compile: $(cat "$work/program.log")"
   exec 3< <(exec timeout 120 bin/Debug/net10.0/hello-streams)
   read -r line <&3 || true
   kill $! || true
-  [[ $line = *@0 ]] || fail "The client's program printed '$line'."
+  [[ $line = *'@0 '?* ]] || fail "The client's program printed '$line'."
 )
 
 first_test() {

@@ -72,23 +72,24 @@ internal static class Losses
             .Sum(kept => Math.Max(0, (kept.Offset < 0 ? ranges[kept.Partition].End : kept.Offset) - ranges[kept.Partition].Start));
     }
 
-    // Objects tell the size of each partition. Newer records are estimated by the topic's average.
+    // Objects tell their sizes. The records after them are estimated from one read.
     private static async Task<long?> CountExcessAsync(StreamHouseClient client, string topic, TopicLimits limits, CancellationToken ct)
     {
-        Dictionary<int, (long Start, long End)> ranges = await ReadRangesAsync(client.Admin, topic, ct);
-        Dictionary<int, (long Bytes, long Offsets)> stored = await client.Admin.ListSegmentsAsync(topic, ct: ct)
-            .AggregateBy(s => s.Partition, (0L, 0L), (sum, s) => (sum.Item1 + s.Length, sum.Item2 + s.EndOffset - s.BaseOffset))
+        Dictionary<int, (long Bytes, long End)> stored = await client.Admin.ListSegmentsAsync(topic, ct: ct)
+            .AggregateBy(s => s.Partition, (Bytes: 0L, End: 0L), (sum, s) => (sum.Bytes + s.Length, Math.Max(sum.End, s.EndOffset)))
             .ToDictionaryAsync(cancellationToken: ct);
-        long records = ranges.Values.Sum(range => range.End - range.Start);
-        if ((await client.Topics.ListPartitionsAsync(topic, limit: 1, ct: ct)).Bytes is not (> 0 and var bytes) || records == 0)
+        long excess = 0;
+        foreach ((int partition, (long start, long end)) in await ReadRangesAsync(client.Admin, topic, ct))
         {
-            return records == 0 ? 0 : null;
+            (double bytes, long storedEnd) = stored.GetValueOrDefault(partition);
+            if (Math.Max(start, storedEnd) is var from && from < end)
+            {
+                ConsumedBatch sample = (await client.Partitions.ReadAsync(new(topic, partition), from, ct: ct)).Records;
+                bytes += (double)sample.SizeBytes * (end - from) / Math.Max(1, sample.NextOffset - from);
+            }
+            excess += bytes > limits.RetentionBytes ? (long)Math.Ceiling((end - start) * (1 - (limits.RetentionBytes / bytes))) : 0;
         }
-        return ranges.Sum(range =>
-        {
-            (long size, long offsets) = stored.GetValueOrDefault(range.Key, (bytes, records));
-            return (long)Math.Ceiling(Math.Max(0, range.Value.End - range.Value.Start - ((double)limits.RetentionBytes * offsets / Math.Max(1, size))));
-        });
+        return excess;
     }
 
     private static async Task<long?> TryAsync(Func<CancellationToken, Task<long?>> count, CancellationToken ct)

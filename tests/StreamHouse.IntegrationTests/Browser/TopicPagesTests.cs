@@ -74,6 +74,7 @@ public sealed class TopicPagesTests(ConsoleFixture fixture) : BrowserTest(fixtur
         await tab.InspectAsync("topics");
 
         await tab.Link(ConsoleFixture.BusyTopic).ClickAsync();
+        await tab.Link("Partitions").ClickAsync();
         await Expect(tab.Row("unified")).ToHaveCountAsync(3);
         await tab.InspectAsync("topic");
         await tab.GoToAsync("/topics/nowhere");
@@ -125,7 +126,7 @@ public sealed class TopicPagesTests(ConsoleFixture fixture) : BrowserTest(fixtur
         await Expect(tab.Button("Create topic")).ToHaveCountAsync(0);
         await tab.Link(ConsoleFixture.BusyTopic).ClickAsync();
         await Expect(tab.Row("unified")).ToHaveCountAsync(3);
-        await Expect(tab.Page.Locator(".tabs a")).ToHaveTextAsync(["Partitions", "Objects"]);
+        await Expect(tab.Page.Locator(".tabs a")).ToHaveTextAsync(["Consumers", "Partitions", "Objects"]);
         await Expect(tab.Page.Locator(".page-header button")).ToHaveCountAsync(0);
     }
 

@@ -199,7 +199,8 @@ public sealed class StreamctlTests : IAsyncLifetime
         await RunAsync("topic", "create", "t", "-p", "1");
         byte[] input = [.. "a:1\nb:\r\n:nothing\nnil:nil\nx:"u8, 0xFF, .. "\nlast:no end"u8];
 
-        CliRun produced = await RunAsync(input, "produce", "t", "--key-separator", ":", "--null", "nil", "-H", "from=test", "-H", "empty=", "-o", "json");
+        CliRun produced = await RunAsync(
+            input, "produce", "t", "--input", "raw", "--key-separator", ":", "--null", "nil", "-H", "from=test", "-H", "empty=", "-o", "json");
         CliRun consumed = await RunAsync("consume", "t", "--output", "json");
 
         produced.Json.GetProperty("records").GetInt32().ShouldBe(6);

@@ -87,7 +87,9 @@ public sealed class CommandTests(EverydayServer server) : EverydayTest(server)
     {
         string topic = await TopicAsync();
 
-        (await RunAsync("acl", "add", "alice", "Read, DESCRIBE_CONFIGS", "--topic", topic)).Output.ShouldContain("describe-configs");
+        await using EmbeddedServer secured = await EmbeddedServer.StartAsync(
+            null, "Security:Logins=true", "Security:AllowAnonymous=true", "Security:SuperUsers=ANONYMOUS");
+        (await CliRun.RunAsync(secured.Grpc, "acl", "add", "alice", "Read, DESCRIBE_CONFIGS", "--topic", topic)).Output.ShouldContain("describe-configs");
         (await PipeAsync(Utf8("\uFEFFalice-secret\r\n"), "user", "add", "alice")).Output.ShouldEndWith(".\n");
         (await RunAsync("quota", "set", "--for-user", "alice", "producer_byte_rate=1 MiB/s")).Output.ShouldContain("1048576");
         (await RunAsync("consume", topic, "--since", "13.04.2026 14:05")).Error.ShouldStartWith("--since is 2026-04-13T14:05:00.000Z.");

@@ -59,9 +59,10 @@ public abstract class HandlerRig : IAsyncLifetime
             options.Consumer = new() { Membership = new() { HeartbeatInterval = TimeSpan.FromMilliseconds(50) } };
             configure?.Invoke(options);
         });
-        _hosts.Add(builder.Build());
-        await _hosts[^1].StartAsync(Ct);
-        return _hosts[^1];
+        IHost host = builder.Build();
+        await host.StartAsync(Ct);
+        _hosts.Add(host);
+        return host;
     }
 
     protected async Task SendAsync(int count, int keys, int? partition = null, int first = 0)

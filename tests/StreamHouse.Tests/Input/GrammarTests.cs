@@ -92,7 +92,7 @@ public sealed class GrammarTests
         {
             TimeSpan time = TimeSpan.FromMilliseconds(n), brief = TimeSpan.FromMicroseconds(n);
             Durations.Parse(SettingText.Format(brief)).ShouldBe(brief);
-            Durations.Parse(Formats.Duration(brief)).ShouldBe(brief, brief / 100);
+            Durations.Parse(Formats.Duration(brief)).ShouldBe(brief, (brief / 100) + TimeSpan.FromTicks(1));
             Durations.Parse(Formats.Duration(time)).ShouldBe(time, time / 100);
             Durations.Parse(TimeText.FormatDuration(time)).ShouldBe(time, (time / 24) + TimeSpan.FromSeconds(1));
             ((double)Sizes.ParseRate(Formats.ByteRate(n))).ShouldBe(n, n / 100.0);

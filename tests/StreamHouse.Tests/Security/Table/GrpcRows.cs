@@ -115,7 +115,7 @@ internal static class GrpcRows
             OnTransaction(Write), OnGroup(Read), OnTopic(Read)),
         Row("Transaction/End", new EndTransactionRequest { TransactionalId = Id }, OnTransaction(Write)),
         Row("Transaction/Describe", new DescribeTransactionRequest { TransactionalId = Id }, OnTransaction(Describe)),
-        Row("Transaction/Abort", new AbortTransactionRequest { TransactionalId = Id }, OnCluster(Alter)),
+        Row("Transaction/Abort", new AbortTransactionRequest { TransactionalId = Id }, OnCluster(Alter) | OnCluster(ClusterAction)),
         Row("Transaction/List", _ => new ListTransactionsRequest(), Id, OnTransaction(Describe)),
 
         Row("Record/Search", new SearchRecordsRequest { Topic = Topic }, OnTopic(Read)),
