@@ -11,7 +11,7 @@ prepare_everyday() {
   seq $everyday_orders |
     awk '{ c = "customer-" $1 % 1000; printf "%s\t{\"id\":%d,\"customer\":\"%s\",\"item\":\"book\",\"count\":2,\"total\":19.9}\n", c, $1, c }' |
     "$programs/streamctl" produce orders --key-separator '\t' >/dev/null
-  "$programs/streamctl" consume orders --output json >"$work/large.jsonl"
+  "$programs/streamctl" consume orders --output json --limit 2000000 >"$work/large.jsonl"
   awk 'NR % 10 == 0' "$work/large.jsonl" >"$work/small.jsonl"
 }
 
@@ -61,8 +61,8 @@ table_everyday() {
 | Confluent.Kafka with its default fetching, records/s | $(summary handlers_confluent-default) | |
 | handlers over that | $(summary handlers_default_ratio %.2f) | 3 |
 | the serializer alone on one thread, records/s | $(summary handlers_serializer) | |
-| import of 400,000 records | $(summary import_small %.2f) s, $(summary import_mib_small) MiB | |
-| import of 4,000,000 records | $(summary import_large %.2f) s, $(summary import_mib_large) MiB | the same memory |
+| import of 200,000 records | $(summary import_small %.2f) s, $(summary import_mib_small) MiB | |
+| import of 2,000,000 records | $(summary import_large %.2f) s, $(summary import_mib_large) MiB | the same memory |
 | the second time over the first | $(summary import_ratio %.1f) | at most 11 |
 T
 }

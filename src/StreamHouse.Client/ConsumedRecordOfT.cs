@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Unicode;
 using StreamHouse.Records;
 
 namespace StreamHouse.Client;
@@ -7,6 +8,8 @@ namespace StreamHouse.Client;
 /// <param name="value">The value.</param>
 public sealed class ConsumedRecord<T>(T value)
 {
+    private byte[]? _keyBytes;
+
     /// <summary>The value. It is null, or the default of a struct, only if the record <see cref="IsTombstone"/>.</summary>
     public T Value => value;
 
@@ -14,14 +17,10 @@ public sealed class ConsumedRecord<T>(T value)
     public bool IsTombstone { get; init; }
 
     /// <summary>The key as UTF-8 text, or null.</summary>
-    public string? Key
-    {
-        get => field ??= KeyArray is null ? null : Encoding.UTF8.GetString(KeyArray);
-        init => (field, KeyArray) = (value, value is null ? null : Encoding.UTF8.GetBytes(value));
-    }
+    public string? Key { get; init; }
 
     /// <summary>The bytes of the key. They are empty if it is null.</summary>
-    public ReadOnlyMemory<byte> KeyBytes => KeyArray;
+    public ReadOnlyMemory<byte> KeyBytes => _keyBytes ??= Encoding.UTF8.GetBytes(Key ?? "");
 
     /// <summary>The topic.</summary>
     public string Topic { get; init; } = "";
@@ -44,5 +43,9 @@ public sealed class ConsumedRecord<T>(T value)
     /// <summary>The number of a handler's attempt, from 1. It begins again when the partition moves or the program restarts.</summary>
     public int Attempt { get; init; } = 1;
 
-    internal byte[]? KeyArray { get; init; }
+    /// <summary>Sets the key. It keeps the bytes only if the text cannot give them back.</summary>
+    internal OptionalBytes StoredKey
+    {
+        init => (Key, _keyBytes) = (value.IsNull ? null : Encoding.UTF8.GetString(value.Span), Utf8.IsValid(value.Span) ? null : value.ToArray());
+    }
 }

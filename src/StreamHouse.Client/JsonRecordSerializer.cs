@@ -50,8 +50,10 @@ public sealed class JsonRecordSerializer : IRecordSerializer
     }
 
     /// <inheritdoc/>
-    public T Deserialize<T>(ReadOnlySpan<byte> bytes) => JsonSerializer.Deserialize(bytes is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : bytes, InfoOf<T>())
-        ?? throw new JsonException("The value is the JSON text null.");
+    public T Deserialize<T>(ReadOnlySpan<byte> bytes) => Read(bytes, InfoOf<T>());
+
+    internal static T Read<T>(ReadOnlySpan<byte> bytes, JsonTypeInfo<T> info) =>
+        JsonSerializer.Deserialize(bytes is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : bytes, info) ?? throw new JsonException("The value is the JSON text null.");
 
     /// <exception cref="InvalidOperationException">The type has no generated code, and reflection is off.</exception>
     internal JsonTypeInfo<T> InfoOf<T>() => Last<T>.Info is { } known && known.Options == _options ? known

@@ -65,7 +65,6 @@ internal static class TypedBytes
         {
             return static bytes => (T)(object)new ReadOnlyMemory<byte>(bytes.ToArray());
         }
-        (serializer as JsonRecordSerializer)?.InfoOf<T>();
-        return serializer.Deserialize<T>;
+        return (serializer as JsonRecordSerializer)?.InfoOf<T>() is { } info ? bytes => JsonRecordSerializer.Read(bytes, info) : serializer.Deserialize<T>;
     }
 }

@@ -32,7 +32,7 @@ public static class TypedConsuming
                 Partition = record.Partition,
                 Offset = record.Offset,
                 TimestampMs = record.TimestampMs,
-                KeyArray = record.Key?.ToArray(),
+                StoredKey = record.Key,
                 Headers = record.Headers,
                 IsTombstone = record.Value is null,
             };

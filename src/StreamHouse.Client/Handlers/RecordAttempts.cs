@@ -78,7 +78,7 @@ internal sealed class RecordAttempts<T>(
             Partition = partition.Partition,
             Offset = entry.Offset,
             TimestampMs = entry.TimestampMs,
-            KeyArray = run.KeyOf(entry).ToArray(),
+            StoredKey = run.KeyOf(entry),
             Headers = entry.Headers ?? [],
             IsTombstone = entry.ValueBytes < 0,
             Attempt = attempt,

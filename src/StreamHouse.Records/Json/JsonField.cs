@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Unicode;
 
@@ -20,6 +21,9 @@ internal readonly struct JsonField
     public bool IsMissing => Kind == JsonTokenType.None;
 
     public ReadOnlyMemory<byte> Text => _text;
+
+    /// <summary>Returns a whole text as a value. Only its first token is checked yet.</summary>
+    public static JsonField Whole(ReadOnlyMemory<byte> json) => new(json, new JsonField(json, JsonTokenType.None).Open().TokenType);
 
     /// <summary>Returns the value after the current property name, and moves the reader to the value's end.</summary>
     /// <param name="json">The text that the reader reads.</param>
@@ -86,6 +90,7 @@ internal readonly struct JsonField
             }
             members[at] = Take(_text, ref reader);
         }
+        reader.Read(); // throws if the text continues
         return null;
     }
 
@@ -102,8 +107,7 @@ internal readonly struct JsonField
         {
             return null;
         }
-        Utf8JsonReader reader = Open();
-        return Kind == JsonTokenType.Number && reader.TryGetInt64(out long number) && number >= min && number <= max
+        return long.TryParse(_text.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number) && number >= min && number <= max
             ? number
             : throw new RecordJsonException($"'{where}' must be a whole number from {min} to {max}.");
     }

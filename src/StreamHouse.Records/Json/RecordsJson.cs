@@ -44,11 +44,7 @@ internal static class RecordsJson
     {
         try
         {
-            var reader = new Utf8JsonReader(line.Span);
-            reader.Read();
-            JsonField record = JsonField.TakeCurrent(line, ref reader);
-            reader.Read(); // throws if the line continues
-            return RecordFields.Read(record, encodings, $"line {number}") with { Line = number };
+            return RecordFields.Read(JsonField.Whole(line), encodings, $"line {number}") with { Line = number };
         }
         catch (JsonException e)
         {
