@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using StreamHouse.Records;
 
 namespace StreamHouse.Client;
@@ -53,6 +54,9 @@ public sealed record ConsumerOptions
 
     /// <summary>Reads typed values. Null uses <see cref="StreamHouseClientOptions.Serializer"/>.</summary>
     public IRecordSerializer? Serializer { get; init; }
+
+    /// <summary>Binds a consumer of one topic to its id, so that its offsets never apply to a later topic of the same name.</summary>
+    internal ByteString TopicId { get; init; } = ByteString.Empty;
 
     internal void Validate()
     {

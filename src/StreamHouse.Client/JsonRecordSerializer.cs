@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -36,6 +37,10 @@ public sealed class JsonRecordSerializer : IRecordSerializer
     /// <inheritdoc/>
     public void Serialize<T>(T value, IBufferWriter<byte> output)
     {
+        if (typeof(T).IsValueType && value is ITuple && !_options.IncludeFields)
+        {
+            throw new ArgumentException("JSON writes every tuple as {}. Use a record, or a string.", nameof(value));
+        }
         Utf8JsonWriter json = _idleOwner == this ? _idleWriter! : new(output, new JsonWriterOptions
         {
             Encoder = _options.Encoder,
@@ -52,11 +57,26 @@ public sealed class JsonRecordSerializer : IRecordSerializer
     /// <inheritdoc/>
     public T Deserialize<T>(ReadOnlySpan<byte> bytes) => Read(bytes, InfoOf<T>());
 
-    internal static T Read<T>(ReadOnlySpan<byte> bytes, JsonTypeInfo<T> info) =>
+    /// <summary>Returns a reader, or throws if no JSON at all could become a <typeparamref name="T"/>.</summary>
+    internal Func<ReadOnlySpan<byte>, T> CheckedReader<T>()
+    {
+        JsonTypeInfo<T> info = InfoOf<T>();
+        try
+        {
+            _ = info is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null } ? Read("{}"u8, info) : default;
+        }
+        catch (Exception e) when (e is not (InvalidOperationException or NotSupportedException) || !e.Message.Contains("eserialization", StringComparison.Ordinal))
+        {
+            // The type only wants its fields.
+        }
+        return bytes => Read(bytes, info);
+    }
+
+    private static T Read<T>(ReadOnlySpan<byte> bytes, JsonTypeInfo<T> info) =>
         JsonSerializer.Deserialize(bytes is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : bytes, info) ?? throw new JsonException("The value is the JSON text null.");
 
     /// <exception cref="InvalidOperationException">The type has no generated code, and reflection is off.</exception>
-    internal JsonTypeInfo<T> InfoOf<T>() => Last<T>.Info is { } known && known.Options == _options ? known
+    private JsonTypeInfo<T> InfoOf<T>() => Last<T>.Info is { } known && known.Options == _options ? known
         : _options.TryGetTypeInfo(typeof(T), out JsonTypeInfo? info) ? Last<T>.Info = (JsonTypeInfo<T>)info
         : throw new InvalidOperationException(
             $"The serializer does not know {typeof(T).Name}. Add [JsonSerializable(typeof({typeof(T).Name}))] to a JsonSerializerContext, "

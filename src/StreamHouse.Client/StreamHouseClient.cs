@@ -94,7 +94,7 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
     public Producer CreateProducer(ProducerOptions? options = null) =>
         new(_transport, _server, options ?? _options.Producer, _clock, _random, _logs.CreateLogger<Producer>(), _options.Zone)
         {
-            Serializer = (options ?? _options.Producer).Serializer ?? _options.Serializer ?? JsonRecordSerializer.Default,
+            Serializer = SerializerOr((options ?? _options.Producer).Serializer),
         };
 
     /// <summary>Creates a consumer. It reads nothing until it subscribes or is assigned partitions.</summary>
@@ -102,7 +102,7 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
     public Consumer CreateConsumer(ConsumerOptions? options = null) =>
         new(_transport, Admin, options ?? _options.Consumer, _clock, _random, _logs.CreateLogger<Consumer>())
         {
-            Serializer = (options ?? _options.Consumer).Serializer ?? _options.Serializer ?? JsonRecordSerializer.Default,
+            Serializer = SerializerOr((options ?? _options.Consumer).Serializer),
         };
 
     /// <summary>Closes the connections. Unfinished operations fail.</summary>
@@ -117,6 +117,8 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
 
     /// <summary>Closes the connections like <see cref="DisposeAsync"/>, but blocks the thread.</summary>
     public void Dispose() => BlockingDispose.Run(this);
+
+    internal IRecordSerializer SerializerOr(IRecordSerializer? own) => own ?? _options.Serializer ?? JsonRecordSerializer.Default;
 
     private static RoutedTransport Connect(StreamHouseClientOptions options, ILogger log)
     {

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using StreamHouse.Records;
 
 namespace StreamHouse.Client;
 
@@ -44,6 +45,8 @@ internal static class TypedBytes
             case ArraySegment<byte> bytes:
                 output.Write(bytes);
                 break;
+            case Task or CancellationToken or RecordHeader or IEnumerable<RecordHeader>:
+                throw new ArgumentException($"A {typeof(T).Name} is no key or value. Await a task, and pass headers after a key and a value.", nameof(value));
             default:
                 serializer.Serialize(value, output);
                 break;
@@ -53,18 +56,12 @@ internal static class TypedBytes
     /// <summary>Returns the reader of a type. A type that JSON does not know fails here, because that is no fault of a record.</summary>
     public static Func<ReadOnlySpan<byte>, T> ReaderOf<T>(this IRecordSerializer serializer)
     {
-        if (typeof(T) == typeof(string))
-        {
-            return static bytes => (T)(object)Strict.GetString(bytes);
-        }
-        if (typeof(T) == typeof(byte[]))
-        {
-            return static bytes => (T)(object)bytes.ToArray();
-        }
-        if (typeof(T) == typeof(ReadOnlyMemory<byte>))
-        {
-            return static bytes => (T)(object)new ReadOnlyMemory<byte>(bytes.ToArray());
-        }
-        return (serializer as JsonRecordSerializer)?.InfoOf<T>() is { } info ? bytes => JsonRecordSerializer.Read(bytes, info) : serializer.Deserialize<T>;
+        Func<ReadOnlySpan<byte>, T>? plain = typeof(T) == typeof(string) ? static bytes => (T)(object)Strict.GetString(bytes)
+            : typeof(T) == typeof(byte[]) ? static bytes => (T)(object)bytes.ToArray()
+            : typeof(T) == typeof(ReadOnlyMemory<byte>) ? static bytes => (T)(object)new ReadOnlyMemory<byte>(bytes.ToArray())
+            : typeof(T) == typeof(Memory<byte>) ? static bytes => (T)(object)new Memory<byte>(bytes.ToArray())
+            : typeof(T) == typeof(ArraySegment<byte>) ? static bytes => (T)(object)new ArraySegment<byte>(bytes.ToArray())
+            : null;
+        return plain ?? (serializer as JsonRecordSerializer)?.CheckedReader<T>() ?? serializer.Deserialize<T>;
     }
 }

@@ -33,6 +33,14 @@ public static class TypedProducing
     public static ValueTask<RecordMetadata> SendAsync<TKey, TValue>(this IProducer producer, string topic, TKey key, TValue value, CancellationToken ct) =>
         producer.SendAsync(topic, key, value, [], ct: ct);
 
+    /// <summary>Writes a record without headers whose key is a string or null.</summary>
+    public static ValueTask<RecordMetadata> SendAsync<TValue>(this IProducer producer, string topic, string? key, TValue value, CancellationToken ct) =>
+        producer.SendAsync(topic, key, value, [], ct: ct);
+
+    /// <summary>Writes two strings. Each may be null.</summary>
+    public static ValueTask<RecordMetadata> SendAsync(this IProducer producer, string topic, string? key, string? value) =>
+        producer.SendAsync(topic, key, value, []);
+
     /// <summary>Writes a record without a key, and completes when it is acknowledged.</summary>
     public static ValueTask<RecordMetadata> SendAsync<TValue>(this IProducer producer, string topic, TValue value, CancellationToken ct = default) =>
         producer.SendAsync<string?, TValue>(topic, null, value, [], ct: ct);
@@ -55,6 +63,14 @@ public static class TypedProducing
     /// <summary>Writes a record without headers, without waiting for its acknowledgement.</summary>
     public static ValueTask EnqueueAsync<TKey, TValue>(this IProducer producer, string topic, TKey key, TValue value, CancellationToken ct) =>
         producer.EnqueueAsync(topic, key, value, [], ct: ct);
+
+    /// <summary>Writes a record without headers whose key is a string or null.</summary>
+    public static ValueTask EnqueueAsync<TValue>(this IProducer producer, string topic, string? key, TValue value, CancellationToken ct) =>
+        producer.EnqueueAsync(topic, key, value, [], ct: ct);
+
+    /// <summary>Writes two strings. Each may be null.</summary>
+    public static ValueTask EnqueueAsync(this IProducer producer, string topic, string? key, string? value) =>
+        producer.EnqueueAsync(topic, key, value, []);
 
     /// <summary>Writes a record without a key, without waiting for its acknowledgement.</summary>
     public static ValueTask EnqueueAsync<TValue>(this IProducer producer, string topic, TValue value, CancellationToken ct = default) =>

@@ -37,6 +37,7 @@ internal static class JsonText
         var text when text.Contains("depth to be zero", StringComparison.Ordinal) => "It ends before its closing bracket.",
         var text when text.Contains("any JSON tokens", StringComparison.Ordinal) => "It is empty.",
         var text when text.Contains("escapable character", StringComparison.Ordinal) => @"Write a backslash in a string twice, as in C:\\data.",
+        ['\'', '/' or '#', '\'', ..] => "A comment is not allowed here.",
         ['\'', '\'', '\'', ..] or ['\'', '0', 'x', 'E', '2', ..] => "Strings and names need straight double quotes.",
         var text => text.Split([" Path: ", " LineNumber: "], StringSplitOptions.None)[0],
     };

@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Unicode;
 
 namespace StreamHouse.PlainText;
 
@@ -56,7 +55,7 @@ internal sealed class LineReader(Stream input, int lineBytesMax = LineReader.Def
         _start = _searched;
         LineNumber++;
         Current = isRaw ? (found >= 0 && line.Span.EndsWith((byte)'\r') ? line[..^1] : line)
-            : Utf8.IsValid(line.Span) ? TextInput.WithoutMark(line)
+            : TextInput.IsText(line.Span) ? TextInput.WithoutMark(line)
             : throw new InvalidDataException(TextInput.ExplainEncoding(line, LineNumber));
         return true;
     }

@@ -20,11 +20,12 @@ internal static class SettingUnits
     public static string ToStored(string name, string value)
     {
         string text = value.Trim();
-        if ((IsDuration(name) || IsSize(name)) && text.ToLowerInvariant() is NoLimit or "unlimited" or "forever")
+        if ((IsDuration(name) || name == "retention.bytes") && text.ToLowerInvariant() is NoLimit or "unlimited" or "forever")
         {
             return NoLimitOf(name).ToString(Culture);
         }
-        return text is not [(>= '0' and <= '9') or '.' or 'P', ..] || text.All(char.IsAsciiDigit) ? value
+        return text is [] or ['-', ..] || text.TrimStart('+').All(char.IsAsciiDigit) || !text.Any(char.IsAsciiDigit) ? value
+            : IsDuration(name) && Amounts.Split(text) is [({ Scale: > 0 }, "ms")] ? throw Amounts.Refuse(text, "is ambiguous: milliseconds take no point here.")
             : IsDuration(name) ? Math.Ceiling((decimal)Durations.Parse(text).Ticks / TimeSpan.TicksPerMillisecond).ToString(Culture)
             : IsSize(name) ? Sizes.Parse(text).ToString(Culture)
             : IsRate(name) ? Sizes.ParseRate(text).ToString(Culture)
@@ -34,12 +35,12 @@ internal static class SettingUnits
     /// <summary>Reads the value of a quota.</summary>
     /// <exception cref="FormatException">It is neither a number nor a rate of bytes.</exception>
     public static double ToQuota(string name, string value) =>
-        double.TryParse(value, NumberStyles.Float, Culture, out double number) ? number
+        double.TryParse(value, NumberStyles.Float, Culture, out double number) && !(IsRate(name) && value is [.., '.', _, _, >= '0' and <= '9'] && number < 1000) ? number
             : IsRate(name) ? Sizes.ParseRate(value) : throw Amounts.Refuse(value, "is not a number.");
 
     /// <summary>Writes a stored value so that <see cref="ToStored"/> returns exactly the same.</summary>
     public static string ToTyped(string name, string stored) => !long.TryParse(stored, NumberStyles.Integer, Culture, out long number) ? stored
-        : (IsDuration(name) || IsSize(name)) && number == NoLimitOf(name) ? NoLimit
+        : (IsDuration(name) || name == "retention.bytes") && number == NoLimitOf(name) ? NoLimit
         : number is < 0 or > Times.MsMax ? stored
         : IsDuration(name) ? Durations.Format(number)
         : IsSize(name) ? Sizes.Format(number)

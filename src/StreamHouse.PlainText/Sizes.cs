@@ -35,7 +35,12 @@ internal static class Sizes
     }
 
     /// <summary>Reads bytes per second. The <c>/s</c> is optional.</summary>
-    public static long ParseRate(string text) => Parse(text.TrimEnd() is [.. var size, '/', 's'] ? size : text);
+    public static long ParseRate(string text) => text.TrimEnd() switch
+    {
+        [.., 'K' or 'M' or 'G', 'b', '/', 's'] => throw Amounts.Refuse(text, "is ambiguous: b stands for bits. Write a rate in bytes, such as 10 MB/s."),
+        [.. var size, '/', 's'] => Parse(size),
+        _ => Parse(text),
+    };
 
     /// <summary>Writes a size exactly, such as <c>64 MiB</c> or <c>1048588 B</c>.</summary>
     public static string Format(long bytes) => Amounts.Format(bytes, Units);

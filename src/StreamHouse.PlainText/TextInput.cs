@@ -56,7 +56,7 @@ internal static class TextInput
                 throw new InvalidDataException(Broken(wide), e);
             }
         }
-        return isLenient || Utf8.IsValid(bytes.Span) ? WithoutMark(bytes) : throw new InvalidDataException(ExplainEncoding(bytes));
+        return isLenient || IsText(bytes.Span) ? WithoutMark(bytes) : throw new InvalidDataException(ExplainEncoding(bytes));
     }
 
     /// <summary>Returns the lines that are not blank, with their numbers. A line ends with LF, CR LF or CR.</summary>
@@ -77,6 +77,9 @@ internal static class TextInput
     /// <summary>Cleans a document that another program has decoded: it drops the byte order mark, and reads a lone CR as a line end.</summary>
     public static string Clean(string text) => text.TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
 
+    /// <summary>A NUL is valid UTF-8, but it reveals UTF-16 that has no mark or was appended to other text.</summary>
+    public static bool IsText(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) && !bytes.Contains((byte)0);
+
     public static bool IsBlank(ReadOnlySpan<byte> line) => !line.ContainsAnyExcept((byte)' ', (byte)'\t');
 
     /// <summary>Drops a byte order mark. Files that were joined have one at the start of any line.</summary>
@@ -87,7 +90,8 @@ internal static class TextInput
     {
         [0xFF, 0xFE, 0, 0, ..] => new UTF32Encoding(bigEndian: false, byteOrderMark: false, throwOnInvalidCharacters: true),
         [0, 0, 0xFE, 0xFF, ..] => new UTF32Encoding(bigEndian: true, byteOrderMark: false, throwOnInvalidCharacters: true),
-        [0xFF, 0xFE, ..] or [>= 9, 0, >= 9, 0, ..] => new UnicodeEncoding(bigEndian: false, byteOrderMark: false, throwOnInvalidBytes: true),
+        [0xFF, 0xFE, ..] or [>= 9, 0, >= 9, 0, ..] or [_, >= 3 and <= 6, _, >= 3 and <= 6, ..] =>
+            new UnicodeEncoding(bigEndian: false, byteOrderMark: false, throwOnInvalidBytes: true),
         [0xFE, 0xFF, ..] or [0, >= 9, 0, >= 9, ..] => new UnicodeEncoding(bigEndian: true, byteOrderMark: false, throwOnInvalidBytes: true),
         _ => null,
     };
@@ -97,7 +101,7 @@ internal static class TextInput
 
     /// <summary>Says where bytes are not UTF-8, and what they may be.</summary>
     public static string ExplainEncoding(ReadOnlyMemory<byte> bytes, long firstLine = 1) =>
-        $"Line {firstLine - 1 + Lines(bytes).FirstOrDefault(line => !Utf8.IsValid(line.Text.Span)).Number} is not valid UTF-8 text. "
+        $"Line {firstLine - 1 + Lines(bytes).FirstOrDefault(line => !IsText(line.Text.Span)).Number} is not valid UTF-8 text. "
         + (bytes.Span is [0x1F, 0x8B, ..] or [0x50, 0x4B, 3, 4, ..] or [0x28, 0xB5, 0x2F, 0xFD, ..] ? "It is compressed. Unpack it first."
             : bytes.Span.Contains((byte)0) ? "It is binary, or UTF-16 without a byte order mark."
             : "It may have an encoding such as Windows-1252. Save it as UTF-8.");

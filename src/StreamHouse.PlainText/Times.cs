@@ -10,15 +10,19 @@ internal static partial class Times
     public const long MsMax = 253_402_300_799_999;
 
     private const string Expected = "is neither a duration such as 10m, nor a time such as 2026-01-31T12:00:00Z, nor milliseconds since 1970.";
+    private const string LikeDate = "is ambiguous: it looks like a date, but a number counts milliseconds since 1970. Write a date as 2026-01-31.";
     private const DateTimeStyles Utc = DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal;
 
     private static readonly CultureInfo Culture = CultureInfo.InvariantCulture;
     private static readonly string[] DigitDates = ["yyyyMMdd", "ddMMyyyy", "MMddyyyy", "yyyyMMddHHmm", "yyyyMMddHHmmss"];
     private static readonly string[] OtherForms = ["yyyyMMdd'T'HHmmssK", "yyyyMMdd'T'HHmmK", "ddd MMM d HH:mm:ss 'GMT' yyyy"];
 
+    /// <summary>Reads what a person has typed. Unlike <see cref="ParseMs"/>, it also doubts small numbers such as 2026.</summary>
     /// <exception cref="FormatException">The message quotes the text and names the cause.</exception>
     public static DateTimeOffset Parse(string text, DateTimeOffset now) => ParseMs(text, now) is <= MsMax and var ms
-        ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : throw Amounts.Refuse(text, Expected);
+        ? DateTimeOffset.FromUnixTimeMilliseconds(
+            text.Trim().Length <= 6 && ms is (> 2000 and < 2100) or (> 200_000 and < 400_000) ? throw Amounts.Refuse(text, LikeDate) : ms)
+        : throw Amounts.Refuse(text, Expected);
 
     /// <summary>Returns milliseconds since 1970. A number can lie beyond every calendar.</summary>
     /// <exception cref="FormatException">The message quotes the text and names the cause.</exception>
@@ -49,8 +53,7 @@ internal static partial class Times
         >= 1_000_000_000_000_000 and < 4_000_000_000_000_000 => $"looks like microseconds, but a number counts milliseconds. Write {ms / 1000}.",
         >= 1_000_000_000_000_000_000 and < 4_000_000_000_000_000_000 =>
             $"looks like nanoseconds, but a number counts milliseconds. Write {ms / 1_000_000}.",
-        >= 1_000_000 when IsDate(ms.ToString("D8", Culture)) =>
-            "is ambiguous: it looks like a date, but a number counts milliseconds since 1970. Write a date as 2026-01-31.",
+        >= 1_000_000 when IsDate(ms.ToString("D8", Culture)) => LikeDate,
         _ => null,
     };
 
@@ -69,6 +72,13 @@ internal static partial class Times
         if (TimeOfDay().IsMatch(plain))
         {
             plain = string.Create(Culture, $"{now.UtcDateTime:yyyy-MM-dd} {plain}");
+        }
+        else if (MonthName().IsMatch(plain))
+        {
+            // Without a whole year, the library takes the day for the year, or for the hour.
+            plain = WholeYear().IsMatch(plain) ? plain
+                : DayAndMonth().Match(plain) is { Success: true } day ? plain.Insert(day.Length, $" {now.UtcDateTime.Year}")
+                : throw Amounts.Refuse(text, "is ambiguous without a year of four digits. Write a date as 2026-01-31.");
         }
         else if (!NamesItsOrder().IsMatch(plain))
         {
@@ -94,16 +104,24 @@ internal static partial class Times
 
     // 1798302700s is meant as a time. As an age it would be near 1970.
     [GeneratedRegex(
-        @"^(?![0-9]{10}\s*s$|[0-9]{13}\s*ms$)(now\s*-|-)?\s*(?<length>([0-9.,]+\s*(?!mar|may|sep|dec|st\b)[wdhmsuy\u00B5\u03BC][a-z]*\s*)+|P[0-9.WDTHMS]+)(\sago)?$",
+        @"^(?![0-9]{10}(\.[0-9]*)?\s*s|[0-9]{13})(now\s*-|-)?\s*(?<length>([0-9.,]+\s*(?!mar|may|sep|dec|st\b)[wdhmsuy\u00B5\u03BC][a-z]*\s*)+|P[0-9.WDTHMS]+)(\sago)?$",
         RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture)]
     private static partial Regex Age();
 
     [GeneratedRegex(@"^[0-9]{1,2}((:[0-9]{2}){1,2}(\.[0-9]+)?( ?[ap]m)?| ?[ap]m) ?(Z|GMT|[+-][0-9:]+)?$", RegexOptions.IgnoreCase)]
     private static partial Regex TimeOfDay();
 
-    [GeneratedRegex(
-        @"^[0-9]{4}[-/. ]|^[0-9]{8}T| [0-9]{4}[-/.][0-9]+[-/.]|^[0-9]{2}/[0-9]{4}$|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@"(^| )[0-9]{4}[-/. ] ?[0-9]+[-/. ]|^[0-9]{4}[-/][0-9]{2}$|^[0-9]{8}T|^[0-9]{2}/[0-9]{4}$")]
     private static partial Regex NamesItsOrder();
+
+    [GeneratedRegex("jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec", RegexOptions.IgnoreCase)]
+    private static partial Regex MonthName();
+
+    [GeneratedRegex(@"(?<![0-9]|:[0-9]{2}\.)(19|2[0-9])[0-9]{2}(?![0-9])")]
+    private static partial Regex WholeYear();
+
+    [GeneratedRegex(@"^([0-9]{1,2}\.? [a-z]+|[a-z]+ [0-9]{1,2})(?=$|,? [0-9]{1,2}:)", RegexOptions.IgnoreCase)]
+    private static partial Regex DayAndMonth();
 
     [GeneratedRegex(@"(?<![0-9:])([0-9]{1,2})[-/. ] ?([0-9]{1,2})[-/. ] ?([0-9]{4}|[0-9]{2})(?![0-9:])")]
     private static partial Regex YearLast();

@@ -1,10 +1,15 @@
 using System.CommandLine;
+using System.Text;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Shell;
 
 /// <summary>Says what a command is about to delete, and asks a person first. A script is not asked.</summary>
 internal sealed class Confirmation(Terminal terminal)
 {
+    // A template replaces the terminal's output later.
+    private readonly Stream _screen = terminal.Output;
+
     public Option<bool> Yes { get; } = new("--yes", "-y") { Description = "Do not ask before records are deleted" };
 
     /// <param name="parse">The command line.</param>
@@ -17,13 +22,22 @@ internal sealed class Confirmation(Terminal terminal)
             return;
         }
         terminal.Error.WriteLine(loss);
-        if (terminal is { IsInputInteractive: true, IsErrorInteractive: true } && !parse.GetValue(Yes))
+        if (!terminal.IsInputInteractive || !(terminal.IsErrorInteractive || terminal.IsOutputInteractive) || parse.GetValue(Yes))
         {
-            terminal.Error.Write("This cannot be undone. Continue? [y/N] ");
-            if ((await terminal.Answers.ReadTextAsync(ct))?.Trim().ToLowerInvariant() is not ("y" or "yes"))
-            {
-                throw new CommandException(ExitCode.Failure, "Nothing was changed.", "Answer y, or pass --yes.");
-            }
+            return;
+        }
+        const string Question = "This cannot be undone. Continue? [y/N] ";
+        if (terminal.IsErrorInteractive)
+        {
+            terminal.Error.Write(Question);
+        }
+        else
+        {
+            await _screen.WriteAsync(Encoding.UTF8.GetBytes($"{ForeignText.Printable(loss)} {Question}"), ct);
+        }
+        if ((await terminal.Answers.ReadTextAsync(ct))?.Trim().ToLowerInvariant() is not ("y" or "yes"))
+        {
+            throw new CommandException(ExitCode.Failure, "Nothing was changed.");
         }
     }
 }

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using StreamHouse.Client.Groups;
 using StreamHouse.Rpc.V1;
 
@@ -20,6 +21,9 @@ internal sealed class PartitionCursors(string topic) : IDisposable
     private int _assignments;
 
     public string Topic => topic;
+
+    /// <summary>See <see cref="ConsumerOptions.TopicId"/>.</summary>
+    public ByteString? TopicId { get; init; }
 
     /// <summary>Cancelled by the next change of what to read.</summary>
     public CancellationToken Interrupt
@@ -138,7 +142,10 @@ internal sealed class PartitionCursors(string topic) : IDisposable
             {
                 if ((doneOnly ? cursor.Committable : cursor.Position) is { } position && position != cursor.Committed)
                 {
-                    found.Add(new OffsetToCommit(new TopicPartition(topic, cursor.Partition), position, offset => cursor.Committed = offset));
+                    found.Add(new OffsetToCommit(new TopicPartition(topic, cursor.Partition), position, offset => cursor.Committed = offset)
+                    {
+                        TopicId = TopicId,
+                    });
                 }
             }
         }

@@ -35,7 +35,7 @@ internal sealed class TopicReader : IAsyncDisposable
         ILogger log)
     {
         _topic = topic;
-        _cursors = new PartitionCursors(topic);
+        _cursors = new PartitionCursors(topic) { TopicId = options.TopicId };
         _transport = transport;
         _options = options;
         _queue = queue;
@@ -195,6 +195,7 @@ internal sealed class TopicReader : IAsyncDisposable
         SubscribeRequest request = new()
         {
             Topic = _topic,
+            TopicId = _options.TopicId,
             MaxBytes = _options.FetchBytesMax,
             HeartbeatMs = (int)_options.HeartbeatInterval.TotalMilliseconds,
         };

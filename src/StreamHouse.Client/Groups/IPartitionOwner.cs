@@ -1,3 +1,5 @@
+using Google.Protobuf;
+
 namespace StreamHouse.Client.Groups;
 
 /// <summary>Reads the partitions that the group assigns.</summary>
@@ -27,5 +29,8 @@ internal interface IPartitionOwner
 /// <param name="OnCommitted">Called when the offset is committed.</param>
 internal readonly record struct OffsetToCommit(TopicPartition Partition, long Offset, Action<long> OnCommitted)
 {
-    public Rpc.V1.GroupOffset ToMessage() => new() { Topic = Partition.Topic, Partition = Partition.Partition, Offset = Offset, LeaderEpoch = -1 };
+    public ByteString? TopicId { get; init; }
+
+    public Rpc.V1.GroupOffset ToMessage() =>
+        new() { Topic = Partition.Topic, TopicId = TopicId ?? ByteString.Empty, Partition = Partition.Partition, Offset = Offset, LeaderEpoch = -1 };
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Google.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -19,17 +20,18 @@ internal sealed class HandlerService<T> : BackgroundService, IRebalanceListener,
     private readonly string _topic, _group;
     private readonly HandlerOptions _options;
     private readonly ILogger _log;
-    private readonly Consumer _consumer;
+    private readonly StreamHouseClient _client;
+    private readonly ConsumerOptions _reading;
     private readonly DeadLetters _deadLetters;
     private readonly RecordAttempts<T> _attempts;
     private volatile string? _readFailure;
 
     public HandlerService(IServiceProvider services, StreamHouseClient client, string topic, string group, Type handler, HandlerOptions options)
     {
-        (_topic, _group, _options) = (topic, group, options);
+        (_client, _topic, _group, _options) = (client, topic, group, options);
         _log = services.GetService<ILoggerFactory>()?.CreateLogger("StreamHouse.Client.Handlers") ?? NullLogger.Instance;
         ConsumerOptions given = options.Consumer ?? client.ConsumerDefaults;
-        _consumer = client.CreateConsumer(given with
+        _reading = given with
         {
             Group = group,
             Membership = given.Membership with
@@ -39,9 +41,11 @@ internal sealed class HandlerService<T> : BackgroundService, IRebalanceListener,
                 // Handlers of one group are members of their own. With the client's one id they would fence each other.
                 InstanceId = given.Membership.InstanceId is { } id && options.Consumer is null ? $"{id}-{topic}" : given.Membership.InstanceId,
             },
-        });
+        };
+        _reading.Validate();
         _deadLetters = new DeadLetters(client, topic, group, options.DeadLetterTopic);
-        _attempts = new(group, handler, options, _consumer.Serializer.ReaderOf<T>(), services.GetRequiredService<IServiceScopeFactory>(), _deadLetters, _log);
+        _attempts = new(
+            group, handler, options, client.SerializerOr(given.Serializer).ReaderOf<T>(), services.GetRequiredService<IServiceScopeFactory>(), _deadLetters, _log);
     }
 
     public ValueTask AssignedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken ct)
@@ -65,11 +69,16 @@ internal sealed class HandlerService<T> : BackgroundService, IRebalanceListener,
         Lanes lanes = new(_options.Parallelism, _attempts.HandleAsync);
         try
         {
-            _consumer.WaitForRoom = lanes.WaitForRoomAsync;
-            _consumer.Subscribe([_topic], this);
-            for (Backoff backoff = new(new RetryOptions(), Random.Shared); ; await Task.Delay(backoff.Next(), stoppingToken))
+            for (Backoff backoff = new(_reading.Retry, Random.Shared); ; await Task.Delay(backoff.Next(), stoppingToken))
             {
-                await ReadUntilFailureAsync(lanes, stoppingToken);
+                try
+                {
+                    await ReadTopicAsync((await _client.Admin.GetTopicAsync(_topic, stoppingToken)).Topic.Id, lanes, stoppingToken);
+                }
+                catch (StreamHouseException e)
+                {
+                    Report(e);
+                }
             }
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
@@ -78,10 +87,7 @@ internal sealed class HandlerService<T> : BackgroundService, IRebalanceListener,
         }
         finally
         {
-            // The heartbeats go on while the records settle. Disposing of the consumer commits them.
-            await ReleaseAsync(_partitions.Keys, _options.StopTimeout);
             lanes.Complete();
-            await _consumer.DisposeAsync();
             await _deadLetters.DisposeAsync().AsTask().WaitAsync(CancelTimeMax, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -94,49 +100,80 @@ internal sealed class HandlerService<T> : BackgroundService, IRebalanceListener,
         }
     }
 
-    private async Task ReadUntilFailureAsync(Lanes lanes, CancellationToken ct)
+    // Ends with an error when the topic is deleted. A later topic of its name gets a new member.
+    private async Task ReadTopicAsync(Guid id, Lanes lanes, CancellationToken ct)
+    {
+        await using Consumer consumer = _client.CreateConsumer(_reading with { TopicId = ByteString.CopyFrom(id.ToByteArray(bigEndian: true)) });
+        (consumer.WaitForRoom, _readFailure) = (lanes.WaitForRoomAsync, null);
+        consumer.Subscribe([_topic], this);
+        try
+        {
+            for (Backoff backoff = new(_reading.Retry, Random.Shared); ; await Task.Delay(backoff.Next(), ct))
+            {
+                await ReadUntilFailureAsync(consumer, lanes, ct);
+            }
+        }
+        finally
+        {
+            // The heartbeats go on while the records settle. Disposing of the consumer commits them.
+            await ReleaseAsync(_partitions.Keys, _options.StopTimeout);
+        }
+    }
+
+    private async Task ReadUntilFailureAsync(Consumer consumer, Lanes lanes, CancellationToken ct)
     {
         try
         {
-            await foreach (ConsumedBatch batch in _consumer.ReadBatchesAsync(ct))
+            await foreach (ConsumedBatch batch in consumer.ReadBatchesAsync(ct))
             {
                 _readFailure = null;
-                Dispatch(batch, lanes);
+                Dispatch(consumer, batch, lanes);
             }
         }
-        catch (StreamHouseException e)
+        catch (StreamHouseException e) when (
+            e.Code is not (StreamHouseErrorCode.UnknownTopic or StreamHouseErrorCode.UnknownPartition or StreamHouseErrorCode.TopicNotAuthorized))
         {
-            if (e.Partition is { } partition && _consumer.Assignment.Contains(new(_topic, partition)))
+            if (e.Partition is { } partition && consumer.Assignment.Contains(new(_topic, partition)))
             {
-                ProgressOf(partition).ReadFailure = $"{_topic}/{partition} cannot be read: {e.Message}";
+                ProgressOf(partition).ReadFailure = $"{_topic}/{partition} cannot be read ({e.Code}). Mend the cause, and restart the program.";
             }
-            _readFailure = ForeignText.Printable(e.Message);
-            Log.CannotRead(_log, _group, _topic, ForeignText.Printable(e.Message));
+            Report(e);
         }
+    }
+
+    private void Report(StreamHouseException error)
+    {
+        string cause = ForeignText.Printable(error.Message);
+        if (cause != _readFailure)
+        {
+            Log.CannotRead(_log, _group, _topic, cause);
+        }
+        _readFailure = cause;
     }
 
     private PartitionProgress ProgressOf(int partition) => _partitions.GetOrAdd(partition, static (number, topic) => new(new(topic, number)), _topic);
 
     // The consumer calls no listener meanwhile, and counts the batch as done only afterwards.
-    private void Dispatch(ConsumedBatch batch, Lanes lanes)
+    private void Dispatch(Consumer consumer, ConsumedBatch batch, Lanes lanes)
     {
         PartitionProgress progress = ProgressOf(batch.Partition);
         batch.Cursor!.FirstUnfinished ??= progress.FirstUnfinished;
         progress.ReadFailure = null;
+        long next = batch.FirstOffset;
         try
         {
             if (progress.Failure is not null)
             {
-                _consumer.Pause(_topic, [batch.Partition]);
+                consumer.Pause(_topic, [batch.Partition]);
             }
-            else if (lanes.Dispatch(batch, progress) is { } rest)
+            else if (!lanes.Dispatch(batch, progress, ref next))
             {
-                _consumer.Seek(_topic, batch.Partition, ConsumerStart.At(rest));
+                consumer.Seek(_topic, batch.Partition, ConsumerStart.At(next));
             }
         }
         catch (StreamHouseException e)
         {
-            _attempts.Stop(progress, batch.FirstOffset, e);
+            _attempts.Stop(progress, next, e);
         }
     }
 

@@ -36,8 +36,9 @@ internal sealed class Lanes
     }
 
     /// <summary>Copies a batch into the lanes. A batch that decompresses to very much is taken only in part.</summary>
-    /// <returns>The offset of the first record that was not taken, or null.</returns>
-    public long? Dispatch(ConsumedBatch batch, PartitionProgress progress)
+    /// <param name="next">Moves past each record that is taken, also if a later one is damaged.</param>
+    /// <returns>Whether the whole batch was taken.</returns>
+    public bool Dispatch(ConsumedBatch batch, PartitionProgress progress, ref long next)
     {
         try
         {
@@ -46,13 +47,14 @@ internal sealed class Lanes
             {
                 if (bytes > DispatchBytesMax)
                 {
-                    return record.Offset;
+                    return false;
                 }
                 // The partitioners use other hashes. With theirs, the keys of a partition would share a few lanes.
                 uint hash = record.IsKeyNull ? _keyless++ : (Crc32C.Compute(record.Key.Span) * 0x9E3779B1) >> 16;
                 bytes += (_filling[hash % (uint)_filling.Length] ??= new RecordRun()).Add(record);
+                next = record.Offset + 1;
             }
-            return null;
+            return true;
         }
         finally
         {

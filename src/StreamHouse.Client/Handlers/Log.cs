@@ -14,7 +14,7 @@ internal static partial class Log
     [LoggerMessage(3, LogLevel.Error, "{Group} has stopped {Partition} at offset {Offset}: {Cause} Mend the cause, and restart the program")]
     public static partial void Stopped(ILogger logger, string group, TopicPartition partition, long offset, string cause, Exception exception);
 
-    [LoggerMessage(4, LogLevel.Error, "{Group} cannot read {Topic}: {Cause}")]
+    [LoggerMessage(4, LogLevel.Warning, "{Group} cannot read {Topic}: {Cause}")]
     public static partial void CannotRead(ILogger logger, string group, string topic, string cause);
 
     [LoggerMessage(5, LogLevel.Warning, "A handler of {Group} ignores its cancellation. {Partition} is released while it runs")]

@@ -46,7 +46,8 @@ internal static class Losses
         }
         TopicLimits before = new(settings.ToDictionary(s => s.Name, s => s.Value));
         TopicLimits after = new(settings.ToDictionary(
-            s => s.Name, s => changes.SetConfig.GetValueOrDefault(s.Name) ?? (changes.ResetConfig.Contains(s.Name) ? s.Default : s.Value)));
+            s => s.Name, s => changes.SetConfig.TryGetValue(s.Name, out string? value) ? SettingUnits.ToStored(s.Name, value)
+                : changes.ResetConfig.Contains(s.Name) ? s.Default : s.Value));
         List<string> parts = [];
         if (after.RetentionMs < before.RetentionMs && await TryAsync(limit => CountOlderAsync(client, topic, after, now, limit), ct) is not 0 and var old)
         {

@@ -12,6 +12,10 @@ internal static class OffsetCommits
     /// <exception cref="BrokerException">A number is out of range.</exception>
     public static OffsetCommit Read(GroupOffset offset, TopicId topic)
     {
+        if (TopicLookup.IdOf(offset.TopicId) is var read && read != Guid.Empty && read != topic.Value)
+        {
+            throw TopicLookup.Unknown(offset.Topic, read);
+        }
         if (offset.Offset < OffsetCommit.OffsetMin)
         {
             throw new BrokerException(

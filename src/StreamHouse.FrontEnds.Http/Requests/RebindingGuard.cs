@@ -30,7 +30,7 @@ internal sealed class RebindingGuard(IEnumerable<OwnHosts> hosts, bool isLoopbac
         context.Features.Get<Caller>() is { Login.Method: LoginMethod.None } && IsForeign(context.Request)
             ? throw new BrokerException(
                 BrokerErrorCode.ClusterNotAuthorized,
-                $"The server does not know the name {context.Request.Host}. Use localhost or an IP address, or add the name to the setting Http:Hosts.")
+                $"The server does not know the name {context.Request.Headers.Host}. Use localhost or an IP address, or add the name to the setting Http:Hosts.")
             : next(context);
 
     // A page can change Accept-Language, but not remove it. Node's fetch sends it too, with a Sec-Fetch-Mode that a page cannot set.
@@ -43,8 +43,10 @@ internal sealed class RebindingGuard(IEnumerable<OwnHosts> hosts, bool isLoopbac
 
     private bool IsForeign(HttpRequest request)
     {
-        string name = request.Host.Host.TrimEnd('.');
-        if (request.IsHttps || IPAddress.IsValid(name) || _names.Contains(name) || _names.Contains(request.Host.Value!) || _names.Contains("*")
+        // HttpRequest.Host throws on a broken international name.
+        HostString host = new(request.Headers.Host.ToString());
+        string name = host.Host.TrimEnd('.');
+        if (request.IsHttps || IPAddress.IsValid(name) || _names.Contains(name) || _names.Contains(host.Value!) || _names.Contains("*")
             || name.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase))
         {
             return false;

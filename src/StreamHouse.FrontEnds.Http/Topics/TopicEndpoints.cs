@@ -144,8 +144,20 @@ internal static class TopicEndpoints
 
     private static string SettingText(string name, JsonElement value) => value.ValueKind switch
     {
-        JsonValueKind.String => TopicValues.ToStored(name, value.GetString()!),
+        JsonValueKind.String => TopicValues.ToStored(name, TextOf(name, value)),
         JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False => value.GetRawText(),
         _ => throw new BrokerException(BrokerErrorCode.InvalidConfig, $"Setting '{name}' must be a string, a number or a boolean."),
     };
+
+    private static string TextOf(string name, JsonElement value)
+    {
+        try
+        {
+            return value.GetString()!;
+        }
+        catch (InvalidOperationException e)
+        {
+            throw new BrokerException(BrokerErrorCode.InvalidConfig, $"Setting '{name}' has an escape that is half a character.", e);
+        }
+    }
 }

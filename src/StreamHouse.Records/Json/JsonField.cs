@@ -20,6 +20,9 @@ internal readonly struct JsonField
 
     public bool IsMissing => Kind == JsonTokenType.None;
 
+    /// <summary>Tools that fill tables write null for a field that a record lacks.</summary>
+    public bool IsSet => Kind is not (JsonTokenType.None or JsonTokenType.Null);
+
     public ReadOnlyMemory<byte> Text => _text;
 
     /// <summary>Returns a whole text as a value. Only its first token is checked yet.</summary>
@@ -107,7 +110,9 @@ internal readonly struct JsonField
         {
             return null;
         }
-        return long.TryParse(_text.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number) && number >= min && number <= max
+        return long.TryParse(
+            _text.Span.EndsWith(".0"u8) ? _text.Span[..^2] : _text.Span.Trim((byte)'"'), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number)
+            && number >= min && number <= max
             ? number
             : throw new RecordJsonException($"'{where}' must be a whole number from {min} to {max}.");
     }
@@ -115,7 +120,7 @@ internal readonly struct JsonField
     /// <summary>Creates a reader at the value's first token.</summary>
     public Utf8JsonReader Open()
     {
-        var reader = new Utf8JsonReader(_text.Span);
+        var reader = new Utf8JsonReader(_text.Span, new JsonReaderOptions { MaxDepth = 80 });
         reader.Read();
         return reader;
     }

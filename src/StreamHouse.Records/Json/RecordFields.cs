@@ -19,7 +19,7 @@ internal struct RecordFields
         StoredBase64, Format, ValueBytes, IsCut, IsMasked, DecodedKey, Problem,
     }
 
-    private readonly bool IsExport => !this[Name.Offset].IsMissing;
+    private readonly bool IsExport => this[Name.Offset].IsSet;
 
     private readonly JsonField this[Name name] => _members[(int)name];
 
@@ -27,7 +27,8 @@ internal struct RecordFields
     public static IncomingRecord Read(JsonField record, FieldEncodings encodings, string where)
     {
         RecordFields fields = default;
-        return record.Kind != JsonTokenType.StartObject ? throw new RecordJsonException($"'{where}' must be an object.")
+        return record.Kind != JsonTokenType.StartObject ? throw new RecordJsonException($"'{where}' must be an object."
+                + (record.Kind == JsonTokenType.StartArray ? " To turn an array into lines, use jq -c '.[]'." : ""))
             : record.Split(Names, fields._members) is { } unknown ? throw new RecordJsonException(
                 $"'{where}.{unknown}' is unknown. A record has the fields key, value, headers, partition, timestamp, encoding and keyEncoding.")
             : fields.ToRecord(encodings, where);
@@ -53,11 +54,12 @@ internal struct RecordFields
     private readonly ReadOnlyMemory<byte>? ValueOf(FieldEncodings encodings, string where)
     {
         JsonField value = this[Name.Value];
-        if (!this[Name.StoredBase64].IsMissing)
+        if (TextOf(Name.Format, where) is { } format && this[Name.StoredBase64].Decode(FieldEncoding.Base64, $"{where}.storedBase64") is { } stored
+            && (format != "json" || IsUnedited(value.Text.Span, stored.Span)))
         {
-            return this[Name.StoredBase64].Decode(FieldEncoding.Base64, $"{where}.storedBase64");
+            return stored;
         }
-        if (value.IsMissing && this[Name.ValueBase64].IsMissing)
+        if (value.IsMissing && !this[Name.ValueBase64].IsSet)
         {
             throw new RecordJsonException($"'{where}.value' is missing. For a record without a value, use null.");
         }
@@ -75,7 +77,7 @@ internal struct RecordFields
 
     private readonly long? TimeOf(string where)
     {
-        if (!this[Name.TimestampMs].IsMissing)
+        if (this[Name.TimestampMs].IsSet)
         {
             return this[Name.TimestampMs].Number($"{where}.timestampMs", -1, Times.MsMax);
         }
@@ -99,6 +101,15 @@ internal struct RecordFields
 
     private readonly string? TextOf(Name name, string where) =>
         this[name].IsMissing ? null : this[name].String($"{where}.{System.Text.Encoding.UTF8.GetString(Names[(int)name])}");
+
+    // The export has turned line ends into spaces. After any other change, the value that the person sees counts.
+    private static bool IsUnedited(ReadOnlySpan<byte> value, ReadOnlySpan<byte> stored)
+    {
+        Span<byte> exported = stored.Trim(" \t\r\n"u8).ToArray();
+        exported.Replace((byte)'\n', (byte)' ');
+        exported.Replace((byte)'\r', (byte)' ');
+        return value.SequenceEqual(exported);
+    }
 
     private static RecordJsonException Incomplete(string where, string cause) =>
         new($"'{where}' {cause} for its export, and lacks the stored bytes. Export it with 'streamctl consume --output json'.");

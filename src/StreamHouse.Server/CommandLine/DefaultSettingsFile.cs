@@ -22,11 +22,12 @@ internal static class DefaultSettingsFile
         return null;
     }
 
-    // A file with a single setting of the server is meant for it. Its other keys stay errors.
+    // A file with a single setting of the server, or with only its sections, is meant for it. Its other keys stay errors.
     private static bool BelongsToAnotherProgram(string path, SettingCatalog catalog)
     {
         SettingValues read = new(catalog);
         read.AddFile(path);
-        return read.FileKeys.Count > 0 && !catalog.All.Any(setting => read.TryGet(setting, out _));
+        return read.FileKeys.Except(catalog.Sections.Select(section => section.Name), StringComparer.OrdinalIgnoreCase).Any()
+            && !catalog.All.Any(setting => read.TryGet(setting, out _));
     }
 }

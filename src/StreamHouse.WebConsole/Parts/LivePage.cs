@@ -115,7 +115,8 @@ public abstract class LivePage : ComponentBase, IAsyncDisposable
         where T : IComponent
     {
         IDialogReference dialog = await Dialogs.ShowAsync<T>(title, parameters ?? []);
-        await ReportAsync(await dialog.Result is { Canceled: false }, success);
+        DialogResult? result = await dialog.Result;
+        await ReportAsync(result is { Canceled: false }, $"{success} {result?.Data as string}".TrimEnd());
     }
 
     /// <summary>Says that a dialog has made its change, and loads the page again.</summary>

@@ -11,7 +11,8 @@ internal static class TypedSetting
     public static string ToStored(string name, string typed) =>
         int.TryParse(typed, CultureInfo.InvariantCulture, out int number) && number is > 0 and < 1000 && UnitsOf(name) is var (large, small)
             ? throw new FormatException($"'{number}' is ambiguous without a unit. Write it as {number} {large} or {number} {small}, for example.")
-            : SettingUnits.ToStored(name, typed);
+            : SettingUnits.ToStored(name, typed) is var stored && UnitsOf(name) is var (unit, _) && !stored.Any(char.IsAsciiDigit)
+                ? throw new FormatException($"Write a number and its unit, such as 3 {unit}.") : stored;
 
     private static (string, string)? UnitsOf(string name) =>
         SettingUnits.IsDuration(name) ? ("d", "ms") : SettingUnits.IsSize(name) || SettingUnits.IsRate(name) ? ("MB", "B") : null;

@@ -276,7 +276,8 @@ public sealed partial class RecordsPage
                 }
             }
             isWhole = isWhole && await TellBrowserAsync("add", text.ToString()) && await TellBrowserAsync(file is null ? "copy" : "save", file);
-            string done = $"{(file is null ? "Copied" : "Downloaded")} {RecordText.Count(count)}." + (cut > 0 ? $" Cut at 1 MiB: {cut}." : "")
+            string done = $"{(file is null ? "Copied" : "Downloaded")} {RecordText.Count(count)}." + (file is not null && SelectedCount == 0 && !_feed!.IsComplete ? " These are only the rows on this page." : "")
+                + (cut > 0 ? $" Cut at 1 MiB: {cut}." : "")
                 + (count < positions.Length ? $" Removed meanwhile: {positions.Length - count}." : "");
             Snackbar.Add(
                 isWhole ? done : "The browser has refused the records.", !isWhole ? Severity.Error : cut > 0 ? Severity.Warning : Severity.Success);

@@ -132,7 +132,6 @@ public sealed class ConsoleTab
     public async Task TypeAsync(string firstField, string keys)
     {
         await Assertions.Expect(Field(firstField)).ToBeFocusedAsync();
-        await Page.Keyboard.PressAsync("Control+A");
         foreach ((int index, string text) in keys.Split('\t').Index())
         {
             await (index > 0 ? Page.Keyboard.PressAsync("Tab") : Task.CompletedTask);

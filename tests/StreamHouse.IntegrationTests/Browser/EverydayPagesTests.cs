@@ -67,7 +67,7 @@ public sealed class EverydayPagesTests(ConsoleFixture fixture) : BrowserTest(fix
         await Expect(tab.Field("Value")).ToHaveValueAsync("7 d");
         await tab.TypeAsync("Value", "3\n");
         await Expect(tab.Dialog).ToContainTextAsync("ambiguous without a unit");
-        await tab.TypeAsync("Value", "3 s\n");
+        await tab.TypeAsync("Value", " s\n");
         await Expect(tab.Dialog.Last).ToContainTextAsync("A retention of 3 s deletes 3 records");
         await tab.DialogButton("Cancel").Last.ClickAsync();
         await Expect(tab.Dialog).ToHaveCountAsync(1);
@@ -89,7 +89,8 @@ public sealed class EverydayPagesTests(ConsoleFixture fixture) : BrowserTest(fix
         await Client.Admin.CreateTopicAsync(new NewTopic("daily.long") { Partitions = 7 });
         ConsoleTab tab = await OpenAsync("/topics/daily.long");
         await tab.Button("Produce").ClickAsync();
-        await tab.TypeAsync("Key", "customer-2");
+        await tab.TypeAsync("Key", "customer-2\n");
+        await Expect(tab.Field("Value")).ToBeFocusedAsync();
         await tab.Field("Headers").FillAsync("source = web");
         await tab.Field("Partitioner").SelectOptionAsync("Crc32");
 
@@ -97,7 +98,7 @@ public sealed class EverydayPagesTests(ConsoleFixture fixture) : BrowserTest(fix
         await tab.DialogButton("Produce").ClickAsync();
         await Expect(tab.Dialog.Locator("[data-refusal*='at most 3 MiB']")).ToBeVisibleAsync();
         await tab.Field("Value").FillAsync(new string('x', 900_000));
-        await tab.DialogButton("Produce").ClickAsync();
+        await tab.Field("Value").PressAsync("Control+Enter");
 
         await Expect(tab.Snackbar("Produced a record")).ToBeVisibleAsync();
         BrowsedRecord record = (await ReadAsync("daily.long")).Single();

@@ -1,4 +1,7 @@
+using System.Text;
 using System.Text.Json.Nodes;
+using StreamHouse.Cli;
+using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Support;
@@ -54,6 +57,18 @@ public sealed class CommandTests(EverydayServer server) : EverydayTest(server)
         await Should.ThrowAsync<StreamHouseException>(open.CommitAsync(Ct));
         (await RunAsync("transaction", "abort", topic)).Error.ShouldContain("is not open");
         (await RunAsync("transaction", "abort", "nobody")).ExitCode.ShouldBe(3);
+    }
+
+    [Fact]
+    public async Task Question_goes_to_the_screen_if_the_messages_go_to_a_file()
+    {
+        (string topic, MemoryStream screen) = (await TopicAsync(), new());
+        await RunAsync("produce", topic, "a");
+        Terminal terminal = new() { Input = Stream.Null, Output = screen, Error = TextWriter.Null, IsInputInteractive = true, IsOutputInteractive = true };
+
+        (await Streamctl.RunAsync(["topic", "delete", topic, "--addr", $"{Server.Grpc}"], terminal, Ct)).ShouldBe(1);
+
+        Encoding.UTF8.GetString(screen.ToArray()).ShouldMatch("deletes 1 record .* Continue");
     }
 
     [Fact]
@@ -126,6 +141,7 @@ public sealed class CommandTests(EverydayServer server) : EverydayTest(server)
     [InlineData("other.example", "Origin", "http://other.example", 403)]
     [InlineData("other", "Accept-Language", "en", 403)]
     [InlineData("other", "Accept-Language", "", 403)]
+    [InlineData("a.xn--0.example", "Accept", "*/*", 403)]
     [InlineData("localhost.other.example", "Accept-Language", "en", 403)]
     [InlineData("streamhouse:8080", "User-Agent", "curl/8", 200)]
     [InlineData("other.example", "X-Forwarded-For", "10.0.0.1", 200)]

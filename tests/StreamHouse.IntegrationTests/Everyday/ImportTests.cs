@@ -81,6 +81,7 @@ public sealed class ImportTests(EverydayServer server) : EverydayTest(server)
     [Theory]
     [InlineData("""{"value":""", "not valid JSON")]
     [InlineData("""{"vaule":"a"}""", "unknown")]
+    [InlineData("{\0}\0", "UTF-16 without")]
     [InlineData("""{"\uD800":"a"}""", "line 4")]
     [InlineData("""{"value":"a","timestamp":1798302700}""", "looks like seconds")]
     [InlineData("""{"value":"a","timestamp":"03.04.2026"}""", "ambiguous")]
@@ -99,6 +100,18 @@ public sealed class ImportTests(EverydayServer server) : EverydayTest(server)
         run.Error.ShouldMatch($"(?s)stopped at line 4. 2 records were written.*{cause}");
         (await ReadAsync(topic)).ShouldBe(["|1", "|2"]);
         (await PostAsync($"/v1/topics/{topic}/records", file)).ShouldMatch("^4.*line 4.*(No record was written|Records written: 3)");
+    }
+
+    [Fact]
+    public async Task Export_that_a_tool_has_filled_with_nulls_or_a_person_has_edited_is_imported_as_it_reads()
+    {
+        string topic = await TopicAsync(1, "retention.ms=-1");
+
+        await RunAsync(
+            "produce", topic, "-i", "json", """{"value":"a","format":"text","storedBase64":null,"timestampMs":null,"timestamp":77.0,"partition":"0"}""",
+            """{"offset":0,"value":["edited"],"format":"json","storedBase64":"Wwpd","timestamp":78}""");
+
+        (await RunAsync("consume", topic, "-o", "template={{ timestampMs }} {{ value }}")).Lines.ShouldBe(["77 a", """78 ["edited"]"""]);
     }
 
     [Fact]

@@ -138,6 +138,37 @@ public sealed class HandlerTests : HandlerRig
         ShouldHaveEachOnceInOrder(45);
     }
 
+    [Fact]
+    public async Task Progress_in_a_deleted_topic_does_not_apply_to_the_next_one_of_its_name()
+    {
+        TaskCompletionSource begun = new(TaskCreationOptions.RunContinuationsAsynchronously), replaced = new();
+        await SendAsync(100, keys: 1, partition: 0);
+        await StartAsync((_, _) => begun.TrySetResult() ? replaced.Task.WaitAsync(Ct) : Task.CompletedTask);
+        await begun.Task.WaitAsync(Ct);
+
+        await Client.Admin.DeleteTopicAsync("orders", Ct);
+        await Server.CreateTopicAsync("orders");
+        await using Producer fresh = Client.CreateProducer();
+        await Task.WhenAll(Enumerable.Range(1000, 150).Select(id => fresh.SendAsync("orders", 0, new Order(id)).AsTask()));
+        replaced.SetResult();
+
+        await UntilAsync(async () => await CommittedAsync() == 150);
+        Done.Select(record => record.Value.Id).Where(id => id >= 1000).ShouldBe(Enumerable.Range(1000, 150));
+    }
+
+    [Fact]
+    public async Task Batch_that_cannot_be_decoded_stops_its_partition_after_the_records_before_it()
+    {
+        await SendAsync(100, keys: 9, partition: 0);
+        await using Producer packing = Client.CreateProducer(new() { Compression = CompressionCodec.Zstd });
+        await packing.SendAsync("orders", "a", new Order(100, new string('x', 500_000)), partition: 0);
+
+        IHost host = await StartAsync(configure: options => options.Consumer = new() { DecompressedBytesMax = 100_000 });
+
+        (await DegradedAsync(host)).ShouldContain("stopped at offset 100");
+        await UntilAsync(async () => await CommittedAsync() == 100);
+    }
+
     private void ShouldHaveEachOnceInOrder(int count)
     {
         Done.Select(record => record.Value.Id).Order().ShouldBe(Enumerable.Range(0, count));

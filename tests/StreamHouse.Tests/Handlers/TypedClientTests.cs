@@ -5,6 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using StreamHouse.Client;
+using StreamHouse.Records;
 
 namespace StreamHouse.Tests.Handlers;
 
@@ -17,7 +18,7 @@ public sealed class TypedClientTests : HandlerRig
         await Producer.SendAsync("t", "k", "v");
         await Producer.SendAsync("t", 42, new Order(1), Ct);
         await Producer.SendAsync("t", Guid.Empty, "b"u8.ToArray());
-        await Producer.SendAsync("t", null, 7);
+        await Producer.SendAsync("t", null, 7, Ct);
         await Producer.SendAsync("t", "alone", Ct);
         await Producer.SendAsync("t", new Order(2, "a"), Ct);
         await Producer.SendTombstoneAsync("t", "");
@@ -81,6 +82,21 @@ public sealed class TypedClientTests : HandlerRig
         static IReadOnlyList<AssignmentStrategy> Bind(string json) => new ConfigurationBuilder()
             .AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes("""{"Consumer":{"Membership":""" + json + "}}"))).Build()
             .Get<StreamHouseClientOptions>()!.Consumer.Membership.Strategies;
+    }
+
+    [Fact]
+    public async Task Mistakes_that_compile_are_refused()
+    {
+        await Should.ThrowAsync<ArgumentException>(async () => await Producer.SendAsync("orders", new Order(1), new RecordHeader[1]));
+        await Should.ThrowAsync<ArgumentException>(async () => await Producer.SendAsync("orders", ("a", 1), "v"));
+        await Should.ThrowAsync<ArgumentException>(async () => await Producer.SendAsync("orders", "k", Task.FromResult(1)));
+        Should.Throw<InvalidOperationException>(() => JsonRecordSerializer.Default.ReaderOf<Misnamed>());
+        JsonRecordSerializer.Default.ReaderOf<Memory<byte>>()([7]).ToArray().ShouldBe([7]);
+    }
+
+    private sealed class Misnamed(int number)
+    {
+        public int Id => number;
     }
 
     private sealed class OneByte : IRecordSerializer

@@ -47,6 +47,10 @@ public sealed class GrammarTests
     [InlineData("13.04.2026 14:05", "2026-04-13T14:05:00")]
     [InlineData("4/13/2026 2:05 PM", "2026-04-13T14:05:00")]
     [InlineData("3 March 2026", "2026-03-03T00:00:00")]
+    [InlineData("3 Apr 14:05", "2026-04-03T14:05:00")]
+    [InlineData("20 May", "2026-05-20T00:00:00")]
+    [InlineData("Apr 3 14:05:09", "2026-04-03T14:05:09")]
+    [InlineData("03-Apr-2026 14:05", "2026-04-03T14:05:00")]
     [InlineData("Fri, 03 Apr 2026 14:05:00 GMT", "2026-04-03T14:05:00")]
     [InlineData("Fri Apr  3 14:05:00 UTC 2026", "2026-04-03T14:05:00")]
     [InlineData("@1700000000", "2023-11-14T22:13:20")]
@@ -64,6 +68,10 @@ public sealed class GrammarTests
     [InlineData("1798302700000000", "microseconds")]
     [InlineData("1798302700s", "neither")]
     [InlineData("3.5", "neither")]
+    [InlineData("26-Apr-03", "four digits")]
+    [InlineData("2026", "looks like a date")]
+    [InlineData("2026.5", "neither")]
+    [InlineData("1798302700.5 sec", "neither")]
     [InlineData("2026-02-30", "neither")]
     [InlineData("2026-04-03 14:05 CET", "offset")]
     public void Doubtful_times_are_refused(string text, string cause) =>
@@ -84,6 +92,12 @@ public sealed class GrammarTests
     [InlineData("3 d", "not a size")]
     [InlineData("99999 PiB", "too large")]
     public void Doubtful_sizes_are_refused(string text, string cause) => Should.Throw<FormatException>(() => Sizes.Parse(text)).Message.ShouldContain(cause);
+
+    [Theory]
+    [InlineData("retention.ms", "600.000 ms")]
+    [InlineData("producer_byte_rate", "100Mb/s")]
+    public void Doubtful_settings_are_refused(string name, string text) =>
+        Should.Throw<FormatException>(() => SettingUnits.ToStored(name, text)).Message.ShouldContain("ambiguous");
 
     [Fact]
     public void Whatever_the_product_prints_is_read_again()
