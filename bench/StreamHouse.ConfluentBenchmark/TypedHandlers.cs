@@ -8,7 +8,9 @@ using StreamHouse.Client;
 
 namespace StreamHouse.ConfluentBenchmark;
 
-/// <summary>Runs the same handler with the same serializer, and a scope for each record: by <c>AddConsumer</c>, or in a loop over Confluent.Kafka.</summary>
+/// <summary>
+/// Runs the same handler with the same serializer, and a scope for each record: by <c>AddConsumer</c>, or in a loop over Confluent.Kafka.
+/// </summary>
 internal static class TypedHandlers
 {
     private static readonly JsonRecordSerializer Serializer = new(OrderJson.Default);

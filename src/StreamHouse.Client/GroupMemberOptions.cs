@@ -25,7 +25,8 @@ public sealed record GroupMemberOptions
         init => Strategies = value is not { Count: > 0 } ? Strategies :
         [
             .. value.Select(name => Enum.TryParse(name?.Replace("-", "", StringComparison.Ordinal), ignoreCase: true, out AssignmentStrategy known)
-                ? known : throw new ArgumentException($"'{name}' is not a strategy. Write {string.Join(", ", Enum.GetNames<AssignmentStrategy>())}.")),
+                ? known
+                    : throw new ArgumentException($"'{name}' is not a strategy. Write {string.Join(", ", Enum.GetNames<AssignmentStrategy>())}.")),
         ];
     }
 

@@ -3,7 +3,9 @@ namespace StreamHouse.Client;
 /// <summary>Settings of an <see cref="IRecordHandler{T}"/>.</summary>
 public sealed class HandlerOptions
 {
-    /// <summary>The most records in progress, 1 to 1,024. Those of one key never overlap. With 1, each partition keeps its order. Default 8.</summary>
+    /// <summary>
+    /// The most records in progress, 1 to 1,024. Those of one key never overlap. With 1, each partition keeps its order. Default 8.
+    /// </summary>
     public int Parallelism { get; set; } = 8;
 
     /// <summary>The most attempts for a record, the first included. Default 5.</summary>

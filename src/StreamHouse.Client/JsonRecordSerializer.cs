@@ -27,7 +27,8 @@ public sealed class JsonRecordSerializer : IRecordSerializer
     public JsonRecordSerializer(JsonSerializerOptions options)
     {
         _options = new JsonSerializerOptions(options);
-        _options.TypeInfoResolver ??= JsonSerializer.IsReflectionEnabledByDefault ? new DefaultJsonTypeInfoResolver() : JsonTypeInfoResolver.Combine();
+        _options.TypeInfoResolver ??= JsonSerializer.IsReflectionEnabledByDefault
+            ? new DefaultJsonTypeInfoResolver() : JsonTypeInfoResolver.Combine();
         _options.MakeReadOnly();
     }
 
@@ -65,7 +66,8 @@ public sealed class JsonRecordSerializer : IRecordSerializer
         {
             _ = info is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null } ? Read("{}"u8, info) : default;
         }
-        catch (Exception e) when (e is not (InvalidOperationException or NotSupportedException) || !e.Message.Contains("eserialization", StringComparison.Ordinal))
+        catch (Exception e)
+            when (e is not (InvalidOperationException or NotSupportedException) || !e.Message.Contains("eserialization", StringComparison.Ordinal))
         {
             // The type only wants its fields.
         }
@@ -73,7 +75,8 @@ public sealed class JsonRecordSerializer : IRecordSerializer
     }
 
     private static T Read<T>(ReadOnlySpan<byte> bytes, JsonTypeInfo<T> info) =>
-        JsonSerializer.Deserialize(bytes is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : bytes, info) ?? throw new JsonException("The value is the JSON text null.");
+        JsonSerializer.Deserialize(bytes is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : bytes, info)
+            ?? throw new JsonException("The value is the JSON text null.");
 
     /// <exception cref="InvalidOperationException">The type has no generated code, and reflection is off.</exception>
     private JsonTypeInfo<T> InfoOf<T>() => Last<T>.Info is { } known && known.Options == _options ? known

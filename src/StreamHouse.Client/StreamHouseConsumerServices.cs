@@ -32,7 +32,8 @@ public static class StreamHouseConsumerServices
         string name = $"{options.ClientName ?? "streamhouse"}:{group}:{topic}";
         if (services.Any(service => name.Equals(service.ServiceKey)))
         {
-            throw new InvalidOperationException($"The group {group} has a handler of {topic} already. Each would get a part of the records. Use another group.");
+            throw new InvalidOperationException(
+                $"The group {group} has a handler of {topic} already. Each would get a part of the records. Use another group.");
         }
         services.TryAddTransient<THandler>();
         services.AddKeyedSingleton(

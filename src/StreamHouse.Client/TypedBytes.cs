@@ -5,7 +5,9 @@ using StreamHouse.Records;
 
 namespace StreamHouse.Client;
 
-/// <summary>Decides the bytes of typed keys and values. Strings are UTF-8 and bytes stay bytes, so that other clients read them as they are.</summary>
+/// <summary>
+/// Decides the bytes of typed keys and values. Strings are UTF-8 and bytes stay bytes, so that other clients read them as they are.
+/// </summary>
 internal static class TypedBytes
 {
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
@@ -46,7 +48,8 @@ internal static class TypedBytes
                 output.Write(bytes);
                 break;
             case Task or CancellationToken or RecordHeader or IEnumerable<RecordHeader>:
-                throw new ArgumentException($"A {typeof(T).Name} is no key or value. Await a task, and pass headers after a key and a value.", nameof(value));
+                throw new ArgumentException(
+                    $"A {typeof(T).Name} is no key or value. Await a task, and pass headers after a key and a value.", nameof(value));
             default:
                 serializer.Serialize(value, output);
                 break;

@@ -9,7 +9,8 @@ public static class TypedConsuming
     /// <exception cref="UnreadableRecordException">
     /// The partition is paused at that record, so no commit passes it. Read again for the other partitions, or call <see cref="Skip"/> first.
     /// </exception>
-    public static async IAsyncEnumerable<ConsumedRecord<T>> ReadAsync<T>(this IConsumer consumer, [EnumeratorCancellation] CancellationToken ct = default)
+    public static async IAsyncEnumerable<ConsumedRecord<T>> ReadAsync<T>(
+        this IConsumer consumer, [EnumeratorCancellation] CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(consumer);
         Func<ReadOnlySpan<byte>, T> read = consumer.Serializer.ReaderOf<T>();

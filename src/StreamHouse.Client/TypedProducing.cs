@@ -30,11 +30,13 @@ public static class TypedProducing
         producer.SendAsync<string?, TValue>(topic, key, value, headers, timestamp, partition, ct);
 
     /// <summary>Writes a record without headers, and completes when it is acknowledged.</summary>
-    public static ValueTask<RecordMetadata> SendAsync<TKey, TValue>(this IProducer producer, string topic, TKey key, TValue value, CancellationToken ct) =>
+    public static ValueTask<RecordMetadata> SendAsync<TKey, TValue>(
+        this IProducer producer, string topic, TKey key, TValue value, CancellationToken ct) =>
         producer.SendAsync(topic, key, value, [], ct: ct);
 
     /// <summary>Writes a record without headers whose key is a string or null.</summary>
-    public static ValueTask<RecordMetadata> SendAsync<TValue>(this IProducer producer, string topic, string? key, TValue value, CancellationToken ct) =>
+    public static ValueTask<RecordMetadata> SendAsync<TValue>(
+        this IProducer producer, string topic, string? key, TValue value, CancellationToken ct) =>
         producer.SendAsync(topic, key, value, [], ct: ct);
 
     /// <summary>Writes two strings. Each may be null.</summary>
@@ -77,7 +79,8 @@ public static class TypedProducing
         producer.EnqueueAsync<string?, TValue>(topic, null, value, [], ct: ct);
 
     /// <summary>Writes a record without a value. It deletes its key from a compacted topic.</summary>
-    public static ValueTask<RecordMetadata> SendTombstoneAsync<TKey>(this IProducer producer, string topic, TKey key, CancellationToken ct = default) =>
+    public static ValueTask<RecordMetadata> SendTombstoneAsync<TKey>(
+        this IProducer producer, string topic, TKey key, CancellationToken ct = default) =>
         producer.SendAsync<TKey, string?>(topic, key, null, ct);
 
     private static Encoded Encode<TKey, TValue>(IProducer producer, TKey key, TValue value)

@@ -33,7 +33,8 @@ internal static partial class Amounts
 
     private static decimal NumberOf(string text, string digits) => digits.Contains(',') && !Grouped().IsMatch(digits)
         ? throw Refuse(text, "is ambiguous: a comma separates thousands. Write a fraction with a point, such as 1.5.")
-        : decimal.TryParse(digits, NumberStyles.Number, CultureInfo.InvariantCulture, out decimal number) ? number : throw Refuse(text, "is too large.");
+        : decimal.TryParse(digits, NumberStyles.Number, CultureInfo.InvariantCulture, out decimal number)
+            ? number : throw Refuse(text, "is too large.");
 
     [GeneratedRegex(@"^\+?((?<number>(?>[0-9][0-9,]*\.?[0-9]*|\.[0-9]+))\s*(?<unit>(?>\p{L}+)|$)\s*)+$", RegexOptions.ExplicitCapture)]
     private static partial Regex Sequence();

@@ -10,7 +10,8 @@ namespace StreamHouse.PlainText;
 /// </summary>
 internal static class ForeignText
 {
-    private static readonly SearchValues<byte> Harmless = SearchValues.Create([.. Enumerable.Range(' ', 95).Where(b => b != '\\').Select(b => (byte)b)]);
+    private static readonly SearchValues<byte> Harmless =
+        SearchValues.Create([.. Enumerable.Range(' ', 95).Where(b => b != '\\').Select(b => (byte)b)]);
 
     /// <summary>Escapes a text. A second call changes nothing.</summary>
     /// <param name="text">The text.</param>

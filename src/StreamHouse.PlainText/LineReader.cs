@@ -72,7 +72,8 @@ internal sealed class LineReader(Stream input, int lineBytesMax = LineReader.Def
                 int read = await input.ReadAsync(_read.AsMemory(count), CancellationToken.None).AsTask().WaitAsync(ct);
                 (count, _isAtEnd) = (count + read, read == 0);
             }
-            while (!_isEncodingKnown && !_isAtEnd && count < TextInput.MarkBytes && (_read[count - 1] != '\n' || _read.AsSpan(0, count).Contains((byte)0)));
+            while (!_isEncodingKnown && !_isAtEnd && count < TextInput.MarkBytes
+                && (_read[count - 1] != '\n' || _read.AsSpan(0, count).Contains((byte)0)));
             Append(_read.AsSpan(0, count));
             if (TryTake())
             {

@@ -25,7 +25,8 @@ internal static class SettingUnits
             return NoLimitOf(name).ToString(Culture);
         }
         return text is [] or ['-', ..] || text.TrimStart('+').All(char.IsAsciiDigit) || !text.Any(char.IsAsciiDigit) ? value
-            : IsDuration(name) && Amounts.Split(text) is [({ Scale: > 0 }, "ms")] ? throw Amounts.Refuse(text, "is ambiguous: milliseconds take no point here.")
+            : IsDuration(name) && Amounts.Split(text) is [({ Scale: > 0 }, "ms")]
+                ? throw Amounts.Refuse(text, "is ambiguous: milliseconds take no point here.")
             : IsDuration(name) ? Math.Ceiling((decimal)Durations.Parse(text).Ticks / TimeSpan.TicksPerMillisecond).ToString(Culture)
             : IsSize(name) ? Sizes.Parse(text).ToString(Culture)
             : IsRate(name) ? Sizes.ParseRate(text).ToString(Culture)
@@ -35,7 +36,8 @@ internal static class SettingUnits
     /// <summary>Reads the value of a quota.</summary>
     /// <exception cref="FormatException">It is neither a number nor a rate of bytes.</exception>
     public static double ToQuota(string name, string value) =>
-        double.TryParse(value, NumberStyles.Float, Culture, out double number) && !(IsRate(name) && value is [.., '.', _, _, >= '0' and <= '9'] && number < 1000) ? number
+        double.TryParse(value, NumberStyles.Float, Culture, out double number)
+            && !(IsRate(name) && value is [.., '.', _, _, >= '0' and <= '9'] && number < 1000) ? number
             : IsRate(name) ? Sizes.ParseRate(value) : throw Amounts.Refuse(value, "is not a number.");
 
     /// <summary>Writes a stored value so that <see cref="ToStored"/> returns exactly the same.</summary>

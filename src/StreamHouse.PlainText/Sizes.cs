@@ -37,7 +37,8 @@ internal static class Sizes
     /// <summary>Reads bytes per second. The <c>/s</c> is optional.</summary>
     public static long ParseRate(string text) => text.TrimEnd() switch
     {
-        [.., 'K' or 'M' or 'G', 'b', '/', 's'] => throw Amounts.Refuse(text, "is ambiguous: b stands for bits. Write a rate in bytes, such as 10 MB/s."),
+        [.., 'K' or 'M' or 'G', 'b', '/', 's'] =>
+            throw Amounts.Refuse(text, "is ambiguous: b stands for bits. Write a rate in bytes, such as 10 MB/s."),
         [.. var size, '/', 's'] => Parse(size),
         _ => Parse(text),
     };

@@ -3,7 +3,9 @@ using System.Text.RegularExpressions;
 
 namespace StreamHouse.PlainText;
 
-/// <summary>Reads times: a date, a time of today, an age, milliseconds since 1970, or <c>@</c> and seconds. Without a zone, a time is in UTC.</summary>
+/// <summary>
+/// Reads times: a date, a time of today, an age, milliseconds since 1970, or <c>@</c> and seconds. Without a zone, a time is in UTC.
+/// </summary>
 internal static partial class Times
 {
     /// <summary>The end of the year 9999.</summary>
@@ -91,7 +93,8 @@ internal static partial class Times
 
     private static string PutYearFirst(string text, Match date)
     {
-        (int first, int second, string year) = (int.Parse(date.Groups[1].Value, Culture), int.Parse(date.Groups[2].Value, Culture), date.Groups[3].Value);
+        (int first, int second, string year) =
+            (int.Parse(date.Groups[1].Value, Culture), int.Parse(date.Groups[2].Value, Culture), date.Groups[3].Value);
         if (year.Length == 2)
         {
             // Only a day in the middle tells where the year is.
@@ -104,7 +107,8 @@ internal static partial class Times
 
     // 1798302700s is meant as a time. As an age it would be near 1970.
     [GeneratedRegex(
-        @"^(?![0-9]{10}(\.[0-9]*)?\s*s|[0-9]{13})(now\s*-|-)?\s*(?<length>([0-9.,]+\s*(?!mar|may|sep|dec|st\b)[wdhmsuy\u00B5\u03BC][a-z]*\s*)+|P[0-9.WDTHMS]+)(\sago)?$",
+        @"^(?![0-9]{10}(\.[0-9]*)?\s*s|[0-9]{13})(now\s*-|-)?\s*"
+            + @"(?<length>([0-9.,]+\s*(?!mar|may|sep|dec|st\b)[wdhmsuy\u00B5\u03BC][a-z]*\s*)+|P[0-9.WDTHMS]+)(\sago)?$",
         RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture)]
     private static partial Regex Age();
 

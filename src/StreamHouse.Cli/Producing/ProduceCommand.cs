@@ -69,7 +69,8 @@ internal static class ProduceCommand
             "Pass records either as arguments or with --file.");
         command.Check(parse => parse.GetValue(partition) < 0, "--partition must be 0 or more.");
         command.Check(
-            parse => parse.GetValue(input) == InputFormat.Json && (parse.GetValue(key) ?? parse.GetValue(separator) ?? parse.GetValue(nullText)) is not null,
+            parse => parse.GetValue(input) == InputFormat.Json
+                && (parse.GetValue(key) ?? parse.GetValue(separator) ?? parse.GetValue(nullText)) is not null,
             "With --input json, each line has its own key and value. Leave out --key, --key-separator and --null.");
         command.Check(parse => parse.GetValue(keep) && parse.GetValue(input) != InputFormat.Json, "--keep-partitions needs --input json.");
         command.SetAction(async (parse, ct) =>
@@ -107,7 +108,8 @@ internal static class ProduceCommand
             {
                 await (arguments.Length > 0
                     ? import.RunAsync([.. arguments.Select(Encoding.UTF8.GetBytes)], lines.ParseArgument, ct)
-                    : import.RunAsync(new LineReader(opened ?? terminal.Input, isRaw: parse.GetValue(input) == InputFormat.Raw), lines.ParseLine, ct));
+                    : import.RunAsync(
+                        new LineReader(opened ?? terminal.Input, isRaw: parse.GetValue(input) == InputFormat.Raw), lines.ParseLine, ct));
                 isComplete = true;
                 return ExitCode.Success;
             }
@@ -158,5 +160,6 @@ internal static class ProduceCommand
     };
 
     private static RecordHeader[] ParseHeaders(string[] texts) =>
-        [.. texts.Select(text => HeaderText.Split(text)!.Value).Select(header => new RecordHeader(header.Name, Encoding.UTF8.GetBytes(header.Value)))];
+        [.. texts.Select(text => HeaderText.Split(text)!.Value)
+            .Select(header => new RecordHeader(header.Name, Encoding.UTF8.GetBytes(header.Value)))];
 }

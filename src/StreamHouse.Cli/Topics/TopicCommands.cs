@@ -166,7 +166,8 @@ internal static class TopicCommands
                 ResetConfig = parse.GetValue(reset)!,
                 Partitions = parse.GetValue(partitions),
             };
-            await confirmation.AskAsync(parse, await Losses.OfChangeAsync(client, parse.GetValue(name)!, changes, terminal.Clock.GetUtcNow(), ct), ct);
+            await confirmation.AskAsync(
+                parse, await Losses.OfChangeAsync(client, parse.GetValue(name)!, changes, terminal.Clock.GetUtcNow(), ct), ct);
             TopicInfo altered = await (parse.GetValue(factor) is { } wanted
                 ? SetFactorAsync(client, parse.GetValue(name)!, wanted, terminal, ct)
                 : client.Admin.AlterTopicAsync(parse.GetValue(name)!, changes, ct));

@@ -56,7 +56,8 @@ internal static class TransactionCommands
         Argument<string> id = new("ID") { Description = "The transactional id" };
         Option<OutputFormat> output = Output.Option();
         Confirmation confirmation = new(terminal);
-        HelpfulCommand command = new("abort", "Aborts the open transaction of an id, so that consumers go on", "streamctl transaction abort billing-1")
+        HelpfulCommand command =
+            new("abort", "Aborts the open transaction of an id, so that consumers go on", "streamctl transaction abort billing-1")
         {
             id, confirmation.Yes, output,
         };
@@ -64,7 +65,8 @@ internal static class TransactionCommands
         {
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
             TransactionInfo found = await RequireAsync(client, parse.GetValue(id)!, ct);
-            string loss = $"This discards what {found.TransactionalId} has written to {Plural.Of(found.Partitions.Count, "partition")} since {StartOf(found)}.";
+            string loss =
+                $"This discards what {found.TransactionalId} has written to {Plural.Of(found.Partitions.Count, "partition")} since {StartOf(found)}.";
             await confirmation.AskAsync(parse, found.State == TransactionState.Ongoing ? loss : null, ct);
             await client.Admin.AbortTransactionAsync(found, ct);
             WriteDetails(terminal, parse.GetValue(output), await RequireAsync(client, found.TransactionalId, ct));
@@ -107,7 +109,8 @@ internal static class TransactionCommands
     {
         if (format != OutputFormat.Json)
         {
-            new Fields().Add("id", found.TransactionalId).Add("state", $"{found.State}").Add("producer", $"{found.ProducerId}, epoch {found.ProducerEpoch}")
+            new Fields().Add("id", found.TransactionalId).Add("state", $"{found.State}")
+                .Add("producer", $"{found.ProducerId}, epoch {found.ProducerEpoch}")
                 .Add("started", StartOf(found)).Add("timeout", TimeText.FormatDuration(found.Timeout))
                 .Add("partitions", found.Partitions.Count == 0 ? "none" : string.Join(", ", found.Partitions)).Write(terminal);
             return;

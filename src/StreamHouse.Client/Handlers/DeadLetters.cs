@@ -15,7 +15,8 @@ internal sealed class DeadLetters(StreamHouseClient client, string source, strin
     private readonly Producer _producer = client.CreateProducer(new ProducerOptions { Compression = CompressionCodec.Zstd });
 
     public string Topic { get; } = name
-        ?? string.Concat($"{source}.{group}".Take(NameCharsMax - Suffix.Length).Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' ? c : '-')) + Suffix;
+        ?? string.Concat(
+            $"{source}.{group}".Take(NameCharsMax - Suffix.Length).Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' ? c : '-')) + Suffix;
 
     /// <summary>Completes when the copy is durable. It gets the present time, so that retention counts from the failure.</summary>
     public async Task WriteAsync(ConsumedRecord record, int attempts, string cause, CancellationToken ct)
@@ -40,13 +41,15 @@ internal sealed class DeadLetters(StreamHouseClient client, string source, strin
 
     public ValueTask DisposeAsync() => _producer.DisposeAsync();
 
-    private static RecordHeader Header(string name, IConvertible value) => new(name, Encoding.UTF8.GetBytes(value.ToString(CultureInfo.InvariantCulture)));
+    private static RecordHeader Header(string name, IConvertible value) =>
+        new(name, Encoding.UTF8.GetBytes(value.ToString(CultureInfo.InvariantCulture)));
 
     private async Task CreateTopicAsync(CancellationToken ct)
     {
         TopicDetails like = await client.Admin.GetTopicAsync(source, ct);
         long bytesMax = Math.Clamp(new TopicLimits(like.EffectiveConfig).BatchBytes, 1 << 20, 32 << 20) + HeadersBytesMax;
-        Dictionary<string, string> settings = new() { ["retention.ms"] = "-1", ["max.message.bytes"] = bytesMax.ToString(CultureInfo.InvariantCulture) };
+        Dictionary<string, string> settings =
+            new() { ["retention.ms"] = "-1", ["max.message.bytes"] = bytesMax.ToString(CultureInfo.InvariantCulture) };
         try
         {
             await client.Admin.CreateTopicAsync(

@@ -45,7 +45,8 @@ internal sealed class HandlerService<T> : BackgroundService, IRebalanceListener,
         _reading.Validate();
         _deadLetters = new DeadLetters(client, topic, group, options.DeadLetterTopic);
         _attempts = new(
-            group, handler, options, client.SerializerOr(given.Serializer).ReaderOf<T>(), services.GetRequiredService<IServiceScopeFactory>(), _deadLetters, _log);
+            group, handler, options, client.SerializerOr(given.Serializer).ReaderOf<T>(), services.GetRequiredService<IServiceScopeFactory>(),
+            _deadLetters, _log);
     }
 
     public ValueTask AssignedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken ct)
@@ -88,7 +89,8 @@ internal sealed class HandlerService<T> : BackgroundService, IRebalanceListener,
         finally
         {
             lanes.Complete();
-            await _deadLetters.DisposeAsync().AsTask().WaitAsync(CancelTimeMax, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _deadLetters.DisposeAsync().AsTask().WaitAsync(CancelTimeMax, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

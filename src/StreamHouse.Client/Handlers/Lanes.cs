@@ -3,7 +3,9 @@ using StreamHouse.Records;
 
 namespace StreamHouse.Client.Handlers;
 
-/// <summary>Spreads records over lanes that run side by side. A key always takes the same lane, and a lane keeps its order. One thread dispatches.</summary>
+/// <summary>
+/// Spreads records over lanes that run side by side. A key always takes the same lane, and a lane keeps its order. One thread dispatches.
+/// </summary>
 internal sealed class Lanes
 {
     private const long WaitingBytesMax = 4 << 20, DispatchBytesMax = 16 << 20;

@@ -147,7 +147,8 @@ internal sealed class RecordAttempts<T>(
             }
             catch (StreamHouseException e)
             {
-                throw new StreamHouseException(e.Code, $"{deadLetters.Topic} refuses the dead letter. {e.Message} It had failed with {CauseOf(error)}", inner: error);
+                throw new StreamHouseException(
+                    e.Code, $"{deadLetters.Topic} refuses the dead letter. {e.Message} It had failed with {CauseOf(error)}", inner: error);
             }
         }
     }

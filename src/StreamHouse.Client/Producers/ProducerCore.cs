@@ -112,7 +112,8 @@ internal sealed class ProducerCore : IDisposable
             }
             if (batch.UnawaitedCount > 0)
             {
-                Failures.Add(new BatchDelivery(topic, partition, -1, batch.UnawaitedCount, RecordDurability.Eventual, error) { FirstLine = batch.FirstLine });
+                Failures.Add(
+                    new BatchDelivery(topic, partition, -1, batch.UnawaitedCount, RecordDurability.Eventual, error) { FirstLine = batch.FirstLine });
             }
         }
         if (Options.OnDelivery is { } onDelivery)

@@ -14,7 +14,8 @@ internal static class Losses
     {
         IReadOnlyList<OffsetInfo> starts = await admin.ListOffsetsAsync(topic, OffsetSpec.Earliest, ct: ct);
         IReadOnlyList<OffsetInfo> ends = await admin.ListOffsetsAsync(topic, OffsetSpec.Latest, ct: ct);
-        return starts.Join(ends, o => o.Partition, o => o.Partition, (start, end) => (start.Partition, (start.Offset, Math.Max(start.Offset, end.Offset))))
+        return starts.Join(
+            ends, o => o.Partition, o => o.Partition, (start, end) => (start.Partition, (start.Offset, Math.Max(start.Offset, end.Offset))))
             .ToDictionary();
     }
 
@@ -29,7 +30,8 @@ internal static class Losses
         ? "an unknown number of records" : string.Create(CultureInfo.InvariantCulture, $"{records:N0} record{(records == 1 ? "" : "s")}");
 
     /// <summary>Says in a sentence what a change of settings deletes. Returns null if it deletes nothing.</summary>
-    public static async Task<string?> OfChangeAsync(StreamHouseClient client, string topic, TopicChanges changes, DateTimeOffset now, CancellationToken ct)
+    public static async Task<string?> OfChangeAsync(
+        StreamHouseClient client, string topic, TopicChanges changes, DateTimeOffset now, CancellationToken ct)
     {
         if (!changes.SetConfig.Keys.Concat(changes.ResetConfig).Any(name => name is "retention.ms" or "retention.bytes" or "cleanup.policy"))
         {
@@ -49,11 +51,13 @@ internal static class Losses
             s => s.Name, s => changes.SetConfig.TryGetValue(s.Name, out string? value) ? SettingUnits.ToStored(s.Name, value)
                 : changes.ResetConfig.Contains(s.Name) ? s.Default : s.Value));
         List<string> parts = [];
-        if (after.RetentionMs < before.RetentionMs && await TryAsync(limit => CountOlderAsync(client, topic, after, now, limit), ct) is not 0 and var old)
+        if (after.RetentionMs < before.RetentionMs
+            && await TryAsync(limit => CountOlderAsync(client, topic, after, now, limit), ct) is not 0 and var old)
         {
             parts.Add($"A retention of {Durations.Format(after.RetentionMs)} deletes {Describe(old)} of {topic}.");
         }
-        if (after.RetentionBytes < before.RetentionBytes && await TryAsync(limit => CountExcessAsync(client, topic, after, limit), ct) is not 0 and var excess)
+        if (after.RetentionBytes < before.RetentionBytes
+            && await TryAsync(limit => CountExcessAsync(client, topic, after, limit), ct) is not 0 and var excess)
         {
             parts.Add($"A limit of {Sizes.Format(after.RetentionBytes)} deletes {(excess is null ? "" : "about ")}{Describe(excess)} of {topic}.");
         }
@@ -64,7 +68,8 @@ internal static class Losses
         return parts.Count > 0 ? string.Join(' ', parts) : null;
     }
 
-    private static async Task<long?> CountOlderAsync(StreamHouseClient client, string topic, TopicLimits limits, DateTimeOffset now, CancellationToken ct)
+    private static async Task<long?> CountOlderAsync(
+        StreamHouseClient client, string topic, TopicLimits limits, DateTimeOffset now, CancellationToken ct)
     {
         // Retention runs about once a minute. A limit of 3 s must not look harmless because the records are 2 s old.
         long keptMs = Math.Max(0, now.AddMinutes(1).ToUnixTimeMilliseconds() - limits.RetentionMs);

@@ -5,7 +5,9 @@ using StreamHouse.Records.Json;
 
 namespace StreamHouse.Client.Topics;
 
-/// <summary>Writes the lines of a file or a stream to a topic, in order and in bounded memory. It stops at the first failure, and names its line.</summary>
+/// <summary>
+/// Writes the lines of a file or a stream to a topic, in order and in bounded memory. It stops at the first failure, and names its line.
+/// </summary>
 internal sealed class RecordImport : IAsyncDisposable
 {
     private readonly Producer _producer;
@@ -74,7 +76,8 @@ internal sealed class RecordImport : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _producer.DisposeAsync();
 
-    private static string Were(long count, string noun) => string.Create(CultureInfo.InvariantCulture, $"{count:N0} {noun}{(count == 1 ? " was" : "s were")}");
+    private static string Were(long count, string noun) =>
+        string.Create(CultureInfo.InvariantCulture, $"{count:N0} {noun}{(count == 1 ? " was" : "s were")}");
 
     private ValueTask AddAsync(in IncomingRecord? parsed)
     {
@@ -87,7 +90,8 @@ internal sealed class RecordImport : IAsyncDisposable
         _expired += ageMs > _limits.RetentionMs ? 1 : 0;
         _isReversed |= record.Source?.Partition == _previous?.Partition && record.Source?.Offset < _previous?.Offset;
         _previous = record.Source;
-        long bytes = RecordBatchLayout.Records + sizeof(int) + RecordSize.BodyBytes(0, 0, record.Key?.Length ?? -1, record.Value?.Length ?? -1, record.Headers);
+        long bytes = RecordBatchLayout.Records + sizeof(int)
+            + RecordSize.BodyBytes(0, 0, record.Key?.Length ?? -1, record.Value?.Length ?? -1, record.Headers);
         bool mayBeRefused = bytes > _batchBytes || (record.Key is null && _limits.Compacts) || ageMs > _limits.BehindMs || -ageMs > _limits.AheadMs;
         return mayBeRefused ? SendAloneAsync(record) : EnqueueAsync(record);
     }

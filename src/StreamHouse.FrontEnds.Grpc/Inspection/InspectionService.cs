@@ -104,7 +104,8 @@ internal sealed class InspectionService(IBroker broker, TimeProvider clock, Flee
         ListServerSettingsResponse response = new();
         foreach (SettingInForce row in settings?.InForce ?? [])
         {
-            ListServerSettingsResponse.Types.Setting setting = new() { Name = row.Setting.Key, Source = row.Source, Variable = row.Setting.EnvironmentVariable };
+            ListServerSettingsResponse.Types.Setting setting =
+                new() { Name = row.Setting.Key, Source = row.Source, Variable = row.Setting.EnvironmentVariable };
             if (row.Shown is { } value)
             {
                 setting.Value = value;

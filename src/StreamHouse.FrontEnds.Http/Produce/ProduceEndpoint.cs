@@ -141,7 +141,8 @@ internal sealed class ProduceEndpoint(
         string line = batches.LineOf(Array.FindIndex(outcomes, o => o.Code is not null)) is > 0 and var first
             ? $" The first is in line {first}. Records written: {outcomes.Length - failed}." : "";
         Problem problem = Problem.Of(
-            context, refused.Error, $"{failed} of {outcomes.Length} records were not acknowledged: {refused.Message}{line}") with { Records = outcomes };
+            context, refused.Error,
+            $"{failed} of {outcomes.Length} records were not acknowledged: {refused.Message}{line}") with { Records = outcomes };
         return new ProblemResult(problem);
     }
 

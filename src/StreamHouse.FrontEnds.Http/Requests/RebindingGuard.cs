@@ -35,7 +35,8 @@ internal sealed class RebindingGuard(IEnumerable<OwnHosts> hosts, bool isLoopbac
 
     // A page can change Accept-Language, but not remove it. Node's fetch sends it too, with a Sec-Fetch-Mode that a page cannot set.
     private static bool IsFromBrowser(IHeaderDictionary headers) =>
-        headers.ContainsKey(HeaderNames.Origin) || headers.ContainsKey("Sec-Fetch-Site") || headers.UserAgent.ToString().Contains("Gecko", StringComparison.Ordinal)
+        headers.ContainsKey(HeaderNames.Origin) || headers.ContainsKey("Sec-Fetch-Site")
+            || headers.UserAgent.ToString().Contains("Gecko", StringComparison.Ordinal)
         || (headers.ContainsKey(HeaderNames.AcceptLanguage) && !headers.ContainsKey("Sec-Fetch-Mode"));
 
     private static bool IsPublic(string name) =>

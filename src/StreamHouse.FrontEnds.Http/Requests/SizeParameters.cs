@@ -15,10 +15,11 @@ internal static class SizeParameters
         {
             if (context.Request.Query[name] is [[>= '0' and <= '9', ..] text] && !text.All(char.IsAsciiDigit))
             {
-                context.Request.Query = new QueryCollection(new Dictionary<string, StringValues>(context.Request.Query, StringComparer.OrdinalIgnoreCase)
-                {
-                    [name] = BytesOf(name, text).ToString(CultureInfo.InvariantCulture),
-                });
+                context.Request.Query =
+                    new QueryCollection(new Dictionary<string, StringValues>(context.Request.Query, StringComparer.OrdinalIgnoreCase)
+                    {
+                        [name] = BytesOf(name, text).ToString(CultureInfo.InvariantCulture),
+                    });
             }
         }
         return next(context);

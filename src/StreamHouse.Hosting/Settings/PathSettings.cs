@@ -8,7 +8,8 @@ namespace StreamHouse.Hosting.Settings;
 internal static class PathSettings
 {
     /// <summary>Makes the value of a setting absolute if it is a relative path. Returns any other value as it is.</summary>
-    public static string Anchor(string key, string? text) => string.IsNullOrEmpty(text) || Path.IsPathRooted(text) || !IsPath(key, text) || NeedsShell(text)
+    public static string Anchor(string key, string? text) =>
+        string.IsNullOrEmpty(text) || Path.IsPathRooted(text) || !IsPath(key, text) || NeedsShell(text)
             ? text ?? "" : Path.Join(Environment.CurrentDirectory, text);
 
     /// <summary>Expands the <c>~</c> of a path. Returns any other value as it is.</summary>

@@ -62,7 +62,8 @@ internal static class SettingBinder
         }
         try
         {
-            object parsed = setting.Parse(setting.Property.PropertyType == typeof(string) ? PathSettings.Expand(setting.Key, value.Text) : value.Text);
+            object parsed =
+                setting.Parse(setting.Property.PropertyType == typeof(string) ? PathSettings.Expand(setting.Key, value.Text) : value.Text);
             if (setting.Accepts(parsed))
             {
                 setting.Property.SetValue(record, parsed);

@@ -59,7 +59,8 @@ internal readonly struct JsonField
         }
         if (Kind != JsonTokenType.String)
         {
-            throw new RecordJsonException($"'{where}' must be a string or null with encoding {(encoding == FieldEncoding.Base64 ? "base64" : "string")}.");
+            throw new RecordJsonException(
+                $"'{where}' must be a string or null with encoding {(encoding == FieldEncoding.Base64 ? "base64" : "string")}.");
         }
         Utf8JsonReader reader = Open();
         if (encoding == FieldEncoding.Base64)
@@ -111,7 +112,8 @@ internal readonly struct JsonField
             return null;
         }
         return long.TryParse(
-            _text.Span.EndsWith(".0"u8) ? _text.Span[..^2] : _text.Span.Trim((byte)'"'), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number)
+            _text.Span.EndsWith(".0"u8) ? _text.Span[..^2] : _text.Span.Trim((byte)'"'), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture,
+            out long number)
             && number >= min && number <= max
             ? number
             : throw new RecordJsonException($"'{where}' must be a whole number from {min} to {max}.");

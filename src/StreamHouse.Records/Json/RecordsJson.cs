@@ -84,7 +84,8 @@ internal static class RecordsJson
             }
             else
             {
-                throw new RecordJsonException($"'{reader.GetString()}' is unknown. A produce request has the fields encoding, keyEncoding and records.");
+                throw new RecordJsonException(
+                    $"'{reader.GetString()}' is unknown. A produce request has the fields encoding, keyEncoding and records.");
             }
         }
         reader.Read(); // throws if the object is not the end

@@ -41,7 +41,8 @@ internal sealed class JsonTree(Highlight marks)
         {
             builder.OpenElement(0, "div");
             Span(builder, "json-name", name is null ? "" : $"{name}: ");
-            Span(builder, value.ValueKind == JsonValueKind.String ? "json-text" : "json-plain", RecordText.Unescaped(JsonMarshal.GetRawUtf8Value(value)));
+            Span(builder, value.ValueKind == JsonValueKind.String ? "json-text" : "json-plain",
+                RecordText.Unescaped(JsonMarshal.GetRawUtf8Value(value)));
         }
         else
         {

@@ -27,7 +27,7 @@ public sealed partial class RecordsPage
     private BrowsedRecord? _open;
     private RecordPosition? _lookedUp;
     private ElementReference _heading;
-    private bool _mayReplay, _mustFocus, _isExporting;
+    private bool _mayReplay, _mustFocus;
 
     /// <summary>The topic's name.</summary>
     [Parameter] public string Topic { get; set; } = "";
@@ -68,6 +68,8 @@ public sealed partial class RecordsPage
     private string? AnyCase { get; set; }
 
     private RecordPosition? OpenPosition { get; set; }
+
+    private RecordsScript Script => field ??= new(Browser, Snackbar);
 
     private ValueDecoding Decoding =>
         View switch { "text" or "hex" => ValueDecoding.None, "messagepack" => ValueDecoding.MessagePack, _ => ValueDecoding.Automatic };
@@ -143,7 +145,7 @@ public sealed partial class RecordsPage
         if (_mustFocus && IsLoaded && OpenPosition is not null && _lookedUp == OpenPosition)
         {
             _mustFocus = false;
-            await TellBrowserAsync("focus", _heading);
+            await Script.CallAsync("focus", _heading);
         }
     }
 
@@ -247,61 +249,16 @@ public sealed partial class RecordsPage
 
     // An import writes the lines in their order, so the oldest must come first.
     private Task ExportAsync(RecordPosition[] positions, bool isDownload) => ExportAsync(
-        [.. positions.OrderBy(p => p.Partition).ThenBy(p => p.Offset)], static record => record.ToJson() + "\n", isDownload ? $"{Topic}.jsonl" : null);
+        [.. positions.OrderBy(p => p.Partition).ThenBy(p => p.Offset)], static record => record.ToJson() + "\n",
+        isDownload ? $"{Topic}.jsonl" : null);
 
     private Task CopyValueAsync(RecordPosition position) => ExportAsync([position], ValueOf, file: null);
 
     private string ValueOf(BrowsedRecord record) => View == "hex" || record.Format == ValueFormat.Binary
         ? Convert.ToHexStringLower(record.Value.GetValueOrDefault().Span) : Encoding.UTF8.GetString(record.Value.GetValueOrDefault().Span);
 
-    // The rows hold only the beginnings of their records. The whole records pass through to the browser, a few at a time.
-    private async Task ExportAsync(RecordPosition[] positions, Func<BrowsedRecord, string> format, string? file)
-    {
-        if (_isExporting)
-        {
-            return;
-        }
-        _isExporting = true;
-        try
-        {
-            (int count, int cut, bool isWhole) = (0, 0, await TellBrowserAsync("begin"));
-            StringBuilder text = new();
-            await foreach (BrowsedRecord record in Client.Records.LookupAsync(Topic, positions, Decoding, ct: Leaving))
-            {
-                (count, cut) = (count + 1, cut + (record.IsCut ? 1 : 0));
-                if (text.Append(format(record)).Length > 256 * 1024)
-                {
-                    isWhole = isWhole && await TellBrowserAsync("add", text.ToString());
-                    text.Clear();
-                }
-            }
-            isWhole = isWhole && await TellBrowserAsync("add", text.ToString()) && await TellBrowserAsync(file is null ? "copy" : "save", file);
-            string done = $"{(file is null ? "Copied" : "Downloaded")} {RecordText.Count(count)}." + (file is not null && SelectedCount == 0 && !_feed!.IsComplete ? " These are only the rows on this page." : "")
-                + (cut > 0 ? $" Cut at 1 MiB: {cut}." : "")
-                + (count < positions.Length ? $" Removed meanwhile: {positions.Length - count}." : "");
-            Snackbar.Add(
-                isWhole ? done : "The browser has refused the records.", !isWhole ? Severity.Error : cut > 0 ? Severity.Warning : Severity.Success);
-        }
-        catch (StreamHouseException e)
-        {
-            Snackbar.Add(e.Message, Severity.Error);
-        }
-        finally
-        {
-            _isExporting = false;
-        }
-    }
-
-    private async Task<bool> TellBrowserAsync(string function, object? argument = null)
-    {
-        try
-        {
-            await Browser.InvokeVoidAsync($"streamhouse.records.{function}", argument);
-            return true;
-        }
-        catch (Exception e) when (e is JSException or JSDisconnectedException or OperationCanceledException)
-        {
-            return false;
-        }
-    }
+    // The rows hold only the beginnings of their records.
+    private Task ExportAsync(RecordPosition[] positions, Func<BrowsedRecord, string> format, string? file) => Script.ExportAsync(
+        Client.Records.LookupAsync(Topic, positions, Decoding, ct: Leaving), positions.Length, format, file,
+        isPartial: file is not null && SelectedCount == 0 && !_feed!.IsComplete);
 }

@@ -116,7 +116,9 @@ public sealed class ConsoleTab
         width.ShouldBeLessThanOrEqualTo(360, $"The page '{name}' scrolls sideways on a narrow screen.");
     }
 
-    /// <summary>Like <see cref="InspectAsync"/>. At 390 pixels, axe must pass too, and an element must be whole on the screen. Saves NAME-phone.png.</summary>
+    /// <summary>
+    /// Like <see cref="InspectAsync"/>. At 390 pixels, axe must pass too, and an element must be whole on the screen. Saves NAME-phone.png.
+    /// </summary>
     public async Task InspectWithPhoneAsync(string name, ILocator needed)
     {
         await needed.WaitForAsync();
@@ -128,7 +130,9 @@ public sealed class ConsoleTab
         await Page.SetViewportSizeAsync(Width, Height);
     }
 
-    /// <summary>Types into the first field of a dialog without a click. A tab character moves to the next field, and a line end presses Enter.</summary>
+    /// <summary>
+    /// Types into the first field of a dialog without a click. A tab character moves to the next field, and a line end presses Enter.
+    /// </summary>
     public async Task TypeAsync(string firstField, string keys)
     {
         await Assertions.Expect(Field(firstField)).ToBeFocusedAsync();

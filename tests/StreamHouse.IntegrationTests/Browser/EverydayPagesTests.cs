@@ -131,7 +131,8 @@ public sealed class EverydayPagesTests(ConsoleFixture fixture) : BrowserTest(fix
         await Expect(tab.Snackbar("Replayed 3 records into daily.copy")).ToBeVisibleAsync();
     }
 
-    private ValueTask<BrowsedRecord[]> ReadAsync(string topic) => Client.Records.SearchAsync(new(topic)).SelectMany(page => page.Records).ToArrayAsync();
+    private ValueTask<BrowsedRecord[]> ReadAsync(string topic) =>
+        Client.Records.SearchAsync(new(topic)).SelectMany(page => page.Records).ToArrayAsync();
 
     private async Task FillAsync(string topic, params RecordHeader[] headers)
     {

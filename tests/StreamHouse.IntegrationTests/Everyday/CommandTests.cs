@@ -64,7 +64,8 @@ public sealed class CommandTests(EverydayServer server) : EverydayTest(server)
     {
         (string topic, MemoryStream screen) = (await TopicAsync(), new());
         await RunAsync("produce", topic, "a");
-        Terminal terminal = new() { Input = Stream.Null, Output = screen, Error = TextWriter.Null, IsInputInteractive = true, IsOutputInteractive = true };
+        Terminal terminal =
+            new() { Input = Stream.Null, Output = screen, Error = TextWriter.Null, IsInputInteractive = true, IsOutputInteractive = true };
 
         (await Streamctl.RunAsync(["topic", "delete", topic, "--addr", $"{Server.Grpc}"], terminal, Ct)).ShouldBe(1);
 
@@ -104,7 +105,8 @@ public sealed class CommandTests(EverydayServer server) : EverydayTest(server)
 
         await using EmbeddedServer secured = await EmbeddedServer.StartAsync(
             null, "Security:Logins=true", "Security:AllowAnonymous=true", "Security:SuperUsers=ANONYMOUS");
-        (await CliRun.RunAsync(secured.Grpc, "acl", "add", "alice", "Read, DESCRIBE_CONFIGS", "--topic", topic)).Output.ShouldContain("describe-configs");
+        (await CliRun.RunAsync(secured.Grpc, "acl", "add", "alice", "Read, DESCRIBE_CONFIGS", "--topic", topic))
+            .Output.ShouldContain("describe-configs");
         (await PipeAsync(Utf8("\uFEFFalice-secret\r\n"), "user", "add", "alice")).Output.ShouldEndWith(".\n");
         (await RunAsync("quota", "set", "--for-user", "alice", "producer_byte_rate=1 MiB/s")).Output.ShouldContain("1048576");
         (await RunAsync("consume", topic, "--since", "13.04.2026 14:05")).Error.ShouldStartWith("--since is 2026-04-13T14:05:00.000Z.");

@@ -43,14 +43,19 @@ public abstract class EverydayTest(EverydayServer server) : IClassFixture<Everyd
     internal async Task<CliRun> AnswerAsync(string answer, params string[] args)
     {
         (MemoryStream output, StringWriter error) = (new(), new());
-        Terminal terminal = new() { Input = new MemoryStream(Utf8(answer)), Output = output, Error = error, IsInputInteractive = true, IsErrorInteractive = true };
+        Terminal terminal =
+            new() { Input = new MemoryStream(Utf8(answer)), Output = output, Error = error, IsInputInteractive = true, IsErrorInteractive = true };
         return new CliRun(await Streamctl.RunAsync([.. args, "--addr", $"{Server.Grpc}"], terminal, Ct), output.ToArray(), error.ToString());
     }
 
     protected static byte[] Utf8(string text) => Encoding.UTF8.GetBytes(text);
 
     protected async Task<string> TopicAsync(int partitions = 1, params string[] settings) => (await Client.Admin.CreateTopicAsync(
-        new NewTopic($"t{Guid.NewGuid():N}") { Partitions = partitions, Config = settings.Select(s => s.Split('=')).ToDictionary(s => s[0], s => s[1]) })).Name;
+        new NewTopic($"t{Guid.NewGuid():N}")
+        {
+            Partitions = partitions, Config = settings.Select(
+            s => s.Split('=')).ToDictionary(s => s[0], s => s[1])
+        })).Name;
 
     /// <summary>Returns the records as KEY|VALUE.</summary>
     protected async Task<string[]> ReadAsync(string topic) => (await RunAsync("consume", topic, "-o", "raw", "--key-separator", "|")).Lines;

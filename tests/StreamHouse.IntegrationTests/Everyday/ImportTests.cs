@@ -37,7 +37,8 @@ public sealed class ImportTests(EverydayServer server) : EverydayTest(server)
     [InlineData("utf-16")]
     public async Task Http_reads_bodies_with_a_mark(string encoding)
     {
-        (await PostAsync("/v1/topics", Save($$$"""{"name":"{{{encoding}}}","config":{"retention.ms":"3 d"}}"""), "application/json")).ShouldContain("259200000");
+        (await PostAsync("/v1/topics", Save($$$"""{"name":"{{{encoding}}}","config":{"retention.ms":"3 d"}}"""), "application/json"))
+            .ShouldContain("259200000");
         await PostAsync($"/v1/topics/{encoding}/records", Save("""{"records":[{"key":"k","value":"ü"}]}"""), "application/json");
         await PostAsync($"/v1/topics/{encoding}/records", Save("{\"key\":\"k\",\"value\":\"b\"}\r\r{\"key\":\"k\",\"value\":\"c\"}"));
 
@@ -51,7 +52,8 @@ public sealed class ImportTests(EverydayServer server) : EverydayTest(server)
     {
         string source = await TopicAsync(3, "retention.ms=no limit");
         RecordHeader[] headers = [new("a", Utf8("ü")), new("a", new byte[] { 0xFF }), new("none", null), new("", Array.Empty<byte>())];
-        byte[]?[] values = [null, [], [0, 0, 0, 7], [0xFF, 0], [0x81, 0xA1, (byte)'a', 1], Utf8(" {\n\"a\": \"\\u00FC\"}\r\n"), Utf8("[1.0]"), Utf8("null"), Utf8("\e\"\n")];
+        byte[]?[] values = [null, [], [0, 0, 0, 7], [0xFF, 0], [0x81, 0xA1, (byte)'a', 1], Utf8(" {\n\"a\": \"\\u00FC\"}\r\n"), Utf8("[1.0]"),
+            Utf8("null"), Utf8("\e\"\n")];
         await using Producer producer = Client.CreateProducer();
         foreach ((byte[]? key, byte[]? value) in values.SelectMany(key => values.Select(value => (key, value))))
         {
@@ -59,7 +61,8 @@ public sealed class ImportTests(EverydayServer server) : EverydayTest(server)
         }
         await producer.FlushAsync(Ct);
         byte[][] exports =
-            [(await RunAsync("consume", source, "-o", "json")).OutputBytes, await Http.GetByteArrayAsync($"/v1/topics/{source}/records/lines?order=oldest", Ct)];
+            [(await RunAsync("consume", source, "-o", "json")).OutputBytes,
+                await Http.GetByteArrayAsync($"/v1/topics/{source}/records/lines?order=oldest", Ct)];
 
         foreach (byte[] export in exports)
         {
@@ -70,7 +73,8 @@ public sealed class ImportTests(EverydayServer server) : EverydayTest(server)
             (await AllAsync(piped)).ShouldBe(await AllAsync(source));
             (await AllAsync(posted)).ShouldBe(await AllAsync(source));
         }
-        (await PipeAsync(exports[0], "produce", await TopicAsync(), "-i", "json")).Error.ShouldContain("72 records were older than the topic's retention of 7 d");
+        (await PipeAsync(exports[0], "produce", await TopicAsync(), "-i", "json"))
+            .Error.ShouldContain("72 records were older than the topic's retention of 7 d");
         (await PipeAsync(exports[0], "produce", await TopicAsync(), "-i", "json", "--keep-partitions")).Error.ShouldContain("has no partition");
         (await PipeAsync(exports[0], "produce", await TopicAsync())).Error.ShouldContain("pass --input json");
 
@@ -92,7 +96,8 @@ public sealed class ImportTests(EverydayServer server) : EverydayTest(server)
     public async Task Failed_import_names_the_line_and_what_was_written(string line, string cause)
     {
         string topic = await TopicAsync(1, "max.message.bytes=1 kB");
-        byte[] file = Utf8($"{{\"value\":\"1\"}}\n\n{{\"value\":\"2\"}}\n{line.Replace("LARGE", new('x', 2000), StringComparison.Ordinal)}\n{{\"value\":\"3\"}}");
+        byte[] file = Utf8(
+            $"{{\"value\":\"1\"}}\n\n{{\"value\":\"2\"}}\n{line.Replace("LARGE", new('x', 2000), StringComparison.Ordinal)}\n{{\"value\":\"3\"}}");
 
         CliRun run = await PipeAsync(file, "produce", topic, "--input", "json");
 
@@ -108,7 +113,8 @@ public sealed class ImportTests(EverydayServer server) : EverydayTest(server)
         string topic = await TopicAsync(1, "retention.ms=-1");
 
         await RunAsync(
-            "produce", topic, "-i", "json", """{"value":"a","format":"text","storedBase64":null,"timestampMs":null,"timestamp":77.0,"partition":"0"}""",
+            "produce", topic, "-i", "json",
+            """{"value":"a","format":"text","storedBase64":null,"timestampMs":null,"timestamp":77.0,"partition":"0"}""",
             """{"offset":0,"value":["edited"],"format":"json","storedBase64":"Wwpd","timestamp":78}""");
 
         (await RunAsync("consume", topic, "-o", "template={{ timestampMs }} {{ value }}")).Lines.ShouldBe(["77 a", """78 ["edited"]"""]);
@@ -132,10 +138,13 @@ public sealed class ImportTests(EverydayServer server) : EverydayTest(server)
     {
         string[] keys = [.. Enumerable.Range(0, 30).Select(i => $"customer-{i}ü")];
         byte[] lines = Utf8(string.Join('\n', keys.Select(key => $$"""{"key":"{{key}}","value":""}""")));
-        (string named, string overruled) = (await TopicAsync(7, $"streamhouse.partitioner={hash}"), await TopicAsync(7, $"streamhouse.partitioner={other}"));
-        Confluent.Kafka.ProducerConfig config = new() { BootstrapServers = Server.Kafka, Partitioner = hash == "crc32" ? null : Confluent.Kafka.Partitioner.Murmur2 };
+        (string named, string overruled) =
+            (await TopicAsync(7, $"streamhouse.partitioner={hash}"), await TopicAsync(7, $"streamhouse.partitioner={other}"));
+        Confluent.Kafka.ProducerConfig config =
+            new() { BootstrapServers = Server.Kafka, Partitioner = hash == "crc32" ? null : Confluent.Kafka.Partitioner.Murmur2 };
         using Confluent.Kafka.IProducer<string, string> kafka = new Confluent.Kafka.ProducerBuilder<string, string>(config).Build();
-        var expected = (await Task.WhenAll(keys.Select(key => kafka.ProduceAsync(named, new() { Key = key })))).Select(r => $"{r.Key} {r.Partition.Value}").ToList();
+        var expected = (await Task.WhenAll(keys.Select(key => kafka.ProduceAsync(named, new() { Key = key }))))
+            .Select(r => $"{r.Key} {r.Partition.Value}").ToList();
 
         await PipeAsync(lines, "produce", named, "-i", "json");
         await PostAsync($"/v1/topics/{named}/records", lines);

@@ -32,7 +32,8 @@ public sealed class TypedHandlersSampleTests
         {
             ToolRun published = await Tool.RunAsync(
                 "dotnet",
-                ["publish", "--use-current-runtime", $"-p:Shape={shape}", "-p:RunAnalyzers=false", "--artifacts-path", $"{work}", "--output", $"{work}/out"],
+                ["publish", "--use-current-runtime", $"-p:Shape={shape}", "-p:RunAnalyzers=false", "--artifacts-path", $"{work}", "--output",
+                    $"{work}/out"],
                 "", Folder, TimeSpan.FromMinutes(15));
 
             published.ExitCode.ShouldBe(0, published.Output);
@@ -84,7 +85,8 @@ public sealed class TypedHandlersSampleTests
             for (; (await sample.StandardOutput.ReadLineAsync(ct))?.Split(' ') is ["Billed", var key, _, _, var number]; calls++)
             {
                 int id = int.Parse(number, CultureInfo.InvariantCulture);
-                (last.TryGetValue(key, out int before) ? id == before + Keys : id < Keys || handled.Contains(id - Keys)).ShouldBeTrue($"{key}: {id} after {before}");
+                (last.TryGetValue(key, out int before) ? id == before + Keys : id < Keys || handled.Contains(id - Keys))
+                    .ShouldBeTrue($"{key}: {id} after {before}");
                 if (handled.Add(last[key] = id) && handled.Count == killAt)
                 {
                     sample.Kill();

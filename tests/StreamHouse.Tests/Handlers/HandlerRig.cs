@@ -48,11 +48,13 @@ public abstract class HandlerRig : IAsyncLifetime
         GC.SuppressFinalize(this);
     }
 
-    protected async Task<IHost> StartAsync(Func<ConsumedRecord<Order>, CancellationToken, Task>? handle = null, Action<HandlerOptions>? configure = null)
+    protected async Task<IHost> StartAsync(
+        Func<ConsumedRecord<Order>, CancellationToken, Task>? handle = null, Action<HandlerOptions>? configure = null)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddScoped(_ => new Handler(this, handle)).AddHealthChecks();
-        builder.Services.AddStreamHouse(options => options.Addresses = [Server.GrpcAddress]).AddConsumer<Order, Handler>("orders", group: "billing", options =>
+        builder.Services.AddStreamHouse(options => options.Addresses = [Server.GrpcAddress])
+            .AddConsumer<Order, Handler>("orders", group: "billing", options =>
         {
             options.CommitInterval = TimeSpan.FromMilliseconds(20);
             options.Retry = new() { BackoffInitial = TimeSpan.FromMilliseconds(5) };

@@ -54,7 +54,8 @@ public sealed class HandlerTests : HandlerRig
         await Producer.SendAsync("orders", "a", new Order(2));
         await Producer.SendTombstoneAsync("orders", "a");
 
-        await StartAsync((record, _) => record.Attempt < 3 || (record.Value?.Id == 0 && !isMended) ? throw new IOException("away") : Task.CompletedTask);
+        await StartAsync(
+            (record, _) => record.Attempt < 3 || (record.Value?.Id == 0 && !isMended) ? throw new IOException("away") : Task.CompletedTask);
         await UntilAsync(async () => await CommittedAsync() == 4);
 
         Done.Select(record => (record.Offset, record.Attempt, record.IsTombstone)).ShouldBe([(2, 3, false), (3, 3, true)]);
@@ -67,7 +68,8 @@ public sealed class HandlerTests : HandlerRig
         await Client.Records.ReplayAsync(DeadLetters, [dead[0].Position], Header(dead[0], DeadLetterHeaders.Topic), Ct);
         await UntilAsync(() => Done.Any(record => record is { Key: "a", Value.Id: 0 }));
 
-        static string Header(BrowsedRecord record, string name) => Encoding.UTF8.GetString(record.Headers.Single(h => h.Key == name).Value!.Value.Span);
+        static string Header(BrowsedRecord record, string name) =>
+            Encoding.UTF8.GetString(record.Headers.Single(h => h.Key == name).Value!.Value.Span);
     }
 
     [Theory]
@@ -112,7 +114,8 @@ public sealed class HandlerTests : HandlerRig
     {
         await SendAsync(10, keys: 1);
         IHost host = await StartAsync(
-            (record, ct) => Task.Delay(record.Offset == 4 ? -1 : 0, ct), options => (options.StopTimeout, options.AttemptsMax) = (TimeSpan.FromMilliseconds(50), 1));
+            (record, ct) => Task.Delay(record.Offset == 4 ? -1 : 0, ct),
+            options => (options.StopTimeout, options.AttemptsMax) = (TimeSpan.FromMilliseconds(50), 1));
         await UntilAsync(async () => await CommittedAsync() == 4);
 
         await host.StopAsync(Ct);

@@ -27,7 +27,8 @@ public sealed class TypedClientTests : HandlerRig
         consumer.Assign("t", ConsumerStart.Earliest);
         (await consumer.ReadAsync<string?>(Ct).Take(7).Select(record => (record.Key, record.Value)).ToArrayAsync(Ct)).ShouldBe(
         [
-            ("k", "v"), ("42", """{"id":1,"city":"M\u00FCnchen"}"""), ($"{Guid.Empty}", "b"), (null, "7"), (null, "alone"), (null, """{"id":2,"city":"a"}"""),
+            ("k", "v"), ("42", """{"id":1,"city":"M\u00FCnchen"}"""), ($"{Guid.Empty}", "b"), (null, "7"), (null, "alone"),
+            (null, """{"id":2,"city":"a"}"""),
             ("", null),
         ]);
     }

@@ -91,7 +91,8 @@ public sealed class GrammarTests
     [InlineData("1.000", "no point")]
     [InlineData("3 d", "not a size")]
     [InlineData("99999 PiB", "too large")]
-    public void Doubtful_sizes_are_refused(string text, string cause) => Should.Throw<FormatException>(() => Sizes.Parse(text)).Message.ShouldContain(cause);
+    public void Doubtful_sizes_are_refused(string text, string cause) =>
+        Should.Throw<FormatException>(() => Sizes.Parse(text)).Message.ShouldContain(cause);
 
     [Theory]
     [InlineData("retention.ms", "600.000 ms")]
@@ -114,7 +115,8 @@ public sealed class GrammarTests
             (Times.ParseMs(Times.Format(n), Now), Times.ParseMs(RecordText.Time(n), Now)).ShouldBe((n, n));
             foreach (string name in (string[])["retention.ms", "retention.bytes", "segment.ms", "producer_byte_rate"])
             {
-                new[] { $"{n}", $"{n * 1000}", "-1", $"{long.MaxValue}" }.ShouldAllBe(v => SettingUnits.ToStored(name, SettingUnits.ToTyped(name, v)) == v);
+                new[] { $"{n}", $"{n * 1000}", "-1", $"{long.MaxValue}" }.ShouldAllBe(
+                    v => SettingUnits.ToStored(name, SettingUnits.ToTyped(name, v)) == v);
             }
         }
     }

@@ -68,7 +68,8 @@ public sealed class TextInputTests : IDisposable
             {"DataDir":"~/streams","NodeLog":{"FileBytes":"8 MiB"},"Console":{"LoginLifetime":"1h30m"},"S3":{"AccessKeyId":"a","SecretAccessKey":"b"}}
             """u8.ToArray()).InForce.ToDictionary(row => row.Setting.Key, row => row.Shown);
 
-        shown["DataDir"].ShouldBe(Path.Join(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify), "streams"));
+        shown["DataDir"].ShouldBe(
+            Path.Join(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify), "streams"));
         (shown["NodeLog:FileBytes"], shown["Console:LoginLifetime"], shown["S3:SecretAccessKey"]).ShouldBe(("8 MiB", "90m", null));
     }
 

@@ -33,5 +33,6 @@ internal sealed class KeyDecoder
     }
 
     private ReadOnlySpan<byte> Format<T>(T value)
-        where T : IUtf8SpanFormattable => value.TryFormat(_text, out int length, default, CultureInfo.InvariantCulture) ? _text.AsSpan(0, length) : [];
+        where T : IUtf8SpanFormattable =>
+            value.TryFormat(_text, out int length, default, CultureInfo.InvariantCulture) ? _text.AsSpan(0, length) : [];
 }

@@ -16,7 +16,8 @@ internal sealed class TextCondition(string text, bool ignoresCase, bool isWhole 
     public bool IsEmpty { get; } = text.Length == 0 && regex is null;
 
     public bool Matches(ReadOnlySpan<byte> value) => IsEmpty || IsIn(value)
-        || (JsonText.HasEscapes(value) && (IsIn(Unescape(value, staysJson: false)) || (text.Contains('\\') && IsIn(Unescape(value, staysJson: true)))));
+        || (JsonText.HasEscapes(value)
+            && (IsIn(Unescape(value, staysJson: false)) || (text.Contains('\\') && IsIn(Unescape(value, staysJson: true)))));
 
     /// <summary>Whether <see cref="Matches"/> sees only the beginning of a value.</summary>
     public bool IsPartialIn(ReadOnlySpan<byte> value) =>

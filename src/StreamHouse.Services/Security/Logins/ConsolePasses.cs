@@ -63,7 +63,8 @@ internal sealed class ConsolePasses(RuleKeeper rules, TimeProvider clock)
 
     /// <summary>Ends the login of a pass on all servers, also for its open tabs and for copies of its cookie.</summary>
     /// <exception cref="Contracts.BrokerException">The metadata did not respond.</exception>
-    public Task EndAsync(string pass) => Read(pass)?.Login is not { Began: { } began, Expiry: { } expiry } login ? Task.CompletedTask : rules.ChangeAsync(
+    public Task EndAsync(string pass) =>
+        Read(pass)?.Login is not { Began: { } began, Expiry: { } expiry } login ? Task.CompletedTask : rules.ChangeAsync(
         (before, changes) =>
         {
             // The hour allows for servers whose clocks are behind.

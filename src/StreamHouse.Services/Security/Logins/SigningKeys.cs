@@ -59,7 +59,8 @@ internal sealed class SigningKeys(string source, TimeProvider clock, ILogger log
     {
         try
         {
-            string document = AddressOf(source) is { } address ? await _http.GetStringAsync(address) : await Task.Run(() => TextInput.ReadFile(source));
+            string document =
+                AddressOf(source) is { } address ? await _http.GetStringAsync(address) : await Task.Run(() => TextInput.ReadFile(source));
             _current = [.. new JsonWebKeySet(document).GetSigningKeys().OfType<AsymmetricSecurityKey>()];
             return _current.Length > 0 ? null : Report("It contains no RSA or EC key for signatures.");
         }
