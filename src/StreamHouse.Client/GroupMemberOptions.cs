@@ -26,7 +26,7 @@ public sealed record GroupMemberOptions
         [
             .. value.Select(name => Enum.TryParse(name?.Replace("-", "", StringComparison.Ordinal), ignoreCase: true, out AssignmentStrategy known)
                 ? known
-                    : throw new ArgumentException($"'{name}' is not a strategy. Write {string.Join(", ", Enum.GetNames<AssignmentStrategy>())}.")),
+                : throw new ArgumentException($"'{name}' is not a strategy. Write {string.Join(", ", Enum.GetNames<AssignmentStrategy>())}.")),
         ];
     }
 

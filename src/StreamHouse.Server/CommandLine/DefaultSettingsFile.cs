@@ -1,3 +1,4 @@
+using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Settings;
 
 namespace StreamHouse.Server.CommandLine;
@@ -22,12 +23,13 @@ internal static class DefaultSettingsFile
         return null;
     }
 
-    // A file with a single setting of the server, or with only its sections, is meant for it. Its other keys stay errors.
+    // A file with a single setting of the server, or with only its keys and misspellings of them, is meant for it. Its other keys stay errors.
     private static bool BelongsToAnotherProgram(string path, SettingCatalog catalog)
     {
         SettingValues read = new(catalog);
         read.AddFile(path);
-        return read.FileKeys.Except(catalog.Sections.Select(section => section.Name), StringComparer.OrdinalIgnoreCase).Any()
+        string[] own = [.. catalog.All.Select(setting => setting.Key.Split(':')[0]).Distinct()];
+        return read.FileKeys.Exists(key => Spelling.Nearest(key, own) is null)
             && !catalog.All.Any(setting => read.TryGet(setting, out _));
     }
 }

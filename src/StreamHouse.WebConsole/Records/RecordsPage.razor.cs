@@ -249,7 +249,7 @@ public sealed partial class RecordsPage
 
     // An import writes the lines in their order, so the oldest must come first.
     private Task ExportAsync(RecordPosition[] positions, bool isDownload) => ExportAsync(
-        [.. positions.OrderBy(p => p.Partition).ThenBy(p => p.Offset)], static record => record.ToJson() + "\n",
+        Order == "oldest" ? positions : [.. Enumerable.Reverse(positions)], static record => record.ToJson() + "\n",
         isDownload ? $"{Topic}.jsonl" : null);
 
     private Task CopyValueAsync(RecordPosition position) => ExportAsync([position], ValueOf, file: null);

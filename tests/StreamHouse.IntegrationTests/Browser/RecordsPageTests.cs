@@ -54,12 +54,12 @@ public sealed class RecordsPageTests(ConsoleFixture fixture) : BrowserTest(fixtu
 
         IDownload download = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Button("Download").ClickAsync());
         (await File.ReadAllLinesAsync(await download.PathAsync())).Select(line => (int)JsonNode.Parse(line)!["value"]!["id"]!)
-            .ShouldBe(Enumerable.Range(128, 12).Reverse());
+            .ShouldBe(Enumerable.Range(128, 12));
         await tab.Field("Select offset 46 of partition 0").CheckAsync();
         await tab.Field("Select offset 46 of partition 1").CheckAsync();
         await tab.Button("Copy").ClickAsync();
         await Expect(tab.Snackbar("Copied 2 records")).ToBeVisibleAsync();
-        (await ClipboardAsync(tab)).ShouldStartWith("""{"partition":1,"offset":46,""");
+        (await ClipboardAsync(tab)).ShouldStartWith("""{"partition":0,"offset":46,""");
         await tab.Button("Replay").ClickAsync();
         await tab.Field("Target topic").FillAsync("shop.payments.retry");
         await tab.DialogButton("Replay").ClickAsync();

@@ -20,6 +20,7 @@ public sealed class ReplicasPageTests(ConsoleFixture fixture) : BrowserTest(fixt
         await tab.Dialog.GetByText("Quorum", new() { Exact = true }).ClickAsync();
         await tab.Dialog.GetByText("1", new() { Exact = true }).ClickAsync();
         await tab.ConfirmAsync("Create");
+        await tab.Link("Partitions").ClickAsync();
         await Expect(tab.Main).ToContainTextAsync("Durability quorum, 1 replica");
         await tab.Link("Show replicas").ClickAsync();
         await tab.Button("Elect first replicas").ClickAsync();

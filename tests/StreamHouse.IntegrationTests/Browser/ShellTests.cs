@@ -56,7 +56,7 @@ public sealed class ShellTests(ConsoleFixture fixture) : BrowserTest(fixture)
     {
         await Fixture.AddUserAsync("visitor", (AccessOperation.Describe, AccessResource.Topic, "shop.*"));
         ConsoleTab tab = await OpenAsync("/topics/a/b/c", "visitor");
-        await Expect(tab.Page.Locator(".side nav a")).ToHaveTextAsync(["Overview", "Topics", "Groups"]);
+        await Expect(tab.Page.Locator(".side nav a")).ToHaveTextAsync(["Overview", "Topics", "Groups", "Users"]);
 
         await tab.Button("Light or dark").PressAsync("Enter");
         await tab.Page.ReloadAsync();

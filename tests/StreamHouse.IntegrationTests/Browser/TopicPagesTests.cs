@@ -78,7 +78,7 @@ public sealed class TopicPagesTests(ConsoleFixture fixture) : BrowserTest(fixtur
         await Expect(tab.Row("unified")).ToHaveCountAsync(3);
         await tab.InspectAsync("topic");
         await tab.GoToAsync("/topics/nowhere");
-        await Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("no topic 'nowhere'");
+        await Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("Topic 'nowhere' does not exist");
     }
 
     [Fact]

@@ -218,7 +218,7 @@ public sealed class NodeCommandTests : IAsyncLifetime
         foreach (string line in (string[])["node list", "node leave node-1", "node leave node-9", "node leave node-3 --timeout 20s"])
         {
             Run run = await RunAsync(line);
-            (run.Output + run.Error).ShouldContain("x?[2J???", customMessage: line);
+            (run.Output + run.Error).ShouldContain(@"x\u{1B}[2J\u{9B}\r\u{202E}", customMessage: line);
             (run.Output + run.Error).ShouldAllBe(c => c == '\n' || (c >= ' ' && c <= '~'), line);
         }
         (await RunAsync("node list -o json")).Output.ShouldAllBe(c => c == '\n' || !char.IsControl(c));
