@@ -112,12 +112,7 @@ public sealed class Admin : IAdmin
     public Task CommitGroupOffsetsAsync(string group, IEnumerable<GroupOffset> offsets, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(offsets);
-        CommitGroupOffsetsRequest request = new() { Group = group };
-        foreach (GroupOffset offset in offsets)
-        {
-            request.Offsets.Add(Conversions.ToMessage(offset));
-        }
-        return _caller.CallAsync(AdminService.CommitGroupOffsets, request, isRepeatable: true, ct);
+        return CommitAsync(group, offsets.Select(Conversions.ToMessage), ct);
     }
 
     /// <inheritdoc/>
@@ -312,6 +307,9 @@ public sealed class Admin : IAdmin
         }
         return _caller.CallAsync(ClusterService.ChangeSettings, request, isRepeatable: true, ct);
     }
+
+    internal Task CommitAsync(string group, IEnumerable<Rpc.V1.GroupOffset> offsets, CancellationToken ct) => _caller.CallAsync(
+        AdminService.CommitGroupOffsets, new CommitGroupOffsetsRequest { Group = group, Offsets = { offsets } }, isRepeatable: true, ct);
 
     /// <summary>Returns a group's committed offsets in a topic. Those that are pending in a transaction are marked as unstable.</summary>
     internal async Task<IReadOnlyList<Rpc.V1.GroupOffset>> FetchStableOffsetsAsync(string group, string topic, CancellationToken ct)

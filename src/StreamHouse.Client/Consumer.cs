@@ -315,8 +315,7 @@ public sealed class Consumer : IConsumer, IDisposable
         {
             return;
         }
-        await _admin.CommitGroupOffsetsAsync(
-            group, offsets.Select(offset => new GroupOffset(offset.Partition.Topic, offset.Partition.Partition, offset.Offset)), ct);
+        await _admin.CommitAsync(group, offsets.Select(offset => offset.ToMessage()), ct);
         foreach (OffsetToCommit offset in offsets)
         {
             offset.OnCommitted(offset.Offset);

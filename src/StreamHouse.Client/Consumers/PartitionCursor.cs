@@ -1,3 +1,5 @@
+using Google.Protobuf;
+
 namespace StreamHouse.Client.Consumers;
 
 /// <summary>The positions of a consumer in one partition. Guarded by the lock of its <see cref="PartitionCursors"/>.</summary>
@@ -13,6 +15,9 @@ internal sealed class PartitionCursor(int partition, ConsumerStart start)
 
     /// <summary>The next offset to return to the user.</summary>
     public long? Position { get; set; }
+
+    /// <summary>The topic that the positions belong to. It is null from a jump until the server's next message.</summary>
+    public ByteString? TopicId { get; set; }
 
     /// <summary>The last committed position.</summary>
     public long? Committed { get; set; }
@@ -44,11 +49,22 @@ internal sealed class PartitionCursor(int partition, ConsumerStart start)
     {
         Start = start;
         IsFailed = false;
+        TopicId = null;
         Version++;
         bool isOffset = start.Kind == ConsumerStart.StartKind.Offset;
         Fetched = isOffset ? start.Value : null;
         Position = isOffset ? start.Value : null;
         Done = Position;
+    }
+
+    /// <summary>Moves to a start in the topic that has replaced the one that was read. Without a start, the partition fails.</summary>
+    public void LeaveDeletedTopic(ConsumerStart? start)
+    {
+        (IsFailed, Committed) = (true, null);
+        if (start is { } given)
+        {
+            Jump(given);
+        }
     }
 
     /// <summary>Stops returning records.</summary>

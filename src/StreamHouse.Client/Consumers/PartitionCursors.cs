@@ -144,7 +144,7 @@ internal sealed class PartitionCursors(string topic) : IDisposable
                 {
                     found.Add(new OffsetToCommit(new TopicPartition(topic, cursor.Partition), position, offset => cursor.Committed = offset)
                     {
-                        TopicId = TopicId,
+                        TopicId = cursor.TopicId ?? TopicId,
                     });
                 }
             }
@@ -294,6 +294,26 @@ internal sealed class PartitionCursors(string topic) : IDisposable
         lock (_gate)
         {
             return changes == _changes;
+        }
+    }
+
+    /// <summary>Ties the positions to the topic that a subscription reads.</summary>
+    /// <param name="reset">Where a partition starts again if its position belongs to another topic. With null it stays idle until it is moved.</param>
+    /// <returns>The partitions that have started again or become idle.</returns>
+    public List<Taken> Bind(ByteString id, int changes, ConsumerStart? reset)
+    {
+        lock (_gate)
+        {
+            List<Taken> replaced = [];
+            foreach (PartitionCursor cursor in _cursors.Values)
+            {
+                if (changes == _changes && cursor.Fetched is { } from && (cursor.TopicId ??= id) != id && cursor.IsActive)
+                {
+                    cursor.LeaveDeletedTopic(reset);
+                    replaced.Add(new Taken(cursor, cursor.Version, from));
+                }
+            }
+            return replaced;
         }
     }
 

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using StreamHouse.Client.Async;
 using StreamHouse.Client.Retries;
@@ -28,6 +29,7 @@ internal sealed class TopicReader : IAsyncDisposable
 
     private Task _looking = Task.CompletedTask;
     private int? _failing;
+    private ByteString? _boundId;
     private volatile bool _isClosing;
 
     public TopicReader(
@@ -48,6 +50,13 @@ internal sealed class TopicReader : IAsyncDisposable
 
     /// <summary>The partitions and positions to read.</summary>
     public PartitionCursors Cursors => _cursors;
+
+    private ConsumerStart? StartAfterReset => _options.OffsetReset switch
+    {
+        OffsetReset.Earliest => ConsumerStart.Earliest,
+        OffsetReset.Latest => ConsumerStart.Latest,
+        _ => null,
+    };
 
     /// <summary>Starts reading.</summary>
     public void Start() => _ = RunAsync();
@@ -124,11 +133,12 @@ internal sealed class TopicReader : IAsyncDisposable
             return;
         }
         await using IDeliveryStream stream = _transport.Subscribe(request);
+        _boundId = null;
         while (true)
         {
             await _queue.RoomAsync(end.Token);
             Delivery delivery = await ReadOneAsync(stream, end);
-            if (!Accept(delivery, changes, end))
+            if (!IsOfSameTopic(delivery, changes) || !Accept(delivery, changes, end))
             {
                 return;
             }
@@ -203,6 +213,33 @@ internal sealed class TopicReader : IAsyncDisposable
         return request.Partitions.Count > 0 ? request : null;
     }
 
+    // The offsets of a deleted topic mean nothing in the next one of its name. Reading on from them would skip its first records.
+    private bool IsOfSameTopic(Delivery delivery, int changes)
+    {
+        if (delivery.TopicId.IsEmpty || delivery.TopicId == _boundId)
+        {
+            return true;
+        }
+        _boundId = delivery.TopicId;
+        if (_cursors.Bind(_boundId, changes, StartAfterReset) is not { Count: > 0 } replaced)
+        {
+            return true;
+        }
+        delivery.Dispose();
+        if (StartAfterReset is not null)
+        {
+            Log.Replaced(_log, _topic, _options.OffsetReset);
+            return false;
+        }
+        foreach ((PartitionCursor cursor, int version, long from) in replaced)
+        {
+            string message = $"{_topic} was deleted and created again. Seek partition {cursor.Partition} to read the new topic.";
+            StreamHouseException error = new(StreamHouseErrorCode.OffsetOutOfRange, message) { Topic = _topic, Partition = cursor.Partition };
+            _queue.Add(new Prefetched(_cursors, cursor, version, from, null, error));
+        }
+        return false;
+    }
+
     /// <returns>Whether the subscription still matches what to read.</returns>
     private bool Accept(Delivery delivery, int changes, StreamEnd end)
     {
@@ -241,12 +278,7 @@ internal sealed class TopicReader : IAsyncDisposable
     /// <returns>Whether to keep the subscription for the other partitions until it is time to retry this one.</returns>
     private bool Fail(int partition, int changes, StreamHouseException error, StreamEnd end)
     {
-        ConsumerStart? reset = error.Code != StreamHouseErrorCode.OffsetOutOfRange ? null : _options.OffsetReset switch
-        {
-            OffsetReset.Earliest => ConsumerStart.Earliest,
-            OffsetReset.Latest => ConsumerStart.Latest,
-            _ => null,
-        };
+        ConsumerStart? reset = error.Code != StreamHouseErrorCode.OffsetOutOfRange ? null : StartAfterReset;
         if (_cursors.TryFail(partition, changes, reset, rests: reset is null && !error.IsRetriable) is not { } failed)
         {
             return false;

@@ -48,6 +48,7 @@ internal sealed class GrpcDeliveryStream(CallInvoker server, SubscribeRequest re
             return new Delivery(owner)
             {
                 Partition = message.Partition,
+                TopicId = message.TopicId,
                 IsHeartbeat = message.Heartbeat,
                 HighWatermark = message.HighWatermark,
                 NextOffset = message.NextOffset,

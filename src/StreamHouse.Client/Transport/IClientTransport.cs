@@ -68,6 +68,9 @@ internal sealed class Delivery(IDisposable? owner) : IDisposable
     /// <summary>The partition.</summary>
     public int Partition { get; init; }
 
+    /// <summary>The id of the topic. It is empty if the server is older, or was not reached.</summary>
+    public ByteString TopicId { get; init; } = ByteString.Empty;
+
     /// <summary>Whether the message is only a heartbeat.</summary>
     public bool IsHeartbeat { get; init; }
 

@@ -59,7 +59,7 @@ internal sealed class OffsetService(IBroker broker)
     public async Task<CommitGroupOffsetsResponse> CommitAsync(CommitGroupOffsetsRequest request, Caller caller, CancellationToken ct)
     {
         ThrowIfEmpty(request.Group);
-        await broker.LearnAsync(request.Offsets.Select(o => o.Topic));
+        await OffsetCommits.LearnTopicsAsync(broker, request.Offsets);
         List<OffsetCommit> offsets = new(request.Offsets.Count);
         foreach (GroupOffset offset in request.Offsets)
         {

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -26,6 +27,7 @@ internal sealed class Subscription(
     private const int HeldBytesMin = 64 * 1024;
 
     private readonly Caller _caller = call.Caller();
+    private readonly ByteString _topicId = ByteString.CopyFrom(topic.Id.Value.ToByteArray(bigEndian: true));
     private readonly List<FetchPartition> _followed = [];
     private readonly List<SubscribeResponse> _errors = [];
     private bool _followsAll;
@@ -45,7 +47,7 @@ internal sealed class Subscription(
             }
             if (!await _caller.WaitForQuotaAsync(QuotaKind.FetchedBytes, heartbeat, ct))
             {
-                await responses.AddAsync(new(new SubscribeResponse { Heartbeat = true }, CommittedBatches.None));
+                await responses.AddAsync(new(new SubscribeResponse { Heartbeat = true, TopicId = _topicId }, CommittedBatches.None));
                 await responses.FlushAsync();
                 continue;
             }
@@ -63,7 +65,7 @@ internal sealed class Subscription(
             bool sent = await SendAsync(result, began);
             if (!sent)
             {
-                await responses.AddAsync(new(new SubscribeResponse { Heartbeat = true }, CommittedBatches.None));
+                await responses.AddAsync(new(new SubscribeResponse { Heartbeat = true, TopicId = _topicId }, CommittedBatches.None));
                 FollowNewPartitions();
             }
             result.ReleaseBuffers();
@@ -94,6 +96,7 @@ internal sealed class Subscription(
                     LogStartOffset = fetched.LogStartOffset,
                     NextOffset = batches.NextOffset,
                     LeaderEpoch = fetched.LeaderEpoch,
+                    TopicId = _topicId,
                 };
                 await responses.AddAsync(new(delivery, batches));
                 _followed[i] = _followed[i] with { Offset = batches.NextOffset };
@@ -114,7 +117,7 @@ internal sealed class Subscription(
     private void Fail(int partition, long offset, ErrorDetail error)
     {
         _lastError = error;
-        _errors.Add(new SubscribeResponse { Partition = partition, NextOffset = offset, Error = error });
+        _errors.Add(new SubscribeResponse { Partition = partition, NextOffset = offset, Error = error, TopicId = _topicId });
     }
 
     // Errors follow the records that are there: clients may subscribe again after an error, and would drop the records behind it.

@@ -18,12 +18,12 @@ internal sealed class GroupOffsetService(IBroker broker)
     public async Task<CommitOffsetsResponse> CommitAsync(CommitOffsetsRequest request, Caller caller, CancellationToken ct)
     {
         GroupName.ThrowIfInvalid(request.Group);
-        await broker.LearnAsync(request.Offsets.Select(o => o.Topic));
+        await OffsetCommits.LearnTopicsAsync(broker, request.Offsets);
         List<OffsetCommit> commits = new(request.Offsets.Count);
         foreach (GroupOffset offset in request.Offsets)
         {
             // An unknown topic gets an empty id, so that only its own offsets are refused.
-            TopicId topic = broker.Topics.Find(offset.Topic)?.Id ?? default;
+            TopicId topic = OffsetCommits.FindTopic(broker, offset);
             commits.Add(OffsetCommits.Read(offset, topic));
         }
         MemberIdentity? member = request.Member is null ? null : GroupService.IdentityOf(request.Member);

@@ -31,7 +31,7 @@ internal sealed class TransactionService(IBroker broker) : Rpc.V1.TransactionSer
     {
         TransactionalIds.ThrowIfInvalid(request.TransactionalId);
         GroupName.ThrowIfInvalid(request.Group);
-        await broker.LearnAsync(request.Offsets.Select(o => o.Topic));
+        await OffsetCommits.LearnTopicsAsync(broker, request.Offsets);
         TransactionalCommit commit = new(
             request.TransactionalId, Read(request.Producer), request.Group, request.Member is null ? null : GroupService.IdentityOf(request.Member),
             [.. request.Offsets.Select(o => OffsetCommits.Read(o, broker.Require(o.Topic, Guid.Empty).Id))])
