@@ -11,6 +11,9 @@ public sealed class HandlerOptions
     /// <summary>The most attempts for a record, the first included. Default 5.</summary>
     public int AttemptsMax { get; set; } = 5;
 
+    /// <summary>After this time, the token of an attempt is cancelled. If the handler then throws, the attempt has failed. Default: no limit.</summary>
+    public TimeSpan? AttemptTimeout { get; set; }
+
     /// <summary>The waits between the attempts. By default they double from 500 ms to 30 s.</summary>
     public RetryOptions Retry { get; set; } = new() { BackoffInitial = TimeSpan.FromMilliseconds(500), BackoffMax = TimeSpan.FromSeconds(30) };
 
@@ -45,6 +48,11 @@ public sealed class HandlerOptions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(StopTimeout, TimeSpan.FromDays(1));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Retry.BackoffMax, TimeSpan.FromDays(1));
         Retry.Validate();
+        if (AttemptTimeout is { } timeout)
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero, nameof(AttemptTimeout));
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(timeout, TimeSpan.FromDays(1), nameof(AttemptTimeout));
+        }
         if (DeadLetterTopic == topic || DeadLetterTopic is "")
         {
             throw new ArgumentException("The dead letters need a topic of their own.", nameof(topic));

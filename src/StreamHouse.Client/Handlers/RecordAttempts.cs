@@ -70,6 +70,21 @@ internal sealed class RecordAttempts<T>(
         static ReadOnlyMemory<byte>? Copy(OptionalBytes bytes) => bytes.IsNull ? default(ReadOnlyMemory<byte>?) : bytes.ToArray();
     }
 
+    // It waits for a handler that ignores its token. Otherwise two records of a key would overlap.
+    private static async Task HandleWithinAsync(IRecordHandler<T> handler, ConsumedRecord<T> record, TimeSpan timeout, CancellationToken ct)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(timeout);
+        try
+        {
+            await handler.HandleAsync(record, limit.Token);
+        }
+        catch (OperationCanceledException e) when (limit.IsCancellationRequested && !ct.IsCancellationRequested)
+        {
+            throw new TimeoutException($"The attempt took longer than {Durations.Format((long)timeout.TotalMilliseconds)}.", e);
+        }
+    }
+
     // Each attempt reads the value again, because a handler may have changed it.
     private ConsumedRecord<T> Read(TopicPartition partition, RecordRun run, in RecordRun.Entry entry, int attempt) =>
         new(entry.ValueBytes < 0 ? default! : read(run.ValueOf(entry).Span))
@@ -95,7 +110,9 @@ internal sealed class RecordAttempts<T>(
             await using AsyncServiceScope scope = scopes.CreateAsyncScope();
             var handler = (IRecordHandler<T>)scope.ServiceProvider.GetRequiredService(handlerType);
             step = Step.Handling;
-            await handler.HandleAsync(record, progress.Cancelled);
+            await (options.AttemptTimeout is { } timeout
+                ? HandleWithinAsync(handler, record, timeout, progress.Cancelled)
+                : handler.HandleAsync(record, progress.Cancelled));
             return null;
         }
         catch (Exception e)

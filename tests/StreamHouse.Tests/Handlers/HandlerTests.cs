@@ -127,6 +127,24 @@ public sealed class HandlerTests : HandlerRig
     }
 
     [Fact]
+    public async Task Attempts_that_hang_time_out_and_end_as_a_dead_letter()
+    {
+        await SendAsync(3, keys: 1);
+
+        await StartAsync(
+            (record, ct) => record.Offset == 1 ? Task.Delay(-1, ct) : Task.CompletedTask,
+            options => (options.AttemptTimeout, options.AttemptsMax) = (TimeSpan.FromMilliseconds(20), 2));
+
+        await UntilAsync(async () => await CommittedAsync() == 3);
+        Done.Select(record => record.Value.Id).ShouldBe([0, 2]);
+        await using Consumer letters = Client.CreateConsumer();
+        letters.Assign(DeadLetters, ConsumerStart.Earliest);
+        var headers = (await letters.FirstAsync(Ct)).Headers.ToDictionary(h => h.Key, h => Encoding.UTF8.GetString(h.Value!.Value.Span));
+        headers[DeadLetterHeaders.Attempts].ShouldBe("2");
+        headers[DeadLetterHeaders.Error].ShouldBe("TimeoutException: The attempt took longer than 20 ms.");
+    }
+
+    [Fact]
     public async Task Small_fetch_that_decompresses_to_very_much_is_handled_whole()
     {
         await using Producer packing = Client.CreateProducer(new() { Compression = CompressionCodec.Zstd });
