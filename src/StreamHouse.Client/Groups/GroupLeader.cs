@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using StreamHouse.Client.Groups.Assignment;
+using StreamHouse.PlainText;
 using StreamHouse.Rpc.V1;
 
 namespace StreamHouse.Client.Groups;
@@ -26,7 +27,7 @@ internal sealed class GroupLeader(string group, Admin admin, ILogger log)
             Subscription? subscription = ConsumerProtocol.ReadSubscription(member.Metadata.Span);
             if (subscription is null)
             {
-                Log.UnreadableSubscription(log, group, member.MemberId);
+                Log.UnreadableSubscription(log, group, ForeignText.Printable(member.MemberId));
             }
             string? instance = member.HasInstanceId ? member.InstanceId : null;
             members.Add(new GroupSubscriber(member.MemberId, instance, subscription ?? new Subscription([], [])));
@@ -90,7 +91,7 @@ internal sealed class GroupLeader(string group, Admin admin, ILogger log)
                 // Topics are looked up every few seconds: log each missing one once.
                 if (_missing.Add(topic))
                 {
-                    Log.NoTopic(log, group, topic);
+                    Log.NoTopic(log, group, ForeignText.Printable(topic));
                 }
             }
         }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Hosting.Engines;
 
@@ -58,7 +59,7 @@ internal sealed class HostLogs(ILoggerFactory logs) : ILoggerFactory
         {
             try
             {
-                log.Log(logLevel, eventId, state, exception, formatter);
+                log.Log(logLevel, eventId, state, exception, (values, error) => ForeignText.Printable(formatter(values, error)));
             }
             catch (Exception)
             {

@@ -2,6 +2,7 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Client;
+using StreamHouse.Hosting.Engines;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.PlainText;
 using StreamHouse.Rpc.Tls;
@@ -10,6 +11,7 @@ using StreamHouse.Server.Logs;
 using StreamHouse.Services.Browsing.Showing;
 using StreamHouse.Services.Security.Rules;
 using StreamHouse.Services.Settings;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Input;
 
@@ -96,6 +98,17 @@ public sealed class TextInputTests : IDisposable
         new TextLogFormatter().Write(new LogEntry<string>(LogLevel.Warning, "c", default, Name, new IOException(Name), (text, _) => text), null, log);
 
         log.ToString().ShouldEndWith("c: a\\u{1B}[2J\\nFATAL\\u{202E}\n  System.IO.IOException: a\\u{1B}[2J\n  FATAL\\u{202E}\n");
+    }
+
+    [Fact]
+    public void Log_of_a_host_gets_the_same_escapes()
+    {
+        using LogLines log = new();
+        using HostLogs host = new(log);
+
+        host.CreateLogger("c").Log(LogLevel.Warning, default, "a\e[2J\nFATAL", null, (text, _) => text);
+
+        log.All.ShouldHaveSingleItem().ShouldEndWith(@"a\u{1B}[2J\nFATAL");
     }
 
     private ServerSettings Bind(byte[] file)
