@@ -19,6 +19,19 @@ internal static class Losses
             .ToDictionary();
     }
 
+    /// <summary>Returns the range of each partition that lies before its first record at or after a time.</summary>
+    public static async Task<Dictionary<int, (long Start, long End)>> ReadOlderAsync(
+        Admin admin, string topic, DateTimeOffset time, CancellationToken ct)
+    {
+        Dictionary<int, (long Start, long End)> ranges = await ReadRangesAsync(admin, topic, ct);
+        foreach (OffsetInfo kept in await admin.ListOffsetsAsync(topic, OffsetSpec.At(time), ranges.Keys, ct))
+        {
+            (long start, long end) = ranges[kept.Partition];
+            ranges[kept.Partition] = (start, kept.Offset < 0 ? end : Math.Clamp(kept.Offset, start, end));
+        }
+        return ranges;
+    }
+
     /// <summary>Counts the records of a topic, also those of open transactions. Returns null if the server cannot tell.</summary>
     public static Task<long?> CountAsync(Admin admin, string topic, CancellationToken ct) => TryAsync(
         async limit => (await admin.GetTopicAsync(topic, limit)).Partitions is var all && all.All(p => p.Leader.Length > 0 && p.HighWatermark >= 0)
@@ -73,9 +86,7 @@ internal static class Losses
     {
         // Retention runs about once a minute. A limit of 3 s must not look harmless because the records are 2 s old.
         long keptMs = Math.Max(0, now.AddMinutes(1).ToUnixTimeMilliseconds() - limits.RetentionMs);
-        Dictionary<int, (long Start, long End)> ranges = await ReadRangesAsync(client.Admin, topic, ct);
-        return (await client.Admin.ListOffsetsAsync(topic, OffsetSpec.At(DateTimeOffset.FromUnixTimeMilliseconds(keptMs)), ranges.Keys, ct))
-            .Sum(kept => Math.Max(0, (kept.Offset < 0 ? ranges[kept.Partition].End : kept.Offset) - ranges[kept.Partition].Start));
+        return (await ReadOlderAsync(client.Admin, topic, DateTimeOffset.FromUnixTimeMilliseconds(keptMs), ct)).Values.Sum(old => old.End - old.Start);
     }
 
     // Objects tell their sizes. The records after them are estimated from one read.

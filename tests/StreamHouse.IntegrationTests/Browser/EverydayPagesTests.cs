@@ -56,6 +56,35 @@ public sealed class EverydayPagesTests(ConsoleFixture fixture) : BrowserTest(fix
     }
 
     [Fact]
+    public async Task Trim_shows_the_time_and_the_count_before_it_deletes()
+    {
+        await Client.Admin.CreateTopicAsync(
+            new NewTopic("daily.trimmed") { Partitions = 2, Config = new Dictionary<string, string> { ["retention.ms"] = "-1" } });
+        await using Producer producer = Client.CreateProducer();
+        foreach ((int partition, int year) in new[] { (0, 2020), (0, 2022), (1, 2020) })
+        {
+            await producer.SendAsync("daily.trimmed", "k", $"of {year}", partition: partition, timestamp: new(year, 1, 1, 0, 0, 0, default));
+        }
+        ConsoleTab tab = await OpenAsync("/topics/daily.trimmed");
+
+        await tab.Button("Trim topic").ClickAsync();
+        foreach ((string time, string cause) in new[] { ("03.04.2021", "is ambiguous"), ("2999-01-01", "in the future") })
+        {
+            await tab.Field("Time in UTC").FillAsync(time);
+            await tab.DialogButton("Preview").ClickAsync();
+            await Expect(tab.Dialog).ToContainTextAsync(cause);
+        }
+        await tab.InspectWithPhoneAsync("topic-trim", tab.DialogButton("Preview"));
+        await tab.Field("Time in UTC").FillAsync("2021-04-03");
+        await tab.DialogButton("Preview").ClickAsync();
+        await Expect(tab.Dialog).ToContainTextAsync("This deletes 2 records before 2021-04-03 00:00:00 UTC");
+        await tab.TypeAsync("Confirmation", "daily.trimmed\n");
+
+        await Expect(tab.Main).ToContainTextAsync("The topic holds 1 record.");
+        await Expect(tab.Main).ToContainTextAsync("of 2022");
+    }
+
+    [Fact]
     public async Task Retention_takes_units_and_asks_before_it_deletes()
     {
         await FillAsync("daily.kept");
