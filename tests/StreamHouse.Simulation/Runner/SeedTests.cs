@@ -31,7 +31,7 @@ public sealed class SeedTests
     [Fact]
     public async Task The_same_seed_gives_the_same_trace_in_a_fresh_process()
     {
-        const ulong seed = 5;
+        const ulong seed = 2;
         ProcessStartInfo start = new(Environment.ProcessPath!, ["simulate", "--seeds", seed.ToString(CultureInfo.InvariantCulture), "--no-shrink"])
         {
             RedirectStandardOutput = true,

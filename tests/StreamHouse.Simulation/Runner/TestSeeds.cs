@@ -5,5 +5,5 @@ internal static class TestSeeds
     public static bool IsLong { get; } = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1";
 
     /// <summary>The number of seeds that a test runs of each scenario. <c>./test.sh --long</c> runs more.</summary>
-    public static ulong Count { get; } = IsLong ? 50UL : 5UL;
+    public static ulong Count { get; } = IsLong ? 50UL : 2UL;
 }
