@@ -91,15 +91,7 @@ public sealed class Admin : IAdmin
     public async Task<IReadOnlyList<OffsetInfo>> ListOffsetsAsync(
         string topic, OffsetSpec offset, IReadOnlyCollection<int>? partitions = null, CancellationToken ct = default)
     {
-        ListOffsetsRequest request = new()
-        {
-            Topic = topic, Kind = offset.Kind, TimestampMs = offset.TimestampMs, Consistency = Conversions.ToConsistency(offset.Consistency),
-            Stable = offset.IsStable,
-        };
-        request.Partitions.Add(partitions ?? []);
-        ListOffsetsResponse answer = await AboutAsync(
-            topic, _caller.CallAsync(AdminService.ListOffsets, request, ErrorIn, isRepeatable: true, ct));
-        ReadConsistency level = Conversions.ToReached(answer.Consistency, offset.Consistency);
+        (ListOffsetsResponse answer, ReadConsistency level) = await AskOffsetsAsync(topic, offset, partitions, ct);
         List<OffsetInfo> found = new(answer.Offsets.Count);
         foreach (PartitionOffset partition in answer.Offsets)
         {
@@ -308,14 +300,27 @@ public sealed class Admin : IAdmin
         return _caller.CallAsync(ClusterService.ChangeSettings, request, isRepeatable: true, ct);
     }
 
+    internal async Task<(ListOffsetsResponse Answer, ReadConsistency Reached)> AskOffsetsAsync(
+        string topic, OffsetSpec offset, IReadOnlyCollection<int>? partitions, CancellationToken ct)
+    {
+        ListOffsetsRequest request = new()
+        {
+            Topic = topic, Kind = offset.Kind, TimestampMs = offset.TimestampMs, Consistency = Conversions.ToConsistency(offset.Consistency),
+            Stable = offset.IsStable,
+        };
+        request.Partitions.Add(partitions ?? []);
+        ListOffsetsResponse answer = await AboutAsync(topic, _caller.CallAsync(AdminService.ListOffsets, request, ErrorIn, isRepeatable: true, ct));
+        return (answer, Conversions.ToReached(answer.Consistency, offset.Consistency));
+    }
+
     internal Task CommitAsync(string group, IEnumerable<Rpc.V1.GroupOffset> offsets, CancellationToken ct) => _caller.CallAsync(
         AdminService.CommitGroupOffsets, new CommitGroupOffsetsRequest { Group = group, Offsets = { offsets } }, isRepeatable: true, ct);
 
     /// <summary>Returns a group's committed offsets in a topic. Those that are pending in a transaction are marked as unstable.</summary>
-    internal async Task<IReadOnlyList<Rpc.V1.GroupOffset>> FetchStableOffsetsAsync(string group, string topic, CancellationToken ct)
+    internal Task<FetchGroupOffsetsResponse> FetchStableOffsetsAsync(string group, string topic, CancellationToken ct)
     {
         FetchGroupOffsetsRequest request = new() { Group = group, Topic = topic, RequireStable = true };
-        return (await _caller.CallAsync(AdminService.FetchGroupOffsets, request, isRepeatable: true, ct)).Offsets;
+        return _caller.CallAsync(AdminService.FetchGroupOffsets, request, isRepeatable: true, ct);
     }
 
     /// <summary>Names the topic in the errors of a call.</summary>

@@ -385,6 +385,11 @@ public sealed class Consumer : IConsumer, IDisposable
             {
                 item.Cursors.TryAgain();
             }
+            else if (!item.Cursor.IsFailed)
+            {
+                // The user has moved the partition since it failed.
+                continue;
+            }
             throw error;
         }
     }

@@ -48,7 +48,7 @@ public sealed class HandlerOptions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(StopTimeout, TimeSpan.FromDays(1));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Retry.BackoffMax, TimeSpan.FromDays(1));
         Retry.Validate();
-        if (AttemptTimeout is { } timeout)
+        if (AttemptTimeout is { } timeout && timeout != Timeout.InfiniteTimeSpan)
         {
             ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero, nameof(AttemptTimeout));
             ArgumentOutOfRangeException.ThrowIfGreaterThan(timeout, TimeSpan.FromDays(1), nameof(AttemptTimeout));

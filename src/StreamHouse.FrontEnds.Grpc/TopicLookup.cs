@@ -42,6 +42,9 @@ internal static class TopicLookup
         _ => throw new BrokerException(BrokerErrorCode.InvalidRequest, $"topic_id has {id.Length} bytes; it must have {IdBytes}."),
     };
 
+    /// <summary>Writes the <c>topic_id</c> of a response.</summary>
+    public static ByteString BytesOf(TopicId id) => ByteString.CopyFrom(id.Value.ToByteArray(bigEndian: true));
+
     /// <summary>Reads the cluster's topics again if this one is unknown. Completes at once otherwise.</summary>
     public static ValueTask LearnAsync(this IBroker broker, string name, Guid id) =>
         broker.Find(name, id) is null ? new(broker.ReadTopicsAsync()) : default;

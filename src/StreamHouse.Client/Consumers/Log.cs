@@ -10,6 +10,6 @@ internal static partial class Log
     [LoggerMessage(2, LogLevel.Warning, "{Topic}/{Partition} no longer has offset {Offset}. Continuing at {Reset}")]
     public static partial void Reset(ILogger logger, string topic, int partition, long offset, OffsetReset reset);
 
-    [LoggerMessage(3, LogLevel.Warning, "{Topic} was deleted and created again. Continuing at {Reset}")]
-    public static partial void Replaced(ILogger logger, string topic, OffsetReset reset);
+    [LoggerMessage(3, LogLevel.Warning, "{Topic} was deleted and created again. Reading the new topic from its beginning")]
+    public static partial void Replaced(ILogger logger, string topic);
 }

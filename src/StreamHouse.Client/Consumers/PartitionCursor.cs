@@ -5,6 +5,8 @@ namespace StreamHouse.Client.Consumers;
 /// <summary>The positions of a consumer in one partition. Guarded by the lock of its <see cref="PartitionCursors"/>.</summary>
 internal sealed class PartitionCursor(int partition, ConsumerStart start)
 {
+    private ByteString? _lastTopicId;
+
     public int Partition => partition;
 
     /// <summary>Where to start, used until <see cref="Fetched"/> is known.</summary>
@@ -16,8 +18,8 @@ internal sealed class PartitionCursor(int partition, ConsumerStart start)
     /// <summary>The next offset to return to the user.</summary>
     public long? Position { get; set; }
 
-    /// <summary>The topic that the positions belong to. It is null from a jump until the server's next message.</summary>
-    public ByteString? TopicId { get; set; }
+    /// <summary>The topic that the positions belong to. It is null until a server has named it.</summary>
+    public ByteString? TopicId { get; private set; }
 
     /// <summary>The last committed position.</summary>
     public long? Committed { get; set; }
@@ -48,8 +50,9 @@ internal sealed class PartitionCursor(int partition, ConsumerStart start)
     public void Jump(ConsumerStart start)
     {
         Start = start;
+        // An offset means the topic that was read, unless the user answers a failure with it.
+        TopicId = start is { Kind: ConsumerStart.StartKind.Offset, Value: > 0 } && !IsFailed ? TopicId : null;
         IsFailed = false;
-        TopicId = null;
         Version++;
         bool isOffset = start.Kind == ConsumerStart.StartKind.Offset;
         Fetched = isOffset ? start.Value : null;
@@ -57,14 +60,24 @@ internal sealed class PartitionCursor(int partition, ConsumerStart start)
         Done = Position;
     }
 
-    /// <summary>Moves to a start in the topic that has replaced the one that was read. Without a start, the partition fails.</summary>
-    public void LeaveDeletedTopic(ConsumerStart? start)
+    /// <summary>Ties the positions to a topic, unless they belong to one.</summary>
+    /// <returns>Whether they belong to this one.</returns>
+    public bool TryBind(ByteString id)
     {
-        (IsFailed, Committed) = (true, null);
-        if (start is { } given)
+        if (TopicId is null)
         {
-            Jump(given);
+            Committed = (_lastTopicId ?? id) == id ? Committed : null;
+            TopicId = _lastTopicId = id;
         }
+        return TopicId == id;
+    }
+
+    /// <summary>Moves to the beginning of a new topic. That may lack the partition, so nothing is looked up or committed before the first read.</summary>
+    public void StartOver(ByteString id)
+    {
+        Jump(ConsumerStart.At(0));
+        TryBind(id);
+        Committed = 0;
     }
 
     /// <summary>Stops returning records.</summary>

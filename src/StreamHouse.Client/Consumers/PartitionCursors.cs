@@ -19,6 +19,7 @@ internal sealed class PartitionCursors(string topic) : IDisposable
     private CancellationTokenSource _interrupt = new();
     private int _changes;
     private int _assignments;
+    private ByteString? _newestId;
 
     public string Topic => topic;
 
@@ -140,6 +141,11 @@ internal sealed class PartitionCursors(string topic) : IDisposable
         {
             foreach (PartitionCursor cursor in _cursors.Values)
             {
+                // A position in a deleted topic would make the server refuse the others, too.
+                if (cursor.TopicId is { } id && id != _newestId)
+                {
+                    continue;
+                }
                 if ((doneOnly ? cursor.Committable : cursor.Position) is { } position && position != cursor.Committed)
                 {
                     found.Add(new OffsetToCommit(new TopicPartition(topic, cursor.Partition), position, offset => cursor.Committed = offset)
@@ -212,13 +218,17 @@ internal sealed class PartitionCursors(string topic) : IDisposable
     }
 
     /// <summary>Sets the start offset of a partition, unless it has jumped since.</summary>
-    public void TryResolve(PartitionCursor cursor, int version, long offset)
+    public void TryResolve(PartitionCursor cursor, int version, long offset, ByteString? topicId)
     {
         lock (_gate)
         {
             if (cursor.Version == version)
             {
                 cursor.Resolve(offset);
+                if (topicId is { IsEmpty: false })
+                {
+                    cursor.TryBind(_newestId = topicId);
+                }
             }
         }
     }
@@ -298,18 +308,23 @@ internal sealed class PartitionCursors(string topic) : IDisposable
     }
 
     /// <summary>Ties the positions to the topic that a subscription reads.</summary>
-    /// <param name="reset">Where a partition starts again if its position belongs to another topic. With null it stays idle until it is moved.</param>
-    /// <returns>The partitions that have started again or become idle.</returns>
-    public List<Taken> Bind(ByteString id, int changes, ConsumerStart? reset)
+    /// <param name="startsOver">Whether a partition starts over if its position is of another topic. Otherwise it is idle until it is moved.</param>
+    /// <returns>The partitions that have started over or become idle.</returns>
+    public List<Taken> Bind(ByteString id, int changes, bool startsOver)
     {
         lock (_gate)
         {
             List<Taken> replaced = [];
+            _newestId = id;
             foreach (PartitionCursor cursor in _cursors.Values)
             {
-                if (changes == _changes && cursor.Fetched is { } from && (cursor.TopicId ??= id) != id && cursor.IsActive)
+                if (changes == _changes && cursor.Fetched is { } from && !cursor.TryBind(id) && cursor.IsActive)
                 {
-                    cursor.LeaveDeletedTopic(reset);
+                    cursor.IsFailed = !startsOver;
+                    if (startsOver)
+                    {
+                        cursor.StartOver(id);
+                    }
                     replaced.Add(new Taken(cursor, cursor.Version, from));
                 }
             }

@@ -1,3 +1,5 @@
+using Google.Protobuf;
+
 namespace StreamHouse.Client.Consumers;
 
 /// <summary>
@@ -7,14 +9,19 @@ internal sealed class StartResolver(string topic, Admin admin, ConsumerOptions o
 {
     private const long Unstable = long.MinValue;
 
+    // Of the first answer in a lookup. If the topic is replaced meanwhile, the older id makes the partitions start again.
+    private ByteString? _topicId;
+
     public async Task<int> PartitionsAsync(CancellationToken ct) => (await admin.GetTopicAsync(topic, ct)).Topic.Partitions;
 
     /// <returns>False if the offset of a partition is pending in a transaction. That partition has no start yet.</returns>
     /// <exception cref="StreamHouseException">An offset lookup failed.</exception>
     public async Task<bool> ResolveAsync(
-        List<(PartitionCursor Cursor, int Version, ConsumerStart Start)> wanted, Action<PartitionCursor, int, long> resolve, CancellationToken ct)
+        List<(PartitionCursor Cursor, int Version, ConsumerStart Start)> wanted, Action<PartitionCursor, int, long, ByteString?> resolve,
+        CancellationToken ct)
     {
         bool areAll = true;
+        _topicId = null;
         foreach (IGrouping<ConsumerStart, (PartitionCursor Cursor, int Version, ConsumerStart Start)> group in wanted.GroupBy(item => item.Start))
         {
             Dictionary<int, long> offsets = await FindAsync(group.Key, [.. group.Select(item => item.Cursor.Partition)], ct);
@@ -33,7 +40,7 @@ internal sealed class StartResolver(string topic, Admin admin, ConsumerOptions o
                     areAll = false;
                     continue;
                 }
-                resolve(cursor, version, offset);
+                resolve(cursor, version, offset, _topicId);
             }
         }
         return areAll;
@@ -52,7 +59,10 @@ internal sealed class StartResolver(string topic, Admin admin, ConsumerOptions o
     private async Task<Dictionary<int, long>> ListAsync(OffsetSpec spec, List<int> partitions, CancellationToken ct)
     {
         Dictionary<int, long> offsets = [];
-        foreach (OffsetInfo offset in await admin.ListOffsetsAsync(topic, spec with { Consistency = options.StartConsistency }, partitions, ct))
+        (Rpc.V1.ListOffsetsResponse answer, _) = await admin.AskOffsetsAsync(
+            topic, spec with { Consistency = options.StartConsistency }, partitions, ct);
+        _topicId ??= answer.TopicId;
+        foreach (Rpc.V1.PartitionOffset offset in answer.Offsets)
         {
             offsets[offset.Partition] = offset.Offset;
         }
@@ -79,7 +89,9 @@ internal sealed class StartResolver(string topic, Admin admin, ConsumerOptions o
             ?? throw new StreamHouseException(
                 StreamHouseErrorCode.InvalidRequest, $"Set {nameof(ConsumerOptions)}.{nameof(ConsumerOptions.Group)} to start at committed offsets.");
         Dictionary<int, long> offsets = [];
-        foreach (Rpc.V1.GroupOffset offset in await admin.FetchStableOffsetsAsync(group, topic, ct))
+        Rpc.V1.FetchGroupOffsetsResponse answer = await admin.FetchStableOffsetsAsync(group, topic, ct);
+        _topicId ??= answer.TopicId;
+        foreach (Rpc.V1.GroupOffset offset in answer.Offsets)
         {
             if (offset.Unstable || offset.Offset >= 0)
             {

@@ -51,13 +51,6 @@ internal sealed class TopicReader : IAsyncDisposable
     /// <summary>The partitions and positions to read.</summary>
     public PartitionCursors Cursors => _cursors;
 
-    private ConsumerStart? StartAfterReset => _options.OffsetReset switch
-    {
-        OffsetReset.Earliest => ConsumerStart.Earliest,
-        OffsetReset.Latest => ConsumerStart.Latest,
-        _ => null,
-    };
-
     /// <summary>Starts reading.</summary>
     public void Start() => _ = RunAsync();
 
@@ -221,14 +214,15 @@ internal sealed class TopicReader : IAsyncDisposable
             return true;
         }
         _boundId = delivery.TopicId;
-        if (_cursors.Bind(_boundId, changes, StartAfterReset) is not { Count: > 0 } replaced)
+        bool startsOver = _options.OffsetReset != OffsetReset.Fail;
+        if (_cursors.Bind(_boundId, changes, startsOver) is not { Count: > 0 } replaced)
         {
             return true;
         }
         delivery.Dispose();
-        if (StartAfterReset is not null)
+        if (startsOver)
         {
-            Log.Replaced(_log, _topic, _options.OffsetReset);
+            Log.Replaced(_log, _topic);
             return false;
         }
         foreach ((PartitionCursor cursor, int version, long from) in replaced)
@@ -278,7 +272,17 @@ internal sealed class TopicReader : IAsyncDisposable
     /// <returns>Whether to keep the subscription for the other partitions until it is time to retry this one.</returns>
     private bool Fail(int partition, int changes, StreamHouseException error, StreamEnd end)
     {
-        ConsumerStart? reset = error.Code != StreamHouseErrorCode.OffsetOutOfRange ? null : StartAfterReset;
+        if (error is { Code: StreamHouseErrorCode.UnknownTopic, IsRetriable: false })
+        {
+            // The whole topic has failed. An idle partition would be left out if the user reads on in a new topic of this name.
+            throw error;
+        }
+        ConsumerStart? reset = error.Code != StreamHouseErrorCode.OffsetOutOfRange ? null : _options.OffsetReset switch
+        {
+            OffsetReset.Earliest => ConsumerStart.Earliest,
+            OffsetReset.Latest => ConsumerStart.Latest,
+            _ => null,
+        };
         if (_cursors.TryFail(partition, changes, reset, rests: reset is null && !error.IsRetriable) is not { } failed)
         {
             return false;

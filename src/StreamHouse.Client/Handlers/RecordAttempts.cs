@@ -74,7 +74,8 @@ internal sealed class RecordAttempts<T>(
     private static async Task HandleWithinAsync(IRecordHandler<T> handler, ConsumedRecord<T> record, TimeSpan timeout, CancellationToken ct)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(timeout);
+        // With CancelAfter, a callback of the handler that throws would end the process.
+        await using Timer timer = new(static source => _ = ((CancellationTokenSource)source!).CancelAsync(), limit, timeout, Timeout.InfiniteTimeSpan);
         try
         {
             await handler.HandleAsync(record, limit.Token);

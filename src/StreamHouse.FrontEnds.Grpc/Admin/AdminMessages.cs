@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -13,7 +12,7 @@ internal static class AdminMessages
     {
         Topic message = new()
         {
-            Id = ByteString.CopyFrom(topic.Id.Value.ToByteArray(bigEndian: true)),
+            Id = TopicLookup.BytesOf(topic.Id),
             Name = topic.Name,
             Partitions = topic.Partitions,
             Durability = topic.Durability switch

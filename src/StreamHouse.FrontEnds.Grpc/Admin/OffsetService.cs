@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
@@ -28,7 +29,7 @@ internal sealed class OffsetService(IBroker broker)
             _ => throw new BrokerException(BrokerErrorCode.InvalidRequest, $"kind has the unknown value {(int)request.Kind}."),
         };
         int[] partitions = request.Partitions.Count > 0 ? [.. request.Partitions] : [.. Enumerable.Range(0, topic.Partitions)];
-        ListOffsetsResponse response = new() { Consistency = request.Consistency };
+        ListOffsetsResponse response = new() { Consistency = request.Consistency, TopicId = TopicLookup.BytesOf(topic.Id) };
         foreach (Task<OffsetResult> answer in broker.Partitions.FindOffsets(
             partitions.Select(p => new TopicPartition(topic.Id, p)), query, request.TimestampMs, ConsistencyLevels.FromWire(request.Consistency),
             ct))
@@ -95,8 +96,8 @@ internal sealed class OffsetService(IBroker broker)
     public async Task<FetchGroupOffsetsResponse> FetchAsync(FetchGroupOffsetsRequest request, Caller caller, CancellationToken ct)
     {
         ThrowIfEmpty(request.Group);
-        FetchGroupOffsetsResponse response = new();
         TopicId? only = request.Topic.Length > 0 ? (await broker.RequireAsync(request.Topic)).Id : null;
+        FetchGroupOffsetsResponse response = new() { TopicId = only is { } named ? TopicLookup.BytesOf(named) : ByteString.Empty };
         if (only is null && request.Partitions.Count > 0)
         {
             throw new BrokerException(BrokerErrorCode.InvalidRequest, "The request names partitions but no topic.");

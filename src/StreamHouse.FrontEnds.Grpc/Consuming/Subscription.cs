@@ -27,7 +27,7 @@ internal sealed class Subscription(
     private const int HeldBytesMin = 64 * 1024;
 
     private readonly Caller _caller = call.Caller();
-    private readonly ByteString _topicId = ByteString.CopyFrom(topic.Id.Value.ToByteArray(bigEndian: true));
+    private readonly ByteString _topicId = TopicLookup.BytesOf(topic.Id);
     private readonly List<FetchPartition> _followed = [];
     private readonly List<SubscribeResponse> _errors = [];
     private bool _followsAll;

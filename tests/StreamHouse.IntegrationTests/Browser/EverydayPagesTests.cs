@@ -82,6 +82,9 @@ public sealed class EverydayPagesTests(ConsoleFixture fixture) : BrowserTest(fix
 
         await Expect(tab.Main).ToContainTextAsync("The topic holds 1 record.");
         await Expect(tab.Main).ToContainTextAsync("of 2022");
+        await tab.Button("Trim topic").ClickAsync();
+        await tab.TypeAsync("Time in UTC", "2021-04-03\n");
+        await Expect(tab.Page.GetByText("has no records before 2021-04-03")).ToBeVisibleAsync();
     }
 
     [Fact]

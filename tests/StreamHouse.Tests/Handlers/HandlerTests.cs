@@ -132,7 +132,7 @@ public sealed class HandlerTests : HandlerRig
         await SendAsync(3, keys: 1);
 
         await StartAsync(
-            (record, ct) => record.Offset == 1 ? Task.Delay(-1, ct) : Task.CompletedTask,
+            (record, ct) => record.Offset == 1 ? HangAsync(ct) : Task.CompletedTask,
             options => (options.AttemptTimeout, options.AttemptsMax) = (TimeSpan.FromMilliseconds(20), 2));
 
         await UntilAsync(async () => await CommittedAsync() == 3);
@@ -142,6 +142,13 @@ public sealed class HandlerTests : HandlerRig
         var headers = (await letters.FirstAsync(Ct)).Headers.ToDictionary(h => h.Key, h => Encoding.UTF8.GetString(h.Value!.Value.Span));
         headers[DeadLetterHeaders.Attempts].ShouldBe("2");
         headers[DeadLetterHeaders.Error].ShouldBe("TimeoutException: The attempt took longer than 20 ms.");
+
+        // Its callback throws, as that of a closed connection can. On a token that is cancelled already it runs at once.
+        static Task HangAsync(CancellationToken ct)
+        {
+            ct.Register(() => throw new OperationCanceledException());
+            return Task.Delay(-1, ct);
+        }
     }
 
     [Fact]

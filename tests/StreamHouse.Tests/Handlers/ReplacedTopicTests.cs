@@ -66,7 +66,71 @@ public sealed class ReplacedTopicTests : HandlerRig
 
         (await ReadAsync(consumer, 1).ShouldThrowAsync<StreamHouseException>()).Message.ShouldContain("deleted and created again");
         consumer.Seek("orders", 0, ConsumerStart.At(3));
+        consumer.Seek("orders", 1, ConsumerStart.Earliest);
         (await ReadAsync(consumer, 1)).ShouldBe([1003]);
+    }
+
+    [Theory]
+    [InlineData("offset")]
+    [InlineData("committed")]
+    [InlineData("latest")]
+    public async Task Start_in_the_old_topic_does_not_apply_to_the_new_one(string start)
+    {
+        await using Consumer consumer = await ReadOldTopicAsync(isMember: true);
+        await consumer.CommitAsync(Ct);
+        consumer.Seek("orders", 0, start switch { "offset" => ConsumerStart.At(8), "latest" => ConsumerStart.Latest, _ => ConsumerStart.Committed });
+        await UntilAsync(() => consumer.Position("orders", 0) > 0);
+        await ReplaceAsync(15);
+
+        consumer.Resume("orders");
+
+        (await ReadAsync(consumer, 1)).ShouldBe([1000]);
+    }
+
+    [Fact]
+    public async Task Same_offset_is_committed_again_after_a_seek_while_another_partition_stays_paused()
+    {
+        await using Consumer consumer = await ReadOldTopicAsync(isMember: false);
+        await consumer.CommitAsync(Ct);
+        consumer.Seek("orders", 1, ConsumerStart.At(1));
+        await ReplaceAsync(10);
+
+        consumer.Seek("orders", 0, ConsumerStart.Earliest);
+        consumer.Resume("orders", [0]);
+        await ReadAsync(consumer, 10);
+        await consumer.CommitAsync(Ct);
+
+        (await CommittedAsync()).ShouldBe(10);
+    }
+
+    [Fact]
+    public async Task Consumer_that_sees_the_deletion_reads_all_partitions_of_the_new_topic()
+    {
+        await using Consumer consumer = await ReadOldTopicAsync(isMember: false, OffsetReset.Latest);
+        consumer.Resume("orders");
+        await SendAsync(1, keys: 1, partition: 1);
+        await ReadAsync(consumer, 1);
+
+        await ReplaceAsync(1);
+        await SendAsync(1, keys: 1, partition: 1, first: 2000);
+
+        (await ReadAsync(consumer, 1).ShouldThrowAsync<StreamHouseException>()).Code.ShouldBe(StreamHouseErrorCode.UnknownTopic);
+        (await ReadAsync(consumer, 2)).Order().ShouldBe([1000, 2000]);
+    }
+
+    [Fact]
+    public async Task Partition_that_the_new_topic_lacks_fails_alone()
+    {
+        await using Consumer consumer = await ReadOldTopicAsync(isMember: false);
+        await ReplaceAsync(0, partitions: 1);
+
+        consumer.Resume("orders");
+
+        (await ReadAsync(consumer, 1).ShouldThrowAsync<StreamHouseException>()).Partition.ShouldBe(1);
+        await SendAsync(1, keys: 1, partition: 0, first: 1000);
+        (await ReadAsync(consumer, 1)).ShouldBe([1000]);
+        await consumer.CommitAsync(Ct);
+        (await CommittedAsync()).ShouldBe(1);
     }
 
     private async Task<Consumer> ReadOldTopicAsync(bool isMember, OffsetReset reset = OffsetReset.Earliest, string[]? topics = null)
@@ -79,17 +143,17 @@ public sealed class ReplacedTopicTests : HandlerRig
         }
         else
         {
-            consumer.Assign("orders", ConsumerStart.Earliest, [0]);
+            consumer.Assign("orders", ConsumerStart.Earliest);
         }
         await ReadAsync(consumer, 10);
         consumer.Pause("orders");
         return consumer;
     }
 
-    private async Task ReplaceAsync(int records)
+    private async Task ReplaceAsync(int records, int partitions = 2)
     {
         await Client.Admin.DeleteTopicAsync("orders", Ct);
-        await Client.Admin.CreateTopicAsync(new NewTopic("orders") { Partitions = 2 }, Ct);
+        await Server.CreateTopicAsync("orders", partitions);
         await SendAsync(records, keys: 1, partition: 0, first: 1000);
     }
 
