@@ -72,7 +72,7 @@ internal sealed class PartitionCursor(int partition, ConsumerStart start)
         return TopicId == id;
     }
 
-    /// <summary>Moves to the beginning of a new topic. That may lack the partition, so nothing is looked up or committed before the first read.</summary>
+    /// <summary>Moves to the beginning of a new topic. That may lack the partition, so nothing is looked up or committed yet.</summary>
     public void StartOver(ByteString id)
     {
         Jump(ConsumerStart.At(0));
