@@ -11,7 +11,7 @@ public sealed class HandlerOptions
     /// <summary>The most attempts for a record, the first included. Default 5.</summary>
     public int AttemptsMax { get; set; } = 5;
 
-    /// <summary>After this time, the token of an attempt is cancelled. A handler that goes on is awaited. Default: no limit.</summary>
+    /// <summary>The client cancels an attempt's token after this time. It still waits for the handler. Default: no limit.</summary>
     public TimeSpan? AttemptTimeout { get; set; }
 
     /// <summary>The waits between the attempts. By default they double from 500 ms to 30 s.</summary>
