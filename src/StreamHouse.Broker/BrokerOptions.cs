@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Compaction;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
@@ -97,6 +98,9 @@ public sealed record BrokerOptions
 
     /// <summary>Settings of retention and garbage collection.</summary>
     public LifecycleOptions Lifecycle { get; init; } = new();
+
+    /// <summary>Settings of checkpoints.</summary>
+    public RecoveryOptions Recovery { get; init; } = new();
 
     /// <summary>What front ends report to clients.</summary>
     public ServerLimits Limits => new()

@@ -52,4 +52,7 @@ public sealed record BrokerPorts(
     /// topics. Null in a fleet. If it is set, topics are quorum topics by default.
     /// </summary>
     public Func<(int Nodes, int Copies, string? Older)>? ClusterSize { get; init; }
+
+    /// <summary>Exports the metadata. Without it the engine has neither checkpoints nor branches.</summary>
+    public ITableExports? Exports { get; init; }
 }

@@ -12,6 +12,7 @@ using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 
@@ -55,6 +56,9 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
 
     /// <inheritdoc/>
     public IServerInfo Server => Engine.Server;
+
+    /// <inheritdoc/>
+    public IRecovery? Recovery => Engine.Recovery?.Admin;
 
     /// <summary>Measures load, lag and usage.</summary>
     public EngineMonitor Monitor => Engine.Monitor;
@@ -140,6 +144,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         }
         Engine.Parts.Led.Stop();
         StopSteps steps = new(_core.Logger<LocalBroker>());
+        await steps.DisposeAsync("checkpoints", Engine.Recovery?.Keeper);
         await steps.DisposeAsync("transactions", Engine.Coordinator);
         await steps.DisposeAsync("consumer groups", (IAsyncDisposable)Groups);
         await steps.DoAsync("changes of topics", Engine.Parts.Topics.Dispose);
@@ -205,6 +210,10 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         Uploads.Start();
         _role.Start();
         Engine.Coordinator.Start();
+        if (_role.Leader?.Lifecycle is { } lifecycle)
+        {
+            Engine.Recovery?.Keeper.Start(_core.Loops, lifecycle.TryHoldAsync);
+        }
         Engine.Gauges.Observe(_core.Ports.Metrics, _role.Leader?.Lifecycle);
     }
 

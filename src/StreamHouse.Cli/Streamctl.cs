@@ -10,6 +10,7 @@ using StreamHouse.Cli.NodeLogs;
 using StreamHouse.Cli.Nodes;
 using StreamHouse.Cli.Offsets;
 using StreamHouse.Cli.Producing;
+using StreamHouse.Cli.Recovery;
 using StreamHouse.Cli.Security;
 using StreamHouse.Cli.Segments;
 using StreamHouse.Cli.Shell;
@@ -135,6 +136,8 @@ internal static class Streamctl
             TopCommand.Build(globals, terminal),
             CostCommand.Build(globals, terminal),
             ClusterCommands.Build(globals, terminal),
+            CheckpointCommands.Build(globals, terminal),
+            BackupCommands.Build(globals, terminal),
             AgentCommands.Build(globals, terminal),
             NodeCommands.Build(globals, terminal),
             PartitionCommands.Build(globals, terminal),

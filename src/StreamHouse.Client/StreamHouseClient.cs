@@ -57,6 +57,7 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
         Security = new SecurityAdmin(caller);
         Nodes = new NodeAdmin(caller);
         Replicas = new ReplicaAdmin(caller);
+        Recovery = new RecoveryAdmin(caller);
         Partitions = new PartitionReader(caller);
     }
 
@@ -83,6 +84,9 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
 
     /// <summary>Shows, moves and recovers the replicas of quorum topics.</summary>
     public ReplicaAdmin Replicas { get; }
+
+    /// <summary>Branches, restores and undeletes topics.</summary>
+    public RecoveryAdmin Recovery { get; }
 
     /// <summary>Reads a partition once, with a chosen consistency.</summary>
     public PartitionReader Partitions { get; }

@@ -188,6 +188,9 @@ public enum StreamHouseErrorCode
     /// <summary>The partition's first replica cannot lead now.</summary>
     PreferredLeaderUnavailable = 60,
 
+    /// <summary>No checkpoint fits the request. The message names the possible times.</summary>
+    NoCheckpoint = 61,
+
     /// <summary>The server is unreachable, or the connection broke. The outcome of a request in flight is unknown.</summary>
     Unavailable = 100,
 

@@ -187,6 +187,9 @@ public enum BrokerErrorCode
 
     /// <summary>The partition's first replica cannot lead now. Kafka's 80.</summary>
     PreferredLeaderUnavailable,
+
+    /// <summary>No checkpoint fits the request. The message names the possible times.</summary>
+    NoCheckpoint,
 }
 
 /// <summary>Properties of error codes that are the same for every front end.</summary>
@@ -214,7 +217,7 @@ public static class BrokerErrorCodes
             or BrokerErrorCode.TransactionalIdNotAuthorized or BrokerErrorCode.TransactionLimitReached or BrokerErrorCode.OffsetsChanged
             or BrokerErrorCode.UnknownUser or BrokerErrorCode.UserAlreadyExists or BrokerErrorCode.InvalidTransactionState
             or BrokerErrorCode.InvalidReplicationFactor or BrokerErrorCode.InvalidReplicaAssignment or BrokerErrorCode.NoMoveInProgress
-            or BrokerErrorCode.ElectionNotNeeded or BrokerErrorCode.PreferredLeaderUnavailable => false,
+            or BrokerErrorCode.ElectionNotNeeded or BrokerErrorCode.PreferredLeaderUnavailable or BrokerErrorCode.NoCheckpoint => false,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),
     };
 }

@@ -2,6 +2,7 @@ using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 
@@ -34,6 +35,9 @@ public interface IBroker
 
     /// <summary>The state of this server.</summary>
     IServerInfo Server { get; }
+
+    /// <summary>Checkpoints and branches. Null if the host cannot export the metadata.</summary>
+    IRecovery? Recovery => null;
 
     /// <summary>The pool for received requests.</summary>
     BufferPool Buffers { get; }

@@ -14,6 +14,7 @@ using StreamHouse.FrontEnds.Grpc.Insight;
 using StreamHouse.FrontEnds.Grpc.Inspection;
 using StreamHouse.FrontEnds.Grpc.Limits;
 using StreamHouse.FrontEnds.Grpc.Producing;
+using StreamHouse.FrontEnds.Grpc.Recovery;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.FrontEnds.Grpc.Transactions;
 using StreamHouse.Services.Auditing;
@@ -62,6 +63,7 @@ internal static class GrpcApi
             .AddServiceOptions<InspectionService>(Guard)
             .AddServiceOptions<ClusterService>(Guard)
             .AddServiceOptions<ReplicaService>(Guard)
+            .AddServiceOptions<RecoveryService>(Guard)
             .AddServiceOptions<ConsumerService>(Guard)
             .AddServiceOptions<GroupService>(Guard)
             .AddServiceOptions<InsightService>(Guard)
@@ -87,6 +89,7 @@ internal static class GrpcApi
         services.AddSingleton<InspectionService>();
         services.AddSingleton<ClusterService>();
         services.AddSingleton<ReplicaService>();
+        services.AddSingleton<RecoveryService>();
         services.AddSingleton<GroupService>();
         services.AddSingleton<InsightService>().TryAddSingleton<FleetInsight>();
         services.AddSingleton<SecurityService>();
@@ -116,6 +119,7 @@ internal static class GrpcApi
         endpoints.MapGrpcService<InspectionService>();
         endpoints.MapGrpcService<ClusterService>();
         endpoints.MapGrpcService<ReplicaService>();
+        endpoints.MapGrpcService<RecoveryService>();
         endpoints.MapGrpcService<GroupService>();
         endpoints.MapGrpcService<InsightService>();
         endpoints.MapGrpcService<SecurityService>();

@@ -14,6 +14,7 @@ using StreamHouse.FrontEnds.Http.Insight;
 using StreamHouse.FrontEnds.Http.Offsets;
 using StreamHouse.FrontEnds.Http.Problems;
 using StreamHouse.FrontEnds.Http.Produce;
+using StreamHouse.FrontEnds.Http.Recovery;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.FrontEnds.Http.Segments;
 using StreamHouse.FrontEnds.Http.Status;

@@ -8,6 +8,7 @@ using StreamHouse.FrontEnds.Http.Home;
 using StreamHouse.FrontEnds.Http.Offsets;
 using StreamHouse.FrontEnds.Http.Problems;
 using StreamHouse.FrontEnds.Http.Produce;
+using StreamHouse.FrontEnds.Http.Recovery;
 using StreamHouse.FrontEnds.Http.Segments;
 using StreamHouse.FrontEnds.Http.Status;
 using StreamHouse.FrontEnds.Http.Topics;
@@ -82,4 +83,9 @@ namespace StreamHouse.FrontEnds.Http;
 [JsonSerializable(typeof(int))]
 [JsonSerializable(typeof(long))]
 [JsonSerializable(typeof(string))]
+[JsonSerializable(typeof(CheckpointList))]
+[JsonSerializable(typeof(DeletedTopicList))]
+[JsonSerializable(typeof(BranchList))]
+[JsonSerializable(typeof(NewBranch))]
+[JsonSerializable(typeof(BranchDetails))]
 internal sealed partial class HttpJson : JsonSerializerContext;

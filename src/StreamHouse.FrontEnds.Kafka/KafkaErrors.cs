@@ -66,6 +66,7 @@ internal static class KafkaErrors
         BrokerErrorCode.NoMoveInProgress => KafkaErrorCode.NoReassignmentInProgress,
         BrokerErrorCode.ElectionNotNeeded => KafkaErrorCode.ElectionNotNeeded,
         BrokerErrorCode.PreferredLeaderUnavailable => KafkaErrorCode.PreferredLeaderNotAvailable,
+        BrokerErrorCode.NoCheckpoint => KafkaErrorCode.ResourceNotFound,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),
     };
 

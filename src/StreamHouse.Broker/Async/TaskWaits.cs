@@ -3,7 +3,7 @@ using System.Runtime.ExceptionServices;
 namespace StreamHouse.Broker.Async;
 
 /// <summary>Waits for tasks without the thread pool, on which <see cref="Task.WaitAsync(CancellationToken)"/> can resume.</summary>
-internal static class TaskWaits
+public static class TaskWaits
 {
     /// <summary>Waits until a task has ended in any way, or until the token is cancelled. Never throws.</summary>
     /// <returns>Whether the task has ended.</returns>

@@ -92,6 +92,7 @@ public sealed record ClusterMembership
     internal Session Describe(Guid incarnation, IReadOnlyDictionary<string, string> endpoints) => new(incarnation, AgentId, endpoints)
     {
         Zone = Zone, AgentGroup = AgentGroup, Capacity = Capacity, Version = Version, IsAlone = IsAlone, KnowsQuorums = true,
+        KnowsCheckpoints = true,
         SharedSettings = new Dictionary<string, string>(SharedSettings) { ["Cluster:SessionTimeToLive"] = SessionTimeToLive.ToString("c") },
     };
 }

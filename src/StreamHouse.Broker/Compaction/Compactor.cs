@@ -45,7 +45,7 @@ internal sealed class Compactor(LedPartitions led, CompactionServices services) 
         for (bool isFirst = true; hasMore; isFirst = false)
         {
             hasMore = false;
-            _partitions = led.Visible.Where(w => w.IsOpen && w.Config.CleanupPolicy.HasFlag(CleanupPolicy.Compact))
+            _partitions = led.Visible.Where(w => w.IsOpen && !w.Config.IsCleanupPaused && w.Config.CleanupPolicy.HasFlag(CleanupPolicy.Compact))
                 .ToDictionary(w => w, w => _partitions.GetValueOrDefault(w) ?? new Watched(w));
             foreach (Watched partition in _partitions.Values.OrderBy(p => p.Writer.Partition, TopicPartition.KeyOrder))
             {
@@ -96,7 +96,7 @@ internal sealed class Compactor(LedPartitions led, CompactionServices services) 
         long end = writer.Describe().TieredEndOffset;
 
         // With a wrong clock, tombstones would expire too early.
-        if (!_wallClock.IsSteady() || end == 0 || !writer.IsOpen || !config.CleanupPolicy.HasFlag(CleanupPolicy.Compact)
+        if (!_wallClock.IsSteady() || end == 0 || !writer.IsOpen || config.IsCleanupPaused || !config.CleanupPolicy.HasFlag(CleanupPolicy.Compact)
             || (partition.Idle is { } idle && idle.End == end && idle.Config.Equals(config) && MsSince(idle.CheckedAt) < idle.WaitMs))
         {
             return false;

@@ -21,12 +21,13 @@ internal sealed class Engine
         Peer = new PeerRequests(parts.Led.AppendForPeer, Led, core.Slices, core.Ports.Clock)
         {
             Witness = parts.Witness,
-            Replicas = parts.AnswerSurvey,
+            Replicas = parts.Survey is { } survey ? survey.AnswerAsync : null,
             Tails = parts.Reads.Tails,
         };
         Coordinator = ComposeTransactions();
         parts.Writes.TransactionCheck.Connect(Coordinator);
         (Monitor, Server) = ComposeReports();
+        Recovery = core.Ports.Exports is { } exports ? new RecoveryParts(core, parts, exports) : null;
     }
 
     public CoreParts Core { get; }
@@ -46,6 +47,9 @@ internal sealed class Engine
     public EngineMonitor Monitor { get; }
 
     public LocalServer Server { get; }
+
+    /// <summary>Null if the host cannot export the metadata.</summary>
+    public RecoveryParts? Recovery { get; }
 
     private TransactionCoordinator ComposeTransactions()
     {

@@ -43,7 +43,7 @@ internal sealed class FleetParts
         {
             Absent = guard.Absent, IsViewBorrowed = () => guard.LacksMetadata,
         };
-        Quorums = new QuorumParts(fleet, writes.Led);
+        Quorums = new QuorumParts(fleet, writes.Led, writes.Uploads);
         Markers = new MarkerSender(writes.Led, ports.Metadata, follower, ports.PeerCalls);
         LocalPartitions led = new(
             core.Start.ClusterId, me.AgentGroup, ports, core.Catalog, writes.Led, reads.Fetches, followerReads, reads.Linearizable, reads.Offsets,
@@ -54,7 +54,7 @@ internal sealed class FleetParts
             AgentId = me.AgentId, AgentGroup = me.AgentGroup, Zones = fleet.Zones, Follower = follower, Witness = guard.Witness,
             Topics = ComposeTopics(fleet, writes.Led, settings),
             Cluster = new LocalCluster(follower, Member, admin, settings) { Replicas = Quorums.Admin },
-            AnswerSurvey = Quorums.Survey.AnswerAsync,
+            Survey = Quorums.Survey,
             Health = new HealthMonitor(
                 ports, fleet.Access.CheckAsync, core.Storage, core.Memory, core.Catalog, agents,
                 () => follower.View.Find(core.Leadership.Incarnation))

@@ -1,16 +1,18 @@
 using Microsoft.Extensions.Logging;
+using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Quorums;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Broker.Replicas;
+using StreamHouse.Broker.Uploads;
 
 namespace StreamHouse.Broker.Composition;
 
 /// <summary>The parts of quorum topics. Every server of a fleet places and shows replicas, and an agent with a Raft host also runs some.</summary>
 internal sealed class QuorumParts
 {
-    public QuorumParts(FleetBase fleet, LedPartitions led)
+    public QuorumParts(FleetBase fleet, LedPartitions led, Uploaders uploads)
     {
         (CoreParts core, BrokerPorts ports, ClusterFollower cluster) = (fleet.Core, fleet.Core.Ports, fleet.Follower);
         ILogger logger = core.Logger<QuorumKeeper>();
@@ -31,7 +33,7 @@ internal sealed class QuorumParts
             ReplicaPlanner planner = new(ports.Metadata, cluster, Rules, options, announce, ports.Clock, logger);
             Keeper = new QuorumKeeper(services, table, planner, fleet.Session, announce, stop);
         }
-        Survey = new ReplicaSurvey(table, ports.PeerCalls);
+        Survey = new ReplicaSurvey(table, ports.PeerCalls, groups => TailUploads.Start(led, uploads.Local, groups));
         Admin = new ReplicaAdmin(ports.Metadata, cluster, Rules, Survey, table, announce, ports.Clock, logger);
     }
 

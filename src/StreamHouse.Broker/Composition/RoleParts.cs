@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Quorums;
 using StreamHouse.Broker.Requests;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Broker.Witnesses;
@@ -54,5 +55,5 @@ internal sealed record RoleParts
     public bool ForwardsAll { get; init; }
 
     /// <summary>Answers the questions of other processes about replicas. Null if there are none.</summary>
-    public Func<byte[], Task<byte[]>>? AnswerSurvey { get; init; }
+    public ReplicaSurvey? Survey { get; init; }
 }

@@ -65,4 +65,22 @@ public enum ObservedMetric
 
     /// <summary>Reads from the object store, by topic.</summary>
     TopicGets,
+
+    /// <summary>Checkpoints of the metadata in the object store.</summary>
+    Checkpoints,
+
+    /// <summary>Age of the newest checkpoint. It grows while nothing changes.</summary>
+    CheckpointAge,
+
+    /// <summary>Time since a checkpoint was first tried in vain, or 0.</summary>
+    CheckpointOverdue,
+
+    /// <summary>1 while all checkpoints are given up, so that objects can be deleted.</summary>
+    CheckpointsDropped,
+
+    /// <summary>Size of the deleted and replaced objects that checkpoints keep.</summary>
+    HeldBytes,
+
+    /// <summary>Age of the newest backup's checkpoint. Absent before the first backup.</summary>
+    BackupAge,
 }

@@ -91,7 +91,8 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private Task<bool> TryHoldAsync(CancellationToken ct) => _lease?.TryHoldAsync(ct) ?? Task.FromResult(true);
+    /// <summary>Returns whether this process is the maintainer.</summary>
+    public Task<bool> TryHoldAsync(CancellationToken ct) => _lease?.TryHoldAsync(ct) ?? Task.FromResult(true);
 
     private async Task CollectAsync(CancellationToken ct)
     {

@@ -82,7 +82,7 @@ public sealed class RetentionWorker
     private async Task RetireAsync(LedPartition partition, DateTimeOffset now, CancellationToken ct)
     {
         TopicConfig config = partition.Config;
-        if (partition.LogStart >= partition.HighWatermark)
+        if (partition.LogStart >= partition.HighWatermark || config.IsCleanupPaused)
         {
             return;
         }

@@ -58,7 +58,7 @@ internal sealed class SourceObject(SegmentRow first, MergeServices services) : I
     public async Task<ProducerSnapshot> ReadProducersAsync(SegmentRow row, CancellationToken ct)
     {
         _table ??= await ReadTableAsync(ct);
-        if (_table.Find(row.Partition) is not { } slice || slice.EndOffset != row.EndOffset)
+        if (_table.Find(row.Partition, row.Position) is not { } slice || slice.EndOffset != row.EndOffset)
         {
             throw new SegmentFormatException($"Its table does not match the manifest for partition {row.Partition}.");
         }

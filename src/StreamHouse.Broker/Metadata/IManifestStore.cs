@@ -159,7 +159,14 @@ public enum SliceOutcome
 /// The older slices that complete its state, newest first; null for one that is missing in the manifest. The whole list is null after an upgrade from
 /// a version that kept no list: then each slice may add to the state of the one before it.
 /// </param>
-public sealed record ProducerStateSlices(SegmentRow Newest, IReadOnlyList<SegmentRow?>? Older);
+public sealed record ProducerStateSlices(SegmentRow Newest, IReadOnlyList<SegmentRow?>? Older)
+{
+    /// <summary>In a branch, the batches below this offset were written to the original.</summary>
+    public long OwnFrom { get; init; }
+
+    /// <summary>Whether the partition still waits for the markers of a cut.</summary>
+    public bool IsCut { get; init; }
+}
 
 /// <summary>A partition's state in the metadata.</summary>
 /// <param name="Presence">Whether it exists. The other values are set only for <see cref="PartitionPresence.Live"/>.</param>

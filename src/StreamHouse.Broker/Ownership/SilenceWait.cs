@@ -3,7 +3,7 @@ namespace StreamHouse.Broker.Ownership;
 /// <summary>Waits until a bucket's newest milestone is four intervals old. A running fleet stores another one before that.</summary>
 internal sealed class SilenceWait(OwnerServices services)
 {
-    private const int Intervals = 4;
+    public const int Intervals = 4;
 
     private static readonly TimeSpan PollIntervalMax = TimeSpan.FromSeconds(2);
 

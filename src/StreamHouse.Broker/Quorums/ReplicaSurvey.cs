@@ -10,7 +10,7 @@ namespace StreamHouse.Broker.Quorums;
 
 /// <summary>Asks servers about their replicas, and answers such questions. Thread-safe.</summary>
 /// <param name="table">This server's replicas. Null if it holds none.</param>
-internal sealed partial class ReplicaSurvey(ReplicaTable? table, IPeerCalls? peers)
+internal sealed partial class ReplicaSurvey(ReplicaTable? table, IPeerCalls? peers, Func<IReadOnlyList<long>, TailEnd[]> startUploads)
 {
     /// <summary>Returns null if the server does not answer.</summary>
     public async Task<SurveyAnswer?> AskAsync(ClusterNode node, SurveyQuestion question, CancellationToken ct) =>
@@ -37,7 +37,10 @@ internal sealed partial class ReplicaSurvey(ReplicaTable? table, IPeerCalls? pee
                 }
             }
         }
-        return new SurveyAnswer([.. question.LagsOf.Select(group => table?.Find(group)?.Lags)], logs);
+        return new SurveyAnswer([.. question.LagsOf.Select(group => table?.Find(group)?.Lags)], logs)
+        {
+            Uploads = question.UploadsOf is { } groups ? startUploads(groups) : null,
+        };
     }
 
     private static SurvivingLog Describe(ReplicaDriver driver, ReplicaStatus status, List<TailEntry> batches) => new(
@@ -53,12 +56,22 @@ internal sealed partial class ReplicaSurvey(ReplicaTable? table, IPeerCalls? pee
 
 /// <param name="LagsOf">The groups whose lags the caller wants.</param>
 /// <param name="Logs">The partition whose logs the caller wants.</param>
-internal sealed record SurveyQuestion(IReadOnlyList<long> LagsOf, SurveyedPartition? Logs = null);
+internal sealed record SurveyQuestion(IReadOnlyList<long> LagsOf, SurveyedPartition? Logs = null)
+{
+    /// <summary>The groups whose tails the leader should upload now.</summary>
+    public IReadOnlyList<long>? UploadsOf { get; init; }
+}
 
 internal sealed record SurveyedPartition(Guid Topic, int Partition, long TieredEnd);
 
 /// <param name="Lags">For each group its lags, or null if the server does not lead it.</param>
-internal sealed record SurveyAnswer(IReadOnlyList<ReplicaLag[]?> Lags, IReadOnlyList<SurvivingLog> Logs);
+internal sealed record SurveyAnswer(IReadOnlyList<ReplicaLag[]?> Lags, IReadOnlyList<SurvivingLog> Logs)
+{
+    public IReadOnlyList<TailEnd>? Uploads { get; init; }
+}
+
+/// <summary>The high watermark of a group, as the leader of an epoch has it.</summary>
+internal sealed record TailEnd(long Group, long Epoch, long Offset);
 
 /// <summary>What a replica's log has beyond the objects.</summary>
 /// <param name="IsStuck">See <see cref="ReplicaDriver.IsStuck"/>.</param>

@@ -14,7 +14,7 @@ internal sealed class MetadataRepair
     private const int PartitionsAtOnce = 8;
 
     // They take about 100 MB.
-    private const int SlicesInMemoryMax = 250_000;
+    public const int SlicesInMemoryMax = 250_000;
 
     private MetadataRepair(BrokerPorts ports, long milestone)
     {
@@ -29,6 +29,9 @@ internal sealed class MetadataRepair
 
     public ILogger Logger { get; }
 
+    /// <summary>Null if a starting server repairs.</summary>
+    public Rebuild? Rebuild { get; private init; }
+
     /// <summary>
     /// Runs the repair. Call it before the node log is opened, and before the epochs of the leases are raised. It is safe to repeat until then.
     /// </summary>
@@ -36,13 +39,21 @@ internal sealed class MetadataRepair
     public static Task RunAsync(Guid clusterId, BrokerPorts ports, CancellationToken ct) => RunAsync(clusterId, ports, SlicesInMemoryMax, ct);
 
     /// <summary>Does the same with another limit on the slices in memory. See <see cref="SliceSearch"/>.</summary>
-    public static async Task RunAsync(Guid clusterId, BrokerPorts ports, int slicesMax, CancellationToken ct)
+    public static Task RunAsync(Guid clusterId, BrokerPorts ports, int slicesMax, CancellationToken ct) =>
+        RunAsync(clusterId, ports, slicesMax, rebuild: null, ct);
+
+    /// <summary>Does the same for a rebuild.</summary>
+    public static async Task RunAsync(Guid clusterId, BrokerPorts ports, int slicesMax, Rebuild? rebuild, CancellationToken ct)
     {
-        MetadataRepair repair = new(ports, await ports.Metadata.ReadMilestoneAsync(ct));
+        MetadataRepair repair = new(ports, await ports.Metadata.ReadMilestoneAsync(ct)) { Rebuild = rebuild };
         Log.Started(repair.Logger, ports.Objects.Location);
         await ports.Metadata.TakeVerdictsAsync(repair.Milestone, ct);
         long slices = await repair.ReplayAsync(clusterId, slicesMax, ct);
         NodeLogTails tails = await NodeLogSurvey.RunAsync(clusterId, ports, repair.Logger, ct);
+        if (tails.Dropped.Count > 0)
+        {
+            rebuild?.Lose("The node log", $"its records of {tails.Dropped.Count} partitions do not continue the objects, or belong to later topics.");
+        }
         int lowered = await ports.Metadata.CutAsync(repair.Milestone, tails, ct);
         Log.Finished(repair.Logger, slices, lowered);
     }
@@ -65,6 +76,14 @@ internal sealed class MetadataRepair
             }
             slices += (await TaskWaits.AllAsync(Enumerable.Range(0, PartitionsAtOnce).Select(_ => ReplayEachAsync(found, ct)))).Sum();
             (waiting, isFirst) = (search.Postponed, false);
+            if (Rebuild is not null && search.Unknown.Count > 0)
+            {
+                Rebuild.Add(search.Unknown);
+                foreach (Lease added in await Ports.Metadata.ReadLeasesAsync(search.Unknown.ConvertAll(p => p.Partition), ct))
+                {
+                    waiting.Add(added.Partition, added);
+                }
+            }
         }
         while (waiting.Count > 0);
         return slices;

@@ -148,10 +148,12 @@ internal sealed class PartitionReplay(MetadataRepair repair, FoundSlices found)
         if (found.HasShared)
         {
             Log.OnlyMerged(repair.Logger, found.Topic, partition, _log.EndOffset);
+            repair.Rebuild?.Lose($"{found.Topic}/{partition}", $"records that API servers appended by reference after offset {_log.EndOffset} are lost.");
         }
         if (later.Where(IsCurrent).Max(s => (long?)s.Slice.EndOffset) is { } end && end > _log.EndOffset)
         {
             Log.Gap(repair.Logger, found.Topic, partition, _log.EndOffset, end - 1);
+            repair.Rebuild?.Lose($"{found.Topic}/{partition} at offset {_log.EndOffset}", $"a gap hides the records up to offset {end - 1}.");
         }
     }
 }

@@ -16,7 +16,7 @@ internal sealed class SliceSearch(MetadataRepair repair, Dictionary<TopicPartiti
     private const int TablesAtOnce = 16;
 
     private readonly Dictionary<TopicPartition, FoundSlices> _found = [];
-    private readonly Dictionary<TopicId, (TopicPartition Partition, string Name)> _strangers = [];
+    private readonly Dictionary<TopicPartition, UnknownPartition> _strangers = [];
     private int _slices;
 
     /// <summary>The partitions that have slices.</summary>
@@ -24,6 +24,9 @@ internal sealed class SliceSearch(MetadataRepair repair, Dictionary<TopicPartiti
 
     /// <summary>The partitions that need another search.</summary>
     public Dictionary<TopicPartition, Lease> Postponed { get; } = [];
+
+    /// <summary>The partitions that were created after the copy of the metadata.</summary>
+    public List<UnknownPartition> Unknown { get; } = [];
 
     public async Task RunAsync(Guid clusterId, CancellationToken ct)
     {
@@ -74,6 +77,7 @@ internal sealed class SliceSearch(MetadataRepair repair, Dictionary<TopicPartiti
             if (reports)
             {
                 Log.Unreadable(repair.Logger, stored.Key, e.Message);
+                repair.Rebuild?.Lose($"The object '{stored.Key}'", $"it cannot be read. {e.Message}");
             }
             return null;
         }
@@ -84,7 +88,7 @@ internal sealed class SliceSearch(MetadataRepair repair, Dictionary<TopicPartiti
         SegmentSlice slice = found.Slice;
         if (!wanted.TryGetValue(slice.Partition, out Lease? lease))
         {
-            _strangers.TryAdd(slice.Partition.Topic, (slice.Partition, slice.TopicName));
+            NoteStranger(slice, SegmentKeys.IsShared(found.Stored.Key));
             return;
         }
         bool isShared = SegmentKeys.IsShared(found.Stored.Key);
@@ -108,6 +112,16 @@ internal sealed class SliceSearch(MetadataRepair repair, Dictionary<TopicPartiti
         }
     }
 
+    private void NoteStranger(SegmentSlice slice, bool isShared)
+    {
+        UnknownPartition known = _strangers.GetValueOrDefault(slice.Partition) ?? new(slice.Partition, slice.TopicName, null, 0);
+        _strangers[slice.Partition] = isShared ? known : known with
+        {
+            FirstOffset = Math.Min(known.FirstOffset ?? long.MaxValue, slice.BaseOffset),
+            LogStartOffset = Math.Max(known.LogStartOffset, slice.LogStartOffset),
+        };
+    }
+
     private void Postpone(FoundSlices partition)
     {
         _found.Remove(partition.Lease.Partition);
@@ -122,12 +136,10 @@ internal sealed class SliceSearch(MetadataRepair repair, Dictionary<TopicPartiti
             return;
         }
         IReadOnlyList<PartitionKnowledge> known = await repair.Ports.Metadata.ReadKnowledgeAsync([.. _strangers.Values.Select(s => s.Partition)], ct);
-        foreach (((TopicPartition partition, string name), PartitionKnowledge knowledge) in _strangers.Values.Zip(known))
+        Unknown.AddRange(_strangers.Values.Where((_, i) => known[i].Presence == PartitionPresence.Unknown));
+        foreach (UnknownPartition found in Unknown.DistinctBy(p => p.Partition.Topic))
         {
-            if (knowledge.Presence == PartitionPresence.Unknown)
-            {
-                Log.UnknownPartitions(repair.Logger, name, partition.Topic.Value);
-            }
+            Log.UnknownPartitions(repair.Logger, found.Topic, found.Partition.Topic.Value);
         }
     }
 }

@@ -70,7 +70,8 @@ public static class ClusterMarker
         {
             throw Refuse(
                 $"The metadata is new (cluster {clusterId:D}), but {store.Location} holds cluster {other:D}. "
-                + "If its metadata was lost, restore the metadata file. Otherwise use another bucket or folder. "
+                + "If its metadata was lost, restore the metadata file, or run 'streamctl cluster rebuild'. "
+                + "If 'streamctl cluster restore' was interrupted, run it again. Otherwise use another bucket or folder. "
                 + "To let several clusters share this one, allow it in the options.");
         }
         return false;

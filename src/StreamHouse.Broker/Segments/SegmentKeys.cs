@@ -19,6 +19,9 @@ public static class SegmentKeys
     /// <summary>The key of the object that names the owner of the cluster's prefix.</summary>
     public static string Marker(Guid clusterId) => $"{clusterId:D}/cluster.json";
 
+    /// <summary>The prefix of a cluster's checkpoints.</summary>
+    public static string CheckpointPrefix(Guid clusterId) => $"{clusterId:D}/checkpoints/";
+
     /// <summary>The prefix of a cluster's milestones. Their keys sort by number.</summary>
     public static string MilestonePrefix(Guid clusterId) => $"{clusterId:D}/history/";
 
@@ -75,7 +78,7 @@ public static class SegmentKeys
     internal static string Parked(Guid clusterId, Guid objectId) => $"{ParkedPrefix(clusterId)}{objectId:D}{Extension}";
 
     /// <summary>Whether a key is one of <see cref="Parked"/>.</summary>
-    internal static bool IsParked(string key) => key.Contains(ParkedFolder, StringComparison.Ordinal);
+    public static bool IsParked(string key) => key.Contains(ParkedFolder, StringComparison.Ordinal);
 
     /// <summary>Key of the object that a process stores and deletes to see whether it can write.</summary>
     public static string Probe(Guid clusterId, Guid incarnation) => $"{clusterId:D}/probes/{incarnation:D}.json";

@@ -290,7 +290,7 @@ public sealed class SegmentReader
     {
         SegmentSource source = SegmentSource.Of(row);
         SegmentTable table = await _tables.GetAsync(source, ct);
-        SegmentSlice? slice = table.Find(row.Partition);
+        SegmentSlice? slice = table.Find(row.Partition, row.Position);
         long shift = row.ByReference ? row.BaseOffset : 0;
         if (slice is null || slice.Position != row.Position || slice.Length != row.Length
             || slice.BaseOffset + shift != row.BaseOffset || slice.EndOffset + shift != row.EndOffset)

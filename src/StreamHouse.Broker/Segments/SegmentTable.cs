@@ -25,6 +25,17 @@ public sealed class SegmentTable
     /// <summary>Returns a partition's slice, or null. An object has at most one slice per partition.</summary>
     public SegmentSlice? Find(TopicPartition partition) => _byPartition.GetValueOrDefault(partition);
 
+    /// <summary>Returns the slice of a manifest row, or null. For a row of a branch, the table names the original topic.</summary>
+    public SegmentSlice? Find(TopicPartition partition, long position)
+    {
+        SegmentSlice? found = Find(partition);
+        for (int i = 0; found is null && i < Slices.Count && Slices[i].Position <= position; i++)
+        {
+            found = Slices[i].Position == position && Slices[i].Partition.Partition == partition.Partition ? Slices[i] : null;
+        }
+        return found;
+    }
+
     internal static int EncodedBytes(IReadOnlyList<SegmentSlice> slices)
     {
         int bytes = SegmentLayout.TableHeadBytes;

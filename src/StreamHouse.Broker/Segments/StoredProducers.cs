@@ -102,7 +102,7 @@ internal sealed class StoredProducers(IManifestStore manifest, SegmentReader seg
         SegmentRow? row = state.Newest;
         while (row is not null && await ReadSnapshotAsync(row, logStart, ct) is { } snapshot)
         {
-            newestFirst.Add(snapshot);
+            newestFirst.Add(row.BaseOffset < state.OwnFrom ? WithoutInherited(snapshot, state) : snapshot);
             if (!snapshot.IsPartial)
             {
                 break;
@@ -114,6 +114,15 @@ internal sealed class StoredProducers(IManifestStore manifest, SegmentReader seg
         newestFirst.Reverse();
         return newestFirst;
     }
+
+    // A producer's first batch in a branch may have the sequence of one that it wrote to the original, and must not count as a retry.
+    // The cut needs the last markers, to tell which transactions are open.
+    private static ProducerSnapshot WithoutInherited(ProducerSnapshot snapshot, ProducerStateSlices state) => new(
+        [
+            .. snapshot.Producers.Select(p => p with { Batches = [.. p.Batches.Where(batch => batch.BaseOffset >= state.OwnFrom)] })
+                .Where(p => p.Batches.Count > 0 || (p.Marker is { } marker && (state.IsCut || marker.Offset >= state.OwnFrom))),
+        ],
+        snapshot.IsPartial);
 
     private static SegmentRow? ThrowUnlessDeleted(SegmentRow newest, long logStart) => newest.EndOffset <= logStart
         ? null

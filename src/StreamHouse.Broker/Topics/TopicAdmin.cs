@@ -39,10 +39,20 @@ internal sealed class TopicAdmin(
 
     public int FactorDefault => Replicas is { IsDefault: true } ? Replicas.DefaultFactor(cluster!.View) : 1;
 
-    public TopicDescription CheckNew(string name, int? partitionCount, Durability? durability, TopicConfig config)
+    /// <summary>Runs before a topic is deleted, while its partitions are still served.</summary>
+    public Func<TopicDescription, CancellationToken, Task>? BeforeDeletion { get; set; }
+
+    public TopicDescription CheckNew(string name, int? partitionCount, Durability? durability, TopicConfig config) =>
+        CheckNew(name, partitionCount, durability, config, replaced: null);
+
+    /// <summary>Checks that a new topic can have a name, once <paramref name="replaced"/> is gone.</summary>
+    public void CheckName(string name, TopicDescription? replaced)
     {
         TopicName.ThrowIfInvalid(name);
-        int count = partitionCount ?? settings.Current.PartitionsDefault ?? options.PartitionsDefault;
+        if (replaced is not null && catalog.Find(name)?.Id == replaced.Id)
+        {
+            return;
+        }
         if (catalog.Find(name) is not null)
         {
             throw new BrokerException(BrokerErrorCode.TopicAlreadyExists, $"Topic '{name}' already exists.");
@@ -58,7 +68,33 @@ internal sealed class TopicAdmin(
                 BrokerErrorCode.InvalidTopic,
                 $"Topic '{name}' collides with topic '{similar.Name}': names must differ in more than '.' and '_'.");
         }
-        ThrowIfTooMany(count, count);
+    }
+
+    /// <summary>Checks a branch like a new topic, and places its replicas.</summary>
+    public List<ReplicaSet>? PlanBranch(TopicDescription topic, TopicDescription? replaced, int? factor)
+    {
+        CheckNew(topic.Name, topic.Partitions, topic.Durability, topic.Config, replaced);
+        return DurabilityRules.Of(topic.Durability).IsReplicated ? Replicas!.PlaceTopic(topic.Partitions, new ReplicaRequest(factor)) : null;
+    }
+
+    /// <summary>Serves a branch whose rows are stored.</summary>
+    public Task FinishBranchAsync(TopicDescription topic, TopicDescription? replaced, int? factor, CancellationToken ct) => AnswerAsync(
+        LedAsync(ChangeAsync(async () =>
+        {
+            List<ReplicaSet>? placed = PlanBranch(topic, replaced, factor);
+            await (replaced is null ? FinishAsync() : RemoveAsync(Require(replaced.Id), FinishAsync));
+            await _sync.OpenAsync(topic);
+            return topic;
+
+            Task FinishAsync() => metadata.FinishBranchAsync(topic, replaced?.Id, placed, CancellationToken.None);
+        })),
+        ct);
+
+    private TopicDescription CheckNew(string name, int? partitionCount, Durability? durability, TopicConfig config, TopicDescription? replaced)
+    {
+        CheckName(name, replaced);
+        int count = partitionCount ?? settings.Current.PartitionsDefault ?? options.PartitionsDefault;
+        ThrowIfTooMany(count, count - (replaced?.Partitions ?? 0));
         TopicDescription topic = new(default, name, count, durability ?? DurabilityDefault, Claim(config), default);
         DurabilityRules rules = DurabilityRules.Of(topic.Durability);
         if (Replicas is null && rules.IsReplicated)
@@ -94,24 +130,14 @@ internal sealed class TopicAdmin(
         }
     }
 
-    public Task DeleteAsync(TopicId topic, CancellationToken ct) => AnswerAsync(
-        ChangeAsync(async () =>
+    public async Task DeleteAsync(TopicId topic, CancellationToken ct)
+    {
+        if (BeforeDeletion is { } prepare && catalog.Find(topic) is { } present)
         {
-            TopicDescription present = Require(topic);
-            partitions.SetBeingDeleted(present, true);
-            try
-            {
-                await metadata.DeleteTopicAsync(topic, CancellationToken.None);
-            }
-            catch
-            {
-                partitions.SetBeingDeleted(present, false);
-                throw;
-            }
-            _sync.Remove(present);
-            return true;
-        }),
-        ct);
+            await prepare(present, ct);
+        }
+        await AnswerAsync(ChangeAsync(() => RemoveAsync(Require(topic), () => metadata.DeleteTopicAsync(topic, CancellationToken.None))), ct);
+    }
 
     public Task<TopicDescription> SetConfigAsync(TopicId topic, TopicConfig config, CancellationToken ct) => ChangeConfigAsync(topic, _ => config, ct);
 
@@ -150,6 +176,22 @@ internal sealed class TopicAdmin(
             : metadata.CreateQuorumTopicAsync(topic, placed, CancellationToken.None));
         await _sync.OpenAsync(topic);
         return topic;
+    }
+
+    private async Task<bool> RemoveAsync(TopicDescription present, Func<Task> delete)
+    {
+        partitions.SetBeingDeleted(present, true);
+        try
+        {
+            await delete();
+        }
+        catch
+        {
+            partitions.SetBeingDeleted(present, false);
+            throw;
+        }
+        _sync.Remove(present);
+        return true;
     }
 
     private List<ReplicaSet>? PlanAdded(TopicDescription topic, int count, IReadOnlyList<IReadOnlyList<int>>? lists)

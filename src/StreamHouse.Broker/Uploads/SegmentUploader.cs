@@ -95,12 +95,18 @@ internal sealed class SegmentUploader : IBypassUploads, IAsyncDisposable
     public async Task FlushAsync(IReadOnlyCollection<PartitionWriter> partitions, CancellationToken ct)
     {
         Task[] uploads = [.. partitions.Select(p => p.WaitForUploadAsync(ct))];
-        _queue.Hurry(partitions);
-        _wake.Set();
+        Hurry(partitions);
         foreach (Task upload in uploads)
         {
             await upload;
         }
+    }
+
+    /// <summary>Starts the same uploads, without waiting for them.</summary>
+    public void Hurry(IReadOnlyCollection<PartitionWriter> partitions)
+    {
+        _queue.Hurry(partitions);
+        _wake.Set();
     }
 
     /// <summary>Stops the loop immediately, or (<paramref name="drain"/>) once all is committed or <paramref name="ct"/> is cancelled.</summary>

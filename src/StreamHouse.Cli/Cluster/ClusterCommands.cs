@@ -1,4 +1,5 @@
 using System.CommandLine;
+using StreamHouse.Cli.Recovery;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 
@@ -15,6 +16,9 @@ internal static class ClusterCommands
             Rebalance(globals, terminal),
             ClusterConfigCommands.Build(globals, terminal),
             new MigrateCommand(terminal).Build(),
+            new RestoreCommands(terminal).Restore(),
+            new RestoreCommands(terminal).Rebuild(),
+            new RestoreCommands(terminal).Drill(),
         };
 
     private static HelpfulCommand Status(GlobalOptions globals, Terminal terminal)

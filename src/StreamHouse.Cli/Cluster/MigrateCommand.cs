@@ -85,19 +85,8 @@ internal sealed class MigrateCommand(Terminal terminal)
 
     private MigrationRequest ReadOptions(ParseResult parse, string folder)
     {
-        IBucketSettings bucket =
-            (S3StoreOptions.FromEnvironment(terminal.Environment), AzureStoreOptions.FromEnvironment(terminal.Environment)) switch
-        {
-            ({ } s3, null) => s3,
-            (null, { } azure) => azure,
-            (null, null) =>
-                throw new CommandException(ExitCode.Usage, "STREAMHOUSE_BUCKET is not set. For Azure, set STREAMHOUSE_CONTAINER.", VariablesHint),
-            _ => throw new CommandException(ExitCode.Usage, "STREAMHOUSE_BUCKET and STREAMHOUSE_CONTAINER are both set.", VariablesHint),
-        };
-        if (bucket.Validate() is [string problem, ..])
-        {
-            throw new CommandException(ExitCode.Usage, problem);
-        }
+        IBucketSettings bucket = BucketVariables.Read(terminal.Environment)
+            ?? throw new CommandException(ExitCode.Usage, "STREAMHOUSE_BUCKET is not set. For Azure, set STREAMHOUSE_CONTAINER.", VariablesHint);
         string? sourceBucket = parse.GetValue(_fromBucket);
         if (sourceBucket is not null && bucket.Named(sourceBucket).Validate().Count > 0)
         {

@@ -26,7 +26,7 @@ internal sealed class Confirmation(Terminal terminal)
         {
             return;
         }
-        const string Question = "This cannot be undone. Continue? [y/N] ";
+        const string Question = "Continue? [y/N] ";
         if (terminal.IsErrorInteractive)
         {
             terminal.Error.Write(Question);

@@ -20,6 +20,8 @@ internal sealed class Deletions(string kind, bool isDryRun, StreamHouseErrorCode
     private readonly List<string> _absent = [];
     private readonly List<(string Name, FailureReport Report)> _failed = [];
 
+    public IReadOnlyList<string> Deleted => _deleted;
+
     /// <summary>Deletes each name. Stops early if interrupted or if the server cannot be reached.</summary>
     public async Task RunAsync(IEnumerable<string> names, Func<string, Task> deleteAsync, CancellationToken ct)
     {

@@ -31,7 +31,7 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
     {
         StreamHouseErrorCode.None => Shell.ExitCode.Success,
         StreamHouseErrorCode.UnknownTopic or StreamHouseErrorCode.UnknownPartition or StreamHouseErrorCode.OffsetOutOfRange
-            or StreamHouseErrorCode.GroupNotFound or StreamHouseErrorCode.UnknownUser => Shell.ExitCode.NotFound,
+            or StreamHouseErrorCode.GroupNotFound or StreamHouseErrorCode.UnknownUser or StreamHouseErrorCode.NoCheckpoint => Shell.ExitCode.NotFound,
         StreamHouseErrorCode.Unauthenticated or StreamHouseErrorCode.TopicNotAuthorized or StreamHouseErrorCode.GroupNotAuthorized
             or StreamHouseErrorCode.ClusterNotAuthorized or StreamHouseErrorCode.TransactionalIdNotAuthorized => Shell.ExitCode.NotAllowed,
         StreamHouseErrorCode.Unavailable or StreamHouseErrorCode.ShuttingDown => Shell.ExitCode.Unreachable,

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Spectre.Console;
 using StreamHouse.PlainText;
 
@@ -68,6 +69,9 @@ internal static class Output
         terminal.Output.Write(buffer.GetBuffer().AsSpan(0, (int)buffer.Length));
         terminal.Output.Flush();
     }
+
+    /// <summary>Writes a finished JSON document.</summary>
+    public static void Json(Terminal terminal, JsonNode document) => Json(terminal, json => document.WriteTo(json));
 
     /// <summary>Writes a table with aligned columns. Rows never wrap.</summary>
     /// <param name="terminal">Receives the text.</param>

@@ -20,6 +20,11 @@ internal static class Session
         await ProbeAsync(parse, globals, ct) with { ConnectionsPerAddress = connections },
         new OutageLog(parse.InvocationConfiguration.Error) { Producers = producers });
 
+    /// <summary>Connects for calls that export or load all metadata. Without <c>--timeout</c>, they may take four minutes.</summary>
+    public static async Task<StreamHouseClient> OpenPatientlyAsync(ParseResult parse, GlobalOptions globals, CancellationToken ct) => new(
+        await ProbeAsync(parse, globals, ct) with { CallTimeout = parse.GetValue(globals.Timeout) ?? TimeSpan.FromMinutes(4) },
+        new OutageLog(parse.InvocationConfiguration.Error));
+
     /// <summary>Checks the address like <see cref="OpenAsync"/>, and returns the options for a client.</summary>
     public static async Task<StreamHouseClientOptions> ProbeAsync(ParseResult parse, GlobalOptions globals, CancellationToken ct)
     {

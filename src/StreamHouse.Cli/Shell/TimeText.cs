@@ -42,4 +42,11 @@ internal static class TimeText
 
     /// <inheritdoc cref="Times.Format"/>
     public static string Format(long timestampMs) => Times.Format(timestampMs);
+
+    /// <inheritdoc cref="Format(long)"/>
+    public static string Format(DateTimeOffset time) => Format(time.ToUnixTimeMilliseconds());
+
+    /// <summary>A time with its age.</summary>
+    public static string WithAge(DateTimeOffset time, TimeProvider clock) =>
+        $"{Format(time)} ({FormatDuration(new TimeSpan(Math.Max(0, (clock.GetUtcNow() - time).Ticks)))} ago)";
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using StreamHouse.Cli.Recovery;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.Client.Topics;
@@ -11,7 +12,7 @@ namespace StreamHouse.Cli.Topics;
 internal static class TopicCommands
 {
     public static Command Build(GlobalOptions globals, Terminal terminal) =>
-        new HelpfulCommand("topic", "Creates, lists, describes, alters, trims and deletes topics")
+        new HelpfulCommand("topic", "Creates, lists, describes, alters, trims, deletes, branches and restores topics")
     {
         Create(globals, terminal),
         List(globals, terminal),
@@ -19,6 +20,9 @@ internal static class TopicCommands
         Alter(globals, terminal),
         TrimCommand.Build(globals, terminal),
         Delete(globals, terminal),
+        new BranchCommands(globals, terminal).Undelete(),
+        new BranchCommands(globals, terminal).Restore(),
+        new BranchCommands(globals, terminal).Branch(),
     };
 
     /// <summary>Creates the argument for a topic's name.</summary>
@@ -87,15 +91,22 @@ internal static class TopicCommands
     private static HelpfulCommand List(GlobalOptions globals, Terminal terminal)
     {
         Option<string?> prefix = new("--prefix") { Description = "List only topics whose names start with this text", HelpName = "TEXT" };
+        Option<bool> deleted = new("--deleted") { Description = "List the topics that can be undeleted instead" };
         Option<OutputFormat> output = Output.Option();
         HelpfulCommand command = new(
             "list", "Lists the topics", "streamctl topic list", "streamctl topic list --prefix orders. --output json")
         {
-            prefix, output,
+            prefix, deleted, output,
         };
         command.SetAction(async (parse, ct) =>
         {
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
+            if (parse.GetValue(deleted))
+            {
+                IReadOnlyList<DeletedTopicInfo> all = await client.Recovery.ListDeletedTopicsAsync(ct);
+                DeletedTopics.Write(terminal, parse.GetValue(output), all.Where(t => t.Name.StartsWith(parse.GetValue(prefix) ?? "", StringComparison.Ordinal)));
+                return ExitCode.Success;
+            }
             List<TopicInfo> topics = [];
             await foreach (TopicInfo topic in client.Admin.ListTopicsAsync(parse.GetValue(prefix), ct))
             {
@@ -197,6 +208,7 @@ internal static class TopicCommands
             List<string> losses = [];
             foreach (string name in parse.GetValue(names)!.Distinct())
             {
+                await DeletedTopics.NameBranchesAsync(client, name, terminal, ct);
                 if (await Losses.CountAsync(client.Admin, name, ct) is not 0 and var records)
                 {
                     losses.Add($"{Losses.Describe(records)} of {name}");
@@ -205,7 +217,9 @@ internal static class TopicCommands
             await confirmation.AskAsync(parse, losses.Count > 0 ? $"This deletes {string.Join(", ", losses)}." : null, ct);
             Deletions deletions = new("topic", isDryRun: false, parse.GetValue(ifExists) ? StreamHouseErrorCode.UnknownTopic : null);
             await deletions.RunAsync(parse.GetValue(names)!, name => client.Admin.DeleteTopicAsync(name, ct), ct);
-            return deletions.Write(terminal, parse.GetValue(output));
+            int exitCode = deletions.Write(terminal, parse.GetValue(output));
+            await DeletedTopics.OfferUndeleteAsync(client, losses.Count > 0 ? deletions.Deleted : [], terminal, ct);
+            return exitCode;
         });
         return command;
     }

@@ -46,7 +46,7 @@ internal static class Losses
     public static async Task<string?> OfChangeAsync(
         StreamHouseClient client, string topic, TopicChanges changes, DateTimeOffset now, CancellationToken ct)
     {
-        if (!changes.SetConfig.Keys.Concat(changes.ResetConfig).Any(name => name is "retention.ms" or "retention.bytes" or "cleanup.policy"))
+        if (!changes.SetConfig.Keys.Concat(changes.ResetConfig).Any(name => name is "retention.ms" or "retention.bytes" or "cleanup.policy" or TopicLimits.PausedName))
         {
             return null;
         }
@@ -74,7 +74,7 @@ internal static class Losses
         {
             parts.Add($"A limit of {Sizes.Format(after.RetentionBytes)} deletes {(excess is null ? "" : "about ")}{Describe(excess)} of {topic}.");
         }
-        if (after.Compacts && !before.Compacts && await CountAsync(client.Admin, topic, ct) is not 0 and var all)
+        if (after.RunsCompaction && !before.RunsCompaction && await CountAsync(client.Admin, topic, ct) is not 0 and var all)
         {
             parts.Add($"Compaction deletes all but the newest record of each key, among {Describe(all)} of {topic}.");
         }

@@ -6,15 +6,20 @@ namespace StreamHouse.Client.Topics;
 /// <param name="settings">The values in force. They are empty for a user who may not see them.</param>
 internal sealed class TopicLimits(IReadOnlyDictionary<string, string> settings)
 {
+    public const string PausedName = "streamhouse.cleanup.paused";
+
     /// <summary>Null if the topic could not be read.</summary>
     public int? Partitions { get; private init; }
 
     public bool Compacts { get; } = Has(settings, "compact");
 
-    /// <summary>The age above which records are deleted. <see cref="long.MaxValue"/> stands for no limit, here and below.</summary>
-    public long RetentionMs { get; } = Has(settings, "delete") ? Limit(settings, "retention.ms") : long.MaxValue;
+    /// <summary>Whether compaction deletes records now. A topic needs keys also while its cleanup is paused.</summary>
+    public bool RunsCompaction { get; } = Runs(settings, "compact");
 
-    public long RetentionBytes { get; } = Has(settings, "delete") ? Limit(settings, "retention.bytes") : long.MaxValue;
+    /// <summary>The age above which records are deleted. <see cref="long.MaxValue"/> stands for no limit, here and below.</summary>
+    public long RetentionMs { get; } = Runs(settings, "delete") ? Limit(settings, "retention.ms") : long.MaxValue;
+
+    public long RetentionBytes { get; } = Runs(settings, "delete") ? Limit(settings, "retention.bytes") : long.MaxValue;
 
     public long BatchBytes { get; } = Limit(settings, "max.message.bytes");
 
@@ -42,6 +47,9 @@ internal sealed class TopicLimits(IReadOnlyDictionary<string, string> settings)
 
     private static bool Has(IReadOnlyDictionary<string, string> settings, string policy) =>
         settings.GetValueOrDefault("cleanup.policy", "").Contains(policy, StringComparison.Ordinal);
+
+    private static bool Runs(IReadOnlyDictionary<string, string> settings, string policy) =>
+        Has(settings, policy) && !(bool.TryParse(settings.GetValueOrDefault(PausedName), out bool isPaused) && isPaused);
 
     private static long Limit(IReadOnlyDictionary<string, string> settings, string name) =>
         long.TryParse(settings.GetValueOrDefault(name), CultureInfo.InvariantCulture, out long limit) && limit >= 0 ? limit : long.MaxValue;

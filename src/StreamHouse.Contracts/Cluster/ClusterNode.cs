@@ -32,6 +32,9 @@ public sealed record Session(Guid Incarnation, string AgentId, IReadOnlyDictiona
     /// <summary>Whether the program knows quorum topics. False by default, because an older node of a cluster leaves the field out.</summary>
     public bool KnowsQuorums { get; init; }
 
+    /// <summary>Whether the program respects holds, and can read branches. False by default, like <see cref="KnowsQuorums"/>.</summary>
+    public bool KnowsCheckpoints { get; init; }
+
     /// <summary>See <see cref="ReplicaHolder.Id"/>. 0 for a process that holds no replicas.</summary>
     public int Holder { get; init; }
 

@@ -89,4 +89,7 @@ public enum BackgroundLoop
 
     /// <summary>Runs, leads and moves the replicas of quorum partitions.</summary>
     Replicas,
+
+    /// <summary>Writes and deletes checkpoints of the metadata.</summary>
+    Checkpoints,
 }

@@ -38,6 +38,9 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
     /// <summary>The name of <see cref="Partitioner"/>.</summary>
     public const string PartitionerName = "streamhouse.partitioner";
 
+    /// <summary>The name of the setting <see cref="IsCleanupPaused"/>.</summary>
+    public const string CleanupPausedName = "streamhouse.cleanup.paused";
+
     internal const string AgentGroupName = "streamhouse.agent.group";
 
     private TopicConfig(ImmutableSortedDictionary<string, string> overrides)
@@ -45,6 +48,7 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
         Overrides = overrides;
         CleanupPolicy = PolicyOf(this["cleanup.policy"]);
         AgentGroup = this[AgentGroupName];
+        IsCleanupPaused = this[CleanupPausedName] == "true";
         Partitioner = KeyPartitioner.FindHash(this[PartitionerName]) ?? KeyHash.Murmur2;
         RetentionMs = Number("retention.ms");
         RetentionBytes = Number("retention.bytes");
@@ -81,6 +85,9 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
 
     /// <summary><c>streamhouse.agent.group</c>: the group of servers that leads the partitions. Empty for the default group.</summary>
     public string AgentGroup { get; }
+
+    /// <summary><c>streamhouse.cleanup.paused</c>: whether retention and compaction leave the topic alone.</summary>
+    public bool IsCleanupPaused { get; }
 
     /// <summary><c>streamhouse.partitioner</c>: how keys map to partitions, unless the producer chooses.</summary>
     public KeyHash Partitioner { get; }

@@ -116,6 +116,7 @@ public static class TopicSettings
             Min = 1, BrokerName = "log.roll.ms",
         },
         new("streamhouse.agent.group", Text, "", "The Cluster:AgentGroup of the server that created the topic. A fleet refuses to change it."),
+        new("streamhouse.cleanup.paused", Flag, "false", "Stops retention and compaction. Restored topics and branches begin with true."),
         new("streamhouse.partitioner", Text, "murmur2",
             "Maps keys to partitions: murmur2 as Java, crc32 as librdkafka. Kafka's clients do not read it.")
         {

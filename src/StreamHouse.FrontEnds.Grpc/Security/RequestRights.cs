@@ -96,6 +96,13 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         ListTopicsRequest or ListGroupsRequest or ListConsumerGroupsRequest or ListTransactionsRequest or GetTopicRatesRequest => [],
         SearchTopicsRequest or SearchGroupsRequest => [],
 
+        // CheckedRecovery demands the further rights of a branch, and a super user for backups.
+        ListCheckpointsRequest => [new(Right.DescribeCluster)],
+        CreateCheckpointRequest => [new(Right.AlterCluster)],
+        ListBranchesRequest r => [new(Right.DescribeTopic, r.Topic)],
+        BranchTopicRequest r => [new(Right.Consume, r.Topic)],
+        ListDeletedTopicsRequest or BeginBackupRequest or RenewBackupRequest or ReadBackupObjectRequest or EndBackupRequest => [],
+
         // AuditReader knows the name of the topic.
         ListAuditEventsRequest => [],
 

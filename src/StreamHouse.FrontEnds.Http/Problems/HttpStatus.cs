@@ -10,7 +10,7 @@ internal static class HttpStatus
     {
         BrokerErrorCode.None => StatusCodes.Status200OK,
         BrokerErrorCode.UnknownTopic or BrokerErrorCode.UnknownPartition or BrokerErrorCode.GroupNotFound
-            or BrokerErrorCode.UnknownMember or BrokerErrorCode.UnknownUser => StatusCodes.Status404NotFound,
+            or BrokerErrorCode.UnknownMember or BrokerErrorCode.UnknownUser or BrokerErrorCode.NoCheckpoint => StatusCodes.Status404NotFound,
         BrokerErrorCode.Unauthenticated => StatusCodes.Status401Unauthorized,
         BrokerErrorCode.TopicNotAuthorized or BrokerErrorCode.GroupNotAuthorized
             or BrokerErrorCode.ClusterNotAuthorized or BrokerErrorCode.TransactionalIdNotAuthorized => StatusCodes.Status403Forbidden,

@@ -10,6 +10,7 @@ using StreamHouse.Replication.Nodes;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Services.Starting;
 using StreamHouse.Services.Tls;
+using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata.Sqlite;
 using StreamHouse.Storage.Objects;
 

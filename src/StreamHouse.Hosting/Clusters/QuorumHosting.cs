@@ -10,6 +10,7 @@ using StreamHouse.Replication;
 using StreamHouse.Replication.Holding;
 using StreamHouse.Replication.Parking;
 using StreamHouse.Services.Tls;
+using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Objects;
 
 namespace StreamHouse.Hosting.Clusters;

@@ -1,4 +1,5 @@
 using StreamHouse.Broker;
+using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Metadata;
@@ -21,6 +22,7 @@ using StreamHouse.Services.Security.Limits;
 using StreamHouse.Services.Settings;
 using StreamHouse.Services.Starting;
 using StreamHouse.Services.Tracing;
+using StreamHouse.Storage.Checkpoints;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata.Postgres;
 using StreamHouse.Storage.Objects;
@@ -142,6 +144,11 @@ internal sealed class Engine : IAsyncDisposable
             FreeMemory = MemoryPages.Release,
             AllocateHugePages = MemoryPages.HasHugePages ? MemoryPages.AllocateForDisk : null,
             Tracer = tracer,
+            Exports = stores.Snapshots is not { } snapshots ? null : new TableExports(snapshots, RecoveryKeys.Read(settings.Get<RecoveryOptions>()), clock)
+            {
+                LeadsMetadata = host.Node is { } member ? () => member.LeadsMetadata : null,
+                ReadRulesVersion = () => access.Rules.Current.Version,
+            },
             Replicas = quorum?.Replicas,
             Objects = quorum?.Parking ?? stores.Objects,
             CanPark = quorum?.Parking is not null,

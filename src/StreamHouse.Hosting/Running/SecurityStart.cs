@@ -3,11 +3,13 @@ using System.Security.Cryptography;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Recovery;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Services.Features;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Audit;
 using StreamHouse.Services.Security.Logins;
+using StreamHouse.Services.Security.Rights;
 using StreamHouse.Services.Security.Users;
 using StreamHouse.Services.Settings;
 using StreamHouse.Services.Starting;
@@ -111,6 +113,23 @@ internal sealed class SecurityStart(AccessControl access, ServerSettings setting
         if (access.Options is { AdminPassword.Length: > 0, Logins: null } && !access.HasLogins)
         {
             log.PasswordIsUnused();
+        }
+    }
+
+    /// <summary>Records the restore or rebuild that has made the metadata. No server ran at that time.</summary>
+    public async Task RecordRestoreAsync(IRecovery? recovery)
+    {
+        try
+        {
+            if (access.Audit.IsEnabled && recovery is not null && await recovery.TakeRestoreNoteAsync(CancellationToken.None) is { } note)
+            {
+                AuditAction action = note.IsRebuild ? AuditAction.RebuildCluster : AuditAction.RestoreCluster;
+                await access.Audit.RecordAsync(new AuditEvent(action, "", Origin: null, Acl.ClusterName) { Details = note.Details });
+            }
+        }
+        catch (BrokerException)
+        {
+            // The next start of any server tries again.
         }
     }
 

@@ -51,6 +51,7 @@ internal sealed class ServerStart(Surroundings host)
             server = new RunningServer(host, engine, listeners, tls, EndpointsFile.Of(host.Options, folder), _undo);
             SecurityStart security = await PrepareSecurityAsync(engine, folder, listeners.Ports);
             IReadOnlyList<BoundListener> bound = await ListenAsync(engine, folder, listeners, peerTls, ct);
+            await security.RecordRestoreAsync(engine.Broker.Recovery);
             await security.FinishAsync(host.Output, CancellationToken.None);
             server.Announce(bound);
             _ = StopAfterLeaveAsync(server);

@@ -1,4 +1,5 @@
 using StreamHouse.Broker;
+using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Compaction;
 using StreamHouse.Broker.Groups;
@@ -57,6 +58,7 @@ internal static class CoreSettings
         OptionSection.Of<MergeOptions>("Merging"),
         OptionSection.Of<CompactionOptions>("Compaction"),
         OptionSection.Of<LifecycleOptions>("Lifecycle"),
+        new("Recovery", static () => new RecoveryOptions()) { Problems = static o => RecoveryKeys.FindProblems((RecoveryOptions)o) },
         new("SegmentCache", static () => new SegmentCacheOptions()) { Problems = static o => ((SegmentCacheOptions)o).Validate() },
         new("Metadata", static () => new SqliteOptions { Path = "metadata.db" }) { Hidden = [nameof(SqliteOptions.Path)] },
         new("Objects", static () => new FolderStoreOptions { Path = "objects" })

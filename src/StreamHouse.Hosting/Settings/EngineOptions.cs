@@ -1,4 +1,5 @@
 using StreamHouse.Broker;
+using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Compaction;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
@@ -37,5 +38,6 @@ internal static class EngineOptions
         Metrics = settings.Get<MetricsOptions>(),
         Cost = settings.Get<CostOptions>(),
         Lifecycle = settings.Get<LifecycleOptions>(),
+        Recovery = settings.Get<RecoveryOptions>(),
     };
 }

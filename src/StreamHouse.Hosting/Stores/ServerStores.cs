@@ -5,6 +5,7 @@ using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Security;
 using StreamHouse.Replication.Nodes;
 using StreamHouse.Services.Settings;
+using StreamHouse.Storage.Checkpoints;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Postgres;
 using StreamHouse.Storage.Metadata.Sqlite;
@@ -21,7 +22,10 @@ namespace StreamHouse.Hosting.Stores;
 internal sealed record ServerStores(IMetadataStore Metadata, IAccessStore Access, IObjectStore Objects, ILogDevice LogDevice)
 {
     public ServerStores(SqlMetadataStore metadata, IObjectStore objects, ILogDevice device)
-        : this(metadata, metadata, objects, device) => (Observe, FillReserve) = (metadata.Observe, metadata.FillReserve);
+        : this(metadata, metadata, objects, device) => (Observe, FillReserve, Snapshots) = (metadata.Observe, metadata.FillReserve, metadata.Executor.ExportAsync);
+
+    /// <summary>Reads the tables for a checkpoint.</summary>
+    public SnapshotReader? Snapshots { get; private init; }
 
     /// <summary>See <see cref="SqlMetadataStore.Observe"/>.</summary>
     public Action<BrokerMetrics>? Observe { get; private init; }
@@ -33,7 +37,12 @@ internal sealed record ServerStores(IMetadataStore Metadata, IAccessStore Access
     public static async Task<ServerStores> OpenAsync(ReplicatedNode node, ServerSettings settings, ILoggerFactory logs, Undo undo, CancellationToken ct)
     {
         IObjectStore objects = Buckets.Of(settings) is null ? node.Objects : await OpenObjectsAsync(null, settings, logs, undo, ct);
-        return new(node.Metadata.Store, node.Metadata.Store, objects, new NoLogDevice()) { Observe = metrics => node.Metadata.Metrics = metrics };
+        return new(node.Metadata.Store, node.Metadata.Store, objects, new NoLogDevice())
+        {
+            Observe = metrics => node.Metadata.Metrics = metrics,
+            Snapshots = (work, token) =>
+                Task.Factory.StartNew(() => node.ReadOwnFileAsync(work, token), token, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap(),
+        };
     }
 
     /// <summary>Opens the stores that the settings name. <paramref name="folder"/> is null for a distributed server.</summary>

@@ -8,6 +8,7 @@ using StreamHouse.Replication.Leading;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Replication.Rosters;
 using StreamHouse.Replication.Routing;
+using StreamHouse.Storage.Metadata;
 
 namespace StreamHouse.Replication.Nodes;
 
@@ -43,6 +44,9 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
     public IObjectStore? Files => _parts.Ports.Folder?.Objects;
 
     public INodeAdmin Admin { get; }
+
+    /// <summary>Whether this node leads the metadata. Its own file then has every completed write.</summary>
+    public bool LeadsMetadata => _replica?.Tenure is not null;
 
     /// <summary>Completes with the cause when the node cannot continue. The process must then end.</summary>
     public Task<Exception> Failed => _failed.Task;
@@ -88,6 +92,10 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
             throw await Failed;
         }
     }
+
+    /// <summary>Runs work on a snapshot of this voter's own file, on the caller's thread.</summary>
+    public Task<T> ReadOwnFileAsync<T>(Func<SqlSession, T> work, CancellationToken ct) =>
+        (_replica ?? throw NodeUnavailableException.NotLeader()).Tables.File.ReadAsync(work, ct);
 
     /// <summary>See <see cref="Recovery"/>. Call it instead of <see cref="StartAsync"/>.</summary>
     public Task<RecoveryReport> RecoverAsync(CancellationToken ct) => new Recovery(_parts, _parts.Ports.Folder!).RunAsync(ct);

@@ -117,3 +117,16 @@ public static partial class TransactionService
     internal static Method<ListTransactionsRequest, ListTransactionsResponse> List => __Method_List;
     internal static Method<AbortTransactionRequest, AbortTransactionResponse> Abort => __Method_Abort;
 }
+
+public static partial class RecoveryService
+{
+    internal static Method<ListCheckpointsRequest, ListCheckpointsResponse> ListCheckpoints => __Method_ListCheckpoints;
+    internal static Method<CreateCheckpointRequest, CreateCheckpointResponse> CreateCheckpoint => __Method_CreateCheckpoint;
+    internal static Method<BranchTopicRequest, BranchTopicResponse> BranchTopic => __Method_BranchTopic;
+    internal static Method<ListBranchesRequest, ListBranchesResponse> ListBranches => __Method_ListBranches;
+    internal static Method<ListDeletedTopicsRequest, ListDeletedTopicsResponse> ListDeletedTopics => __Method_ListDeletedTopics;
+    internal static Method<BeginBackupRequest, BeginBackupResponse> BeginBackup => __Method_BeginBackup;
+    internal static Method<RenewBackupRequest, RenewBackupResponse> RenewBackup => __Method_RenewBackup;
+    internal static Method<ReadBackupObjectRequest, ReadBackupObjectResponse> ReadBackupObject => __Method_ReadBackupObject;
+    internal static Method<EndBackupRequest, EndBackupResponse> EndBackup => __Method_EndBackup;
+}

@@ -88,6 +88,17 @@ internal sealed class Caller(AccessControl access, Login login, Origin origin)
         }
     }
 
+    /// <summary>Refuses everybody but super users, whatever the ACLs grant.</summary>
+    public void DemandSuper(string why)
+    {
+        if (!IsSuper || !May(Right.AlterCluster))
+        {
+            access.Metrics.Denied();
+            access.Audit.RecordFrequent(Describe(AuditAction.Access, Acl.ClusterName, "super user") with { Outcome = AuditOutcome.Denied });
+            throw new BrokerException(BrokerErrorCode.ClusterNotAuthorized, $"User '{login.User}' is no super user. {why}");
+        }
+    }
+
     /// <summary>Like <see cref="Demand"/>, for a topic that the request names by its id. The error does not reveal the topic's name.</summary>
     public void DemandById(Right right, TopicDescription topic)
     {

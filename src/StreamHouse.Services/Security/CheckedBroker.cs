@@ -27,6 +27,9 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
     /// <summary>Changes replicas for the same caller.</summary>
     public CheckedReplicas Replicas => new(broker, caller);
 
+    /// <summary>Uses checkpoints for the same caller.</summary>
+    public CheckedRecovery Recovery => new(broker, caller);
+
     public async Task<TopicDescription> CreateTopicAsync(
         string name, int? partitions, Durability? durability, TopicConfig config, CancellationToken ct) =>
         (await CreateTopicAsync(name, partitions, durability, config, default(ReplicaRequest), dryRun: false, ct)).Topic;
@@ -327,7 +330,7 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
     }
 
     // As in Kafka, one change may overdraw the quota. The next one is refused until the debt is paid.
-    private void Spend(int partitions)
+    public void Spend(int partitions)
     {
         if (caller.DebtOf(QuotaKind.Mutations) is var debt && debt > (IsLenient ? LenientDebtMax : TimeSpan.Zero))
         {

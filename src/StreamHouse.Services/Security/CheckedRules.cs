@@ -132,11 +132,25 @@ internal sealed class CheckedRules(Caller caller)
     /// <param name="change">The audit event. Its resource is the topic.</param>
     /// <param name="apply">Makes the new rules from the old ones.</param>
     /// <param name="ct">Cancels the wait.</param>
-    public async Task<RecordRules> ChangeRecordRulesAsync(AuditEvent change, Func<RecordRules, RecordRules> apply, CancellationToken ct)
+    public Task<RecordRules> ChangeRecordRulesAsync(AuditEvent change, Func<RecordRules, RecordRules> apply, CancellationToken ct) =>
+        ChangeRecordRulesAsync(Right.AlterTopicSettings, change, apply, ct);
+
+    /// <summary>Gives the name of a new branch the schema and the masks of its original. Masks that the name already has stay.</summary>
+    public async Task InheritRecordRulesAsync(string original, string branch, CancellationToken ct)
+    {
+        if ((await Rules.ReadAsync(ct)).Records.GetValueOrDefault(original) is { } inherited)
+        {
+            await ChangeRecordRulesAsync(
+                Right.CreateTopic, caller.Describe(AuditAction.ChangeMasks, branch, $"inherited from {original}"),
+                own => new RecordRules(branch, inherited.Schema, inherited.Masks?.With(own.Masks) ?? own.Masks), ct);
+        }
+    }
+
+    private async Task<RecordRules> ChangeRecordRulesAsync(Right right, AuditEvent change, Func<RecordRules, RecordRules> apply, CancellationToken ct)
     {
         // Every server reads all documents after each change.
         const long CharsMax = 8 << 20;
-        caller.Demand(Right.AlterTopicSettings, change.Resource);
+        caller.Demand(right, change.Resource);
         RecordRules changed = new(change.Resource);
         await ChangeAsync(change, Apply, ct);
         return changed;

@@ -39,6 +39,9 @@ internal static class CutSql
             lease => lease.Verdicts ?? []);
         session.Execute("DELETE FROM transactional_ids");
         session.Execute("DELETE FROM staged_offsets");
+
+        // The checkpoints that an old copy knows may be gone, with their objects.
+        session.Execute("DELETE FROM holds");
         return LowerOffsets(session, tails);
     }
 

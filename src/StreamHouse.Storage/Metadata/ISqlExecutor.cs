@@ -36,6 +36,9 @@ internal interface ISqlExecutor : IAsyncDisposable
     /// <summary>Runs a single statement that reads.</summary>
     Task<T> QueryAsync<T>(Func<SqlSession, T> work, CancellationToken ct) => ReadAsync(work, ct);
 
+    /// <summary>Runs a long read on one snapshot. It has a connection and a thread of its own, so that no other call waits for it.</summary>
+    Task<T> ExportAsync<T>(Func<SqlSession, T> work, CancellationToken ct) => ReadAsync(work, ct);
+
     /// <summary>Reports that the database has lost changes. This can only happen to a database on other machines.</summary>
     void Distrust(Exception cause)
     {

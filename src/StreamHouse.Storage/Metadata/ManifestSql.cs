@@ -45,10 +45,13 @@ internal static class ManifestSql
         {
             return null;
         }
-        string? older = session.Query(
-            "SELECT state_slices FROM partition_leases WHERE topic_id = @topic AND partition = @partition",
-            row => row.IsNull(0) ? null : row.Text(0), topic, number).FirstOrDefault();
-        return new ProducerStateSlices(newest, older is null ? null : [.. StateSlices.Parse(older).Reverse().Select(Find)]);
+        (string? older, long ownFrom, bool isCut) = session.Query(
+            "SELECT state_slices, own_from, verdicts FROM partition_leases WHERE topic_id = @topic AND partition = @partition",
+            row => (row.TextOrNull(0), row.Long(1), !row.IsNull(2)), topic, number).FirstOrDefault();
+        return new ProducerStateSlices(newest, older is null ? null : [.. StateSlices.Parse(older).Reverse().Select(Find)])
+        {
+            OwnFrom = ownFrom, IsCut = isCut,
+        };
 
         SegmentRow? Find(long baseOffset) =>
             session.Query($"{SegmentQuery} AND s.base_offset = @base", Map, topic, number, ("@base", baseOffset)).FirstOrDefault();

@@ -33,6 +33,8 @@ internal sealed class MeteredSqlExecutor(ISqlExecutor inner, BrokerMetrics metri
     public Task<T> QueryAsync<T>(Func<SqlSession, T> work, CancellationToken ct) =>
         MeasureAsync(MetadataOperation.Read, Stopwatch.GetTimestamp(), inner.QueryAsync(work, ct));
 
+    public Task<T> ExportAsync<T>(Func<SqlSession, T> work, CancellationToken ct) => inner.ExportAsync(work, ct);
+
     public void FillReserve() => inner.FillReserve();
 
     public void Distrust(Exception cause) => inner.Distrust(cause);

@@ -13,7 +13,7 @@ internal static class Migrations
     [
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
         DeletedObjects, Merging, SessionFaults, Usage, References, Access, PartitionTransactions,
-        TransactionalIds, Compaction, OffsetTurns, Owner, Repairs, ImplicitTransactions, BrokerIds, RaftClusters, Quorums,
+        TransactionalIds, Compaction, OffsetTurns, Owner, Repairs, ImplicitTransactions, BrokerIds, RaftClusters, Quorums, Checkpoints,
     ];
 
     /// <summary>The schema version of this program.</summary>
@@ -24,6 +24,9 @@ internal static class Migrations
 
     /// <summary>The first version that records which database owns the bucket.</summary>
     public static int WithOwner => Array.IndexOf(Steps, Owner) + 1;
+
+    /// <summary>The first version with holds and branches.</summary>
+    public static int WithCheckpoints => Array.IndexOf(Steps, Checkpoints) + 1;
 
     /// <summary>The tables of the current schema.</summary>
     public static string[] TableNames(SqlDialect dialect) =>
@@ -51,13 +54,16 @@ internal static class Migrations
 
     /// <summary>Applies the missing steps.</summary>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.StorageFailed"/> if the database has a newer version.</exception>
-    public static int Apply(SqlSession session)
+    public static int Apply(SqlSession session) => ApplyUpTo(session, Current);
+
+    /// <summary>Does the same up to an earlier version, such as that of a checkpoint.</summary>
+    public static int ApplyUpTo(SqlSession session, int last)
     {
         SqlDialect dialect = session.Dialect;
         dialect.LockSchema(session);
         session.Execute("CREATE TABLE IF NOT EXISTS schema_version (version integer PRIMARY KEY, applied_at bigint NOT NULL)");
         int found = ReadVersion(session);
-        for (int version = found + 1; version <= Current; version++)
+        for (int version = found + 1; version <= last; version++)
         {
             foreach (string statement in Steps[version - 1](dialect))
             {
@@ -65,7 +71,7 @@ internal static class Migrations
             }
             session.Execute($"INSERT INTO schema_version (version, applied_at) VALUES (@version, {dialect.Now})", ("@version", version));
         }
-        return Current;
+        return last;
     }
 
     // All tables store times as milliseconds since 1970, so that comparisons are the same in every database.
@@ -461,5 +467,43 @@ internal static class Migrations
           state       integer NOT NULL,
           successor   text)
         """,
+    ];
+
+    // See HoldSql and BranchSql. "kept_in" is the checkpoint with the rows of a deleted topic, or 0 if they may go without one.
+    private static string[] Checkpoints(SqlDialect d) =>
+    [
+        $"""
+        CREATE TABLE holds (
+            id         {d.UuidType} PRIMARY KEY,
+            kind       integer NOT NULL,
+            number     bigint NOT NULL,
+            began_at   bigint NOT NULL,
+            expires_at bigint,
+            name       text,
+            taken_at   bigint,
+            row_count  bigint,
+            bytes      bigint,
+            marks      text)
+        """,
+        """
+        CREATE TABLE recovery (
+            only_row    integer PRIMARY KEY CHECK (only_row = 1),
+            mode        integer NOT NULL DEFAULT 0,
+            next_number bigint NOT NULL DEFAULT 1,
+            wanted      bigint NOT NULL DEFAULT 0,
+            attempts    bigint NOT NULL DEFAULT 0,
+            due_since   bigint,
+            failure     text,
+            backup_at   bigint,
+            rebuilt     integer NOT NULL DEFAULT 0,
+            note        text)
+        """,
+        "INSERT INTO recovery (only_row, next_number) VALUES (1, 1 + coalesce((SELECT milestone - milestone % 1000000000 FROM cluster), 0))",
+        "ALTER TABLE topics ADD COLUMN kept_in bigint",
+        "ALTER TABLE topics ADD COLUMN last_epoch bigint NOT NULL DEFAULT 0",
+        $"ALTER TABLE topics ADD COLUMN origin {d.UuidType}",
+        "UPDATE topics SET kept_in = 0 WHERE deleted_at IS NOT NULL",
+        "ALTER TABLE partition_leases ADD COLUMN own_from bigint NOT NULL DEFAULT 0",
+        "ALTER TABLE sessions ADD COLUMN knows_checkpoints integer NOT NULL DEFAULT 0",
     ];
 }

@@ -14,11 +14,14 @@ internal static class ObjectSql
 
     private const int UnsharedMax = 20_000;
 
+    // An undelete needs the rows of a deleted topic in a checkpoint. An unfinished branch counts as deleted too, but has a hold.
+    private const string MayBePruned = "t.deleted_at IS NOT NULL AND t.kept_in IS NOT NULL AND t.id NOT IN (SELECT id FROM holds)";
+
     // SQLite only uses the keys if CROSS JOIN fixes the order of the tables. Otherwise it reads the whole table several times, even if there is
     // nothing to remove.
     // UNION ALL stops at the limit. A plain UNION would first read all rows of a deleted topic. NOT IN keeps the two halves disjoint.
     private const string UnneededSegments =
-        """
+        $"""
         SELECT s.object_id, s.topic_id, s.partition
           FROM partition_leases l CROSS JOIN segments s
          WHERE s.topic_id = l.topic_id AND s.partition = l.partition AND s.base_offset < l.log_start_offset
@@ -27,19 +30,20 @@ internal static class ObjectSql
            AND l.topic_id NOT IN (SELECT id FROM topics WHERE deleted_at IS NOT NULL)
         UNION ALL
         SELECT s.object_id, s.topic_id, s.partition
-          FROM topics t CROSS JOIN segments s WHERE s.topic_id = t.id AND t.deleted_at IS NOT NULL
+          FROM topics t CROSS JOIN segments s WHERE s.topic_id = t.id AND {MayBePruned}
          LIMIT @limit
         """;
 
     private const string FinishedTopics =
-        """
-        SELECT t.id FROM topics t WHERE t.deleted_at IS NOT NULL
-           AND EXISTS (SELECT 1 FROM partition_leases l WHERE l.topic_id = t.id)
+        $"""
+        SELECT t.id FROM topics t WHERE {MayBePruned} AND EXISTS (SELECT 1 FROM partition_leases l WHERE l.topic_id = t.id)
            AND NOT EXISTS (SELECT 1 FROM segments s WHERE s.topic_id = t.id)
         """;
 
     public static int Prune(SqlSession session, int limit)
     {
+        session.Execute(
+            $"UPDATE topics SET kept_in = 0 WHERE deleted_at IS NOT NULL AND kept_in IS NULL AND (SELECT mode FROM recovery) <> {(int)CheckpointMode.On}");
         Guid[] removed = PruneSegments(session, limit);
         Guid[] unshared = [.. session.Query(
             "SELECT id FROM objects WHERE shared_until < @now LIMIT @limit", row => row.Guid(0), ("@now", Now(session)), ("@limit", UnsharedMax))];
@@ -167,9 +171,9 @@ internal static class ObjectSql
         session.Query(
             $"""
             SELECT id, key, bytes FROM objects
-             WHERE state = 'pending_delete' AND changed_at < {session.Dialect.Now} - @age AND deleted_at IS NULL ORDER BY changed_at, id LIMIT @limit
+             WHERE state = 'pending_delete' AND changed_at < {session.Dialect.Now} - @age AND changed_at < @held AND deleted_at IS NULL ORDER BY changed_at, id LIMIT @limit
             """,
-            row => new PendingObject(row.Guid(0), row.Text(1), row.Long(2)), ("@age", (long)age.TotalMilliseconds), ("@limit", limit));
+            row => new PendingObject(row.Guid(0), row.Text(1), row.Long(2)), ("@age", (long)age.TotalMilliseconds), ("@held", HoldSql.HeldFrom(session)), ("@limit", limit));
 
     public static bool MarkDeleted(SqlSession session, IReadOnlyCollection<Guid> ids)
     {

@@ -79,7 +79,7 @@ internal static class ReplicaSql
     public static ReplicaSet? Parse(string? column) => column is null ? null : ReplicaSetText.Parse(column);
 
     // Partitions that another server has added meanwhile keep their replicas, because they have a revision.
-    private static bool Place(SqlSession session, TopicId topic, int partitions, IReadOnlyList<ReplicaSet> replicas)
+    public static bool Place(SqlSession session, TopicId topic, int partitions, IReadOnlyList<ReplicaSet> replicas)
     {
         long version = ClusterVersion.Raise(session);
         session.ExecuteMany(

@@ -22,6 +22,7 @@ internal static class RestoredNumbers
         session.Execute($"UPDATE partition_leases SET epoch = {highest} + @margin WHERE epoch < {highest} + @margin", ("@margin", EpochsPerEra / 2));
         session.Execute("UPDATE producer_ids SET next_id = next_id + @step", ("@step", eras * IdsPerEra));
         session.Execute("UPDATE group_ids SET next_id = next_id + @step", ("@step", eras * IdsPerEra));
+        session.Execute("UPDATE recovery SET next_number = next_number + @step", ("@step", eras * IdsPerEra));
         session.Execute("DELETE FROM replayed_objects");
     }
 }

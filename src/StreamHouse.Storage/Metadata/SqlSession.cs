@@ -120,6 +120,9 @@ internal sealed class SqlSession(DbConnection connection, SqlDialect dialect) : 
         }
     }
 
+    /// <summary>Starts a query whose rows the caller reads. No other statement can run meanwhile.</summary>
+    public DbDataReader OpenReader(string sql) => Prepare(sql, []).ExecuteReader();
+
     /// <summary>Reads the first column of the first row. Returns null if there is no row or the column is null.</summary>
     public long? Scalar(string sql, params ReadOnlySpan<(string Name, object? Value)> parameters)
     {

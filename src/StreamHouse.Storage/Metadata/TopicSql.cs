@@ -18,6 +18,12 @@ internal static class TopicSql
     public static bool Create(SqlSession session, TopicDescription topic)
     {
         long version = ClusterVersion.Raise(session);
+        RequireFreeName(session, topic);
+        return Insert(session, topic, version);
+    }
+
+    public static void RequireFreeName(SqlSession session, TopicDescription topic)
+    {
         if (session.Query(GroupOfName, row => row.Text(0), ("@name", topic.Name)) is [string group])
         {
             // Clients treat "already exists" as success, but they cannot use a topic of another group.
@@ -27,6 +33,11 @@ internal static class TopicSql
                     BrokerErrorCode.InvalidTopic,
                     $"Another agent group uses the name '{topic.Name}'. Choose another name, or connect to a server of that group.");
         }
+    }
+
+    /// <summary>Adds the rows of a topic and of its leases.</summary>
+    public static bool Insert(SqlSession session, TopicDescription topic, long version)
+    {
         session.Execute(
             """
             INSERT INTO topics (id, name, partitions, durability, config, created_at, agent_group, changed)
@@ -106,6 +117,8 @@ internal static class TopicSql
         }
         LeaseSql.Lock(session, topic);
         session.Execute("UPDATE partition_leases SET epoch = epoch + 1, holder = NULL WHERE topic_id = @id", ("@id", topic.Value));
+        session.Execute(
+            "UPDATE topics SET last_epoch = (SELECT coalesce(max(epoch), 0) FROM partition_leases WHERE topic_id = @id) WHERE id = @id", ("@id", topic.Value));
         return true;
     }
 

@@ -155,6 +155,7 @@ public static class FleetMigration
         DELETE FROM sessions;
         DELETE FROM agents;
         DELETE FROM topic_usage;
+        DELETE FROM holds;
         UPDATE membership SET next_node_id = 1
         """);
 

@@ -1,6 +1,5 @@
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
-using Npgsql;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Postgres;
 using StreamHouse.Storage.Metadata.Sqlite;
@@ -73,18 +72,7 @@ internal abstract class MigrationDatabase : IDisposable
 
         public override void Dispose() => servers.Dispose();
 
-        protected override void Run(bool isWrite, Action<SqlSession> work)
-        {
-            using PostgresConnection connection = servers.TryOpen(isLost: false, out Exception? error) ?? throw error!;
-            bool committing = false;
-            try
-            {
-                connection.Run(isWrite ? PostgresWork.Write : PostgresWork.Read, work, ref committing);
-            }
-            catch (NpgsqlException e)
-            {
-                throw servers.Translate(e, committing);
-            }
-        }
+        protected override void Run(bool isWrite, Action<SqlSession> work) =>
+            servers.RunAlone(isWrite ? PostgresWork.Write : PostgresWork.Read, work);
     }
 }

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using Npgsql;
 using StreamHouse.Storage.Metadata;
 
 namespace StreamHouse.Storage.Migrating;
@@ -23,15 +24,16 @@ internal static class TableCopy
                 "SELECT CAST(attname AS text) FROM pg_attribute WHERE attrelid = to_regclass(@table) AND atttypid = to_regtype('jsonb')",
                 row => row.Text(0), ("@table", table.Name));
             bool[] isJson = [.. table.Columns.Select(documents.Contains)];
-            string[] names = [.. table.Columns.Select(column => $"@{column}")];
-            string insert = $"INSERT INTO {table.Name} ({table.ColumnList}) VALUES ({string.Join(", ", names)})";
             UInt128 sent = 0;
             target.ExecuteOnce($"DELETE FROM {table.Name}");
-            foreach (object?[][] batch in table.Read(source).Chunk(BatchRows))
+            using (TextWriter copy = ((NpgsqlConnection)target.Connection).BeginTextImport($"COPY {table.Name} ({table.ColumnList}) FROM STDIN"))
             {
-                target.ExecuteMany(insert, batch, names, (row, values) => row.CopyTo(values, 0));
-                sent += Checksum(batch, isJson, ct);
-                report(rows += batch.Length);
+                foreach (object?[][] batch in table.Read(source).Chunk(BatchRows))
+                {
+                    copy.Write(string.Concat(batch.Select(row => $"{string.Join('\t', row.Select(value => CopyText(value, table)))}\n")));
+                    sent += Checksum(batch, isJson, ct);
+                    report(rows += batch.Length);
+                }
             }
             if (Checksum(table.Read(target), isJson, ct) != sent)
             {
@@ -57,6 +59,16 @@ internal static class TableCopy
             $"{{{string.Join(',', json.EnumerateObject().Select(p => $"{p.Name}:{Normalize(p.Value)}").Order(StringComparer.Ordinal))}}}",
         JsonValueKind.Array => $"[{string.Join(',', json.EnumerateArray().Select(Normalize))}]",
         _ => json.ToString(),
+    };
+
+    private static string? CopyText(object? value, MetadataTable table) => value switch
+    {
+        null => @"\N",
+        byte[] bytes => $@"\\x{Convert.ToHexString(bytes)}",
+        string text when text.Contains('\0') => throw new MigrationRefusedException(
+            $"The table {table.Name} contains the character U+0000, which PostgreSQL cannot store.", "Use a data folder as the target."),
+        string text => text.Replace(@"\", @"\\").Replace("\t", @"\t").Replace("\n", @"\n").Replace("\r", @"\r"),
+        _ => Convert.ToString(value, CultureInfo.InvariantCulture),
     };
 
     // The sum of the rows' hashes does not depend on their order.

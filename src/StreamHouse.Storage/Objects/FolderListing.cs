@@ -56,7 +56,8 @@ internal sealed class FolderListing
             {
                 bool isFolder = entry is DirectoryInfo;
                 string key = folderKey + entry.Name + (isFolder ? "/" : "");
-                if (entry.Name[0] != '.' && (isFolder ? MayHold(key) : Matches(key)))
+                // Only root may read the lost+found of a disk that is mounted here.
+                if (entry.Name[0] != '.' && key != "lost+found/" && (isFolder ? MayHold(key) : Matches(key)))
                 {
                     entries.Add((key, entry));
                 }

@@ -3,6 +3,7 @@ using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 
@@ -22,6 +23,8 @@ internal sealed class FaultyBroker(IBroker broker, AppendFaults faults) : IBroke
     public ICluster Cluster => broker.Cluster;
 
     public IServerInfo Server => broker.Server;
+
+    public IRecovery? Recovery => broker.Recovery;
 
     public BufferPool Buffers => broker.Buffers;
 

@@ -151,6 +151,18 @@ internal sealed record DeliberateBreak(string Name, string Rule, string Scenario
         Engine(EngineBreak.DeleteUnwantedReplica, "deletes a replica as soon as a move begins to remove it", "distant move", 1, 3),
         Engine(EngineBreak.AcknowledgeAfterOneSync, "acknowledges a batch after the time of its own sync", "slow followers", 1, 3),
         Engine(EngineBreak.ConfirmWithoutRow, "answers a linearizable read whatever the lease row says", "unaware leader", 1, 10),
+        Engine(EngineBreak.OffsetsAfterFlush, "reads the offsets of groups after the upload of the tails", "recovery", 1, 40),
+        Engine(EngineBreak.HoldAfterSnapshot, "lets a hold begin after its snapshot", "slow checkpoint", 1, 40),
+        Engine(EngineBreak.ExpireByOwnAge, "deletes a checkpoint by its own age", "recovery", 1, 40),
+        Engine(EngineBreak.ReleaseHoldFirst, "ends a hold before its checkpoint is deleted", "recovery", 1, 40),
+        Engine(EngineBreak.PruneBeforeCheckpoint, "prunes a deleted topic before a checkpoint has it", "slow checkpoint", 1, 40),
+        Engine(EngineBreak.HoldWhenFull, "keeps its holds while the store is full", "full store", 1, 40),
+        Engine(EngineBreak.IndexBeforeObjects, "stores a backup's index before its objects", "rival backups", 1, 40),
+        Engine(EngineBreak.PruneDuringBackup, "deletes objects of old backups while another run copies", "rival backups", 1, 40),
+        Engine(EngineBreak.ExpireAfterRestore, "lets retention run on a restored topic", "recovery", 1, 40),
+        Engine(EngineBreak.BranchWithoutRevival, "leaves the objects of a branch released", "recovery", 1, 40),
+        Engine(EngineBreak.BranchKeepsEpoch, "gives a restored topic the epochs of its checkpoint", "recovery", 1, 40),
+        Engine(EngineBreak.InheritProducers, "lets a branch remember the producers of its original", "recovery", 1, 40),
     ];
 
     /// <summary>Whether it is applied to the <see cref="MutatedEngine"/>. The others break the metadata store under the shipped engine.</summary>

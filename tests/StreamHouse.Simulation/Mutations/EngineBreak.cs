@@ -365,4 +365,40 @@ internal enum EngineBreak
 
     /// <summary>A server answers a linearizable read whatever the lease row says.</summary>
     ConfirmWithoutRow,
+
+    /// <summary>The program reads the offsets of groups after the upload of the tails.</summary>
+    OffsetsAfterFlush,
+
+    /// <summary>The program lets a hold begin after its snapshot.</summary>
+    HoldAfterSnapshot,
+
+    /// <summary>The program deletes a checkpoint by its own age.</summary>
+    ExpireByOwnAge,
+
+    /// <summary>The program ends a hold before its checkpoint is deleted.</summary>
+    ReleaseHoldFirst,
+
+    /// <summary>The program prunes a deleted topic before a checkpoint has it.</summary>
+    PruneBeforeCheckpoint,
+
+    /// <summary>The program keeps its holds while the store is full.</summary>
+    HoldWhenFull,
+
+    /// <summary>The program stores a backup's index before its objects.</summary>
+    IndexBeforeObjects,
+
+    /// <summary>The program deletes objects of old backups while another run copies.</summary>
+    PruneDuringBackup,
+
+    /// <summary>The program lets retention run on a restored topic.</summary>
+    ExpireAfterRestore,
+
+    /// <summary>The program leaves the objects of a branch released.</summary>
+    BranchWithoutRevival,
+
+    /// <summary>The program gives a restored topic the epochs of its checkpoint.</summary>
+    BranchKeepsEpoch,
+
+    /// <summary>The program lets a branch remember the producers of its original.</summary>
+    InheritProducers,
 }

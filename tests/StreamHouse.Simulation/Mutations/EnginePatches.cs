@@ -196,5 +196,22 @@ internal static class EnginePatches
             "_ = Mutant.AfterOneSyncAsync(services.Clock, () => OnOutcome(true));"),
         new(AcknowledgeAfterOneSync, "LocalReplica", "log.OnOutcome(isApplied);", "if (!isApplied) log.OnOutcome(false);"),
         new(ConfirmWithoutRow, "PartitionWriter.Reading", "row.Epoch == Epoch && row.Holder == Holder", "true"),
+
+        // Checkpoints, backups and branches
+        new(OffsetsAfterFlush, "CheckpointWriter", "await export.ReadOffsetsEarlyAsync(ct)", "true"),
+        new(HoldAfterSnapshot, "HoldSql", "«»session.Execute($\"UPDATE recovery SET mode = {On}, attempts",
+            "session.Execute(\"UPDATE holds SET began_at = @now WHERE id = @id\", (\"@id\", hold));"),
+        new(ExpireByOwnAge, "CheckpointExpiry", "successor.Checkpoint!.TakenAt", "hold.Checkpoint!.TakenAt"),
+        new(ReleaseHoldFirst, "CheckpointExpiry", "«»if ((seeksStrays ||", "await services.Metadata.ForgetCheckpointsAsync(retired, ct);"),
+        new(PruneBeforeCheckpoint, "ObjectSql", "«»Guid[] removed = PruneSegments",
+            "session.Execute(\"UPDATE topics SET kept_in = 0 WHERE deleted_at IS NOT NULL AND kept_in IS NULL\");"),
+        new(HoldWhenFull, "CheckpointKeeper", "await services.Metadata.StopCheckpointsAsync(mode, reason, ct);", "return state;"),
+        new(IndexBeforeObjects, "BackupRun", "«»ObjectCount copied = await WhileRenewingAsync",
+            "await vault.Store.EnsureAsync(vault.Files.IndexKey(index.Name), index.Encode(), context.Clock, ct);"),
+        new(PruneDuringBackup, "VaultLock", "return rival;", "return null;"),
+        new(ExpireAfterRestore, "RestoredTables", "TopicSql.ChangeConfig(session, topic.Id, Paused);", "continue;"),
+        new(BranchWithoutRevival, "BranchSql", "page.Table == \"segments\"", "false"),
+        new(BranchKeepsEpoch, "BranchSql", "(\"@last\", «last»)", "0L"),
+        new(InheritProducers, "StoredProducers", "row.BaseOffset < state.OwnFrom", "false"),
     ];
 }

@@ -2,7 +2,6 @@ using System.Reflection;
 using System.Runtime.Loader;
 using StreamHouse.Broker;
 using StreamHouse.Simulation.Mutations.Patching;
-using StreamHouse.Storage.Metadata;
 using Xunit.v3;
 
 namespace StreamHouse.Simulation.Mutations;
@@ -60,7 +59,7 @@ internal static class MutatedEngine
 
     private static MethodBase CopyOf(MethodInfo method) => Program.Value.ManifestModule.ResolveMethod(method.MetadataToken)!;
 
-    // The stores refer to the engine, so they are loaded again too. All other assemblies are shared.
+    // All assemblies without breaks are shared.
     private static Assembly Load()
     {
         AssemblyLoadContext context = new(nameof(MutatedEngine));
@@ -69,7 +68,6 @@ internal static class MutatedEngine
             using MemoryStream image = new(compiled);
             context.LoadFromStream(image);
         }
-        context.LoadFromAssemblyPath(typeof(SqlMetadataStore).Assembly.Location);
         return context.LoadFromAssemblyPath(typeof(MutatedEngine).Assembly.Location);
     }
 }

@@ -1,5 +1,6 @@
 using StreamHouse.Simulation.Clusters.Runs;
 using StreamHouse.Simulation.Quorums;
+using StreamHouse.Simulation.Recovery;
 using StreamHouse.Simulation.Scenarios.Owners;
 
 namespace StreamHouse.Simulation.Scenarios;
@@ -13,7 +14,7 @@ internal static class AllScenarios
         new CompactedTopic(),
         new SingleNode(), new SharedCluster(), new ManyProducers(), new Moves(), new AbsentMetadata(), new ApiServers(), new ZoneReaders(),
         new Forwarding(), new References(), new Transactions(isLocal: false), new Transactions(isLocal: true),
-        new GroupProtocols(), new LostStores(), new RaftNodes(), new RaftEngines(), new QuorumTopics(), new PlannedQuorum(), new LongWrites(),
+        new GroupProtocols(), new LostStores(), new RaftNodes(), new RaftEngines(), new QuorumTopics(), new PlannedQuorum(), new LongWrites(), new RecoveryScenario(),
     ];
 
     /// <summary>Finds a scenario by name, including those that run only in tests or on request.</summary>
@@ -23,6 +24,7 @@ internal static class AllScenarios
             new UnnoticedMoves(), new FormerCoordinators(), new RestoredMetadata(isFleet: true), new RestoredMetadata(isFleet: false),
             .. OwnerScenarios.All,
             new RecoveredCluster(), .. NodeIncident.All, .. QuorumIncident.All, QuorumScale.Small, QuorumScale.Large,
+            .. RecoveryIncident.All,
         ])
         .FirstOrDefault(s => s.Name == name);
 }

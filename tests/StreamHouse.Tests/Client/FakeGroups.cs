@@ -9,6 +9,7 @@ using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Engines;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Storage.Files;
 using StreamHouse.Tests.Groups;
 using BrokerMember = StreamHouse.Contracts.Groups.MemberIdentity;
 using GroupOffset = StreamHouse.Rpc.V1.GroupOffset;

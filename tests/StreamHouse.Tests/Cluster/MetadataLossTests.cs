@@ -5,6 +5,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Witnesses;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Hosting.Engines;
+using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Objects;

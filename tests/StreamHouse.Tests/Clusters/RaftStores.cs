@@ -125,3 +125,10 @@ public sealed class RaftReplicaTests(SharedNodes nodes) : ReplicaStoreContract
 
     protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
 }
+
+public sealed class RaftHoldTests(SharedNodes nodes) : HoldStoreContract
+{
+    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
+
+    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+}

@@ -8,6 +8,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Engines;
+using StreamHouse.Storage.Files;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Groups;

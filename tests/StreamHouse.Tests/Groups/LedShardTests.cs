@@ -4,6 +4,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Hosting.Engines;
+using StreamHouse.Storage.Files;
 
 namespace StreamHouse.Tests.Groups;
 

@@ -15,6 +15,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 using StreamHouse.Hosting.Engines;
 using StreamHouse.Records;
+using StreamHouse.Storage.Files;
 using StreamHouse.Tests.Groups;
 
 namespace StreamHouse.Tests.Http;

@@ -86,3 +86,8 @@ public sealed class PostgresReplicaTests : ReplicaStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
+
+public sealed class PostgresHoldTests : HoldStoreContract
+{
+    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
+}

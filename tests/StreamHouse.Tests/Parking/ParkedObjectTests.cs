@@ -5,6 +5,7 @@ using StreamHouse.Hosting.Engines;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Parking;
 using StreamHouse.Replication.Ports;
+using StreamHouse.Storage.Files;
 using StreamHouse.Tests.Segments;
 using Store = StreamHouse.Testing.Resources.MemoryObjectStore;
 

@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Remote;
 using StreamHouse.Hosting.Engines;
+using StreamHouse.Storage.Files;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Remote;

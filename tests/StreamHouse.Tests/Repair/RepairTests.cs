@@ -10,6 +10,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 using StreamHouse.Hosting.Engines;
 using StreamHouse.Records;
+using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Migrating;
 using StreamHouse.Storage.NodeLogs;
 using StreamHouse.Tests.Compaction;

@@ -40,6 +40,14 @@ internal enum AuditAction
     ChangeReplicationFactor,
     ElectLeaders,
     RecoverPartition,
+    CreateCheckpoint,
+    BeginBackup,
+    EndBackup,
+    BranchTopic,
+    RestoreTopic,
+    UndeleteTopic,
+    RestoreCluster,
+    RebuildCluster,
 }
 
 /// <summary>How an action ended.</summary>

@@ -27,4 +27,9 @@ internal sealed record StoredMasks(IReadOnlyList<string> Paths, IReadOnlyList<st
     /// <summary>Whether these masks include all of the others.</summary>
     public bool Covers(StoredMasks other) => (Key || !other.Key) && !other.Paths.Except(Paths).Any() && !other.Headers.Except(Headers).Any()
         && !other.Patterns.Except(Patterns).Any();
+
+    /// <summary>The masks that hide what these or the others do.</summary>
+    public StoredMasks With(StoredMasks? other) => other is null
+        ? this
+        : new([.. Paths.Union(other.Paths)], [.. Headers.Union(other.Headers)], [.. Patterns.Union(other.Patterns)], Key || other.Key);
 }

@@ -33,6 +33,10 @@ internal sealed class PostgresExecutor : ISqlExecutor
 
     public Task<T> QueryAsync<T>(Func<SqlSession, T> work, CancellationToken ct) => RunAsync(work, PostgresWork.Query, PostgresQueue.Unordered, ct);
 
+    // The caller stops waiting for a link that hangs. The work ends at its next page.
+    public Task<T> ExportAsync<T>(Func<SqlSession, T> work, CancellationToken ct) =>
+        Task.Factory.StartNew(() => Export(work), ct, TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(ct);
+
     public void Distrust(Exception cause) => _servers.Distrust(cause);
 
     public Task<bool> TryCommitAsync(ObjectCommit commit, CancellationToken ct) =>
@@ -85,5 +89,16 @@ internal sealed class PostgresExecutor : ISqlExecutor
         {
             _queue.Remove(call);
         }
+    }
+
+    private T Export<T>(Func<SqlSession, T> work)
+    {
+        T result = default!;
+        _servers.RunAlone(PostgresWork.Read, session =>
+        {
+            session.Execute("SET LOCAL statement_timeout = '10min'");
+            result = work(session);
+        });
+        return result;
     }
 }

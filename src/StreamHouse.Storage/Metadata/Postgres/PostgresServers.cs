@@ -155,6 +155,21 @@ internal sealed class PostgresServers : IDisposable
             cause);
     }
 
+    /// <summary>Runs one transaction on a connection of its own.</summary>
+    public void RunAlone(PostgresWork kind, Action<SqlSession> work)
+    {
+        using PostgresConnection connection = TryOpen(isLost: false, out Exception? error) ?? throw error!;
+        bool committing = false;
+        try
+        {
+            connection.Run(kind, work, ref committing);
+        }
+        catch (DbException e)
+        {
+            throw Translate(e, committing);
+        }
+    }
+
     public void Dispose()
     {
         _hosts.ForEach(host => host.Dispose());

@@ -19,11 +19,16 @@ internal sealed class EmptyDatabase : IDisposable
     public ISqlExecutor Copy(TimeProvider clock)
     {
         SqliteConnection copy = SqliteConnections.ConnectInMemory();
+        CopyTo(copy);
+        return new InlineSqlExecutor(new SqlSession(copy, new SqliteDialect(":memory:", clock)));
+    }
+
+    public void CopyTo(SqliteConnection target)
+    {
         lock (_gate)
         {
-            _original.BackupDatabase(copy);
+            _original.BackupDatabase(target);
         }
-        return new InlineSqlExecutor(new SqlSession(copy, new SqliteDialect(":memory:", clock)));
     }
 
     public void Dispose() => _session.Dispose();

@@ -12,6 +12,17 @@ internal static class SqliteConnections
 
     public static SqlSession OpenInMemory(TimeProvider clock) => new(ConnectInMemory(), new SqliteDialect(":memory:", clock));
 
+    /// <summary>Opens a database that moves to a nameless temporary file when it outgrows its cache. Not even a kill leaves that behind.</summary>
+    public static SqlSession OpenTemporary(TimeProvider clock)
+    {
+        SqliteNative.EnsureInitialized();
+        SqliteConnection connection = new("Data Source=;Pooling=False");
+        connection.Open();
+        SqlSession session = new(connection, new SqliteDialect("in the temporary folder (TMPDIR)", clock));
+        session.ExecuteOnce("PRAGMA cache_size = -65536");
+        return session;
+    }
+
     public static SqliteConnection ConnectInMemory()
     {
         SqliteNative.EnsureInitialized();

@@ -43,6 +43,8 @@ internal sealed class SqliteExecutor : ISqlExecutor
 
     public Task<Exception> Failed { get; }
 
+    public required Func<SqlSession> OpenReader { private get; init; }
+
     /// <summary>Opens the connections and starts their threads.</summary>
     public static SqliteExecutor Open(SqliteOptions options, TimeProvider clock, Platform platform = Platform.Native)
     {
@@ -58,7 +60,7 @@ internal sealed class SqliteExecutor : ISqlExecutor
             {
                 open.Add(SqliteConnections.OpenReader(options, clock));
             }
-            return new SqliteExecutor(options, reserve, open[0], open[1..]);
+            return new SqliteExecutor(options, reserve, open[0], open[1..]) { OpenReader = () => SqliteConnections.OpenReader(options, clock) };
         }
         catch
         {
@@ -89,6 +91,14 @@ internal sealed class SqliteExecutor : ISqlExecutor
     public void FillReserve() => _reserve.Refill();
 
     public Task<T> ReadAsync<T>(Func<SqlSession, T> work, CancellationToken ct) => EnqueueAsync(_reads.Writer, work, ct);
+
+    public Task<T> ExportAsync<T>(Func<SqlSession, T> work, CancellationToken ct) => Task.Factory.StartNew(
+        () =>
+        {
+            using SqlSession reader = OpenReader();
+            return new SqlTransactions(reader).Read(work);
+        },
+        ct, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     public async ValueTask DisposeAsync()
     {

@@ -7,7 +7,6 @@ using Microsoft.Extensions.Logging;
 using StreamHouse.Broker;
 using StreamHouse.Contracts;
 using StreamHouse.Records;
-using StreamHouse.Storage.Metadata;
 
 namespace StreamHouse.Simulation.Mutations.Patching;
 
@@ -17,27 +16,30 @@ internal static class EngineCompiler
 {
     private const string Usings =
         "global using System; global using System.Collections.Generic; global using System.IO; global using System.Linq; "
-        + "global using System.Threading; global using System.Threading.Tasks;";
+        + "global using System.Net.Http; global using System.Threading; global using System.Threading.Tasks;";
 
     private static readonly Assembly[] Libraries = [typeof(IBroker).Assembly, typeof(RecordBatchView).Assembly, typeof(ILogger).Assembly];
 
-    private static readonly Assembly[] NodeLibraries =
-    [
-        .. Libraries, typeof(SqlMetadataStore).Assembly, typeof(Raft.RaftNode).Assembly, typeof(Raft.Hosting.RaftHost).Assembly,
-        typeof(Microsoft.Data.Sqlite.SqliteConnection).Assembly, typeof(SQLitePCL.raw).Assembly,
-    ];
+    private static readonly string[] StorePackages = ["AWSSDK.", "Azure.", "Microsoft.Data.", "Npgsql", "Polly.", "SQLitePCLRaw.", "System.", "StreamHouse.PlainText."];
 
-    /// <summary>Returns the images of the engine and of the nodes of a Raft cluster.</summary>
+    private static readonly string[] Generators =
+        ["System.Text.RegularExpressions.Generator", "Microsoft.Interop.LibraryImportGenerator", "Microsoft.Interop.SourceGeneration"];
+
+    /// <summary>Returns the images of the engine, of the stores, and of the nodes of a Raft cluster.</summary>
     /// <exception cref="InvalidOperationException">A patch does not match, or does not compile.</exception>
     public static byte[][] Compile(IEnumerable<Patch> patches)
     {
         SortedDictionary<string, string> sources = PatchedSources.Read(patches);
-        (string engine, string nodes) = (PatchedSources.Projects[0], PatchedSources.Projects[1]);
-        string engineFile = Compile(engine, sources, ReadResource("Mutant.cs"), [.. Libraries.Select(library => library.Location)]);
-        string nodesFile = Compile(
-            nodes, sources, $"{Usings} [assembly: System.Runtime.CompilerServices.InternalsVisibleTo(\"StreamHouse.Simulation\")]",
-            [engineFile, .. NodeLibraries.Select(library => library.Location)]);
-        return [File.ReadAllBytes(engineFile), File.ReadAllBytes(nodesFile)];
+        string[] shared = [.. Libraries.Select(library => library.Location)];
+        string engine = Compile(PatchedSources.Projects[0], sources, ReadResource("Mutant.cs"), shared);
+        string[] packages = [engine, .. shared, .. StorePackages.SelectMany(name => Directory.GetFiles(AppContext.BaseDirectory, $"{name}*dll").Order())];
+        string stores = Compile(PatchedSources.Projects[1], sources, $"{Usings} {VisibleTo("Simulation")} {VisibleTo("Replication")}", packages);
+        string nodes = Compile(
+            PatchedSources.Projects[2], sources, $"{Usings} {VisibleTo("Simulation")}",
+            [stores, .. packages, typeof(Raft.RaftNode).Assembly.Location, typeof(Raft.Hosting.RaftHost).Assembly.Location]);
+        return [File.ReadAllBytes(engine), File.ReadAllBytes(stores), File.ReadAllBytes(nodes)];
+
+        static string VisibleTo(string project) => $"[assembly: System.Runtime.CompilerServices.InternalsVisibleTo(\"StreamHouse.{project}\")]";
     }
 
     /// <summary>Returns the path of one project's assembly.</summary>
@@ -79,11 +81,14 @@ internal static class EngineCompiler
             }
             string runtime = RuntimeEnvironment.GetRuntimeDirectory();
             IEnumerable<string> references = Directory.GetFiles(runtime, "System.*.dll")
-                .Where(file => !file.Contains(".Native.", StringComparison.Ordinal)).Concat(libraries);
+                .Where(file => !file.Contains(".Native.", StringComparison.Ordinal)).Concat(libraries)
+                .Concat([Path.Combine(runtime, "netstandard.dll"), Path.Combine(runtime, "Microsoft.Win32.Primitives.dll")]);
             File.WriteAllLines(Path.Combine(work.FullName, "arguments"),
             [
-                "-nologo -target:library -optimize+ -parallel- -warn:0 -nullable:annotations -langversion:latest -skipanalyzers+",
+                "-nologo -target:library -optimize+ -parallel- -warn:0 -nullable:annotations -langversion:latest -skipanalyzers+ -unsafe+",
                 $"-out:{project}.dll -recurse:*.cs -analyzer:\"{BuildPath("LoggerGenerator")}\" -analyzer:\"{BuildPath("JsonGenerator")}\"",
+                .. Generators.Where(_ => project == PatchedSources.Projects[1])
+                    .Select(name => $"-analyzer:\"{Path.Combine(Path.GetDirectoryName(BuildPath("JsonGenerator"))!, name)}.dll\""),
                 .. references.Select(file => $"-reference:\"{file}\""),
             ]);
             ProcessStartInfo start = new(Path.GetFullPath(Path.Combine(runtime, "..", "..", "..", "dotnet")))

@@ -4,7 +4,7 @@ namespace StreamHouse.Simulation.Mutations.Patching;
 internal static class PatchedSources
 {
     /// <summary>The projects with breaks. A later one refers to the earlier ones.</summary>
-    public static IReadOnlyList<string> Projects { get; } = ["StreamHouse.Broker", "StreamHouse.Replication"];
+    public static IReadOnlyList<string> Projects { get; } = ["StreamHouse.Broker", "StreamHouse.Storage", "StreamHouse.Replication"];
 
     /// <summary>The root of the checkout that this program was built in.</summary>
     public static string Root { get; } = FindRoot(AppContext.BaseDirectory);

@@ -14,7 +14,7 @@ namespace StreamHouse.Simulation.World.Metadata;
 /// <param name="database">The store.</param>
 /// <param name="process">The process that owns the connection.</param>
 /// <param name="embedded">Whether the store runs in the process, as SQLite does in a unified server. Calls then die with it.</param>
-internal sealed class SimMetadataStore(SimDatabase database, SimProcess process, bool embedded = false) : IMetadataStore
+internal sealed partial class SimMetadataStore(SimDatabase database, SimProcess process, bool embedded = false) : IMetadataStore
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
 

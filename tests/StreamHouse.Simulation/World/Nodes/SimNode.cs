@@ -59,7 +59,7 @@ internal sealed class SimNode : IDisposable
     /// <summary>Starts the node of a Raft cluster, whose stores the engine then uses. It returns null if it has ended the process.</summary>
     public Func<Task<(IMetadataStore Metadata, IObjectStore Objects, bool NeedsRepair)?>>? Join { get; set; }
 
-    /// <summary>Adds the ports for quorum topics to each process.</summary>
+    /// <summary>Adds the ports for quorum topics or checkpoints to each process.</summary>
     public Func<BrokerPorts, BrokerPorts> AddPorts { get; set; } = static ports => ports;
 
     /// <summary>Runs when a process has ended in any way.</summary>
@@ -180,7 +180,7 @@ internal sealed class SimNode : IDisposable
             }
             broker = _shared is { } shared
                 ? await LocalBroker.StartSharedAsync(AddPorts(ports), options, shared, CancellationToken.None)
-                : await LocalBroker.StartAsync(ports, Options, CancellationToken.None);
+                : await LocalBroker.StartAsync(AddPorts(ports), Options, CancellationToken.None);
             if (_shared is not null)
             {
                 await broker.JoinAsync(new Dictionary<string, string>(), CancellationToken.None);

@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Segments;
 using StreamHouse.Simulation.Kernel;
 
 namespace StreamHouse.Simulation.World.Objects;
@@ -29,8 +30,18 @@ internal sealed class SimBucket(SimKernel kernel, SimRandom random)
     /// <summary>Called with the process that stored an object.</summary>
     public Action<SimProcess>? Stored { get; set; }
 
+    /// <summary>Called with the key of each new object.</summary>
+    public Action<string>? Added { get; set; }
+
+    /// <summary>Whether it refuses new objects for lack of space.</summary>
+    public bool IsFull { get; set; }
+
     public bool TryPut(string key, byte[] bytes, SimProcess by)
     {
+        if (IsFull)
+        {
+            throw new ObjectStoreFullException("The simulated store is full.");
+        }
         if (!_objects.TryAdd(key, new SimObject(bytes, kernel.World.Clock.GetUtcNow())))
         {
             return false;
@@ -38,6 +49,7 @@ internal sealed class SimBucket(SimKernel kernel, SimRandom random)
         _keys.Add(key);
         kernel.Trace.Add("bucket", $"put {key}, {bytes.Length} bytes");
         Stored?.Invoke(by);
+        Added?.Invoke(key);
         return true;
     }
 

@@ -29,11 +29,15 @@ internal sealed record RightsRow(string Operation, Func<SecuredRig, string?, Tas
     /// <summary>Whether clients without a login may send it.</summary>
     public bool IsPublic { get; init; }
 
+    /// <summary>Whether no ACL is enough.</summary>
+    public bool NeedsSuperUser { get; init; }
+
     /// <summary>Judges a response that has not failed as a whole.</summary>
     /// <param name="response">The response's bytes.</param>
     /// <param name="shows">A text that it contains only with the right, or null.</param>
     public static Verdict Judge(ReadOnlySpan<byte> response, string? shows) =>
-        response.IndexOf("lacks the right"u8) >= 0 || (shows is not null && response.IndexOf(Encoding.UTF8.GetBytes(shows)) < 0)
+        response.IndexOf("lacks the right"u8) >= 0 || response.IndexOf("is no super user"u8) >= 0
+            || (shows is not null && response.IndexOf(Encoding.UTF8.GetBytes(shows)) < 0)
             ? Verdict.Denied : Verdict.Served;
 }
 

@@ -21,7 +21,12 @@ public sealed class RightsTableTests
         foreach (RightsRow row in Rows)
         {
             await ExpectAsync("no login", null, [], row.IsPublic ? Verdict.Served : Verdict.NeedsLogin);
-            await ExpectAsync("no right", "alice", [], row.Needs.Length == 0 ? Verdict.Served : Verdict.Denied);
+            await ExpectAsync("no right", "alice", [], row is { Needs: [], NeedsSuperUser: false } ? Verdict.Served : Verdict.Denied);
+            if (row.NeedsSuperUser)
+            {
+                await ExpectAsync("all rights", "alice", [.. WrongFor(new Need())], Verdict.Denied);
+                await ExpectAsync("a super user", "admin", [], Verdict.Served);
+            }
             foreach (Need need in row.Needs)
             {
                 Acl[] others = [.. row.Needs.Except([need]).Select(other => Grant(other.Grants[0]))];
@@ -79,7 +84,7 @@ public sealed class RightsTableTests
             @"TopicAdmin\.\w+Async|Partitions\.DeleteRecordsAsync|Groups\.(Commit|Delete|Swap)\w+Async|Cluster\.ChangeSettingsAsync"
             + @"|Cluster\.Admin\.(Move|SetDraining|Rebalance)Async|Rules\.ChangeAsync|\.Acls\.Of\("
             + @"|Cluster\.Replicas[!?]?\.(Move|RollBack|SetFactor|ElectPreferred|Recover)Async"
-            + @"|Groups\.StageOffsetsAsync|\.Transactions\.(Init|AddPartitions|CommitOffsets|End)Async"
+            + @"|broker\.Recovery|Groups\.StageOffsetsAsync|\.Transactions\.(Init|AddPartitions|CommitOffsets|End)Async"
             + @"|(\bnodes[!?]?|(Require|NodesOf)\(.*\)[!?]?)\.(Join|Leave)Async");
 
         Directory.GetFiles(Repository.PathOf($"src/StreamHouse.FrontEnds.{folder}"), "*.cs", SearchOption.AllDirectories)

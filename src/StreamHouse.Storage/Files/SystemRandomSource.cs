@@ -1,11 +1,12 @@
 using System.Security.Cryptography;
 using StreamHouse.Broker;
 
-namespace StreamHouse.Hosting.Engines;
+namespace StreamHouse.Storage.Files;
 
 /// <summary>Random bytes from the operating system.</summary>
-internal sealed class SystemRandomSource : IRandomSource
+public sealed class SystemRandomSource : IRandomSource
 {
+    /// <inheritdoc/>
     /// <inheritdoc/>
     public void Fill(Span<byte> destination) => RandomNumberGenerator.Fill(destination);
 }

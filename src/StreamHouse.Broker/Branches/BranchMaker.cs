@@ -1,0 +1,128 @@
+using StreamHouse.Broker.Async;
+using StreamHouse.Broker.Checkpoints;
+using StreamHouse.Broker.Durabilities;
+using StreamHouse.Broker.Groups;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Topics;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Recovery;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Branches;
+
+/// <summary>Copies one topic's rows from a checkpoint under a new id. Thread-safe.</summary>
+internal sealed class BranchMaker(
+    CheckpointServices services, CheckpointRequests requests, TopicAdmin topics, TopicCatalog catalog, IPartitions partitions, string? agentGroup)
+{
+    private const int NamedGroupsMax = 10;
+    private static readonly TimeSpan TailWaitMax = TimeSpan.FromSeconds(3);
+
+    private readonly IMetadataStore _metadata = services.Metadata;
+    private readonly BranchSources _sources = new(services, requests, agentGroup);
+
+    // Each branch loads its rows into a database of its own.
+    private readonly AsyncGate _places = new(2);
+
+    public async Task<BranchResult> RunAsync(BranchRequest request, CancellationToken ct)
+    {
+        TopicName.ThrowIfInvalid(request.Source);
+        TopicDescription? present = catalog.Find(request.Source);
+        TopicDescription? replaced = request.Kind == BranchKind.Restore ? present : null;
+        topics.CheckName(request.Name, replaced);
+        await RefuseReadersAsync(request, ct);
+        (ChosenCheckpoint checkpoint, Guid? deleted) = await _sources.ChooseAsync(request, present, ct);
+        TopicId id = new(services.Ports.Random.NextGuid());
+        await _places.EnterAsync();
+        try
+        {
+            await requests.PinAsync(id.Value, HoldKind.Branch, checkpoint, ct);
+            return await checkpoint.Name.UseAsync(checkpoint.All, MakeAsync);
+        }
+        finally
+        {
+            _places.Leave();
+
+            // Pruning then removes an unfinished branch. If this call fails, the hold expires.
+            await _metadata.ReleaseHoldAsync(id.Value, isBackedUp: false, CancellationToken.None).EndsAsync(ct);
+        }
+
+        async Task<BranchResult> MakeAsync()
+        {
+            CheckpointIndex index = await services.Files.ReadIndexAsync(checkpoint.Name, ct);
+            using ITopicRows rows = await _sources.LoadAsync(checkpoint, index, request.Source, deleted, ct);
+            TopicDescription topic = rows.Topic with
+            {
+                Id = id, Name = request.Name, Config = rows.Topic.Config.With(TopicConfig.CleanupPausedName, "true"), CreatedAt = services.Clock.GetUtcNow(),
+            };
+            int? factor = rows.Leases[0].Replicas is { HasDefaultFactor: false } replicas ? replicas.Wanted.Count : null;
+            topics.PlanBranch(topic, replaced, factor);
+            string[] groups = [.. rows.Groups.Where(group => request.CopiesGroup(Unqualified(group)))];
+            BranchResult result = new(
+                topic, checkpoint.Entry, rows.Leases.Sum(lease => lease.EndOffset - lease.LogStartOffset),
+                deleted is null && present is not null ? await CountLaterAsync(present, rows, ct) : 0, Array.ConvertAll(groups, Unqualified),
+                index.Incomplete.GetValueOrDefault(rows.Topic.Id.Value, []));
+            if (!request.IsDryRun)
+            {
+                await request.Prepare(topic);
+                await CopyAsync(topic, rows, groups, ct);
+                await (replaced is null ? Task.CompletedTask : SaveTailAsync(replaced, ct));
+                await RefuseReadersAsync(request, ct);
+                await topics.FinishBranchAsync(topic, replaced, factor, ct);
+            }
+            return result;
+        }
+    }
+
+    /// <summary>Uploads the tails of a topic before its deletion, so that an undelete has them. A failure does not stop the deletion.</summary>
+    public async Task SaveTailAsync(TopicDescription topic, CancellationToken ct)
+    {
+        if (!services.Options.Enabled || DurabilityRules.Of(topic.Durability).WaitsForUpload || services.Storage.Objects.AnyFault is not null)
+        {
+            return;
+        }
+        using CancellationTokenSource limit = new(TailWaitMax, services.Clock);
+        await UploadAsync().EndsAsync(limit.Token);
+
+        async Task UploadAsync() => await services.Tails.UploadAsync(
+            await _metadata.ReadLeasesAsync([.. Enumerable.Range(0, topic.Partitions).Select(p => new TopicPartition(topic.Id, p))], ct), TailWaitMax, ct);
+    }
+
+    private static string Unqualified(string group) => GroupName.HasPrefix(group) ? group[(group.IndexOf(GroupName.Separator, 1) + 1)..] : group;
+
+    private async Task CopyAsync(TopicDescription topic, ITopicRows rows, string[] groups, CancellationToken ct)
+    {
+        await _metadata.BeginBranchAsync(topic, rows.Topic.Id, ct);
+        foreach (byte[] page in rows.ReadPages(groups))
+        {
+            await _metadata.AddToBranchAsync(topic.Id, page, ct);
+        }
+    }
+
+    // If another topic had the name at that time, the branch may have none of the present records.
+    private async Task<long> CountLaterAsync(TopicDescription present, ITopicRows rows, CancellationToken ct) =>
+        (await partitions.ReadAsync(present.Id, ct)).Sum(
+            log => log.CountFrom(present.Id == rows.Topic.Id ? rows.Leases.ElementAtOrDefault(log.Partition.Partition)?.EndOffset ?? 0 : 0));
+
+    // A running member would commit its position over the restored offset, and then skip new records.
+    private async Task RefuseReadersAsync(BranchRequest request, CancellationToken ct)
+    {
+        if (request.Kind != BranchKind.Restore)
+        {
+            return;
+        }
+        string[] readers =
+        [
+            .. (await new AgentGroupStore(_metadata, agentGroup ?? "").ListMembersAsync(ct))
+                .Where(group => StoredReaders.Reads(group, request.Name)).Select(group => group.Group.Group),
+        ];
+        if (readers.Length > 0)
+        {
+            string[] named = [.. readers.Where(request.ShowsGroup).Order(StringComparer.Ordinal).Take(NamedGroupsMax).Select(group => $"'{group}'")];
+            string list = string.Join(", ", named.Length < readers.Length ? named.Append($"{readers.Length - named.Length} not named here") : named);
+            throw new BrokerException(
+                BrokerErrorCode.GroupSubscribedToTopic, $"Stop the consumers of '{request.Name}' first. These groups are active: {list}.");
+        }
+    }
+}

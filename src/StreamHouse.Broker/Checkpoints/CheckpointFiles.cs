@@ -1,0 +1,71 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts;
+
+namespace StreamHouse.Broker.Checkpoints;
+
+/// <summary>The checkpoints under one prefix: those of a bucket, or those of a backup.</summary>
+public sealed class CheckpointFiles(IObjectStore store, string prefix)
+{
+    private const int UsualIndexBytes = 16 << 10;
+    private const int BytesMax = 256 << 20;
+
+    /// <summary>The checkpoints that a cluster's servers write.</summary>
+    public static CheckpointFiles Of(IObjectStore store, Guid clusterId) => new(store, SegmentKeys.CheckpointPrefix(clusterId));
+
+    /// <summary>The error for a damaged object.</summary>
+    public static BrokerException Damaged(IObjectStore store, string key, string problem) =>
+        new(BrokerErrorCode.DataDamaged, $"The object '{key}' in {store.Location} is damaged: {problem}");
+
+    /// <summary>The key of an index.</summary>
+    public string IndexKey(string name) => $"{prefix}{name}.json";
+
+    /// <summary>The key of a part.</summary>
+    public string PartKey(string name, int number) => string.Create(CultureInfo.InvariantCulture, $"{prefix}{name}.{number:D5}.part");
+
+    /// <summary>Lists indexes and parts, in the order of their checkpoints' numbers.</summary>
+    public async Task<List<(CheckpointName Name, string Key, bool IsIndex)>> ListObjectsAsync(CancellationToken ct)
+    {
+        List<(CheckpointName, string, bool)> found = [];
+        await foreach (StoredObject stored in store.ListAllAsync(prefix, ct))
+        {
+            if (ObjectKey.IsValid(stored.Key) && CheckpointName.TryParse(stored.Key[prefix.Length..].Split('.')[0]) is { } name)
+            {
+                found.Add((name, stored.Key, stored.Key == IndexKey(name.ToString())));
+            }
+        }
+        return found;
+    }
+
+    /// <summary>Lists the checkpoints that have an index, in the order of their numbers.</summary>
+    public async Task<List<CheckpointName>> ListAsync(CancellationToken ct) => [.. (await ListObjectsAsync(ct)).Where(o => o.IsIndex).Select(o => o.Name)];
+
+    /// <summary>Reads and verifies an index.</summary>
+    public async Task<CheckpointIndex> ReadIndexAsync(CheckpointName name, CancellationToken ct)
+    {
+        string key = IndexKey(name.ToString());
+        byte[] bytes = new byte[UsualIndexBytes];
+        int length;
+        while ((length = await store.LoadAsync(key, bytes, ct)) == bytes.Length && length < BytesMax / 16)
+        {
+            bytes = new byte[16 * length];
+        }
+        return CheckpointIndex.TryDecode(bytes.AsMemory(0, length)) is not { } index ? throw Damaged(key, length)
+            : index.Name == name.ToString() && key.StartsWith($"{index.ClusterId:D}/", StringComparison.Ordinal) ? index
+            : throw Damaged(store, key, "It is the index of another checkpoint.");
+    }
+
+    /// <summary>Reads and verifies the parts, one at a time.</summary>
+    public async IAsyncEnumerable<byte[]> ReadPartsAsync(CheckpointIndex index, [EnumeratorCancellation] CancellationToken ct)
+    {
+        foreach ((int number, CheckpointPart part) in index.Parts.Index())
+        {
+            byte[] bytes = new byte[Math.Clamp(part.Bytes, 1, BytesMax)];
+            int length = await store.LoadAsync(PartKey(index.Name, number), bytes, ct);
+            yield return CheckpointPart.Of(bytes.AsSpan(0, length)) == part ? bytes : throw Damaged(PartKey(index.Name, number), length);
+        }
+    }
+
+    private BrokerException Damaged(string key, int length) => Damaged(store, key, length == 0 ? "It is missing or empty." : "Its checksum does not match.");
+}

@@ -1,0 +1,65 @@
+using StreamHouse.Broker.Async;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Quorums;
+using StreamHouse.Broker.Uploads;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Checkpoints;
+
+/// <summary>Makes the leaders of local and quorum partitions upload what they have acknowledged. Thread-safe.</summary>
+/// <param name="survey">Asks other servers. Null for a unified server.</param>
+internal sealed class TailUploads(IMetadataStore metadata, LedPartitions led, SegmentUploader uploader, ReplicaSurvey? survey, TimeProvider clock)
+{
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Starts the uploads of the partitions that this server leads, and returns how far they must come.</summary>
+    public static TailEnd[] Start(LedPartitions led, SegmentUploader uploader, IReadOnlyList<long> groups)
+    {
+        HashSet<long> wanted = [.. groups];
+        PartitionWriter[] writers = [.. led.All.Where(writer => writer.IsOpen && wanted.Contains(writer.Group))];
+        TailEnd[] ends = Array.ConvertAll(writers, writer => new TailEnd(writer.Group, writer.Epoch, writer.Describe().HighWatermark));
+        uploader.Hurry(writers);
+        return ends;
+    }
+
+    /// <summary>Waits for the uploads of some partitions, and returns those that did not finish in time.</summary>
+    public async Task<List<TopicPartition>> UploadAsync(IReadOnlyList<Lease> leases, TimeSpan waitMax, CancellationToken ct)
+    {
+        using CancellationTokenSource timeout = new(waitMax, clock);
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, ct);
+        List<Lease> tailed = [.. leases.Where(lease => !lease.TopicDeleted && (lease.NodeLog is not null || lease.Replicas is not null))];
+        PartitionWriter[] own = [.. tailed.Select(lease => led.Find(lease.Partition)).OfType<PartitionWriter>()];
+        TailEnd[] ownEnds = Array.ConvertAll(own, writer => new TailEnd(writer.Group, writer.Epoch, writer.Describe().HighWatermark));
+        Task uploaded = uploader.FlushAsync(own, limit.Token);
+        ILookup<long, TailEnd> answers = ownEnds.Concat(await AskOthersAsync(tailed, ct)).ToLookup(end => end.Group);
+        await uploaded.EndsAsync(limit.Token);
+
+        // A former leader does not know what its successor has acknowledged.
+        Dictionary<TopicPartition, long?> targets = tailed.ToDictionary(
+            lease => lease.Partition, lease => answers[lease.GroupId].Where(end => end.Epoch >= lease.Epoch).Max(end => (long?)end.Offset));
+        List<TopicPartition> waiting = Behind(tailed);
+        while (waiting.Count > 0 && (waiting = Behind(await metadata.ReadLeasesAsync(waiting, ct))).Count > 0 && !timeout.IsCancellationRequested)
+        {
+            await Task.Delay(LookInterval, clock, ct);
+        }
+        return [.. waiting, .. targets.Where(target => target.Value is null).Select(target => target.Key)];
+
+        List<TopicPartition> Behind(IEnumerable<Lease> rows) =>
+            [.. rows.Where(row => !row.TopicDeleted && row.EndOffset < targets[row.Partition]).Select(row => row.Partition)];
+    }
+
+    private async Task<IEnumerable<TailEnd>> AskOthersAsync(List<Lease> tailed, CancellationToken ct)
+    {
+        ILookup<Guid?, long> groups = tailed.Where(lease => led.Find(lease.Partition)?.Epoch != lease.Epoch).ToLookup(l => l.Holder, l => l.GroupId);
+        if (survey is null || groups.Count == 0)
+        {
+            return [];
+        }
+        IEnumerable<ClusterNode> leaders = (await metadata.ListNodesAsync(ct)).Where(node => groups.Contains(node.Incarnation));
+        SurveyAnswer?[] answers = await TaskWaits.AllAsync(
+            leaders.Select(node => survey.AskAsync(node, new SurveyQuestion([]) { UploadsOf = [.. groups[node.Incarnation]] }, ct)));
+        return answers.SelectMany(answer => answer?.Uploads ?? []);
+    }
+}

@@ -1,0 +1,25 @@
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Groups;
+
+namespace StreamHouse.Broker.Groups;
+
+/// <summary>Tells from the metadata what a group reads. So any server knows it, whichever coordinates the group.</summary>
+internal static class StoredReaders
+{
+    /// <summary>Whether some member subscribes to a topic. A group whose members cannot be read counts as a reader.</summary>
+    public static bool Reads(StoredMembers stored, string topic)
+    {
+        (StoredGroup group, ReadOnlyMemory<byte> members) = stored;
+        try
+        {
+            return StoredAssignments.TryRead(members) is { } assigned
+                ? assigned.Members.Any(member => member.Subscription.Names.Contains(topic) || member.Subscription.Matched.Contains(topic))
+                : group.ProtocolType == ConsumerProtocol.ProtocolType && StoredMembership.Read(group.Group, group.ProtocolType, members).Members
+                    .SelectMany(member => member.Protocols).Any(protocol => ConsumerProtocol.ReadSubscription(protocol.Metadata.Span)?.Contains(topic) == true);
+        }
+        catch (InvalidDataException)
+        {
+            return true;
+        }
+    }
+}

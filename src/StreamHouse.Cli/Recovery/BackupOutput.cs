@@ -1,0 +1,85 @@
+using System.Text.Json.Nodes;
+using StreamHouse.Broker.Checkpoints;
+using StreamHouse.Cli.Shell;
+using StreamHouse.Storage.Backups;
+
+namespace StreamHouse.Cli.Recovery;
+
+/// <summary>The results of <c>streamctl backup</c>.</summary>
+internal sealed class BackupOutput(Terminal terminal, bool isJson)
+{
+    public static int CountIncomplete(CheckpointIndex index) => index.Incomplete.Values.Sum(partitions => partitions.Length);
+
+    public void Write(Vault vault, BackupReport report, PruningReport? pruned, bool isDryRun)
+    {
+        if (isJson)
+        {
+            JsonObject json = JsonOf(report.Name, report.Index);
+            (json["executed"], json["objects"], json["bytes"]) = (!isDryRun, report.Objects.Objects, report.Objects.Bytes);
+            (json["copiedObjects"], json["copiedBytes"]) = (report.Copied.Objects, report.Copied.Bytes);
+            (json["deletedBackups"], json["deletedBytes"]) = (pruned?.Backups.Count ?? 0, pruned?.Objects.Bytes ?? 0);
+            Output.Json(terminal, json);
+        }
+        else
+        {
+            Output.Line(
+                terminal,
+                $"{(isDryRun ? "Can back" : "Backed")} up {Plural.Of(report.Index.Contents.Topics, "topic")} as of {TimeText.Format(report.Name.TakenAt)} "
+                + $"to {vault.Store.Location}.");
+            Output.Line(terminal, $"{(isDryRun ? "To copy" : "Copied")}: {ObjectProgress.Describe(report.Copied)} of {ObjectProgress.Describe(report.Objects)}.");
+            foreach (CheckpointName old in pruned?.Backups ?? [])
+            {
+                Output.Line(terminal, $"{(isDryRun ? "To delete" : "Deleted")}: the backup of {TimeText.Format(old.TakenAt)}.");
+            }
+        }
+        Warn(pruned is { IsPostponed: true }, "Another run is copying, or was killed within ten minutes. A later run frees the space of old backups.");
+        Warn(report.Index.Contents is { HasLogins: true, KeyId: null }, "The backup has no users, because the servers have no Recovery:KeyFile.");
+        Warn(
+            report.Index.Incomplete.Count > 0,
+            $"The backup may lack the newest records of {Plural.Of(CountIncomplete(report.Index), "partition")}, whose leaders did not upload in time.");
+    }
+
+    public void WriteList(List<(CheckpointName Name, CheckpointIndex Index)> backups)
+    {
+        if (isJson)
+        {
+            Output.Json(terminal, new JsonArray([.. backups.Select(backup => JsonOf(backup.Name, backup.Index))]));
+            return;
+        }
+        Output.Table(terminal, ["TIME", ">TOPICS", ">SIZE", "USERS", ">INCOMPLETE PARTITIONS"], backups.Select(backup => new[]
+        {
+            TimeText.WithAge(backup.Name.TakenAt, terminal.Clock), $"{backup.Index.Contents.Topics}", ByteText.Format(backup.Index.Contents.ObjectBytes),
+            backup.Index.Contents.KeyId is null ? "none" : "encrypted", $"{CountIncomplete(backup.Index)}",
+        }));
+    }
+
+    public void WriteVerified(CheckpointName name, ObjectCount objects, bool isDeep)
+    {
+        if (isJson)
+        {
+            Output.Json(terminal, new JsonObject
+            {
+                ["name"] = $"{name}", ["takenAt"] = TimeText.Format(name.TakenAt), ["objects"] = objects.Objects, ["bytes"] = objects.Bytes, ["deep"] = isDeep,
+            });
+            return;
+        }
+        Output.Line(
+            terminal,
+            $"The backup of {TimeText.WithAge(name.TakenAt, terminal.Clock)} is complete. "
+            + $"Checked the {(isDeep ? "checksums" : "sizes")} of {ObjectProgress.Describe(objects)}.");
+    }
+
+    private static JsonObject JsonOf(CheckpointName name, CheckpointIndex index) => new()
+    {
+        ["name"] = index.Name, ["takenAt"] = TimeText.Format(name.TakenAt), ["clusterId"] = $"{index.ClusterId}", ["topics"] = index.Contents.Topics,
+        ["bytes"] = index.Contents.ObjectBytes, ["hasUsers"] = index.Contents.KeyId is not null, ["incompletePartitions"] = CountIncomplete(index),
+    };
+
+    private void Warn(bool applies, string warning)
+    {
+        if (applies)
+        {
+            terminal.Error.WriteLine(warning);
+        }
+    }
+}

@@ -1,0 +1,96 @@
+using StreamHouse.Broker.Checkpoints;
+using StreamHouse.Broker.Segments;
+using StreamHouse.Client;
+using StreamHouse.Rpc.V1;
+
+namespace StreamHouse.Cli.Recovery;
+
+/// <summary>A checkpoint that the servers hold, and its objects. It reads them from the bucket if it can, and otherwise through the server.</summary>
+internal sealed class BackupSource(RetryingCaller server, BeginBackupResponse held, TextWriter messages) : IObjectStore
+{
+    private const int PartBytes = 2 << 20;
+
+    private IObjectStore? _bucket;
+
+    public Guid ClusterId { get; } = Guid.Parse(held.ClusterId);
+
+    public CheckpointName Checkpoint { get; } = CheckpointName.TryParse(held.Checkpoint.Name)
+        ?? throw new InvalidDataException("The server has checkpoints of a newer kind. Upgrade streamctl.");
+
+    public string Location => _bucket?.Location ?? "the cluster's store";
+
+    /// <summary>Asks for a checkpoint and a hold. The caller must end it with <see cref="EndAsync"/>.</summary>
+    public static async Task<BackupSource> BeginAsync(StreamHouseClient client, DateTimeOffset? at, string target, TextWriter messages, CancellationToken ct)
+    {
+        BeginBackupRequest request = new() { Target = target };
+        if (at is { } time)
+        {
+            request.AtMs = time.ToUnixTimeMilliseconds();
+        }
+        return new BackupSource(client.Recovery.Caller, await client.Recovery.Caller.CallOnceAsync(RecoveryService.BeginBackup, request, ct), messages);
+    }
+
+    /// <summary>Uses a bucket from now on, if it has the checkpoint.</summary>
+    public async Task TryBucketAsync(IObjectStore bucket, CancellationToken ct)
+    {
+        try
+        {
+            await bucket.ReadAsync(CheckpointFiles.Of(bucket, ClusterId).IndexKey(held.Checkpoint.Name), 0, new byte[1], ct);
+            _bucket = bucket;
+        }
+        catch (ObjectStoreException e)
+        {
+            messages.WriteLine($"Reading through the server, because {bucket.Location} does not give the checkpoint: {e.Message}");
+        }
+    }
+
+    public Task RenewAsync(CancellationToken ct) =>
+        server.CallAsync(RecoveryService.RenewBackup, new RenewBackupRequest { Hold = held.Hold }, isRepeatable: true, ct);
+
+    public async Task EndAsync(bool isComplete)
+    {
+        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(isComplete ? 30 : 3));
+        try
+        {
+            await server.CallAsync(RecoveryService.EndBackup, new EndBackupRequest { Hold = held.Hold, IsComplete = isComplete }, isRepeatable: true, limit.Token);
+        }
+        catch (Exception e) when (e is StreamHouseException or OperationCanceledException)
+        {
+            messages.WriteLine("The server has not learned how this backup ended. Its hold expires within ten minutes.");
+        }
+    }
+
+    public async Task<int> ReadAsync(string key, long position, Memory<byte> destination, CancellationToken ct)
+    {
+        try
+        {
+            return await (_bucket?.ReadAsync(key, position, destination, ct) ?? ReadFromServerAsync(key, position, destination, ct));
+        }
+        catch (ObjectNotFoundException)
+        {
+            // It may be parked on the servers' disks.
+            return await ReadFromServerAsync(key, position, destination, ct);
+        }
+    }
+
+    public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct) => throw new NotSupportedException();
+
+    public Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, string? after, int limit, CancellationToken ct) => throw new NotSupportedException();
+
+    public Task DeleteAsync(string key, CancellationToken ct) => throw new NotSupportedException();
+
+    public Task CheckAsync(CancellationToken ct) => RenewAsync(ct);
+
+    private async Task<int> ReadFromServerAsync(string key, long position, Memory<byte> destination, CancellationToken ct)
+    {
+        int length = 0;
+        for (int read = PartBytes; read == PartBytes && length < destination.Length; length += read)
+        {
+            ReadBackupObjectRequest request = new() { Key = key, Position = position + length, BytesMax = Math.Min(PartBytes, destination.Length - length) };
+            ReadOnlyMemory<byte> part = (await server.CallAsync(RecoveryService.ReadBackupObject, request, isRepeatable: true, ct)).Data.Memory;
+            part.CopyTo(destination[length..]);
+            read = part.Length;
+        }
+        return length;
+    }
+}

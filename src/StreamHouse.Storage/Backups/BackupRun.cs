@@ -1,0 +1,107 @@
+using StreamHouse.Broker.Checkpoints;
+using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts;
+using StreamHouse.Storage.Checkpoints;
+
+namespace StreamHouse.Storage.Backups;
+
+/// <summary>Copies a held checkpoint and its objects into a vault. The index comes last, so an interrupted run is no backup, and harms none.</summary>
+/// <param name="source">The cluster's objects.</param>
+/// <param name="renewHold">Renews the hold on the checkpoint.</param>
+public sealed class BackupRun(IObjectStore source, Vault vault, Func<CancellationToken, Task> renewHold, RecoveryContext context)
+{
+    private static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(30);
+
+    private readonly CheckpointFiles _files = CheckpointFiles.Of(source, vault.ClusterId);
+    private readonly VaultLock _lock = new(vault, prunes: false, context);
+
+    /// <summary>Runs or continues the backup.</summary>
+    public async Task<BackupReport> RunAsync(CheckpointName name, CancellationToken ct)
+    {
+        await vault.RequireOwnAsync(ct);
+        CheckpointIndex index = await _files.ReadIndexAsync(name, ct);
+        using NeededObjects objects = new(context.Clock);
+        using (CheckpointDatabase tables = await CheckpointDatabase.LoadAsync(_files, index, key: null, context.Clock, ct))
+        {
+            tables.RequireNoGaps();
+            objects.Add(tables);
+        }
+        ObjectTransfer transfer = new(objects, vault.ClusterId, source, context);
+        return new BackupReport(name, index, objects.Total, await (context.IsDryRun ? transfer.CopyAsync(vault.Store, ct) : StoreAsync()));
+
+        async Task<ObjectCount> StoreAsync()
+        {
+            try
+            {
+                if (await _lock.TakeAsync(ct) is { } rival)
+                {
+                    throw new BrokerException(
+                        BrokerErrorCode.Overloaded, $"Another run is deleting old backups. If it was killed, its lock '{rival}' expires within ten minutes.");
+                }
+                ObjectCount copied = await WhileRenewingAsync(token => CopyAsync(index, transfer, objects, token), ct);
+                await _lock.KeepAsync(ct);
+                await vault.Store.EnsureAsync(vault.Files.IndexKey(index.Name), index.Encode(), context.Clock, ct);
+                await vault.Files.ReadIndexAsync(name, ct);
+                return copied;
+            }
+            finally
+            {
+                await _lock.ReleaseAsync();
+            }
+        }
+    }
+
+    private async Task<ObjectCount> CopyAsync(CheckpointIndex index, ObjectTransfer transfer, NeededObjects objects, CancellationToken ct)
+    {
+        ObjectCount copied = await transfer.CopyAsync(vault.Store, ct);
+        await using IAsyncEnumerator<byte[]> copies = vault.Files.ReadPartsAsync(index, ct).GetAsyncEnumerator(ct);
+        int number = 0;
+        await foreach (byte[] part in _files.ReadPartsAsync(index, ct))
+        {
+            await vault.Store.EnsureAsync(vault.Files.PartKey(index.Name, number++), part, context.Clock, ct);
+            await copies.MoveNextAsync();
+        }
+        await objects.RequireAllAsync(vault.Store, vault.ClusterId, ct);
+        return copied;
+    }
+
+    // A failed renewal cancels the work, and its error replaces the cancellation.
+    private async Task<T> WhileRenewingAsync<T>(Func<CancellationToken, Task<T>> work, CancellationToken ct)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        Task renewing = RenewAsync(stop, ct);
+        try
+        {
+            return await work(stop.Token);
+        }
+        finally
+        {
+            stop.Cancel();
+            await renewing;
+        }
+    }
+
+    private async Task RenewAsync(CancellationTokenSource stop, CancellationToken ct)
+    {
+        try
+        {
+            while (true)
+            {
+                await Task.Delay(RenewInterval, context.Clock, stop.Token);
+                await _lock.KeepAsync(ct);
+                await renewHold(stop.Token);
+            }
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // The work has ended.
+        }
+        finally
+        {
+            stop.Cancel();
+        }
+    }
+}
+
+/// <summary>A backup, with all its objects and those that this run has copied.</summary>
+public sealed record BackupReport(CheckpointName Name, CheckpointIndex Index, ObjectCount Objects, ObjectCount Copied);

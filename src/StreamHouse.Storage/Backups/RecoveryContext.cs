@@ -1,0 +1,23 @@
+using StreamHouse.Broker;
+using StreamHouse.Storage.Checkpoints;
+
+namespace StreamHouse.Storage.Backups;
+
+/// <summary>What backups, restores and drills get from the program that runs them.</summary>
+public sealed record RecoveryContext(TimeProvider Clock, IRandomSource Random)
+{
+    /// <summary>Chooses the newest checkpoint at or before this time.</summary>
+    public DateTimeOffset? At { get; init; }
+
+    /// <summary>Whether to run the checks, and change nothing.</summary>
+    public bool IsDryRun { get; init; }
+
+    /// <summary>Decrypts the users.</summary>
+    public RecoveryKey? Key { get; init; }
+
+    /// <summary>Gets a sentence when a long step begins.</summary>
+    public Action<string> Announce { get; init; } = static _ => { };
+
+    /// <summary>Gets the finished objects, and all. Its calls never overlap.</summary>
+    public Action<ObjectCount, ObjectCount> Progress { get; init; } = static (_, _) => { };
+}

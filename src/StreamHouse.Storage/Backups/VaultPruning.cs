@@ -1,0 +1,81 @@
+using StreamHouse.Broker.Async;
+using StreamHouse.Broker.Checkpoints;
+using StreamHouse.Broker.Segments;
+using StreamHouse.Storage.Checkpoints;
+
+namespace StreamHouse.Storage.Backups;
+
+/// <summary>Deletes the oldest backups: first their indexes, then the objects that no index needs.</summary>
+public sealed class VaultPruning(Vault vault, RecoveryContext context)
+{
+    private const int DeletesAtOnce = 16;
+
+    private readonly VaultLock _lock = new(vault, prunes: true, context);
+
+    /// <summary>Keeps a number of backups. The one that was just made stays, also if it is not among the newest.</summary>
+    public async Task<PruningReport> RunAsync(int keep, CheckpointName made, CancellationToken ct)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
+        List<CheckpointName> old = [.. (await vault.ListAsync(ct)).Union([made]).OrderBy(name => name.TakenAt).SkipLast(keep).Except([made])];
+        if (context.IsDryRun)
+        {
+            return new PruningReport(old, default, IsPostponed: false);
+        }
+        foreach (CheckpointName name in old)
+        {
+            await vault.Store.DeleteAsync(vault.Files.IndexKey(name.ToString()), ct);
+        }
+        try
+        {
+            return await _lock.TakeAsync(ct) is null ? new(old, await DeleteUnneededAsync(ct), IsPostponed: false) : new(old, default, IsPostponed: true);
+        }
+        finally
+        {
+            await _lock.ReleaseAsync();
+        }
+    }
+
+    private async Task<ObjectCount> DeleteUnneededAsync(CancellationToken ct)
+    {
+        List<(CheckpointName Name, string Key, bool IsIndex)> files = await vault.Files.ListObjectsAsync(ct);
+        List<CheckpointName> kept = [.. files.Where(file => file.IsIndex).Select(file => file.Name)];
+        using NeededObjects needed = new(context.Clock);
+        foreach (CheckpointName name in kept)
+        {
+            CheckpointIndex index = await vault.Files.ReadIndexAsync(name, ct);
+            using CheckpointDatabase tables = await CheckpointDatabase.LoadAsync(vault.Files, index, key: null, context.Clock, ct);
+            needed.Add(tables);
+            await _lock.KeepAsync(ct);
+        }
+        List<string> due = [.. files.Where(file => !kept.Contains(file.Name)).Select(file => file.Key)];
+        ObjectCount deleted = default;
+        await foreach (StoredObject stored in vault.Store.ListAllAsync(SegmentKeys.DataPrefix(vault.ClusterId), ct))
+        {
+            if (SegmentKeys.IsSegment(vault.ClusterId, stored.Key) && !needed.Contains(stored.Key))
+            {
+                due.Add(stored.Key);
+                deleted = deleted.With(stored.Bytes);
+            }
+            await (due.Count >= DeletesAtOnce ? DeleteAsync(due, ct) : _lock.KeepAsync(ct));
+        }
+        await DeleteAsync(due, ct);
+        return deleted;
+    }
+
+    private async Task DeleteAsync(List<string> keys, CancellationToken ct)
+    {
+        foreach (string[] some in keys.Chunk(DeletesAtOnce))
+        {
+            await _lock.KeepAsync(ct);
+            await TaskWaits.AllAsync(some.Select(async key =>
+            {
+                await vault.Store.DeleteAsync(key, ct);
+                return key;
+            }));
+        }
+        keys.Clear();
+    }
+}
+
+/// <summary>The deleted backups and objects. With <paramref name="IsPostponed"/>, the objects stay because another run has a lock.</summary>
+public sealed record PruningReport(IReadOnlyList<CheckpointName> Backups, ObjectCount Objects, bool IsPostponed);

@@ -1,0 +1,89 @@
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Storage.Metadata;
+using StreamHouse.Storage.Migrating;
+
+namespace StreamHouse.Storage.Checkpoints;
+
+/// <summary>Exports the tables of <see cref="MetadataTable.All"/>. So a new table is in every checkpoint, unless it is left out here.</summary>
+internal sealed class TableExport(SnapshotReader read, Guid hold, RecoveryKey? key) : ITableExport
+{
+    private const string Offsets = "group_offsets";
+    private const string Rules = "access_rules";
+    private const string IsOfUser = "(id LIKE 'user:%' OR id LIKE 'logouts:%')";
+
+    // These describe running servers and their disks, or are only statistics.
+    private static readonly string[] LeftOut =
+        ["sessions", "maintenance", "topic_usage", "usage_reports", "holds", "raft_cluster", "raft_nodes", "object_copies", "control_objects"];
+
+    private readonly PartSpool _spool = new();
+    private string? _offsetsMark;
+    private long _rows;
+
+    public async Task<bool> ReadOffsetsEarlyAsync(CancellationToken ct)
+    {
+        await read(
+            session => session.Scalar("SELECT 1 FROM topics WHERE deleted_at IS NULL AND durability <> 'object' LIMIT 1") is not null
+                && AddOffsets(session, ct),
+            ct);
+        return _offsetsMark is not null;
+    }
+
+    public async Task<TableSnapshot> TakeSnapshotAsync(CancellationToken ct)
+    {
+        TableSnapshot? snapshot = null;
+        await read(session => (snapshot = TakeSnapshot(session, ct)) is not null, ct);
+        return snapshot!;
+    }
+
+    public IEnumerable<byte[]> ReadParts() => _spool.ReadParts();
+
+    public void Dispose() => _spool.Dispose();
+
+    private TableSnapshot TakeSnapshot(SqlSession session, CancellationToken ct)
+    {
+        // The first statement fixes the snapshot, so the clock comes second.
+        if (session.Scalar("SELECT 1 FROM holds WHERE id = @id", ("@id", hold)) is null)
+        {
+            throw new MetadataUnavailableException("This server's view of the metadata lacks the hold of the checkpoint.");
+        }
+        var takenAt = DateTimeOffset.FromUnixTimeMilliseconds(session.Scalar($"SELECT {session.Dialect.Now}")!.Value);
+        if (session.Scalar("SELECT max(version) FROM schema_version") != Migrations.Current)
+        {
+            throw new MetadataUnavailableException("The metadata has the schema of another version. Finish the upgrade.");
+        }
+        foreach (MetadataTable table in MetadataTable.All.Where(t => t.Name != Offsets && !LeftOut.Contains(t.Name)))
+        {
+            string condition = table.Name switch { "objects" => "deleted_at IS NULL", Rules => $"id <> 'secret' AND NOT {IsOfUser}", _ => "1 = 1" };
+            Add(session, table.Name, condition, encrypting: null, ct);
+        }
+        if (_offsetsMark is null)
+        {
+            AddOffsets(session, ct);
+        }
+        if (key is not null)
+        {
+            Add(session, Rules, IsOfUser, key, ct);
+        }
+        CheckpointContents contents = new(
+            Migrations.Current, _rows, CheckpointDatabase.ListTopics(session).Count, ObjectSql.Measure(session).Bytes,
+            session.Scalar("""SELECT 1 FROM access_rules WHERE id = 'secret' AND document LIKE '%"hasLogins":true%'""") is not null, key?.Id);
+        return new(takenAt, session.Scalar("SELECT version FROM membership")!.Value, MarkSql.Read(session) with { Offsets = _offsetsMark! }, contents);
+    }
+
+    private bool AddOffsets(SqlSession session, CancellationToken ct)
+    {
+        Add(session, Offsets, "1 = 1", encrypting: null, ct);
+        _offsetsMark = MarkSql.ReadOffsets(session);
+        return true;
+    }
+
+    private void Add(SqlSession session, string table, string condition, RecoveryKey? encrypting, CancellationToken ct)
+    {
+        foreach ((ArraySegment<byte> page, int rows) in RowPage.Encode(session, table, MetadataTable.All.First(t => t.Name == table).Columns, condition))
+        {
+            ct.ThrowIfCancellationRequested();
+            _spool.Add(page, encrypting);
+            _rows += rows;
+        }
+    }
+}

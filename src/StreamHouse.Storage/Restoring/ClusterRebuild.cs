@@ -1,0 +1,48 @@
+using StreamHouse.Broker.Checkpoints;
+using StreamHouse.Broker.Ownership;
+using StreamHouse.Broker.Segments;
+using StreamHouse.Storage.Backups;
+using StreamHouse.Storage.Checkpoints;
+
+namespace StreamHouse.Storage.Restoring;
+
+/// <summary>Fills an empty database from the bucket alone.</summary>
+public sealed class ClusterRebuild(RestoreTarget target, RecoveryContext context)
+{
+    /// <summary>Runs the rebuild. If it finds losses that are not accepted, it changes nothing, and its report is not installed.</summary>
+    /// <param name="cluster">Chooses among the clusters of a shared bucket.</param>
+    public async Task<RestoreReport> RunAsync(Guid? cluster, bool acceptsLoss, CancellationToken ct)
+    {
+        target.RequireEmpty();
+        Guid clusterId = await BucketReplay.FindClusterAsync(target.Objects, cluster, ct);
+        await ClusterMarker.VerifyAsync(target.Objects, clusterId, manifestHasObjects: true, allowOtherClusters: true, ct);
+        BucketClaim? claim = context.IsDryRun ? null : await AwaitSilenceAsync(clusterId, ct);
+        return await new BucketReplay(target.Objects, clusterId, target.NodeLog, target.IsFleet, context) { MayBeLive = claim is null }.UseAsync(
+            async (tables, report) =>
+            {
+                if (claim is null || (report.Losses.Count > 0 && !acceptsLoss))
+                {
+                    return report;
+                }
+                await claim.ClaimAsync(tables.Store, known: 0, ct);
+                string note = $"from the checkpoint of {CheckpointName.Format(report.Checkpoint.TakenAt)}, with {report.Losses.Count} losses, by {target.Operator}";
+                tables.Write(session => RestoredTables.Finish(session, isRebuild: true, note));
+                target.Install(tables.Session, ct);
+                return report with { IsInstalled = true };
+            },
+            ct);
+    }
+
+    // A wrong key or time must not take minutes to show.
+    private async Task<BucketClaim> AwaitSilenceAsync(Guid clusterId, CancellationToken ct)
+    {
+        var files = CheckpointFiles.Of(target.Objects, clusterId);
+        List<CheckpointName> all = await files.ListAsync(ct);
+        CheckpointName name = CheckpointName.Choose(all, context.At);
+        CheckpointDatabase.RequireReadable((await name.UseAsync(all, () => files.ReadIndexAsync(name, ct))).Contents, context.Key);
+        target.Open();
+        return await BucketClaim.AwaitSilenceAsync(
+            clusterId, target.Objects, context.Clock, context.Random,
+            wait => context.Announce($"Waiting up to {wait.TotalSeconds:0} s, to be sure that no server uses {target.Objects.Location}."), ct);
+    }
+}

@@ -1,0 +1,136 @@
+using StreamHouse.Broker.Checkpoints;
+using StreamHouse.Client;
+using StreamHouse.IntegrationTests.Cli;
+
+namespace StreamHouse.IntegrationTests.Recovery;
+
+public sealed class BackupTests
+{
+    [Fact]
+    public async Task Backups_are_incremental_and_each_restores_its_own_time()
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync();
+        await rig.RunAsync($"backup create --to {rig.Vault} --dry-run", 0, "Can back up");
+        Directory.Exists(rig.Vault).ShouldBeFalse();
+        await rig.CommitAsync(2);
+        string first = await rig.TimeOfAsync($"backup create --to {rig.Vault}");
+        await rig.RunAsync("produce orders later");
+        await rig.RunAsync($"backup create --to {rig.Vault}", 0, "Copied: 1 object ", "100 %");
+        await rig.RunAsync("checkpoint list", 0, "The newest backup is from");
+        (await rig.RunAsync($"backup list --from {rig.Vault} -o json")).Json.GetArrayLength().ShouldBe(2);
+        string[] before = RecoveryRig.Fingerprint(rig.Vault);
+        await rig.RunAsync($"cluster drill --from {rig.Vault}", 0, "can be restored", "everything after the checkpoint", "Took");
+        string restore = $"cluster restore --from {rig.Vault} --data-dir {rig.PathOf("b")} --at";
+        await rig.RunAsync($"{restore} 2h", 3, first);
+        await rig.RunAsync($"{restore} {first} --dry-run", 0, "Can restore", first);
+        Directory.Exists(rig.PathOf("b")).ShouldBeFalse();
+
+        await rig.RunAsync($"{restore} {first}", 0, "Remove them again");
+
+        RecoveryRig.Fingerprint(rig.Vault).ShouldBe(before);
+        await rig.RunAsync($"{restore} {first}", 1, "is in use");
+        await rig.StartSingleAsync("b");
+        await rig.Servers.ShouldServeAsync("b");
+        (await rig.ReadOffsetAsync("b")).ShouldBe(2);
+        CliRun third = await rig.RunAsync($"backup create --to {rig.Vault} --keep 1 -o json");
+        third.Json.GetProperty("deletedBackups").GetInt32().ShouldBe(2);
+        RecoveryRig.FilesIn(rig.Vault, "*.seg").Length.ShouldBe(third.Json.GetProperty("objects").GetInt32());
+        await rig.RunAsync($"backup verify --from {rig.Vault} --deep");
+    }
+
+    [Fact]
+    public async Task Damage_names_its_key_and_the_older_backup_which_an_interrupted_restore_can_then_take()
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync();
+        string first = await rig.TimeOfAsync($"backup create --to {rig.Vault}");
+        string[] older = RecoveryRig.FilesIn(rig.Vault);
+        await rig.RunAsync("produce orders later");
+        await rig.RunAsync($"backup create --to {rig.Vault}");
+        string restore = $"cluster restore --from {rig.Vault} --data-dir {rig.PathOf("b")}";
+
+        foreach (string file in RecoveryRig.FilesIn(rig.Vault).Except(older))
+        {
+            RecoveryRig.FlipByte(file, 130);
+            foreach (string line in new[] { $"backup verify --deep --from {rig.Vault}", $"cluster drill --from {rig.Vault}", restore })
+            {
+                await rig.RunAsync(line, 5, Path.GetFileName(file), first);
+            }
+            RecoveryRig.FlipByte(file, 130);
+        }
+
+        await Should.ThrowAsync<Exception>(rig.StartSingleAsync("b"));
+        await rig.RunAsync($"{restore} --at {first}");
+        await File.WriteAllTextAsync(older[^1], "short");
+        await rig.RunAsync($"backup verify --from {rig.Vault}", 5, "It has 5 bytes");
+        await rig.RunAsync($"backup create --to {rig.Vault}", 0, "Copied: 1 object ");
+        await rig.StartSingleAsync("b");
+        await rig.Servers.ShouldServeAsync("b");
+    }
+
+    [Fact]
+    public async Task Wrong_places_and_newer_schemas_are_refused_before_any_write()
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync();
+        await rig.RunAsync($"backup create --to {rig.PathOf("a", "objects")} --keep 1", 1, "is the store of the servers");
+        foreach (string typo in new[] { "s3:/vault", "gs://vault", "s3://", "$VAULT/x", "" })
+        {
+            await rig.RunAsync($"backup create --to {typo}", 2);
+        }
+        await rig.RunAsync($"backup list --from {rig.Vault}", 3, "no complete backup");
+        await rig.RunAsync($"backup create --to {rig.Vault}");
+        await rig.RunAsync($"cluster restore --from {rig.Vault}", 2, "--data-dir");
+        await rig.RunAsync($"cluster restore --from {rig.Vault} --data-dir {rig.PathOf("a")}", 1, "is in use");
+        await rig.LoseDatabaseAsync();
+        await rig.RunAsync($"cluster restore --from {rig.Vault} --data-dir {rig.PathOf("a")}", 1, "'streamctl cluster rebuild' loses less");
+
+        string[] before = RecoveryRig.Fingerprint(rig.Vault);
+        await rig.StartSingleAsync("other");
+        await rig.RunAsync($"backup create --to {rig.Vault} --keep 1", 1, "has the backups of cluster");
+        RecoveryRig.Fingerprint(rig.Vault).ShouldBe(before);
+
+        string file = RecoveryRig.FilesIn(rig.Vault, "*.json").Single();
+        CheckpointIndex index = CheckpointIndex.TryDecode(await File.ReadAllBytesAsync(file))!;
+        await File.WriteAllBytesAsync(file, (index with { Contents = index.Contents with { Schema = 999 } }).Encode());
+        await rig.RunAsync($"cluster restore --from {rig.Vault} --data-dir {rig.PathOf("b")}", 1, "schema version 999");
+        Directory.Exists(rig.PathOf("b")).ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task Users_need_the_key_and_a_restored_server_keeps_logins_rights_and_masks()
+    {
+        await using RecoveryRig rig = new();
+        (string key, string wrong) = (rig.PathOf("key"), rig.PathOf("wrong"));
+        await File.WriteAllTextAsync(key, new string('k', 40));
+        await File.WriteAllTextAsync(wrong, new string('w', 40));
+        (rig.Variables["STREAMHOUSE_USER"], rig.Variables["STREAMHOUSE_PASSWORD"]) = ("admin", "a password of a test");
+        rig.Servers.Login = new LoginOptions { User = "admin", Password = "a password of a test" };
+        await rig.Servers.ShouldRefuseAsync("a", [$"Recovery:KeyFile={key}.missing"], 2, "KeyFile");
+        await rig.StartSingleAsync("a", $"Recovery:KeyFile={key}", "Security:CreateAdmin=true", "Security:AdminPassword=a password of a test");
+        await rig.Servers.CreateTopicAsync();
+        await rig.RunAsync("acl add alice read --topic orders");
+        await using (StreamHouseClient client = rig.Servers.Connect("a"))
+        {
+            await client.Records.SetMasksAsync("orders", new RecordMasks { Headers = ["card"] });
+        }
+        await rig.RunAsync("topic branch orders trial");
+        await rig.RunAsync($"backup create --to {rig.Vault}");
+        string restore = $"cluster restore --from {rig.Vault} --data-dir";
+
+        await rig.RunAsync($"{restore} {rig.PathOf("b")} --key-file {wrong}", 1, "another key");
+        await File.WriteAllTextAsync(key, new string('k', 40) + "\r\n", System.Text.Encoding.Unicode);
+        await rig.RunAsync($"{restore} {rig.PathOf("b")} --key-file {key}", 0, "1 user");
+        await rig.RunAsync($"{restore} {rig.PathOf("c")}", 0, "all users, without --key-file", "--create-admin");
+
+        await rig.StartSingleAsync("b");
+        await rig.RunAsync("acl list", 0, "alice");
+        await using (StreamHouseClient client = rig.Servers.Connect("b"))
+        {
+            (await client.Records.GetRulesAsync("trial")).Masks.Headers.ShouldBe(["card"]);
+        }
+        await rig.StartSingleAsync("c");
+        await rig.RunAsync("topic list", 7);
+        await rig.Servers.StopAllAsync();
+        string audit = await File.ReadAllTextAsync(rig.PathOf("a", "audit.jsonl")) + await File.ReadAllTextAsync(rig.PathOf("b", "audit.jsonl"));
+        Array.ForEach(["branch_topic", "begin_backup", "end_backup", "restore_cluster"], action => audit.ShouldContain(action));
+    }
+}

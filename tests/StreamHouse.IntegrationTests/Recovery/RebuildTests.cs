@@ -1,0 +1,55 @@
+namespace StreamHouse.IntegrationTests.Recovery;
+
+public sealed class RebuildTests
+{
+    [Fact]
+    public async Task Rebuild_finds_later_records_partitions_and_topics_and_the_tail_in_the_node_log()
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync();
+        await rig.RunAsync("topic create grown -p 1 --durability object");
+        await rig.TimeOfAsync();
+        string[] kept = rig.ListCheckpointFiles();
+        await rig.RunAsync("topic alter grown -p 3");
+        await rig.RunAsync("produce grown added --partition 2");
+        await rig.RunAsync("topic create late -p 1 --durability object");
+        await rig.RunAsync("produce late one two");
+        await rig.RunAsync($"cluster drill --data-dir {rig.PathOf("a")}", 0, "can be rebuilt", "1 local or quorum topic");
+        await rig.Servers.WriteAsync("a");
+        await rig.LoseDatabaseAsync(kept);
+        (await Should.ThrowAsync<Exception>(rig.StartSingleAsync("a"))).Message.ShouldContain("streamctl cluster rebuild");
+
+        string name = (await rig.RunAsync($"cluster rebuild --data-dir {rig.PathOf("a")} -o json"))
+            .Json.GetProperty("recoveredTopics")[0].GetProperty("name").GetString()!;
+
+        await rig.StartSingleAsync("a");
+        await rig.Servers.ShouldServeAsync("a");
+        (await rig.ReadAsync("grown")).ShouldBe(["added"]);
+        await rig.RunAsync($"topic branch {name} late");
+        (await rig.ReadAsync("late")).ShouldBe(["one", "two"]);
+    }
+
+    [Fact]
+    public async Task Gap_stops_the_rebuild_until_the_loss_is_accepted_and_an_older_checkpoint_replaces_a_damaged_one()
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync("Topics:DurabilityDefault=Object", "Merging:Enabled=false");
+        string older = await rig.TimeOfAsync();
+        await rig.TimeOfAsync();
+        string[] kept = rig.ListCheckpointFiles();
+        await rig.Servers.WriteAsync("a");
+        await rig.LoseDatabaseAsync(kept);
+        File.Delete(RecoveryRig.FilesIn(rig.PathOf("a"), "*.seg")[4]);
+        await File.WriteAllTextAsync(kept[^1], "");
+        string[] before = RecoveryRig.Fingerprint(rig.PathOf("a", "objects"));
+        string rebuild = $"cluster rebuild --data-dir {rig.PathOf("a")}";
+
+        await rig.RunAsync(rebuild, 5, Path.GetFileName(kept[^1]), older);
+        await rig.RunAsync($"{rebuild} --at {older}", 5, "orders/0 at offset 4", "--accept-loss");
+        await rig.RunAsync($"cluster drill --from {rig.PathOf("a")} --at {older}", 5, "only in part");
+        RecoveryRig.Fingerprint(rig.PathOf("a", "objects")).ShouldBe(before);
+        await rig.RunAsync($"{rebuild} --at {older} --accept-loss");
+
+        rig.Servers.Written = 4;
+        await rig.StartSingleAsync("a");
+        await rig.Servers.ShouldServeAsync("a");
+    }
+}

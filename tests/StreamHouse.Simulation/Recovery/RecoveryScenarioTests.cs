@@ -1,0 +1,16 @@
+using StreamHouse.Simulation.Runner;
+
+namespace StreamHouse.Simulation.Recovery;
+
+public sealed class RecoveryScenarioTests
+{
+    public static TheoryData<string> Incidents => [.. RecoveryIncident.All.Select(incident => incident.Name)];
+
+    [Theory]
+    [MemberData(nameof(Incidents))]
+    public void Each_checkpoint_matches_the_model_and_keeps_its_objects(string scenario)
+    {
+        StringWriter output = new();
+        SimulationRunner.Run(["--scenario", scenario, "--seeds", $"1..{TestSeeds.Count}", "--no-shrink"], output).ShouldBe(0, output.ToString());
+    }
+}
