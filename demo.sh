@@ -3,12 +3,13 @@
 #   ./demo.sh complete               one server: three topics, 90 records, and the objects that hold them
 #   ./demo.sh distributed [--keep]   three agents and two API servers over PostgreSQL and S3. One of each is killed. --keep leaves them running
 #   ./demo.sh cluster [--keep]       three nodes and nothing else. They are killed, wiped and replaced under load. --keep leaves them running
+#   ./demo.sh recovery               a fleet under load loses a topic, gets bad records, loses its database, and then loses everything
 set -euo pipefail
 cd "$(dirname "$0")"
 
 case ${1:-} in
-  complete | distributed | cluster) ;;
-  *) sed -n '2,5p' "$0" >&2; exit 2 ;;
+  complete | distributed | cluster | recovery) ;;
+  *) sed -n '2,6p' "$0" >&2; exit 2 ;;
 esac
 eng/test-tools.sh
 ./build.sh

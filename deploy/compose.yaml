@@ -22,6 +22,7 @@ x-api-settings: &api-settings
 
 x-server: &server
   read_only: true
+  tmpfs: [/tmp]
   cap_drop: [ALL]
   restart: unless-stopped
   stop_grace_period: 30s

@@ -1,4 +1,4 @@
-# The agents lead the partitions. A StatefulSet keeps their names, so a restarted agent gets its partitions back. They need no volumes.
+# The agents lead the partitions. A StatefulSet keeps their names, so a restarted agent gets its partitions back. They keep no data.
 apiVersion: v1
 kind: Service
 metadata:
@@ -84,6 +84,9 @@ spec:
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
+          # Only large checkpoints and branches need it.
+          volumeMounts: [{ name: tmp, mountPath: /tmp }]
+      volumes: [{ name: tmp, emptyDir: {} }]
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

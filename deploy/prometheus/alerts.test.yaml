@@ -392,3 +392,45 @@ tests:
             exp_annotations:
               summary: Replicas have been moving for half an hour.
               runbook: docs/operate/monitoring.md#streamhousemovestuck
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_checkpoint_overdue_seconds{job="bad",instance="a"}', values: 0x4 60+60x35 }
+      - { series: 'streamhouse_checkpoint_overdue_seconds{job="good",instance="a"}', values: 0x4 1 0x35 }
+    alert_rule_test:
+      - { alertname: StreamHouseCheckpointOverdue, eval_time: 14m, exp_alerts: [] }
+      - alertname: StreamHouseCheckpointOverdue
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: bad }
+            exp_annotations:
+              summary: Changes have waited ten minutes for a checkpoint.
+              runbook: docs/operate/monitoring.md#streamhousecheckpointoverdue
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_checkpoints_dropped{job="bad",instance="a"}', values: 0x4 1x35 }
+      - { series: 'streamhouse_checkpoints_dropped{job="good",instance="a"}', values: 0x4 1 0x35 }
+    alert_rule_test:
+      - { alertname: StreamHouseCheckpointsDropped, eval_time: 5m, exp_alerts: [] }
+      - alertname: StreamHouseCheckpointsDropped
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: bad }
+            exp_annotations:
+              summary: All checkpoints are dropped. Nothing can be undeleted, backed up or rebuilt.
+              runbook: docs/operate/monitoring.md#streamhousecheckpointsdropped
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_backup_age_seconds{job="bad",instance="a"}', values: 0x4 99000x35 }
+      - { series: 'streamhouse_backup_age_seconds{job="good",instance="a"}', values: 0x4 1 0x35 }
+    alert_rule_test:
+      - { alertname: StreamHouseBackupOld, eval_time: 5m, exp_alerts: [] }
+      - alertname: StreamHouseBackupOld
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: bad }
+            exp_annotations:
+              summary: The newest backup is older than 26 hours.
+              runbook: docs/operate/monitoring.md#streamhousebackupold

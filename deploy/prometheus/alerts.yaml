@@ -211,3 +211,27 @@ groups:
         annotations:
           summary: "Replicas have been moving for half an hour."
           runbook: docs/operate/monitoring.md#streamhousemovestuck
+
+      - alert: StreamHouseCheckpointOverdue
+        expr: max by (job) (streamhouse_checkpoint_overdue_seconds) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Changes have waited ten minutes for a checkpoint."
+          runbook: docs/operate/monitoring.md#streamhousecheckpointoverdue
+
+      - alert: StreamHouseCheckpointsDropped
+        expr: max by (job) (streamhouse_checkpoints_dropped) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "All checkpoints are dropped. Nothing can be undeleted, backed up or rebuilt."
+          runbook: docs/operate/monitoring.md#streamhousecheckpointsdropped
+
+      - alert: StreamHouseBackupOld
+        expr: max by (job) (streamhouse_backup_age_seconds) > 26 * 3600
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The newest backup is older than 26 hours."
+          runbook: docs/operate/monitoring.md#streamhousebackupold

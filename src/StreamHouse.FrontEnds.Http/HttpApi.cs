@@ -105,6 +105,7 @@ internal static class HttpApi
         api.MapRecordActions();
         EventsEndpoint.Map(api);
         api.MapCluster();
+        RecoveryEndpoints.Map(api);
         api.MapAudit();
         api.MapInsight();
         api.MapOffsets();

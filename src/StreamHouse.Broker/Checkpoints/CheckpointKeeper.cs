@@ -99,6 +99,8 @@ internal sealed partial class CheckpointKeeper(CheckpointServices services, Func
         }
         else if ((wait = _schedule.FindWait(state)) <= TimeSpan.Zero)
         {
+            // An export that hangs must show too.
+            _gauges.Show(state with { DueSince = state.DueSince ?? state.Now });
             hasWritten = await TryWriteAsync(ct);
             (state, wait) = (await ReadAsync(ct), hasWritten ? null : CheckpointSchedule.RetryDelay);
         }

@@ -58,7 +58,7 @@ internal static class MetricGauges
         ObservedMetric.TopicGets => ("streamhouse.topic.gets", null, "Reads from the object store, by topic."),
         ObservedMetric.Checkpoints => ("streamhouse.checkpoints", null, "Checkpoints of the metadata in the object store."),
         ObservedMetric.CheckpointAge => ("streamhouse.checkpoint.age", "s", "Age of the newest checkpoint. It grows while nothing changes."),
-        ObservedMetric.CheckpointOverdue => ("streamhouse.checkpoint.overdue", "s", "Time since a checkpoint was first tried in vain, or 0."),
+        ObservedMetric.CheckpointOverdue => ("streamhouse.checkpoint.overdue", "s", "Time since a checkpoint became due, or 0."),
         ObservedMetric.CheckpointsDropped => ("streamhouse.checkpoints.dropped", null, "1 while all checkpoints are given up, so that objects can be deleted."),
         ObservedMetric.HeldBytes => ("streamhouse.checkpoint.held", "By", "Size of the deleted and replaced objects that checkpoints keep."),
         ObservedMetric.BackupAge => ("streamhouse.backup.age", "s", "Age of the newest backup's checkpoint. Absent before the first backup."),

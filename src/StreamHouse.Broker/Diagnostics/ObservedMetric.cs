@@ -72,7 +72,7 @@ public enum ObservedMetric
     /// <summary>Age of the newest checkpoint. It grows while nothing changes.</summary>
     CheckpointAge,
 
-    /// <summary>Time since a checkpoint was first tried in vain, or 0.</summary>
+    /// <summary>Time since a checkpoint became due, or 0.</summary>
     CheckpointOverdue,
 
     /// <summary>1 while all checkpoints are given up, so that objects can be deleted.</summary>

@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
 
@@ -85,6 +86,16 @@ internal static class BranchSql
         session.Execute("UPDATE topics SET name = @name, deleted_at = NULL, kept_in = NULL, changed = @version WHERE id = @id", name, version, id);
         session.Execute("DELETE FROM holds WHERE id = @id", id);
         return replicas is null || ReplicaSql.Place(session, topic.Id, topic.Partitions, replicas);
+    }
+
+    /// <summary>Refuses the session of a program that would take the objects of a branch for damaged.</summary>
+    public static void RefuseOlder(SqlSession session, Session process)
+    {
+        if (!process.KnowsCheckpoints
+            && session.Query("SELECT name FROM topics WHERE origin IS NOT NULL AND deleted_at IS NULL LIMIT 1", row => row.Text(0)) is [string branch])
+        {
+            throw new BrokerException(BrokerErrorCode.InvalidConfig, $"Topic '{branch}' was made from a checkpoint. Upgrade this server to read it.");
+        }
     }
 
     public static List<string> ListRelatives(SqlSession session, TopicId topic) => session.Query(

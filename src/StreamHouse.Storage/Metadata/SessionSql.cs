@@ -65,6 +65,7 @@ internal static class SessionSql
             ("@transactions", process.KnowsTransactions ? 1 : 0), ("@quorums", process.KnowsQuorums ? 1 : 0), ("@holder", process.Holder),
             ("@checkpoints", process.KnowsCheckpoints ? 1 : 0),
             ("@settings", SqlJson.Write(process.SharedSettings)), ("@alone", process.IsAlone ? 1 : 0), ("@ttl", (long?)timeToLive?.TotalMilliseconds));
+        BranchSql.RefuseOlder(session, process);
         HolderSql.Register(session, process, registered);
         BrokerIdSql.Assign(session, process, number, registered);
         return number;

@@ -12,6 +12,7 @@ public sealed class DemoTests(ITestOutputHelper output)
     [InlineData("cluster")]
     [InlineData("complete")]
     [InlineData("distributed")]
+    [InlineData("recovery")]
     public async Task Demo_succeeds(string name)
     {
         ToolRun demo = await Tool.RunAsync(Path.Combine(GuidePages.Root, "demo.sh"), [name], "", patience: TimeSpan.FromMinutes(4));

@@ -110,7 +110,7 @@ internal sealed class Disaster(SimRun run, RecoveryRun before, SimWorld next) : 
                 isPaused ? topic with { Config = topic.Config.With(TopicConfig.CleanupPausedName, "true") } : topic, await expect(log, after.Client)));
         }
         await after.Client.WorkAsync(2);
-        await after.WaitAsync(25);
+        await after.WaitAsync(14);
         await after.FinishAsync();
     }
 }

@@ -98,7 +98,7 @@ internal sealed class RecoveryClient(SimWorld world, SimRandom random)
     });
 
     /// <summary>Calls one server after the other, until one answers.</summary>
-    public async Task<T> CallAsync<T>(Func<LocalBroker, Task<T>> call, int seconds = 60)
+    public async Task<T> CallAsync<T>(Func<LocalBroker, Task<T>> call, int seconds = 20)
     {
         for (DateTimeOffset until = Now.AddMinutes(5); ; await _link.AfterFailureAsync())
         {

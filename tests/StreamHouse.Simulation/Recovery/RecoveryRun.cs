@@ -115,7 +115,7 @@ internal sealed class RecoveryRun(SimRun run, SimWorld world, Durability durabil
                 world.Nodes.Single(node => node.Process == process).Kill();
             }
         };
-        return (await Client.CallAsync(b => b.Recovery!.BranchAsync(request, CancellationToken.None), seconds: 600)).Topic;
+        return (await Client.CallAsync(b => b.Recovery!.BranchAsync(request, CancellationToken.None), seconds: 30)).Topic;
     }
 
     private async Task AddAsync(WrittenLog branch)

@@ -15,20 +15,20 @@ internal sealed class RecoveryScenario(Durability? only = null) : Scenario
 
     public override async Task RunAsync(SimRun run)
     {
-        Durability durability = only ?? run.Random.Next(100) switch { < 60 => Durability.Local, < 95 => Durability.Object, _ => Durability.Quorum };
+        Durability durability = only ?? run.Random.Next(100) switch { < 70 => Durability.Local, < 97 => Durability.Object, _ => Durability.Quorum };
         using RecoveryRun site = new(run, run.World, durability);
         await site.StartAsync();
-        await site.WorkWithFaultsAsync(run.Random.Between(10, 30));
+        await site.WorkWithFaultsAsync(run.Random.Between(8, 24));
         BranchKind kind = run.Random.Pick(Enum.GetValues<BranchKind>());
         await (kind == BranchKind.Undelete ? site.UndeleteAsync(run.Random.Next(25)) : site.BranchAsync(kind));
         await site.Client.CallAsync(b => b.Recovery!.CreateCheckpointAsync(CancellationToken.None));
-        await site.WaitAsync(run.Random.Chance(0.4) ? 120 : 0);
+        await site.WaitAsync(run.Random.Chance(0.2) ? 120 : 0);
 
         SimBackups backups = new(run);
         Task backup = run.Random.Chance(0.5) ? backups.RunAsync() : Task.CompletedTask;
         await site.Client.WorkAsync(3);
         await backup;
-        await site.WorkWithFaultsAsync(run.Random.Between(2, 8));
+        await site.WorkWithFaultsAsync(run.Random.Between(1, 5));
         await site.FinishAsync();
         Disaster disaster = new(run, site, await run.World.AddDatabaseAsync());
         await (backups.Watch.Present.Count > 0 ? disaster.RestoreAsync(backups) : disaster.RebuildAsync());

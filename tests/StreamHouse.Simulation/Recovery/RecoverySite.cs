@@ -18,7 +18,7 @@ internal sealed class RecoverySite : IDisposable
 
     private static readonly BrokerOptions Options = EngineOptions.Small with
     {
-        Recovery = new() { Interval = TimeSpan.FromSeconds(15), Window = Window },
+        Recovery = new() { Interval = TimeSpan.FromSeconds(25), Window = Window },
         Compaction = new() { Interval = TimeSpan.FromSeconds(10), DirtyWaitMax = TimeSpan.FromSeconds(5), KeyMapBytesMax = 64 << 10 },
         Merging = EngineOptions.Small.Merging with { ObjectsMin = 3 },
         Lifecycle = EngineOptions.Small.Lifecycle with { MilestoneInterval = TimeSpan.FromSeconds(10), DeleteDelay = TimeSpan.FromSeconds(15) },
