@@ -54,6 +54,8 @@ export DATABASE_URL STREAMHOUSE_ADDR STREAMHOUSE_BUCKET=demo
 new_database
 new_bucket
 start_fleet
+# Otherwise the producer would create an empty topic in the place of the deleted one.
+streamctl cluster config set auto.create.topics.enable=false >/dev/null
 streamctl topic create orders --partitions 3
 start_load
 streamctl group reset-offsets billing --topic orders --to-offset 7 --execute >/dev/null

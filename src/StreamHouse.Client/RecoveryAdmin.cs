@@ -42,9 +42,11 @@ public sealed class RecoveryAdmin
     /// <summary>Brings back a deleted topic, with its settings and group offsets.</summary>
     /// <param name="name">Another name for it.</param>
     /// <param name="id">Chooses among deleted topics of one name. Null takes the last.</param>
-    public Task<BranchInfo> UndeleteTopicAsync(string topic, string? name = null, Guid? id = null, bool dryRun = false, CancellationToken ct = default)
+    /// <param name="replace">Deletes a later topic of the same name, which can be undeleted in turn.</param>
+    public Task<BranchInfo> UndeleteTopicAsync(
+        string topic, string? name = null, Guid? id = null, bool replace = false, bool dryRun = false, CancellationToken ct = default)
     {
-        BranchTopicRequest request = new() { Topic = topic, Name = name ?? topic, Purpose = BranchPurpose.Undelete, DryRun = dryRun };
+        BranchTopicRequest request = new() { Topic = topic, Name = name ?? topic, Purpose = BranchPurpose.Undelete, Replace = replace, DryRun = dryRun };
         if (id is not null)
         {
             request.DeletedId = $"{id}";

@@ -26,8 +26,9 @@ internal static class DataWriter
         }
 
         // In a folder, the records of this second run stay in the node log.
+        string[] quiet = features.Checkpoints ? ["Recovery:Enabled=false"] : [];
         await using RunningServer server = await RunningServer.StartAsync(
-            programs, features, folder.Path, [.. storage.Settings, "LocalUploads:FlushInterval=1h"]);
+            programs, features, folder.Path, [.. storage.Settings, .. quiet, "LocalUploads:FlushInterval=1h"]);
         await WriteCodecsAsync(server, "late");
         using IProducer<string?, string?>? pending = features.Transactions ? await LeaveTransactionOpenAsync(server) : null;
         using IConsumer<string?, string?> member = server.Join("members", "objects");

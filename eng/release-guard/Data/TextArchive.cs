@@ -6,7 +6,7 @@ namespace StreamHouse.ReleaseGuard.Data;
 /// Stores files as text, byte for byte. A file is the line <c>file LENGTH PATH</c>, then a line <c>OFFSET BASE64</c> for each block
 /// that is not all zeros.
 /// </summary>
-internal static class TextArchive
+public static class TextArchive
 {
     private const int BlockBytes = 96;
 

@@ -15,14 +15,14 @@ public sealed record Programs(string Server, StreamctlRunner Streamctl)
 }
 
 /// <summary>The parts of the product that early releases lack.</summary>
-public sealed record Features(bool Logins, bool Transactions, bool Compaction, bool Fleets)
+public sealed record Features(bool Logins, bool Transactions, bool Compaction, bool Fleets, bool Checkpoints)
 {
-    public static Features All { get; } = new(true, true, true, true);
+    public static Features All { get; } = new(true, true, true, true, true);
 
     /// <summary>Reads the features from the lines of a release's <c>settings.txt</c>.</summary>
     public static Features Of(IReadOnlyCollection<string> settings)
     {
-        return new Features(Has("Security:"), Has("Transactions:"), Has("Compaction:"), Has("Postgres:"));
+        return new Features(Has("Security:"), Has("Transactions:"), Has("Compaction:"), Has("Postgres:"), Has("Recovery:"));
 
         bool Has(string section) => settings.Any(line => line.StartsWith(section, StringComparison.Ordinal));
     }

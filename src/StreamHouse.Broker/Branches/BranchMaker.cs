@@ -29,7 +29,7 @@ internal sealed class BranchMaker(
     {
         TopicName.ThrowIfInvalid(request.Source);
         TopicDescription? present = catalog.Find(request.Source);
-        TopicDescription? replaced = request.Kind == BranchKind.Restore ? present : null;
+        TopicDescription? replaced = request.Replaces ? present : null;
         topics.CheckName(request.Name, replaced);
         await RefuseReadersAsync(request, ct);
         (ChosenCheckpoint checkpoint, Guid? deleted) = await _sources.ChooseAsync(request, present, ct);
@@ -61,8 +61,8 @@ internal sealed class BranchMaker(
             string[] groups = [.. rows.Groups.Where(group => request.CopiesGroup(Unqualified(group)))];
             BranchResult result = new(
                 topic, checkpoint.Entry, rows.Leases.Sum(lease => lease.EndOffset - lease.LogStartOffset),
-                deleted is null && present is not null ? await CountLaterAsync(present, rows, ct) : 0, Array.ConvertAll(groups, Unqualified),
-                index.Incomplete.GetValueOrDefault(rows.Topic.Id.Value, []));
+                (deleted is null ? present : replaced) is { } later ? await CountLaterAsync(later, rows, ct) : 0,
+                Array.ConvertAll(groups, Unqualified), index.Incomplete.GetValueOrDefault(rows.Topic.Id.Value, []));
             if (!request.IsDryRun)
             {
                 await request.Prepare(topic);
@@ -108,7 +108,7 @@ internal sealed class BranchMaker(
     // A running member would commit its position over the restored offset, and then skip new records.
     private async Task RefuseReadersAsync(BranchRequest request, CancellationToken ct)
     {
-        if (request.Kind != BranchKind.Restore)
+        if (!request.Replaces)
         {
             return;
         }

@@ -39,7 +39,7 @@ internal sealed class CheckpointRequests(CheckpointServices services, Checkpoint
         keeper.Attempted += attempted.Set;
         try
         {
-            await using CancellationTokenRegistration cancelled = ct.Register(attempted.Set);
+            await using CancellationTokenRegistration cancelled = ct.UnsafeRegister(_ => attempted.Set(), null);
             long number = await services.Metadata.RequestCheckpointAsync(ct);
             keeper.Wake();
             for (long began = services.Clock.GetTimestamp(); services.Clock.GetElapsedTime(began) < WaitMax;)

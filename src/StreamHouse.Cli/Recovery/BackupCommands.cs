@@ -12,7 +12,10 @@ namespace StreamHouse.Cli.Recovery;
 internal static class BackupCommands
 {
     public static Command Build(GlobalOptions globals, Terminal terminal) =>
-        new HelpfulCommand("backup", "Creates, lists and verifies backups of the whole cluster") { Create(globals, terminal), List(terminal), Verify(terminal) };
+        new HelpfulCommand("backup", "Creates, lists and verifies backups of the whole cluster")
+        {
+            Create(globals, terminal), List(terminal), Verify(terminal),
+        };
 
     private static HelpfulCommand Create(GlobalOptions globals, Terminal terminal)
     {
@@ -108,7 +111,8 @@ internal static class BackupCommands
         command.SetAction((parse, ct) => Places.RunAsync(terminal, async places =>
         {
             IObjectStore store = places.Open(parse.GetValue(from)!, mayWrite: false);
-            (CheckpointName name, ObjectCount objects) = await (await Vault.OpenAsync(store, ct)).VerifyAsync(parse.GetValue(deep), options.ContextOf(parse), ct);
+            (CheckpointName name, ObjectCount objects) =
+                await (await Vault.OpenAsync(store, ct)).VerifyAsync(parse.GetValue(deep), options.ContextOf(parse), ct);
             new BackupOutput(terminal, options.IsJson(parse)).WriteVerified(name, objects, parse.GetValue(deep));
             return ExitCode.Success;
         }));

@@ -26,7 +26,8 @@ internal sealed class BackupOutput(Terminal terminal, bool isJson)
                 terminal,
                 $"{(isDryRun ? "Can back" : "Backed")} up {Plural.Of(report.Index.Contents.Topics, "topic")} as of {TimeText.Format(report.Name.TakenAt)} "
                 + $"to {vault.Store.Location}.");
-            Output.Line(terminal, $"{(isDryRun ? "To copy" : "Copied")}: {ObjectProgress.Describe(report.Copied)} of {ObjectProgress.Describe(report.Objects)}.");
+            Output.Line(
+                terminal, $"{(isDryRun ? "To copy" : "Copied")}: {ObjectProgress.Describe(report.Copied)} of {ObjectProgress.Describe(report.Objects)}.");
             foreach (CheckpointName old in pruned?.Backups ?? [])
             {
                 Output.Line(terminal, $"{(isDryRun ? "To delete" : "Deleted")}: the backup of {TimeText.Format(old.TakenAt)}.");

@@ -52,7 +52,8 @@ internal sealed class BackupSource(RetryingCaller server, BeginBackupResponse he
         using CancellationTokenSource limit = new(TimeSpan.FromSeconds(isComplete ? 30 : 3));
         try
         {
-            await server.CallAsync(RecoveryService.EndBackup, new EndBackupRequest { Hold = held.Hold, IsComplete = isComplete }, isRepeatable: true, limit.Token);
+            await server.CallAsync(
+                RecoveryService.EndBackup, new EndBackupRequest { Hold = held.Hold, IsComplete = isComplete }, isRepeatable: true, limit.Token);
         }
         catch (Exception e) when (e is StreamHouseException or OperationCanceledException)
         {

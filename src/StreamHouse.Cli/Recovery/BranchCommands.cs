@@ -56,6 +56,7 @@ internal sealed class BranchCommands(GlobalOptions globals, Terminal terminal)
     public HelpfulCommand Undelete()
     {
         Option<string?> name = new("--as") { Description = "Another name, if a topic has the former one", HelpName = "NAME" };
+        Option<bool> replace = new("--replace") { Description = "Delete a later topic of this name, such as one that a producer has created" };
         Option<Guid?> id = new("--id")
         {
             Description = "Which of several deleted topics of this name, see 'topic list --deleted'. Default: the last",
@@ -66,10 +67,10 @@ internal sealed class BranchCommands(GlobalOptions globals, Terminal terminal)
             "undelete", "Brings back a recently deleted topic, with its settings and group offsets",
             "streamctl topic undelete orders", "streamctl topic undelete orders --as orders-old")
         {
-            _topic, name, id,
+            _topic, name, replace, id,
         };
-        return WithAction(command, ("Undeleted", "undelete"), (recovery, parse, ct) =>
-            recovery.UndeleteTopicAsync(parse.GetValue(_topic)!, parse.GetValue(name), parse.GetValue(id), parse.GetValue(_options.DryRun), ct));
+        return WithAction(command, ("Undeleted", "undelete"), (recovery, parse, ct) => recovery.UndeleteTopicAsync(
+            parse.GetValue(_topic)!, parse.GetValue(name), parse.GetValue(id), parse.GetValue(replace), parse.GetValue(_options.DryRun), ct));
     }
 
     private HelpfulCommand WithAction(
@@ -88,7 +89,9 @@ internal sealed class BranchCommands(GlobalOptions globals, Terminal terminal)
             }
             catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.TopicAlreadyExists)
             {
-                throw new CommandException(ExitCode.AlreadyExists, e.Message, $"Choose another name{(command.Name == "undelete" ? " with --as" : "")}.");
+                throw new CommandException(ExitCode.AlreadyExists, e.Message, command.Name == "undelete"
+                    ? "A producer may have created it again. Pass --replace, or choose another name with --as."
+                    : "Choose another name.");
             }
         });
         return command;

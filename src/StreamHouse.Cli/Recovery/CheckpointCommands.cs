@@ -36,7 +36,8 @@ internal static class CheckpointCommands
                     list.Checkpoints.Select(c => new[] { TimeText.WithAge(c.TakenAt, terminal.Clock), $"{c.Rows}", ByteText.Format(c.Bytes) }));
             }
             terminal.Error.WriteLine(list.Problem ?? $"Each stays for {TimeText.FormatDuration(list.Window)} after the next one (Recovery:Window).");
-            terminal.Error.WriteLine(list.BackupAt is { } at ? $"The newest backup is from {TimeText.WithAge(at, terminal.Clock)}." : "There is no backup yet.");
+            terminal.Error.WriteLine(
+                list.BackupAt is { } at ? $"The newest backup is from {TimeText.WithAge(at, terminal.Clock)}." : "There is no backup yet.");
             return ExitCode.Success;
         });
         return command;

@@ -13,7 +13,8 @@ internal static class DeletedTopics
         {
             Output.Json(terminal, new JsonArray([.. topics.Select(topic => new JsonObject
             {
-                ["name"] = topic.Name, ["id"] = $"{topic.Id}", ["deletedAt"] = TimeText.Format(topic.DeletedAt), ["keptUntil"] = TimeText.Format(topic.KeptUntil),
+                ["name"] = topic.Name, ["id"] = $"{topic.Id}", ["deletedAt"] = TimeText.Format(topic.DeletedAt),
+                ["keptUntil"] = TimeText.Format(topic.KeptUntil),
             })]));
             return;
         }
@@ -37,7 +38,8 @@ internal static class DeletedTopics
             && (await RecoveryAdmin.TryListAsync(client.Recovery.ListDeletedTopicsAsync, ct)).FirstOrDefault(t => t.Name == deleted[0]) is { } kept)
         {
             terminal.Error.WriteLine(
-                $"To undo this within {TimeText.FormatDuration(kept.KeptUntil - kept.DeletedAt)}: streamctl topic undelete {(deleted is [_] ? kept.Name : "TOPIC")}");
+                $"To undo this within {TimeText.FormatDuration(kept.KeptUntil - kept.DeletedAt)}: "
+                + $"streamctl topic undelete {(deleted is [_] ? kept.Name : "TOPIC")}");
         }
     }
 }

@@ -35,7 +35,8 @@ internal sealed class Places(Terminal terminal) : IDisposable
         catch (ObjectStoreException e) when (e.Obstacle == ObjectStoreObstacle.NoBucket)
         {
             // The store's own advice is to start a server.
-            throw new CommandException(ExitCode.NotFound, e.Message[..^e.Advice.Length].TrimEnd(), "Correct the name, or create it with your provider's tools.");
+            throw new CommandException(
+                ExitCode.NotFound, e.Message[..^e.Advice.Length].TrimEnd(), "Correct the name, or create it with your provider's tools.");
         }
         catch (Exception e) when (e is ObjectStoreException or DbException or TimeoutException or MigrationRefusedException)
         {
@@ -62,7 +63,8 @@ internal sealed class Places(Terminal terminal) : IDisposable
     {
         if (text.Split("://", 2) is not [var scheme, var path] || scheme.ToLowerInvariant() is not ("s3" or "azure" or "az"))
         {
-            string folder = FolderOf(Uri.TryCreate(text, UriKind.Absolute, out Uri? uri) && text.StartsWith("file:///", StringComparison.Ordinal) ? uri.LocalPath : text);
+            string folder = FolderOf(
+                Uri.TryCreate(text, UriKind.Absolute, out Uri? uri) && text.StartsWith("file:///", StringComparison.Ordinal) ? uri.LocalPath : text);
             FolderStoreOptions options = new() { Path = folder, WriteThreads = 4, ReadThreads = 4 };
             return File.Exists(folder) ? throw new CommandException(ExitCode.Usage, $"{folder} is a file.", Forms)
                 : Keep(mayWrite ? new FolderObjectStore(options) : FolderObjectStore.OpenForReading(options));

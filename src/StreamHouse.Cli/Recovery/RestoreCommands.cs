@@ -86,7 +86,8 @@ internal sealed class RestoreCommands(Terminal terminal)
             IObjectStore store = parse.GetValue(from) is { } place
                 ? places.Open(Directory.Exists(Path.Combine(place, "objects")) && place.Length > 0 ? Path.Combine(place, "objects") : place, mayWrite: false)
                 : places.OpenBucket() ?? places.Open(
-                    Path.Combine(FolderOf(parse) ?? throw new CommandException(ExitCode.Usage, "Pass --from or --data-dir, or set STREAMHOUSE_BUCKET."), "objects"),
+                    Path.Combine(FolderOf(parse)
+                        ?? throw new CommandException(ExitCode.Usage, "Pass --from or --data-dir, or set STREAMHOUSE_BUCKET."), "objects"),
                     mayWrite: false);
             Drill drill = new(store, _options.ContextOf(parse));
             RestoreReport report = await drill.RunAsync(parse.GetValue(_cluster), ct);

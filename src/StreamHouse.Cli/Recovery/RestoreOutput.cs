@@ -69,7 +69,8 @@ internal sealed class RestoreOutput(Terminal terminal, bool isJson)
         Output.Line(terminal, headline);
         Fields fields = new Fields().Add("Cluster", $"{report.Index.ClusterId}").Add("Checkpoint", TimeText.WithAge(report.Checkpoint.TakenAt, terminal.Clock))
             .Add("Contents", $"{Plural.Of(report.Topics, "topic")}, {Plural.Of(report.Groups, "group")}, {Plural.Of(report.Users, "user")}")
-            .Add("Records", $"{report.Records:N0} in {ObjectProgress.Describe(report.Objects)}{(isBackup ? "" : $", {report.Replayed:N0} after the checkpoint")}");
+            .Add(
+                "Records", $"{report.Records:N0} in {ObjectProgress.Describe(report.Objects)}{(isBackup ? "" : $", {report.Replayed:N0} after the checkpoint")}");
         report.Recovered.ToList().ForEach(topic => fields.Add("Recovered", $"{topic.FormerName} as {topic.Name}"));
         Array.ForEach(lost, loss => fields.Add(report.IsInstalled ? "Lost" : "Would lose", loss));
         fields.Add("Took", $"{duration.TotalSeconds:0.0} s").Write(terminal);

@@ -104,7 +104,8 @@ internal static class TopicCommands
             if (parse.GetValue(deleted))
             {
                 IReadOnlyList<DeletedTopicInfo> all = await client.Recovery.ListDeletedTopicsAsync(ct);
-                DeletedTopics.Write(terminal, parse.GetValue(output), all.Where(t => t.Name.StartsWith(parse.GetValue(prefix) ?? "", StringComparison.Ordinal)));
+                DeletedTopics.Write(
+                    terminal, parse.GetValue(output), all.Where(t => t.Name.StartsWith(parse.GetValue(prefix) ?? "", StringComparison.Ordinal)));
                 return ExitCode.Success;
             }
             List<TopicInfo> topics = [];

@@ -46,7 +46,8 @@ internal static class Losses
     public static async Task<string?> OfChangeAsync(
         StreamHouseClient client, string topic, TopicChanges changes, DateTimeOffset now, CancellationToken ct)
     {
-        if (!changes.SetConfig.Keys.Concat(changes.ResetConfig).Any(name => name is "retention.ms" or "retention.bytes" or "cleanup.policy" or TopicLimits.PausedName))
+        if (!changes.SetConfig.Keys.Concat(changes.ResetConfig)
+            .Any(name => name is "retention.ms" or "retention.bytes" or "cleanup.policy" or TopicLimits.PausedName))
         {
             return null;
         }

@@ -27,6 +27,9 @@ public sealed record BranchRequest(BranchKind Kind, string Source, string Name)
     /// <summary>Chooses among deleted topics of one name. Null takes the last.</summary>
     public Guid? DeletedId { get; init; }
 
+    /// <summary>Whether a present topic with the original's name is deleted in the same step. A restore always does that.</summary>
+    public bool Replaces { get => field || Kind == BranchKind.Restore; init; }
+
     /// <summary>Whether only to plan.</summary>
     public bool IsDryRun { get; init; }
 

@@ -19,7 +19,8 @@ internal static class BrokerErrors
     {
         BrokerErrorCode.None => StatusCode.OK,
         BrokerErrorCode.UnknownTopic or BrokerErrorCode.UnknownPartition or BrokerErrorCode.NotLeader
-            or BrokerErrorCode.GroupNotFound or BrokerErrorCode.UnknownMember or BrokerErrorCode.UnknownUser or BrokerErrorCode.NoCheckpoint => StatusCode.NotFound,
+            or BrokerErrorCode.GroupNotFound or BrokerErrorCode.UnknownMember or BrokerErrorCode.UnknownUser
+            or BrokerErrorCode.NoCheckpoint => StatusCode.NotFound,
         BrokerErrorCode.Fenced or BrokerErrorCode.FencedLeaderEpoch or BrokerErrorCode.UnknownLeaderEpoch
             or BrokerErrorCode.OutOfOrderSequence or BrokerErrorCode.InvalidProducerEpoch
             or BrokerErrorCode.IllegalGeneration or BrokerErrorCode.InconsistentGroupProtocol or BrokerErrorCode.RebalanceInProgress

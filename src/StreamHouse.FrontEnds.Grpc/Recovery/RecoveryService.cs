@@ -36,6 +36,7 @@ internal sealed class RecoveryService(IBroker broker) : Rpc.V1.RecoveryService.R
             At = request.HasAtMs ? TimeOf(request.AtMs) : null,
             DeletedId = request.HasDeletedId ? CheckedRecovery.ParseId(request.DeletedId) : null,
             IsDryRun = request.DryRun,
+            Replaces = request.Replace,
         };
         BranchResult result = await For(context).BranchAsync(branch, request.Groups, context.CancellationToken);
         return new BranchTopicResponse

@@ -20,7 +20,9 @@ internal sealed record BranchList(IReadOnlyList<string> Topics);
 /// <param name="Groups">Whether a branch gets the offsets of consumer groups.</param>
 /// <param name="DeletedId">Chooses among deleted topics of one name.</param>
 /// <param name="DryRun">Only plans.</param>
-internal sealed record NewBranch(string? Name = null, string? At = null, bool Groups = false, Guid? DeletedId = null, bool DryRun = false);
+/// <param name="Replace">Lets an undelete delete a later topic of the same name.</param>
+internal sealed record NewBranch(
+    string? Name = null, string? At = null, bool Groups = false, Guid? DeletedId = null, bool DryRun = false, bool Replace = false);
 
 /// <summary>A topic that was made from a checkpoint, or the plan of one.</summary>
 internal sealed record BranchDetails(

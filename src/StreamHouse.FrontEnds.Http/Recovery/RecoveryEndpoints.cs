@@ -63,10 +63,12 @@ internal static class RecoveryEndpoints
             At = body.At is { } at ? Arguments.Parsed("'at' is invalid: ", () => Times.Parse(at, context.Caller().Access.Clock.GetUtcNow())) : null,
             DeletedId = body.DeletedId,
             IsDryRun = body.DryRun,
+            Replaces = body.Replace,
         };
         BranchResult made = await context.Changes().Recovery.BranchAsync(request, body.Groups, context.RequestAborted);
         return Results.Json(
-            new BranchDetails(!body.DryRun, made.Topic.Name, made.Topic.Partitions, made.Checkpoint, made.Records, made.LaterRecords, made.Groups, made.Incomplete),
+            new BranchDetails(
+                !body.DryRun, made.Topic.Name, made.Topic.Partitions, made.Checkpoint, made.Records, made.LaterRecords, made.Groups, made.Incomplete),
             ApiJson.Context.BranchDetails, statusCode: body.DryRun ? StatusCodes.Status200OK : StatusCodes.Status201Created);
     }
 }

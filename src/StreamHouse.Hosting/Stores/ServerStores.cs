@@ -22,7 +22,8 @@ namespace StreamHouse.Hosting.Stores;
 internal sealed record ServerStores(IMetadataStore Metadata, IAccessStore Access, IObjectStore Objects, ILogDevice LogDevice)
 {
     public ServerStores(SqlMetadataStore metadata, IObjectStore objects, ILogDevice device)
-        : this(metadata, metadata, objects, device) => (Observe, FillReserve, Snapshots) = (metadata.Observe, metadata.FillReserve, metadata.Executor.ExportAsync);
+        : this(metadata, metadata, objects, device) =>
+        (Observe, FillReserve, Snapshots) = (metadata.Observe, metadata.FillReserve, metadata.Executor.ExportAsync);
 
     /// <summary>Reads the tables for a checkpoint.</summary>
     public SnapshotReader? Snapshots { get; private init; }

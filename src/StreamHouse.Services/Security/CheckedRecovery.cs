@@ -50,7 +50,7 @@ internal sealed class CheckedRecovery(IBroker broker, Caller caller)
     {
         caller.Demand(Right.Consume, request.Source);
         caller.Demand(Right.CreateTopic, request.Name);
-        if (request.Kind == BranchKind.Restore)
+        if (request.Replaces)
         {
             caller.Demand(Right.DeleteTopic, request.Source);
         }
@@ -110,6 +110,7 @@ internal sealed class CheckedRecovery(IBroker broker, Caller caller)
         { Kind: BranchKind.Branch } when request.Name == request.Source => "A branch needs a name of its own. To replace the topic, restore it.",
         { Kind: BranchKind.Restore } when request.Name != request.Source => "A restore keeps the name. For another one, make a branch.",
         { Kind: BranchKind.Restore, At: null } => "A restore needs a time.",
+        { Replaces: true } when request.Name != request.Source => "Choose another name, or replace the present topic, but not both.",
         { Kind: BranchKind.Undelete, At: not null } => "An undelete takes no time. For an earlier state, restore the topic.",
         { Kind: not BranchKind.Undelete, DeletedId: not null } => "Only an undelete takes the id of a deleted topic.",
         _ => Enum.IsDefined(request.Kind) ? null : "This server does not know that purpose of a branch.",
@@ -119,5 +120,5 @@ internal sealed class CheckedRecovery(IBroker broker, Caller caller)
 
     private AuditEvent Describe(BranchRequest request) => caller.Describe(
         request.Kind switch { BranchKind.Restore => AuditAction.RestoreTopic, BranchKind.Undelete => AuditAction.UndeleteTopic, _ => AuditAction.BranchTopic },
-        request.Name, $"from {request.Source}{At(request.At)}");
+        request.Name, $"from {request.Source}{At(request.At)}{(request.Replaces ? ", in place of the present topic" : "")}");
 }

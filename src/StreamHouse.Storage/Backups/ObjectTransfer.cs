@@ -67,7 +67,8 @@ internal sealed class ObjectTransfer(NeededObjects needed, Guid clusterId, IObje
     private async Task LoadAsync(NeededObject wanted, byte[] buffer, CancellationToken ct)
     {
         int length = SegmentKeys.IsSegment(clusterId, wanted.Key) ? await source.LoadAsync(wanted.Key, buffer.AsMemory(0, (int)wanted.Bytes + 1), ct) : 0;
-        string? problem = (wanted with { FoundBytes = length == 0 ? null : length }).Problem ?? SegmentChecksums.FindDamage(wanted.Key, buffer.AsSpan(0, length));
+        string? problem = (wanted with { FoundBytes = length == 0 ? null : length }).Problem
+            ?? SegmentChecksums.FindDamage(wanted.Key, buffer.AsSpan(0, length));
         if (problem is not null)
         {
             throw CheckpointFiles.Damaged(source, wanted.Key, problem);

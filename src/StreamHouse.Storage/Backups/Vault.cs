@@ -25,7 +25,8 @@ public sealed class Vault(IObjectStore store, Guid clusterId)
         string? after = null;
         for (int i = 0; await store.ListAsync("", after, 1, ct) is [StoredObject first, ..]; i++)
         {
-            string[] parts = i < PrefixesMax ? first.Key.Split('/', 2) : throw Refuse($"{store.Location} has over {PrefixesMax} other entries. Name a folder in it.");
+            string[] parts = i < PrefixesMax ? first.Key.Split('/', 2)
+                : throw Refuse($"{store.Location} has over {PrefixesMax} other entries. Name a folder in it.");
             if (parts.Length == 2 && Guid.TryParseExact(parts[0], "D", out Guid id))
             {
                 clusters.Add(id);

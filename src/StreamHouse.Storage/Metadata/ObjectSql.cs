@@ -27,7 +27,7 @@ internal static class ObjectSql
          WHERE s.topic_id = l.topic_id AND s.partition = l.partition AND s.base_offset < l.log_start_offset
            AND l.log_start_offset > 0 AND s.end_offset <= l.log_start_offset AND s.end_offset < l.end_offset
            AND (l.state_slices IS NULL OR l.state_slices NOT LIKE '%,' || s.base_offset || ',%')
-           AND l.topic_id NOT IN (SELECT id FROM topics WHERE deleted_at IS NOT NULL)
+           AND l.topic_id NOT IN (SELECT id FROM topics WHERE deleted_at IS NOT NULL AND kept_in IS NOT NULL)
         UNION ALL
         SELECT s.object_id, s.topic_id, s.partition
           FROM topics t CROSS JOIN segments s WHERE s.topic_id = t.id AND {MayBePruned}
@@ -171,9 +171,11 @@ internal static class ObjectSql
         session.Query(
             $"""
             SELECT id, key, bytes FROM objects
-             WHERE state = 'pending_delete' AND changed_at < {session.Dialect.Now} - @age AND changed_at < @held AND deleted_at IS NULL ORDER BY changed_at, id LIMIT @limit
+             WHERE state = 'pending_delete' AND changed_at < {session.Dialect.Now} - @age AND changed_at < @held AND deleted_at IS NULL
+             ORDER BY changed_at, id LIMIT @limit
             """,
-            row => new PendingObject(row.Guid(0), row.Text(1), row.Long(2)), ("@age", (long)age.TotalMilliseconds), ("@held", HoldSql.HeldFrom(session)), ("@limit", limit));
+            row => new PendingObject(row.Guid(0), row.Text(1), row.Long(2)),
+            ("@age", (long)age.TotalMilliseconds), ("@held", HoldSql.HeldFrom(session)), ("@limit", limit));
 
     public static bool MarkDeleted(SqlSession session, IReadOnlyCollection<Guid> ids)
     {

@@ -25,7 +25,8 @@ public sealed class ClusterRebuild(RestoreTarget target, RecoveryContext context
                     return report;
                 }
                 await claim.ClaimAsync(tables.Store, known: 0, ct);
-                string note = $"from the checkpoint of {CheckpointName.Format(report.Checkpoint.TakenAt)}, with {report.Losses.Count} losses, by {target.Operator}";
+                string note =
+                    $"from the checkpoint of {CheckpointName.Format(report.Checkpoint.TakenAt)}, with {report.Losses.Count} losses, by {target.Operator}";
                 tables.Write(session => RestoredTables.Finish(session, isRebuild: true, note));
                 target.Install(tables.Session, ct);
                 return report with { IsInstalled = true };

@@ -31,6 +31,22 @@ public sealed class BranchTests
     }
 
     [Fact]
+    public async Task Undelete_can_replace_the_topic_that_a_producer_has_created_meanwhile()
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync();
+        await rig.RunAsync("topic delete orders");
+        await rig.RunAsync("topic create orders");
+        await rig.RunAsync("produce orders meanwhile");
+        await rig.RunAsync("topic undelete orders", 6, "--replace");
+
+        await rig.RunAsync("topic undelete orders --replace", 0, "3 records", "lacks 1 later record");
+
+        await rig.Servers.ShouldServeAsync("a");
+        await rig.RunAsync("topic undelete orders --as later");
+        (await rig.ReadAsync("later")).ShouldBe(["meanwhile"]);
+    }
+
+    [Fact]
     public async Task Restore_waits_for_the_consumers_and_can_itself_be_undone()
     {
         await using RecoveryRig rig = await RecoveryRig.StartAsync("Groups:InitialRebalanceDelay=0s");

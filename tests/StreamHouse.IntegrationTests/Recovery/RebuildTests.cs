@@ -21,11 +21,12 @@ public sealed class RebuildTests
         string name = (await rig.RunAsync($"cluster rebuild --data-dir {rig.PathOf("a")} -o json"))
             .Json.GetProperty("recoveredTopics")[0].GetProperty("name").GetString()!;
 
-        await rig.StartSingleAsync("a");
+        await rig.StartSingleAsync("a", "Audit:Enabled=true");
         await rig.Servers.ShouldServeAsync("a");
         (await rig.ReadAsync("grown")).ShouldBe(["added"]);
         await rig.RunAsync($"topic branch {name} late");
         (await rig.ReadAsync("late")).ShouldBe(["one", "two"]);
+        (await File.ReadAllTextAsync(rig.PathOf("a", "audit.jsonl"))).ShouldContain("rebuild_cluster");
     }
 
     [Fact]

@@ -84,7 +84,8 @@ internal sealed class CheckpointWatch
         DateTimeOffset edge = _world.Kernel.World.Clock.GetUtcNow() - RecoverySite.Window;
         WrittenLog.Demand(
             !_completed.Contains(deleted.Name.Number) || State.Mode == CheckpointMode.Dropped
-                || _indexes.All.Exists(later => later.Name.Number > deleted.Name.Number && _completed.Contains(later.Name.Number) && later.Name.TakenAt <= edge),
+                || _indexes.All.Exists(
+                    later => later.Name.Number > deleted.Name.Number && _completed.Contains(later.Name.Number) && later.Name.TakenAt <= edge),
             () => $"{deleted.Name} was deleted, although it answers for a time within the window.");
     }
 }

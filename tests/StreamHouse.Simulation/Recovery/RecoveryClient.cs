@@ -61,7 +61,8 @@ internal sealed class RecoveryClient(SimWorld world, SimRandom random)
         _idempotent ??= new ProducerIdentity(await CallAsync(b => b.Partitions.NewProducerIdAsync(CancellationToken.None)), 0);
         long next = await AppendAsync(log, _idempotent.Value, null) + 1;
         await CallAsync(async b =>
-            Require((await b.Groups.CommitOffsetsAsync(Group, null, [new OffsetCommit(log.Partition, next)], CancellationToken.None))[0], "The commit failed."));
+            Require(
+                (await b.Groups.CommitOffsetsAsync(Group, null, [new OffsetCommit(log.Partition, next)], CancellationToken.None))[0], "The commit failed."));
         log.Commits.Add((next, Now));
     }
 
@@ -119,7 +120,8 @@ internal sealed class RecoveryClient(SimWorld world, SimRandom random)
         return true;
     });
 
-    private static bool Require(BrokerErrorCode error, string? message) => error == BrokerErrorCode.None ? true : throw new BrokerException(error, $"{message}");
+    private static bool Require(BrokerErrorCode error, string? message) =>
+        error == BrokerErrorCode.None ? true : throw new BrokerException(error, $"{message}");
 
     private Task PauseAsync() => world.Kernel.DelayAsync(TimeSpan.FromMilliseconds(random.Next(random.Chance(0.5) ? 100 : 5000)));
 
@@ -148,7 +150,8 @@ internal sealed class RecoveryClient(SimWorld world, SimRandom random)
             transaction is null ? _sequences.GetValueOrDefault(log.Topic.Id) : 0, producer.Epoch, isTransactional: transaction is not null);
         TransactionClaim? claim = transaction is null ? null : new TransactionClaim(_transactional!.Value.Id, false);
         long offset = await CallAsync(async b =>
-            await Requests.AppendAsync(b, log.Partition, batch.Bytes, Acks.All, claim) is var result && Require(result.Error, result.Message) ? result.BaseOffset : -1);
+            await Requests.AppendAsync(b, log.Partition, batch.Bytes, Acks.All, claim) is var result
+                && Require(result.Error, result.Message) ? result.BaseOffset : -1);
         _sequences[log.Topic.Id] = transaction is null ? batch.NextSequence : _sequences.GetValueOrDefault(log.Topic.Id);
         WrittenLog.Demand(
             log.Records.TryAdd(offset, new WrittenRecord(key, batch.Hashes[0], sentAt, Now, transaction)),

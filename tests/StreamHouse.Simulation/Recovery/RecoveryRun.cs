@@ -76,7 +76,8 @@ internal sealed class RecoveryRun(SimRun run, SimWorld world, Durability durabil
         await Client.AppendAndCommitAsync(source);
         await Client.AuditAsync("The topic before its deletion");
         await Client.DoAsync(b => b.TopicAdmin.DeleteAsync(source.Topic.Id, CancellationToken.None));
-        bool hasLostTail = source.HasTail && (await world.Database.Store.ReadLeasesAsync([source.Partition], default))[0].EndOffset <= source.Records.Keys.Last();
+        bool hasLostTail = source.HasTail
+            && (await world.Database.Store.ReadLeasesAsync([source.Partition], default))[0].EndOffset <= source.Records.Keys.Last();
         await WaitAsync(seconds);
         TopicDescription topic = await MakeAsync(new BranchRequest(BranchKind.Undelete, source.Topic.Name, source.Topic.Name));
         LogImage image = await Client.ReadAsync(new TopicPartition(topic.Id, 0));

@@ -11,6 +11,9 @@ namespace StreamHouse.Tests.Clusters;
 /// <summary>The folders, ports, logs and settings of the nodes of one test. A node has a name, and the seeds are a, b and c.</summary>
 internal sealed class ClusterSite : IDisposable
 {
+    /// <summary>Settings that keep all records in the tails. A checkpoint would upload them.</summary>
+    public static string[] NoUploads { get; } = ["LocalUploads:FlushInterval=1h", "Recovery:Enabled=false"];
+
     public const string Secret = "the secret of a cluster in a test";
 
     private readonly string _root = Directory.CreateTempSubdirectory("streamhouse-cluster-").FullName;

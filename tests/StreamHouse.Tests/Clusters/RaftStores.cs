@@ -126,6 +126,7 @@ public sealed class RaftReplicaTests(SharedNodes nodes) : ReplicaStoreContract
     protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
 }
 
+[Collection(nameof(SharedNodes))]
 public sealed class RaftHoldTests(SharedNodes nodes) : HoldStoreContract
 {
     protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();

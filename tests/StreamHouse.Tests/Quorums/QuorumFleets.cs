@@ -15,7 +15,7 @@ internal static class QuorumFleets
         fleet.Site.Shared.AddRange(
         [
             "Mode=Distributed", "Cluster:Seeds", "Cluster:Voters", "Peers:SecretPath", "Cluster:HoldsReplicas=true", $"Postgres:Url={database}",
-            "LocalUploads:FlushInterval=1h", "ShutdownTimeout=20s", "Cluster:ReplicaTick=25ms", .. ClusterSite.SettingsOf(bucket), .. settings,
+            .. ClusterSite.NoUploads, "ShutdownTimeout=20s", "Cluster:ReplicaTick=25ms", .. ClusterSite.SettingsOf(bucket), .. settings,
         ]);
         return fleet;
     }

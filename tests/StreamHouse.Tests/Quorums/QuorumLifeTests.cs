@@ -207,7 +207,7 @@ public sealed class QuorumLifeTests
     private static TestCluster Create()
     {
         TestCluster cluster = new(voters: 3);
-        cluster.Site.Shared.AddRange(["LocalUploads:FlushInterval=1h", "ShutdownTimeout=20s"]);
+        cluster.Site.Shared.AddRange([.. ClusterSite.NoUploads, "ShutdownTimeout=20s"]);
         return cluster;
     }
 

@@ -26,7 +26,7 @@ public sealed class QuorumServers : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         // A busy machine must not cause an election.
-        _site.Shared.AddRange(["LocalUploads:FlushInterval=00:10:00", "Cluster:ReplicaTick=50ms", "Cluster:ReplicaPause=10s"]);
+        _site.Shared.AddRange([.. ClusterSite.NoUploads, "Cluster:ReplicaTick=50ms", "Cluster:ReplicaPause=10s"]);
         await Task.WhenAll(_site.Seeds.Select(name => StartAsync(name)));
         await StartAsync("api", "Role=Api");
     }

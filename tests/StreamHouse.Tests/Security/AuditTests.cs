@@ -30,8 +30,9 @@ public sealed class AuditTests
         await ActAsync(rig);
         await EngineRig.UntilAsync(() => rig.Audit.Any(e => Text(e, "action") == "remove_user"));
 
+        // The rest needs streamctl and a whole server. BackupTests and RebuildTests find it in the log.
         Enum.GetNames<AuditAction>().Select(JsonNamingPolicy.SnakeCaseLower.ConvertName).Except(rig.Audit.Select(e => Text(e, "action")))
-            .ShouldBeEmpty();
+            .ShouldBe(["begin_backup", "end_backup", "restore_cluster", "rebuild_cluster"]);
         string[] lines = [.. rig.Audit.Select(e => $"{Text(e, "protocol")} {Text(e, "user")} {Text(e, "action")} {Text(e, "resource")} "
             + $"{Text(e, "outcome")} {Text(e, "details")}")];
         lines.ShouldContain("kafka alice login Password failed The user name or the password is wrong.");
@@ -181,6 +182,8 @@ public sealed class AuditTests
             """POST /v1/cluster/replicas/t/0/recover {"dryRun":false}""",
             """PATCH /v1/cluster/settings {"settings":{"num.partitions":"2"}}""", "DELETE /v1/topics/t",
             "PUT /v1/cluster/nodes/a/leave?successor=b&force=true", "DELETE /v1/cluster/nodes/a/leave",
+            "POST /v1/checkpoints", """POST /v1/topics/u/branches {"name":"v"}""", """POST /v1/topics/u/restore {"at":"1s"}""",
+            "POST /v1/topics/t/undelete {}",
         ];
         foreach (string request in requests)
         {
