@@ -4,7 +4,6 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Rpc.V1;
-using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
 
 namespace StreamHouse.FrontEnds.Grpc.Recovery;

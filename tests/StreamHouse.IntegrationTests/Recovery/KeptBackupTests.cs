@@ -1,6 +1,6 @@
 using StreamHouse.Client;
+using StreamHouse.IntegrationTests.Guides;
 using StreamHouse.ReleaseGuard.Data;
-using StreamHouse.Tests.Server;
 
 namespace StreamHouse.IntegrationTests.Recovery;
 
@@ -8,7 +8,7 @@ namespace StreamHouse.IntegrationTests.Recovery;
 public sealed class KeptBackupTests
 {
     private const string Password = "a password of a test";
-    private static readonly string Folder = Repository.PathOf("tests/backups");
+    private static readonly string Folder = Path.Combine(GuidePages.Root, "tests", "backups");
 
     public static TheoryData<string> Backups => [.. Directory.GetFiles(Folder).Select(file => Path.GetFileName(file))];
 

@@ -7,7 +7,6 @@ using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Hosting.Engines;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Storage.Files;
 using StreamHouse.Tests.Groups;

@@ -4,7 +4,6 @@ using StreamHouse.Broker.Health;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Witnesses;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Hosting.Engines;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Engine;

@@ -10,7 +10,6 @@ using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Hosting.Engines;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.NodeLogs;

@@ -7,7 +7,6 @@ using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Hosting.Engines;
 using StreamHouse.Storage.Files;
 using StreamHouse.Tests.Support;
 

@@ -3,7 +3,6 @@ using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Hosting.Engines;
 using StreamHouse.Storage.Files;
 
 namespace StreamHouse.Tests.Groups;

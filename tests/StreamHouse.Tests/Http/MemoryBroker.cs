@@ -13,7 +13,6 @@ using StreamHouse.Contracts.Insight;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
-using StreamHouse.Hosting.Engines;
 using StreamHouse.Records;
 using StreamHouse.Storage.Files;
 using StreamHouse.Tests.Groups;

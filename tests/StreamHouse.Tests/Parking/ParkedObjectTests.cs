@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Hosting.Engines;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Parking;
 using StreamHouse.Replication.Ports;

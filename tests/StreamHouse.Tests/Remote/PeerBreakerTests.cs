@@ -1,5 +1,4 @@
 using StreamHouse.Broker.Remote;
-using StreamHouse.Hosting.Engines;
 using StreamHouse.Storage.Files;
 using StreamHouse.Tests.Support;
 

@@ -8,7 +8,6 @@ using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
-using StreamHouse.Hosting.Engines;
 using StreamHouse.Records;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Migrating;

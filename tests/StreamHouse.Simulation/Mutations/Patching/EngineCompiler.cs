@@ -21,7 +21,7 @@ internal static class EngineCompiler
     private static readonly Assembly[] Libraries = [typeof(IBroker).Assembly, typeof(RecordBatchView).Assembly, typeof(ILogger).Assembly];
 
     private static readonly string[] StorePackages =
-        ["AWSSDK.", "Azure.", "Microsoft.Data.", "Npgsql", "Polly.", "SQLitePCLRaw.", "System.", "StreamHouse.PlainText."];
+        ["AWSSDK.", "Azure.", "Microsoft.Data.", "Microsoft.Identity.", "Npgsql", "Polly.", "SQLitePCLRaw.", "System.", "StreamHouse.PlainText."];
 
     private static readonly string[] Generators =
         ["System.Text.RegularExpressions.Generator", "Microsoft.Interop.LibraryImportGenerator", "Microsoft.Interop.SourceGeneration"];
