@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # A million slices in PostgreSQL: checkpoints, branches and rebuilds beside their peers. Sourced by bench.sh.
+# BENCH_REBUILDS limits the rounds with a rebuild, which takes a minute.
 . bench/recovery/lib.sh
 
 client=(/usr/bin/python3 bench/recovery/client.py)
@@ -22,7 +23,6 @@ prepare_checkpoints() {
   "$programs/streamctl" checkpoint create --output json >"$work/checkpoint.json"
   mkdir "$work/lost"
   cp -al "$work/data/objects" "$work/lost"
-  sleep 5
 }
 
 checkpoints_ours() { timed checkpoint "$programs/streamctl" checkpoint create; }
@@ -45,13 +45,15 @@ checkpoints_busy() {
   wait $!
 }
 
-# The branch makes a checkpoint due, so the explicit one follows it.
+# The branch makes a checkpoint due, so the explicit one follows it. An export on request waits as long as the last one took.
 round_checkpoints() {
+  sleep 6
   in_turn "$1" checkpoints_quiet checkpoints_busy
+  echo "  p99: $(last quiet) $(last busy)" >&2
   note p99_ratio "$(ratio busy quiet)"
   in_turn "$1" checkpoints_branch checkpoints_copy
   in_turn "$1" checkpoints_ours checkpoints_dump
-  in_turn "$1" checkpoints_rebuild checkpoints_restore
+  [ "$1" -gt "${BENCH_REBUILDS:-99}" ] || in_turn "$1" checkpoints_rebuild checkpoints_restore
 }
 
 table_checkpoints() {

@@ -18,6 +18,7 @@ internal sealed class BranchMaker(
 {
     private const int NamedGroupsMax = 10;
     private static readonly TimeSpan TailWaitMax = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan CheckpointWaitMax = TimeSpan.FromSeconds(10);
 
     private readonly IMetadataStore _metadata = services.Metadata;
     private readonly BranchSources _sources = new(services, requests, agentGroup);
@@ -31,6 +32,12 @@ internal sealed class BranchMaker(
         TopicDescription? present = catalog.Find(request.Source);
         TopicDescription? replaced = request.Replaces ? present : null;
         topics.CheckName(request.Name, replaced);
+        if (request is { Kind: BranchKind.Undelete, DeletedId: null } && replaced is { Config.IsCleanupPaused: true })
+        {
+            // A retry after a lost reply would swap the two topics again.
+            throw new BrokerException(
+                BrokerErrorCode.InvalidRequest, $"'{request.Name}' was brought back already. To replace it anyway, name the id of the deleted topic.");
+        }
         await RefuseReadersAsync(request, ct);
         (ChosenCheckpoint checkpoint, Guid? deleted) = await _sources.ChooseAsync(request, present, ct);
         TopicId id = new(services.Ports.Random.NextGuid());
@@ -70,6 +77,10 @@ internal sealed class BranchMaker(
                 await (replaced is null ? Task.CompletedTask : SaveTailAsync(replaced, ct));
                 await RefuseReadersAsync(request, ct);
                 await topics.FinishBranchAsync(topic, replaced, factor, ct);
+
+                // A rebuild from the last checkpoint would undo this repair. The topic exists, so a failure here is not the caller's.
+                using CancellationTokenSource limit = new(CheckpointWaitMax, services.Clock);
+                await (request.Kind == BranchKind.Branch ? Task.CompletedTask : requests.CreateAsync(limit.Token).EndsAsync(limit.Token));
             }
             return result;
         }

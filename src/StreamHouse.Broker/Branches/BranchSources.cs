@@ -42,7 +42,8 @@ internal sealed class BranchSources(CheckpointServices services, CheckpointReque
         rows?.Dispose();
         throw new BrokerException(
             BrokerErrorCode.NoCheckpoint,
-            $"The checkpoint from {CheckpointName.Format(checkpoint.Name.TakenAt)} has no topic '{name}'. {CheckpointName.ListTimes(checkpoint.All)}");
+            $"The checkpoint from {CheckpointName.Format(checkpoint.Name.TakenAt)} has no topic '{name}'. "
+            + (checkpoint.All.Count > 1 ? CheckpointName.ListTimes([.. checkpoint.All.Except([checkpoint.Name])]) : "There is no other."));
     }
 
     private static BrokerException NotKept(string name) => new(

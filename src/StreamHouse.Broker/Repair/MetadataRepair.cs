@@ -52,7 +52,8 @@ internal sealed class MetadataRepair
         NodeLogTails tails = await NodeLogSurvey.RunAsync(clusterId, ports, repair.Logger, ct);
         if (tails.Dropped.Count > 0)
         {
-            rebuild?.Lose("The node log", $"its records of {tails.Dropped.Count} partitions do not continue the objects, or belong to later topics.");
+            rebuild?.Lose(
+                RebuildLoss.NodeLog, $"acknowledged records belong to later topics, or do not continue the objects. Partitions: {tails.Dropped.Count}.");
         }
         int lowered = await ports.Metadata.CutAsync(repair.Milestone, tails, ct);
         Log.Finished(repair.Logger, slices, lowered);

@@ -38,6 +38,9 @@ public sealed class Rebuild(Action<IReadOnlyList<UnknownPartition>> addPartition
 /// <summary>Records that a rebuild cannot bring back.</summary>
 public sealed record RebuildLoss(string Place, string What)
 {
+    /// <summary>The place of records that only the node log has.</summary>
+    public const string NodeLog = "The node log";
+
     /// <inheritdoc/>
     public override string ToString() => $"{Place}: {What}";
 }

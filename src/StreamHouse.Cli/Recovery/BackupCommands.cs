@@ -14,7 +14,7 @@ internal static class BackupCommands
     public static Command Build(GlobalOptions globals, Terminal terminal) =>
         new HelpfulCommand("backup", "Creates, lists and verifies backups of the whole cluster")
         {
-            Create(globals, terminal), List(terminal), Verify(terminal),
+            Create(globals, terminal), List(terminal), Verify(terminal), Prune(terminal),
         };
 
     private static HelpfulCommand Create(GlobalOptions globals, Terminal terminal)
@@ -114,6 +114,33 @@ internal static class BackupCommands
             (CheckpointName name, ObjectCount objects) =
                 await (await Vault.OpenAsync(store, ct)).VerifyAsync(parse.GetValue(deep), options.ContextOf(parse), ct);
             new BackupOutput(terminal, options.IsJson(parse)).WriteVerified(name, objects, parse.GetValue(deep));
+            return ExitCode.Success;
+        }));
+        return command;
+    }
+
+    private static HelpfulCommand Prune(Terminal terminal)
+    {
+        SharedOptions options = new(terminal);
+        Option<string?> from = SharedOptions.Place("--from", "Where the backups are");
+        Option<int?> keep = new("--keep")
+        {
+            Description = "How many backups stay", HelpName = "N", Required = true, CustomParser = NumberText.ParseOptional<int>,
+        };
+        HelpfulCommand command = new(
+            "prune", "Deletes old backups and the objects of failed runs, to free space. Needs no server", "streamctl backup prune --from s3://vault --keep 7")
+        {
+            from, keep, options.DryRun, options.Format,
+        };
+        command.SetAction((parse, ct) => Places.RunAsync(terminal, async places =>
+        {
+            RecoveryContext context = options.ContextOf(parse);
+            int kept = parse.GetValue(keep) is > 0 and int number ? number : throw new CommandException(ExitCode.Usage, "--keep must be 1 or more.");
+            Vault found = await Vault.OpenAsync(places.Open(parse.GetValue(from)!, mayWrite: false), ct);
+            await found.RequireOwnAsync(ct);
+            Vault vault = new(places.Open(parse.GetValue(from)!, mayWrite: !context.IsDryRun), found.ClusterId);
+            PruningReport pruned = await new VaultPruning(vault, context).RunAsync(kept, (await vault.ListAsync(ct))[^1], ct);
+            new BackupOutput(terminal, options.IsJson(parse)).Write(pruned, context.IsDryRun);
             return ExitCode.Success;
         }));
         return command;

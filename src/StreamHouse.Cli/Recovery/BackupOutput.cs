@@ -28,16 +28,24 @@ internal sealed class BackupOutput(Terminal terminal, bool isJson)
                 + $"to {vault.Store.Location}.");
             Output.Line(
                 terminal, $"{(isDryRun ? "To copy" : "Copied")}: {ObjectProgress.Describe(report.Copied)} of {ObjectProgress.Describe(report.Objects)}.");
-            foreach (CheckpointName old in pruned?.Backups ?? [])
-            {
-                Output.Line(terminal, $"{(isDryRun ? "To delete" : "Deleted")}: the backup of {TimeText.Format(old.TakenAt)}.");
-            }
         }
-        Warn(pruned is { IsPostponed: true }, "Another run is copying, or was killed within ten minutes. A later run frees the space of old backups.");
+        WriteDeleted(pruned, isDryRun);
         Warn(report.Index.Contents is { HasLogins: true, KeyId: null }, "The backup has no users, because the servers have no Recovery:KeyFile.");
         Warn(
             report.Index.Incomplete.Count > 0,
             $"The backup may lack the newest records of {Plural.Of(CountIncomplete(report.Index), "partition")}, whose leaders did not upload in time.");
+    }
+
+    public void Write(PruningReport pruned, bool isDryRun)
+    {
+        WriteDeleted(pruned, isDryRun);
+        if (isJson)
+        {
+            Output.Json(
+                terminal, new JsonObject { ["executed"] = !isDryRun, ["deletedBackups"] = pruned.Backups.Count, ["deletedBytes"] = pruned.Objects.Bytes });
+            return;
+        }
+        Output.Line(terminal, isDryRun ? "Nothing was changed." : $"Freed: {ObjectProgress.Describe(pruned.Objects)}.");
     }
 
     public void WriteList(List<(CheckpointName Name, CheckpointIndex Index)> backups)
@@ -82,5 +90,14 @@ internal sealed class BackupOutput(Terminal terminal, bool isJson)
         {
             terminal.Error.WriteLine(warning);
         }
+    }
+
+    private void WriteDeleted(PruningReport? pruned, bool isDryRun)
+    {
+        foreach (CheckpointName old in isJson || pruned is null ? [] : pruned.Backups)
+        {
+            Output.Line(terminal, $"{(isDryRun ? "To delete" : "Deleted")}: the backup of {TimeText.Format(old.TakenAt)}.");
+        }
+        Warn(pruned is { IsPostponed: true }, "Another run is copying, or was killed within ten minutes. A later run frees the space of old backups.");
     }
 }

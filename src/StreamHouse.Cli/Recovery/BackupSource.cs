@@ -9,8 +9,10 @@ namespace StreamHouse.Cli.Recovery;
 internal sealed class BackupSource(RetryingCaller server, BeginBackupResponse held, TextWriter messages) : IObjectStore
 {
     private const int PartBytes = 2 << 20;
+    private const int PartsPerCollection = 16;
 
     private IObjectStore? _bucket;
+    private int _parts;
 
     public Guid ClusterId { get; } = Guid.Parse(held.ClusterId);
 
@@ -91,6 +93,12 @@ internal sealed class BackupSource(RetryingCaller server, BeginBackupResponse he
             ReadOnlyMemory<byte> part = (await server.CallAsync(RecoveryService.ReadBackupObject, request, isRepeatable: true, ct)).Data.Memory;
             part.CopyTo(destination[length..]);
             read = part.Length;
+
+            // Each reply is a large array. Left alone, the runtime lets a gigabyte of them pile up. This small heap is collected quickly.
+            if (read == PartBytes && Interlocked.Increment(ref _parts) % PartsPerCollection == 0)
+            {
+                GC.Collect();
+            }
         }
         return length;
     }

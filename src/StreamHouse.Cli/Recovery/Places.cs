@@ -38,6 +38,10 @@ internal sealed class Places(Terminal terminal) : IDisposable
             throw new CommandException(
                 ExitCode.NotFound, e.Message[..^e.Advice.Length].TrimEnd(), "Correct the name, or create it with your provider's tools.");
         }
+        catch (ObjectStoreFullException e)
+        {
+            throw new CommandException(ExitCode.Failure, $"The target is full. {(e.InnerException ?? e).Message}", Again);
+        }
         catch (Exception e) when (e is ObjectStoreException or DbException or TimeoutException or MigrationRefusedException)
         {
             throw new CommandException(ExitCode.Failure, e.Message, (e as MigrationRefusedException)?.Hint ?? Again);
@@ -52,7 +56,9 @@ internal sealed class Places(Terminal terminal) : IDisposable
     public static string FolderOf(string text) =>
         text.Length == 0 || text != text.Trim() || text.Any(char.IsControl) || text[0] is '$' or '%' or '"' or '\''
         || (text.Split('/', '\\')[0] is var first && (first.IndexOf(':', StringComparison.Ordinal) > 1 || text.StartsWith("s3//", StringComparison.Ordinal)))
-            ? throw new CommandException(ExitCode.Usage, $"'{text}' is neither a folder nor a known kind of bucket.", Forms)
+            ? throw new CommandException(
+                ExitCode.Usage, $"'{text}' is neither a folder nor a known kind of bucket.",
+                text.Contains(':') ? Forms : "Look for a typo, for quotes, and for a variable that the shell has not replaced.")
             : HomePath.Expand(text);
 
     /// <summary>Opens the bucket that the servers' variables name. Null if they name none.</summary>

@@ -39,7 +39,7 @@ internal sealed class RestoreCommands(Terminal terminal)
         };
         command.SetAction((parse, ct) => Places.RunAsync(terminal, async places =>
         {
-            (RecoveryContext context, RestoreOutput output) = (_options.ContextOf(parse), new(terminal, _options.IsJson(parse)));
+            (RecoveryContext context, RestoreOutput output) = (_options.ContextOf(parse), OutputOf(parse));
             using NewStores target = OpenTarget(parse, places);
             Vault vault = await Vault.OpenAsync(places.Open(parse.GetValue(from)!, mayWrite: false), ct);
             output.WriteRestore(await new ClusterRestore(vault, target, context).RunAsync(ct), target.Objects.Location);
@@ -59,13 +59,13 @@ internal sealed class RestoreCommands(Terminal terminal)
         };
         command.SetAction((parse, ct) => Places.RunAsync(terminal, async places =>
         {
-            (RecoveryContext context, RestoreOutput output) = (_options.ContextOf(parse), new(terminal, _options.IsJson(parse)));
+            (RecoveryContext context, RestoreOutput output) = (_options.ContextOf(parse), OutputOf(parse));
             using NewStores target = OpenTarget(parse, places);
             RestoreReport report = await new ClusterRebuild(target, context).RunAsync(parse.GetValue(_cluster), parse.GetValue(acceptLoss), ct);
             output.WriteRebuild(report, target.Objects.Location);
             return report.Losses.Count == 0 || parse.GetValue(acceptLoss) ? ExitCode.Success : throw new CommandException(
                 ExitCode.Damaged, "Nothing was changed, because records would be lost.",
-                "A crash can leave a gap before an upload that was never acknowledged. Put back missing objects, or pass --accept-loss.");
+                "Put back missing objects, or copy the stores and pass --accept-loss. docs/operate/recovery.md explains each loss.");
         }));
         return command;
     }
@@ -82,7 +82,11 @@ internal sealed class RestoreCommands(Terminal terminal)
         command.Check(parse => parse.GetValue(from) is not null && parse.GetValue(_folder) is not null, "Give either --from or --data-dir.");
         command.SetAction((parse, ct) => Places.RunAsync(terminal, async places =>
         {
-            RestoreOutput output = new(terminal, _options.IsJson(parse));
+            RestoreOutput output = OutputOf(parse);
+            if ((parse.GetValue(from) ?? FolderOf(parse)) is { Length: > 0 } named && File.Exists(Path.Combine(named, "node.json")))
+            {
+                throw new CommandException(ExitCode.Usage, $"{named} has only one node of a Raft cluster.", "Pass its bucket or a backup as --from.");
+            }
             IObjectStore store = parse.GetValue(from) is { } place
                 ? places.Open(Directory.Exists(Path.Combine(place, "objects")) && place.Length > 0 ? Path.Combine(place, "objects") : place, mayWrite: false)
                 : places.OpenBucket() ?? places.Open(
@@ -96,6 +100,8 @@ internal sealed class RestoreCommands(Terminal terminal)
         }));
         return command;
     }
+
+    private RestoreOutput OutputOf(ParseResult parse) => new(terminal, _options.IsJson(parse), hasKey: _options.KeyFileOf(parse) is not null);
 
     private string? FolderOf(ParseResult parse) => parse.GetValue(_folder) is { } given ? Places.FolderOf(given) : null;
 

@@ -6,7 +6,7 @@ using StreamHouse.Storage.Restoring;
 namespace StreamHouse.Cli.Recovery;
 
 /// <summary>The results of a restore, a rebuild and a drill. Their duration counts from the creation of this object.</summary>
-internal sealed class RestoreOutput(Terminal terminal, bool isJson)
+internal sealed class RestoreOutput(Terminal terminal, bool isJson, bool hasKey)
 {
     private readonly long _began = terminal.Clock.GetTimestamp();
 
@@ -22,6 +22,7 @@ internal sealed class RestoreOutput(Terminal terminal, bool isJson)
     {
         string verb = report.IsInstalled ? "Rebuilt" : report.Losses.Count == 0 ? "Can rebuild" : "Can only partly rebuild";
         Write(report, $"{verb} the database from {location}.", isBackup: false);
+        terminal.Error.WriteLine("The rebuilt cluster cannot undelete or go back to earlier times. Only --at of this command can.");
         WriteNextStep(report);
     }
 
@@ -31,7 +32,7 @@ internal sealed class RestoreOutput(Terminal terminal, bool isJson)
         + $"{(report.Losses.Count > 0 ? " only in part" : "")}. Read and appended to {Plural.Of(report.PartitionsTried, "partition")} of a temporary copy.",
         isBackup);
 
-    private static IEnumerable<string> ListLosses(RestoreReport report, bool isBackup)
+    private IEnumerable<string> ListLosses(RestoreReport report, bool isBackup)
     {
         yield return isBackup ? "everything after the checkpoint" : "changes of group offsets, topics, settings and rights after the checkpoint";
         if (report.TopicsWithoutTails > 0)
@@ -42,7 +43,7 @@ internal sealed class RestoreOutput(Terminal terminal, bool isJson)
         {
             yield return $"perhaps the last records before it, in {Plural.Of(incomplete, "partition")}";
         }
-        if (report is { Users: 0, Index.Contents.HasLogins: true })
+        if (report is { Users: 0, Index.Contents: { HasLogins: true } or { KeyId: not null } } && !(hasKey && report.Index.Contents.KeyId is not null))
         {
             yield return report.Index.Contents.KeyId is null ? "all users, because the servers had no Recovery:KeyFile" : "all users, without --key-file";
         }
@@ -70,7 +71,8 @@ internal sealed class RestoreOutput(Terminal terminal, bool isJson)
         Fields fields = new Fields().Add("Cluster", $"{report.Index.ClusterId}").Add("Checkpoint", TimeText.WithAge(report.Checkpoint.TakenAt, terminal.Clock))
             .Add("Contents", $"{Plural.Of(report.Topics, "topic")}, {Plural.Of(report.Groups, "group")}, {Plural.Of(report.Users, "user")}")
             .Add(
-                "Records", $"{report.Records:N0} in {ObjectProgress.Describe(report.Objects)}{(isBackup ? "" : $", {report.Replayed:N0} after the checkpoint")}");
+                "Records",
+                $"{report.Records:N0} in {ObjectProgress.Describe(report.Objects)}{(isBackup ? "" : $", {report.Replayed:N0} after the checkpoint")}");
         report.Recovered.ToList().ForEach(topic => fields.Add("Recovered", $"{topic.FormerName} as {topic.Name}"));
         Array.ForEach(lost, loss => fields.Add(report.IsInstalled ? "Lost" : "Would lose", loss));
         fields.Add("Took", $"{duration.TotalSeconds:0.0} s").Write(terminal);

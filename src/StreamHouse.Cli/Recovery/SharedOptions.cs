@@ -45,8 +45,11 @@ internal sealed class SharedOptions(Terminal terminal)
         Progress = new ObjectProgress(terminal).Report,
     };
 
+    public string? KeyFileOf(ParseResult parse) =>
+        parse.GetValue(KeyFile) ?? (terminal.Environment("STREAMHOUSE_RECOVERY__KEY_FILE") is { Length: > 0 } set ? set : null);
+
     private RecoveryKey? ReadKey(ParseResult parse) =>
-        (parse.GetValue(KeyFile) ?? (terminal.Environment("STREAMHOUSE_RECOVERY__KEY_FILE") is { Length: > 0 } set ? set : null)) is { } path
+        KeyFileOf(parse) is { } path
             ? OptionValues.Read(KeyFile.Name, () => RecoveryKey.Read(path.Length > 0 ? HomePath.Expand(path) : throw new FormatException("It is empty.")))
             : null;
 }

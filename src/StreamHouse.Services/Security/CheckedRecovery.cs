@@ -109,7 +109,7 @@ internal sealed class CheckedRecovery(IBroker broker, Caller caller)
     {
         { Kind: BranchKind.Branch } when request.Name == request.Source => "A branch needs a name of its own. To replace the topic, restore it.",
         { Kind: BranchKind.Restore } when request.Name != request.Source => "A restore keeps the name. For another one, make a branch.",
-        { Kind: BranchKind.Restore, At: null } => "A restore needs a time.",
+        { Kind: BranchKind.Restore, At: null } => "A restore needs the time 'at'.",
         { Replaces: true } when request.Name != request.Source => "Choose another name, or replace the present topic, but not both.",
         { Kind: BranchKind.Undelete, At: not null } => "An undelete takes no time. For an earlier state, restore the topic.",
         { Kind: not BranchKind.Undelete, DeletedId: not null } => "Only an undelete takes the id of a deleted topic.",

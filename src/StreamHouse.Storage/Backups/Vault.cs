@@ -50,7 +50,7 @@ public sealed class Vault(IObjectStore store, Guid clusterId)
         return found switch
         {
             [Vault only] => only,
-            [] => throw new BrokerException(BrokerErrorCode.NoCheckpoint, $"{store.Location} has no complete backup."),
+            [] => throw new BrokerException(BrokerErrorCode.NoCheckpoint, $"{store.Location} has no complete backup. Check the name."),
             _ => throw Refuse($"{store.Location} has the backups of several clusters. Move each into a folder of its own."),
         };
     }
@@ -89,8 +89,12 @@ public sealed class Vault(IObjectStore store, Guid clusterId)
     }
 
     /// <summary>Refuses a store that servers use, or that has another cluster's backups. Pruning would delete objects that they need.</summary>
-    internal async Task RequireOwnAsync(CancellationToken ct)
+    public async Task RequireOwnAsync(CancellationToken ct)
     {
+        if (await store.ListAsync($"objects/{clusterId:D}/", null, 1, ct) is [_])
+        {
+            throw Refuse($"{store.Location} is a server's data folder. A backup needs another bucket or folder.");
+        }
         foreach (Guid found in await ListClustersAsync(store, ct))
         {
             if (await store.ListAsync(SegmentKeys.Marker(found), null, 1, ct) is [_, ..]

@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts;
 using StreamHouse.Storage.Checkpoints;
 
 namespace StreamHouse.Storage.Backups;
@@ -21,6 +22,10 @@ public sealed class VaultPruning(Vault vault, RecoveryContext context)
         {
             return new PruningReport(old, default, IsPostponed: false);
         }
+        foreach (CheckpointName name in old.Count > 0 ? (await vault.ListAsync(ct)).Except(old) : [])
+        {
+            await RequireReadableAsync(name, ct);
+        }
         foreach (CheckpointName name in old)
         {
             await vault.Store.DeleteAsync(vault.Files.IndexKey(name.ToString()), ct);
@@ -32,6 +37,26 @@ public sealed class VaultPruning(Vault vault, RecoveryContext context)
         finally
         {
             await _lock.ReleaseAsync();
+        }
+    }
+
+    // A damaged backup must not take the place of a good one.
+    private async Task RequireReadableAsync(CheckpointName name, CancellationToken ct)
+    {
+        try
+        {
+            await foreach (byte[] _ in vault.Files.ReadPartsAsync(await vault.Files.ReadIndexAsync(name, ct), ct))
+            {
+                // Reading checks each part.
+            }
+        }
+        catch (BrokerException e)
+        {
+            // Another run may have deleted it.
+            if ((await vault.ListAsync(ct)).Contains(name))
+            {
+                throw new BrokerException(e.Code, $"{e.Message} No backup was deleted. To give this one up, delete '{vault.Files.IndexKey($"{name}")}'.");
+            }
         }
     }
 

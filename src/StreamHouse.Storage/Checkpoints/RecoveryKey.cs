@@ -34,7 +34,7 @@ public sealed class RecoveryKey
         string text = string.Concat(reader.ReadToEnd().Where(c => !char.IsWhiteSpace(c) && c != 0));
         byte[] secret = Ascii.IsValid(text) ? Encoding.ASCII.GetBytes(text) : bytes;
         return secret.Length >= FileBytesMin && bytes.Length <= FileBytesMax ? new RecoveryKey(secret) : throw new FormatException(
-            $"The key file '{ForeignText.Printable(path)}' needs {FileBytesMin} to {FileBytesMax} characters. Make one with 'openssl rand -base64 32'.");
+            $"The key file '{ForeignText.Printable(path)}' needs {FileBytesMin} to {FileBytesMax} characters. Make one with 'openssl rand -hex 32'.");
     }
 
     internal byte[] Encrypt(ReadOnlySpan<byte> plain)

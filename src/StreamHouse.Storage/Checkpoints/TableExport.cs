@@ -11,6 +11,9 @@ internal sealed class TableExport(SnapshotReader read, Guid hold, RecoveryKey? k
     private const string Rules = "access_rules";
     private const string IsOfUser = "(id LIKE 'user:%' OR id LIKE 'logouts:%')";
 
+    // The export and the database would keep two cores busy, and producers would wait for one. The export has a thread of its own.
+    private static readonly TimeSpan PagePause = TimeSpan.FromMilliseconds(3);
+
     // These describe running servers and their disks, or are only statistics.
     private static readonly string[] LeftOut =
         ["sessions", "maintenance", "topic_usage", "usage_reports", "holds", "raft_cluster", "raft_nodes", "object_copies", "control_objects"];
@@ -84,6 +87,10 @@ internal sealed class TableExport(SnapshotReader read, Guid hold, RecoveryKey? k
             ct.ThrowIfCancellationRequested();
             _spool.Add(page, encrypting);
             _rows += rows;
+            if (rows == RowPage.RowsMax)
+            {
+                ct.WaitHandle.WaitOne(PagePause);
+            }
         }
     }
 }

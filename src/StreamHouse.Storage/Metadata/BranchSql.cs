@@ -44,23 +44,20 @@ internal static class BranchSql
         RowPage page = new(encoded);
         string[] columns = Copied.FirstOrDefault(c => c.Table == page.Table && c.Columns.SequenceEqual(page.Columns)).Columns
             ?? throw new BrokerException(BrokerErrorCode.InvalidRequest, "The servers have different versions. Finish the upgrade first.");
-        object?[][] rows = [.. page.ReadRows().Select(row => row.ToArray())];
+        object?[][] rows = [.. page.ReadRows().Select(object?[] (row) => [.. row, topic.Value])];
         if (page.Table == "segments")
         {
             Revive(session, [.. rows.Select(row => Guid.Parse((string)row[0]!)).Distinct().Order()]);
         }
-        string[] names = [.. columns.Select(column => $"@{column}"), "@topic"];
+        if (page.Table != "partition_leases")
+        {
+            session.Dialect.Insert(session, page.Table, [.. columns, "topic_id"], rows);
+            return true;
+        }
         session.ExecuteMany(
-            page.Table == "partition_leases"
-                ? $"UPDATE partition_leases SET {string.Join(", ", columns.Skip(1).Select(c => $"{c} = @{c}"))}, own_from = @end_offset "
-                    + "WHERE topic_id = @topic AND partition = @partition"
-                : $"INSERT INTO {page.Table} ({RowPage.Quote(columns)}, topic_id) VALUES ({string.Join(", ", names)})",
-            rows, names,
-            (row, values) =>
-            {
-                row.CopyTo(values, 0);
-                values[^1] = topic.Value;
-            });
+            $"UPDATE partition_leases SET {string.Join(", ", columns.Skip(1).Select(c => $"{c} = @{c}"))}, own_from = @end_offset "
+            + "WHERE topic_id = @topic AND partition = @partition",
+            rows, [.. columns.Select(column => $"@{column}"), "@topic"], static (row, values) => row.CopyTo(values, 0));
         return true;
     }
 

@@ -8,7 +8,8 @@ namespace StreamHouse.Storage.Metadata;
 /// <summary>Some rows of one table, in a form that is the same for all databases. See docs/reference/formats.md.</summary>
 internal sealed class RowPage
 {
-    private const int RowsMax = 1000;
+    public const int RowsMax = 1000;
+
     private const int BytesMax = 256 << 10;
     private const int UuidChars = 36;
 

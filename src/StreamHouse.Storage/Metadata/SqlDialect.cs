@@ -66,6 +66,14 @@ internal abstract class SqlDialect
     /// </summary>
     public abstract void LockLeases(SqlSession session, IReadOnlyList<SliceCommit> slices);
 
+    /// <summary>Inserts many rows in the fastest way. Each has a value for each column.</summary>
+    public virtual void Insert(SqlSession session, string table, string[] columns, IReadOnlyList<object?[]> rows)
+    {
+        string[] names = Array.ConvertAll(columns, column => $"@{column}");
+        session.ExecuteMany(
+            $"INSERT INTO {table} ({RowPage.Quote(columns)}) VALUES ({string.Join(", ", names)})", rows, names, static (row, values) => row.CopyTo(values, 0));
+    }
+
     /// <summary>Blocks migrations by other processes until the transaction ends.</summary>
     public abstract void LockSchema(SqlSession session);
 

@@ -3,8 +3,8 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using Npgsql;
 using StreamHouse.Storage.Metadata;
+using StreamHouse.Storage.Metadata.Postgres;
 
 namespace StreamHouse.Storage.Migrating;
 
@@ -26,15 +26,13 @@ internal static class TableCopy
             bool[] isJson = [.. table.Columns.Select(documents.Contains)];
             UInt128 sent = 0;
             target.ExecuteOnce($"DELETE FROM {table.Name}");
-            using (TextWriter copy = ((NpgsqlConnection)target.Connection).BeginTextImport($"COPY {table.Name} ({table.ColumnList}) FROM STDIN"))
+            PostgresCopy.Insert(target, table.Name, table.Columns, table.Read(source).Chunk(BatchRows).SelectMany(batch =>
             {
-                foreach (object?[][] batch in table.Read(source).Chunk(BatchRows))
-                {
-                    copy.Write(string.Concat(batch.Select(row => $"{string.Join('\t', row.Select(value => CopyText(value, table)))}\n")));
-                    sent += Checksum(batch, isJson, ct);
-                    report(rows += batch.Length);
-                }
-            }
+                RequireStorable(batch, table);
+                sent += Checksum(batch, isJson, ct);
+                report(rows += batch.Length);
+                return batch;
+            }));
             if (Checksum(table.Read(target), isJson, ct) != sent)
             {
                 throw new MigrationRefusedException(
@@ -61,15 +59,14 @@ internal static class TableCopy
         _ => json.ToString(),
     };
 
-    private static string? CopyText(object? value, MetadataTable table) => value switch
+    private static void RequireStorable(object?[][] rows, MetadataTable table)
     {
-        null => @"\N",
-        byte[] bytes => $@"\\x{Convert.ToHexString(bytes)}",
-        string text when text.Contains('\0') => throw new MigrationRefusedException(
-            $"The table {table.Name} contains the character U+0000, which PostgreSQL cannot store.", "Use a data folder as the target."),
-        string text => text.Replace(@"\", @"\\").Replace("\t", @"\t").Replace("\n", @"\n").Replace("\r", @"\r"),
-        _ => Convert.ToString(value, CultureInfo.InvariantCulture),
-    };
+        if (Array.Exists(rows, row => Array.Exists(row, value => value is string text && text.Contains('\0'))))
+        {
+            throw new MigrationRefusedException(
+                $"The table {table.Name} contains the character U+0000, which PostgreSQL cannot store.", "Use a data folder as the target.");
+        }
+    }
 
     // The sum of the rows' hashes does not depend on their order.
     private static UInt128 Checksum(IEnumerable<object?[]> rows, bool[] isJson, CancellationToken ct)

@@ -32,7 +32,7 @@ internal sealed class FolderWriter(DurableFiles files, string root, int stepByte
         {
             files.SyncFolder(parent);
         }
-        foreach (string path in Directory.EnumerateFiles(_temporary))
+        foreach (string path in Directory.EnumerateFiles(_temporary).Where(path => Guid.TryParseExact(Path.GetFileName(path), "N", out _)))
         {
             RemoveIfStale(path);
         }

@@ -50,7 +50,10 @@ internal sealed class BucketReplay(IObjectStore objects, Guid clusterId, ILogDev
         if (MayBeLive && losses.Count > 0)
         {
             await Task.Delay(UploadTime, context.Clock, ct);
-            losses = [.. (await ReplayAsync(tables, ct)).IntersectBy(losses.Select(loss => loss.Place), loss => loss.Place)];
+            List<RebuildLoss> again = await ReplayAsync(tables, ct);
+
+            // The first replay has given up the node log's records, so the second does not miss them.
+            losses.RemoveAll(loss => loss.Place != RebuildLoss.NodeLog && !again.Exists(other => other.Place == loss.Place));
         }
         using NeededObjects needed = new(context.Clock);
         needed.Add(tables);

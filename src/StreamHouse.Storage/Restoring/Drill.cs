@@ -40,7 +40,15 @@ public sealed class Drill(IObjectStore store, RecoveryContext context)
         if (IsOfBackup)
         {
             Vault vault = await Vault.OpenAsync(store, ct);
-            return await vault.UseAsync(context, backup => TryAsync(backup.Tables, ClusterRestore.Prepare(backup, isFleet: false), ct), ct);
+            return await vault.UseAsync(
+                context,
+                async backup =>
+                {
+                    // A real restore stops at any damaged object.
+                    await new ObjectTransfer(backup.Objects, vault.ClusterId, store, context).VerifyAsync(ct);
+                    return await TryAsync(backup.Tables, ClusterRestore.Prepare(backup, isFleet: false), ct);
+                },
+                ct);
         }
         BucketReplay replay = new(store, await BucketReplay.FindClusterAsync(store, cluster, ct), NodeLog, isFleet: false, context) { MayBeLive = true };
         return await replay.UseAsync((tables, report) => TryAsync(tables, report, ct), ct);

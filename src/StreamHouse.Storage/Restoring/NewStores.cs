@@ -46,6 +46,10 @@ public sealed class NewStores(string? folder, string? database, IObjectStore? bu
         {
             throw Vault.Refuse($"{folder} is {(File.Exists(folder) ? "a file" : "the folder of a node of a Raft cluster")}. Choose an empty folder.");
         }
+        if (Directory.Exists(folder) && Directory.EnumerateDirectories(folder).Any(path => Guid.TryParse(Path.GetFileName(path), out _)))
+        {
+            throw Vault.Refuse($"{folder} holds backups or objects, so it cannot be a data folder.");
+        }
         if (database is not null)
         {
             using MigrationDatabase postgres = MigrationDatabase.OpenPostgres(database);
@@ -101,7 +105,7 @@ public sealed class NewStores(string? folder, string? database, IObjectStore? bu
         !MetadataTable.Exists(session, "schema_version") || Migrations.ReadVersion(session) == 0
         || session.Scalar("SELECT 1 FROM topics UNION ALL SELECT 1 FROM sessions UNION ALL SELECT 1 FROM cluster WHERE milestone > 0") is null
             ? true
-            : throw Vault.Refuse($"The database {session.Dialect.Source} is in use: it holds a cluster. Choose an empty one, or move it away.");
+            : throw Vault.Refuse($"The database {session.Dialect.Source} is in use: it holds a cluster. Choose an empty one.");
 
     private void InstallFile(SqlSession tables)
     {

@@ -68,10 +68,32 @@ public sealed class BackupTests
     }
 
     [Fact]
+    public async Task The_drill_finds_damage_in_the_middle_and_pruning_spares_good_backups_and_foreign_files()
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync("Topics:DurabilityDefault=Object", "Merging:Enabled=false");
+        string foreign = Path.Combine(Directory.CreateDirectory(Path.Combine(rig.Vault, ".tmp")).FullName, "notes.txt");
+        await File.WriteAllTextAsync(foreign, "mine");
+        await rig.RunAsync($"backup create --to {rig.Vault}");
+        await rig.RunAsync($"backup create --to {rig.Vault}");
+        RecoveryRig.FlipByte(RecoveryRig.FilesIn(rig.Vault, "*.seg")[1], 130);
+        await rig.RunAsync($"cluster drill --from {rig.Vault}", 5, "damaged");
+        File.Delete(RecoveryRig.FilesIn(rig.Vault, "*.part")[1]);
+
+        await rig.RunAsync($"backup create --to {rig.Vault} --keep 2", 5, "No backup was deleted");
+        await rig.RunAsync($"backup prune --from {rig.Vault} --keep 1 --dry-run");
+
+        RecoveryRig.FilesIn(rig.Vault, "*.json").Length.ShouldBe(3);
+        (await rig.RunAsync($"backup prune --from {rig.Vault} --keep 1 -o json")).Json.GetProperty("deletedBackups").GetInt32().ShouldBe(2);
+        RecoveryRig.FilesIn(rig.Vault, "*.part").ShouldHaveSingleItem();
+        File.Exists(foreign).ShouldBeTrue();
+    }
+
+    [Fact]
     public async Task Wrong_places_and_newer_schemas_are_refused_before_any_write()
     {
         await using RecoveryRig rig = await RecoveryRig.StartAsync();
         await rig.RunAsync($"backup create --to {rig.PathOf("a", "objects")} --keep 1", 1, "is the store of the servers");
+        await rig.RunAsync($"backup create --to {rig.PathOf("a")}", 1, "data folder");
         foreach (string typo in new[] { "s3:/vault", "gs://vault", "s3://", "$VAULT/x", "" })
         {
             await rig.RunAsync($"backup create --to {typo}", 2);
@@ -79,6 +101,7 @@ public sealed class BackupTests
         await rig.RunAsync($"backup list --from {rig.Vault}", 3, "no complete backup");
         await rig.RunAsync($"backup create --to {rig.Vault}");
         await rig.RunAsync($"cluster restore --from {rig.Vault}", 2, "--data-dir");
+        await rig.RunAsync($"cluster restore --from {rig.Vault} --data-dir {rig.Vault}", 1, "holds backups");
         await rig.RunAsync($"cluster restore --from {rig.Vault} --data-dir {rig.PathOf("a")}", 1, "is in use");
         await rig.LoseDatabaseAsync();
         await rig.RunAsync($"cluster restore --from {rig.Vault} --data-dir {rig.PathOf("a")}", 1, "'streamctl cluster rebuild' loses less");

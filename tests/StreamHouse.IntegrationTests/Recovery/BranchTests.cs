@@ -42,6 +42,7 @@ public sealed class BranchTests
         await rig.RunAsync("topic undelete orders --replace", 0, "3 records", "lacks 1 later record");
 
         await rig.Servers.ShouldServeAsync("a");
+        await rig.RunAsync("topic undelete orders --replace", 2, "brought back already");
         await rig.RunAsync("topic undelete orders --as later");
         (await rig.ReadAsync("later")).ShouldBe(["meanwhile"]);
     }

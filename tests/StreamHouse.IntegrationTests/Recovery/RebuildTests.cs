@@ -29,6 +29,38 @@ public sealed class RebuildTests
         (await File.ReadAllTextAsync(rig.PathOf("a", "audit.jsonl"))).ShouldContain("rebuild_cluster");
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_deleted_topic_returns_by_an_undelete_just_before_the_loss_or_by_an_earlier_time(bool undeletes)
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync("Topics:DurabilityDefault=Object");
+        string before = await rig.TimeOfAsync();
+        await rig.Servers.WriteAsync("a");
+        await rig.RunAsync("topic delete orders");
+        await rig.RunAsync(undeletes ? "topic undelete orders" : "checkpoint create");
+        await rig.LoseDatabaseAsync(rig.ListCheckpointFiles());
+
+        await rig.RunAsync($"cluster rebuild --data-dir {rig.PathOf("a")}{(undeletes ? "" : $" --at {before}")}");
+
+        await rig.StartSingleAsync("a");
+        await rig.Servers.ShouldServeAsync("a");
+    }
+
+    [Fact]
+    public async Task A_dry_run_names_the_records_that_only_the_node_log_has_of_an_unknown_topic()
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync();
+        await rig.TimeOfAsync();
+        (string[] kept, string[] objects) = (rig.ListCheckpointFiles(), RecoveryRig.FilesIn(rig.PathOf("a"), "*.seg"));
+        await rig.RunAsync("topic create late -p 1");
+        await rig.RunAsync("produce late one");
+        await rig.LoseDatabaseAsync(kept);
+        Array.ForEach([.. RecoveryRig.FilesIn(rig.PathOf("a"), "*.seg").Except(objects)], File.Delete);
+
+        await rig.RunAsync($"cluster rebuild --data-dir {rig.PathOf("a")} --dry-run", 5, "The node log: acknowledged records");
+    }
+
     [Fact]
     public async Task Gap_stops_the_rebuild_until_the_loss_is_accepted_and_an_older_checkpoint_replaces_a_damaged_one()
     {

@@ -20,7 +20,7 @@ public sealed class FolderObjectStoreTests : ObjectStoreContract, IDisposable
     [Fact]
     public async Task A_write_that_was_killed_before_its_rename_is_invisible_and_cleaned_up_at_the_next_start()
     {
-        string left = Path.Combine(_folder, ".tmp", "left");
+        string left = Path.Combine(_folder, ".tmp", $"{Guid.NewGuid():N}");
         File.WriteAllBytes(left, Generate(100));
 
         (await Store.ListAsync("", null, 10, default)).ShouldBeEmpty();
@@ -31,7 +31,7 @@ public sealed class FolderObjectStoreTests : ObjectStoreContract, IDisposable
     [Fact]
     public void A_file_that_another_process_is_writing_survives_a_start()
     {
-        string busy = Path.Combine(_folder, ".tmp", "busy");
+        string busy = Path.Combine(_folder, ".tmp", $"{Guid.NewGuid():N}");
         using SafeFileHandle writing = File.OpenHandle(busy, FileMode.CreateNew, FileAccess.Write, FileShare.None);
         using FolderObjectStore next = Open();
         File.Exists(busy).ShouldBeTrue();

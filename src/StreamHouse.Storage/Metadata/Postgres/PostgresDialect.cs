@@ -65,6 +65,9 @@ internal class PostgresDialect(string source) : SqlDialect
         target.Value = value;
     }
 
+    public override void Insert(SqlSession session, string table, string[] columns, IReadOnlyList<object?[]> rows) =>
+        PostgresCopy.Insert(session, table, columns, rows);
+
     public override Guid DecodeGuid(DbDataReader reader, int column) => reader.GetGuid(column);
 
     public override void BindAmbient(DbCommand command)
