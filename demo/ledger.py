@@ -11,16 +11,15 @@ import itertools
 import pathlib
 import sys
 import time
-from typing import Any
 
-from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Producer, TopicPartition
 
 TOPIC, PARTITIONS, GROUP_OFFSET, PATIENCE = "orders", range(3), 7, 90
 
 
 def write(server: str, ledger: pathlib.Path) -> None:
     with ledger.open("a", buffering=1) as notes:
-        def note(failures: list[Any], error: Any, record: Any) -> None:
+        def note(failures: list[object], error: KafkaError | None, record: Message) -> None:
             if error:
                 failures.append(error)
             else:
@@ -28,7 +27,7 @@ def write(server: str, ledger: pathlib.Path) -> None:
 
         # Like a supervised program, it starts again after an error.
         while True:
-            failures: list[Any] = []
+            failures: list[object] = []
             producer = Producer({"bootstrap.servers": server, "enable.idempotence": True, "message.timeout.ms": 5000, "log_level": 0})
             for partition in itertools.cycle(PARTITIONS):
                 try:

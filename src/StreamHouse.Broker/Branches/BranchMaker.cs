@@ -61,7 +61,10 @@ internal sealed class BranchMaker(
             using ITopicRows rows = await _sources.LoadAsync(checkpoint, index, request.Source, deleted, ct);
             TopicDescription topic = rows.Topic with
             {
-                Id = id, Name = request.Name, Config = rows.Topic.Config.With(TopicConfig.CleanupPausedName, "true"), CreatedAt = services.Clock.GetUtcNow(),
+                Id = id,
+                Name = request.Name,
+                Config = rows.Topic.Config.With(TopicConfig.CleanupPausedName, "true"),
+                CreatedAt = services.Clock.GetUtcNow(),
             };
             int? factor = rows.Leases[0].Replicas is { HasDefaultFactor: false } replicas ? replicas.Wanted.Count : null;
             topics.PlanBranch(topic, replaced, factor);
@@ -74,31 +77,27 @@ internal sealed class BranchMaker(
             {
                 await request.Prepare(topic);
                 await CopyAsync(topic, rows, groups, ct);
-                await (replaced is null ? Task.CompletedTask : SaveTailAsync(replaced, ct));
-                await RefuseReadersAsync(request, ct);
-                await topics.FinishBranchAsync(topic, replaced, factor, ct);
+                await (replaced is null ? FinishAsync() : SaveAndDeleteAsync(replaced, FinishAsync, ct));
 
                 // A rebuild from the last checkpoint would undo this repair. The topic exists, so a failure here is not the caller's.
                 using CancellationTokenSource limit = new(CheckpointWaitMax, services.Clock);
                 await (request.Kind == BranchKind.Branch ? Task.CompletedTask : requests.CreateAsync(limit.Token).EndsAsync(limit.Token));
             }
             return result;
+
+            async Task FinishAsync()
+            {
+                await RefuseReadersAsync(request, ct);
+                await topics.FinishBranchAsync(topic, replaced, factor, ct);
+            }
         }
     }
 
     /// <summary>Uploads the tails of a topic before its deletion, so that an undelete has them. A failure does not stop the deletion.</summary>
-    public async Task SaveTailAsync(TopicDescription topic, CancellationToken ct)
-    {
-        if (!services.Options.Enabled || DurabilityRules.Of(topic.Durability).WaitsForUpload || services.Storage.Objects.AnyFault is not null)
-        {
-            return;
-        }
-        using CancellationTokenSource limit = new(TailWaitMax, services.Clock);
-        await UploadAsync().EndsAsync(limit.Token);
-
-        async Task UploadAsync() => await services.Tails.UploadAsync(
-            await _metadata.ReadLeasesAsync([.. Enumerable.Range(0, topic.Partitions).Select(p => new TopicPartition(topic.Id, p))], ct), TailWaitMax, ct);
-    }
+    public Task SaveAndDeleteAsync(TopicDescription topic, Func<Task> delete, CancellationToken ct) =>
+        !services.Options.Enabled || DurabilityRules.Of(topic.Durability).WaitsForUpload || services.Storage.Objects.AnyFault is not null
+            ? delete()
+            : services.Tails.UploadLastAsync(topic, TailWaitMax, delete, ct);
 
     private static string Unqualified(string group) => GroupName.HasPrefix(group) ? group[(group.IndexOf(GroupName.Separator, 1) + 1)..] : group;
 

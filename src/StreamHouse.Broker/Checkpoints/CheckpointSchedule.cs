@@ -11,6 +11,9 @@ internal sealed class CheckpointSchedule(RecoveryOptions options, TimeProvider c
     /// <summary>Exports take at most this share of the time, unless somebody waits for one.</summary>
     private const int PausesPerExport = 20;
 
+    /// <summary>Further requests wait like any change. Everybody who may branch a topic can ask for checkpoints.</summary>
+    private const int PromptPerMinute = 30;
+
     private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(2);
 
     private long? _endedAt;
@@ -23,8 +26,12 @@ internal sealed class CheckpointSchedule(RecoveryOptions options, TimeProvider c
     public TimeSpan? FindWait(RecoveryState state)
     {
         (Hold? newest, PendingChanges changes) = (state.ListCheckpoints().LastOrDefault(), state.Changes!);
-        TimeSpan? pause = state.Wanted > (newest?.Number ?? 0) ? _export ?? TimeSpan.Zero
-            : state.DueSince is not null || newest?.Marks!.Definitions != changes.Marks.Definitions ? AtLeast(PauseMin)
+        bool isFlooded = state.Holds.Count(hold => state.Now - hold.Checkpoint?.TakenAt < TimeSpan.FromMinutes(1)) >= PromptPerMinute;
+
+        // The newest checkpoint may have been encrypted with the key of an earlier start.
+        bool mayHaveNewKey = _endedAt is null && options.KeyFile.Length > 0;
+        TimeSpan? pause = state.Wanted > (newest?.Number ?? 0) ? isFlooded ? AtLeast(PauseMin) : _export ?? TimeSpan.Zero
+            : mayHaveNewKey || state.DueSince is not null || newest?.Marks!.Definitions != changes.Marks.Definitions ? AtLeast(PauseMin)
             : newest.Marks != changes.Marks || changes.DelaysDeletion ? AtLeast(options.Interval)
             : null;
         return pause - (_endedAt is { } ended ? clock.GetElapsedTime(ended) : pause);

@@ -50,6 +50,35 @@ internal sealed class TailUploads(IMetadataStore metadata, LedPartitions led, Se
             [.. rows.Where(row => !row.TopicDeleted && row.EndOffset < targets[row.Partition]).Select(row => row.Partition)];
     }
 
+    /// <summary>Tries to upload a topic's tails, and then runs its deletion. Appends to a local topic wait meanwhile, so that none is missed.</summary>
+    public async Task UploadLastAsync(TopicDescription topic, TimeSpan waitMax, Func<Task> delete, CancellationToken ct)
+    {
+        List<TopicPartition> partitions = [.. Enumerable.Range(0, topic.Partitions).Select(p => new TopicPartition(topic.Id, p))];
+
+        // Only moves hold a writer otherwise, and a partition in the node log never moves.
+        List<PartitionWriter> held = [.. partitions.Select(p => led.Find(p)).OfType<PartitionWriter>().Where(writer => writer.Durability.UsesNodeLog)];
+        held.ForEach(static writer => writer.Hold());
+        try
+        {
+            using CancellationTokenSource limit = new(waitMax, clock);
+            await UploadAllAsync().EndsAsync(limit.Token);
+            await delete();
+        }
+        finally
+        {
+            held.FindAll(static writer => writer.IsOpen).ForEach(static writer => writer.Resume());
+        }
+
+        async Task UploadAllAsync()
+        {
+            foreach (PartitionWriter writer in held)
+            {
+                await writer.WaitForDurableAsync();
+            }
+            await UploadAsync(await metadata.ReadLeasesAsync(partitions, ct), waitMax, ct);
+        }
+    }
+
     private async Task<IEnumerable<TailEnd>> AskOthersAsync(List<Lease> tailed, CancellationToken ct)
     {
         ILookup<Guid?, long> groups = tailed.Where(lease => led.Find(lease.Partition)?.Epoch != lease.Epoch).ToLookup(l => l.Holder, l => l.GroupId);

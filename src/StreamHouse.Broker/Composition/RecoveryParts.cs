@@ -16,7 +16,7 @@ internal sealed class RecoveryParts
         Keeper = new CheckpointKeeper(services, () => parts.Follower?.View.Version ?? core.Catalog.Version);
         CheckpointRequests requests = new(services, Keeper);
         BranchMaker branches = new(services, requests, parts.Topics, core.Catalog, parts.Partitions, parts.AgentGroup);
-        parts.Topics.BeforeDeletion = branches.SaveTailAsync;
+        parts.Topics.AroundDeletion = branches.SaveAndDeleteAsync;
         Admin = new RecoveryAdmin(services, requests, branches, parts.AgentGroup);
     }
 

@@ -39,8 +39,8 @@ internal sealed class TopicAdmin(
 
     public int FactorDefault => Replicas is { IsDefault: true } ? Replicas.DefaultFactor(cluster!.View) : 1;
 
-    /// <summary>Runs before a topic is deleted, while its partitions are still served.</summary>
-    public Func<TopicDescription, CancellationToken, Task>? BeforeDeletion { get; set; }
+    /// <summary>Gets a topic and the call that deletes it, while its partitions are still served.</summary>
+    public Func<TopicDescription, Func<Task>, CancellationToken, Task>? AroundDeletion { get; set; }
 
     public TopicDescription CheckNew(string name, int? partitionCount, Durability? durability, TopicConfig config) =>
         CheckNew(name, partitionCount, durability, config, replaced: null);
@@ -130,13 +130,11 @@ internal sealed class TopicAdmin(
         }
     }
 
-    public async Task DeleteAsync(TopicId topic, CancellationToken ct)
+    public Task DeleteAsync(TopicId topic, CancellationToken ct)
     {
-        if (BeforeDeletion is { } prepare && catalog.Find(topic) is { } present)
-        {
-            await prepare(present, ct);
-        }
-        await AnswerAsync(ChangeAsync(() => RemoveAsync(Require(topic), () => metadata.DeleteTopicAsync(topic, CancellationToken.None))), ct);
+        return AroundDeletion is { } around && catalog.Find(topic) is { } present ? around(present, RunAsync, ct) : RunAsync();
+
+        Task RunAsync() => AnswerAsync(ChangeAsync(() => RemoveAsync(Require(topic), () => metadata.DeleteTopicAsync(topic, CancellationToken.None))), ct);
     }
 
     public Task<TopicDescription> SetConfigAsync(TopicId topic, TopicConfig config, CancellationToken ct) => ChangeConfigAsync(topic, _ => config, ct);

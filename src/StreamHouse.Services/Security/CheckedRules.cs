@@ -142,7 +142,7 @@ internal sealed class CheckedRules(Caller caller)
         {
             await ChangeRecordRulesAsync(
                 Right.CreateTopic, caller.Describe(AuditAction.ChangeMasks, branch, $"inherited from {original}"),
-                own => new RecordRules(branch, inherited.Schema, inherited.Masks?.With(own.Masks) ?? own.Masks), ct);
+                own => new RecordRules(branch, own.Schema ?? inherited.Schema, inherited.Masks?.With(own.Masks) ?? own.Masks), ct);
         }
     }
 

@@ -59,8 +59,11 @@ internal sealed class BucketReplay(IObjectStore objects, Guid clusterId, ILogDev
         needed.Add(tables);
         return await work(tables, RestoreReport.Of(name, index, tables.Session) with
         {
-            Objects = needed.Total, Replayed = RestoreReport.SumOfLogs(tables.Session, "end_offset") - ends, Recovered = _recovered,
-            TopicsWithoutTails = tailed - CountTailed(tables), Losses = [.. losses, .. await FindMissingAsync(needed, ct)],
+            Objects = needed.Total,
+            Replayed = RestoreReport.SumOfLogs(tables.Session, "end_offset") - ends,
+            Recovered = _recovered,
+            TopicsWithoutTails = tailed - CountTailed(tables),
+            Losses = [.. losses, .. await FindMissingAsync(needed, ct)],
         });
     }
 

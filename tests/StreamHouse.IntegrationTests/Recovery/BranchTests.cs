@@ -48,6 +48,28 @@ public sealed class BranchTests
     }
 
     [Fact]
+    public async Task Undelete_has_the_records_of_a_local_topic_that_were_acknowledged_during_its_deletion()
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync();
+        await using StreamHouseClient client = rig.Servers.Connect("a");
+        await using Producer producer = client.CreateProducer(new() { Linger = TimeSpan.Zero });
+        int acknowledged = 3;
+        Task writing = Task.Run(async () =>
+        {
+            for (; acknowledged < 1_000_000; Interlocked.Increment(ref acknowledged))
+            {
+                await producer.SendAsync("orders", default, "x"u8.ToArray());
+            }
+        });
+        await Eventually.TrueAsync(() => Volatile.Read(ref acknowledged) > 50);
+
+        await client.Admin.DeleteTopicAsync("orders");
+
+        await Should.ThrowAsync<StreamHouseException>(writing);
+        (await client.Recovery.UndeleteTopicAsync("orders")).Records.ShouldBeGreaterThanOrEqualTo(acknowledged);
+    }
+
+    [Fact]
     public async Task Restore_waits_for_the_consumers_and_can_itself_be_undone()
     {
         await using RecoveryRig rig = await RecoveryRig.StartAsync("Groups:InitialRebalanceDelay=0s");
