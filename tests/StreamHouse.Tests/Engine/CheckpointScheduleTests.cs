@@ -1,13 +1,13 @@
-using Microsoft.Extensions.Time.Testing;
 using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
 
 public sealed class CheckpointScheduleTests
 {
     private static readonly ChangeMarks Marks = new("", "", "");
-    private readonly FakeTimeProvider _clock = new();
+    private readonly ManualTimeProvider _clock = new();
 
     [Fact]
     public void A_flood_of_requests_waits_like_any_change()
