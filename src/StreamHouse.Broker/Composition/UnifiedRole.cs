@@ -47,7 +47,10 @@ internal sealed class UnifiedRole : IRole
                 ports.Metadata, core.Catalog, led, options.Topics, _settings, core.Leadership, cluster: null, ports.Random, ports.Clock,
                 ports.Metrics, core.Loops, core.TopicGate, access.CheckTakenAsync),
             Cluster = new LocalCluster(follower: null, member: null, admin, _settings),
-            Health = new HealthMonitor(ports, access.CheckAsync, core.Storage, core.Memory, core.Catalog, agentCheck: null, static () => null),
+            Health = new HealthMonitor(ports, access.CheckAsync, core.Storage, core.Memory, core.Catalog, agentCheck: null, static () => null)
+            {
+                NodeLog = core.NodeLog,
+            },
         });
     }
 

@@ -27,6 +27,9 @@ internal sealed class LogSpace
     /// <summary>The last attempt to create a file failed for lack of disk space.</summary>
     public bool Full { get; set; }
 
+    /// <summary>The disk is full, and the last append did not fit into the present files.</summary>
+    public bool IsExhausted => Full && Volatile.Read(ref _refused);
+
     /// <summary>The promised space, in bytes.</summary>
     public long Promised => Volatile.Read(ref _promised);
 

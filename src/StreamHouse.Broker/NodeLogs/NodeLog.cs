@@ -70,6 +70,9 @@ public sealed class NodeLog : IAsyncDisposable
     /// <summary>The space, in bytes, of the batches that are admitted but not yet in a frame.</summary>
     internal long PromisedBytes => _space.Promised;
 
+    /// <inheritdoc cref="LogSpace.IsExhausted"/>
+    internal bool IsExhausted => _space.IsExhausted;
+
     /// <summary>Number of groups that the log remembers.</summary>
     internal int Groups => _writer.Groups;
 

@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Health;
+using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Broker.Topics;
@@ -33,6 +34,9 @@ internal sealed class HealthMonitor(
 
     /// <summary>Compares this process with the others of its fleet. Null for a unified server.</summary>
     public StoreGuard? Guard { get; init; }
+
+    /// <summary>The log of the local topics. Null in a fleet, which has none.</summary>
+    public NodeLog? NodeLog { get; init; }
 
     /// <summary>Checks both stores at the same time. A store without a response when <paramref name="ct"/> is cancelled counts as failing.</summary>
     public async Task<HealthReport> CheckAsync(CancellationToken ct)
@@ -127,7 +131,7 @@ internal sealed class HealthMonitor(
         }
     }
 
-    // Without the object store, local and quorum topics accept records until the memory is full. An API server serves only the latter.
+    // Without the object store, local and quorum topics accept records until memory or disk is full. An API server serves only the latter.
     private HealthState StateOf(HealthCheck metadata, HealthCheck objects)
     {
         if (metadata.Error is null && objects.Error is null)
@@ -135,7 +139,7 @@ internal sealed class HealthMonitor(
             return HealthState.Ready;
         }
         bool acceptsRecords = agentCheck is not null ? topics.All.Any(t => DurabilityRules.Of(t.Durability).IsReplicated)
-            : memory.UntieredBytes < memory.Options.UntieredBytesMax
+            : memory.UntieredBytes < memory.Options.UntieredBytesMax && NodeLog is not { IsExhausted: true }
             && (topics.Count == 0 || topics.All.Any(t => !DurabilityRules.Of(t.Durability).WaitsForUpload));
         return metadata.Error is null && acceptsRecords ? HealthState.Degraded : HealthState.Unavailable;
     }

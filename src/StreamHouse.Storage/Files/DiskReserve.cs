@@ -15,6 +15,7 @@ internal sealed class DiskReserve(DurableFiles files, string path)
 
     private readonly Lock _gate = new();
     private long _bytes;
+    private bool _hasShrunk;
 
     /// <summary>Frees all of the space.</summary>
     /// <exception cref="IOException">The file cannot be deleted.</exception>
@@ -40,9 +41,24 @@ internal sealed class DiskReserve(DurableFiles files, string path)
                 return false;
             }
             _bytes -= StepBytes;
+            _hasShrunk = true;
             using FileStream file = new(path, FileMode.Open, FileAccess.Write);
             file.SetLength(_bytes);
             return true;
+        }
+    }
+
+    /// <summary>Takes back what <see cref="TryShrink"/> has freed. Returns false if the disk has no room for that.</summary>
+    public bool TryRegain()
+    {
+        lock (_gate)
+        {
+            if (_hasShrunk)
+            {
+                Refill();
+                _hasShrunk = _bytes < BytesMax;
+            }
+            return !_hasShrunk;
         }
     }
 

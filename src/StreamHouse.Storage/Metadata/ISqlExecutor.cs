@@ -25,6 +25,9 @@ internal interface ISqlExecutor : IAsyncDisposable
     /// <param name="sparing">Leaves half of the reserve to other changes, because there are many of this one.</param>
     Task<T> FreeAsync<T>(Func<SqlSession, T> work, CancellationToken ct, bool sparing = false) => WriteAsync(work, ct);
 
+    /// <summary>Takes back the reserve that <see cref="FreeAsync"/> has used. Returns false if the disk has no room for it.</summary>
+    bool TryRegainReserve() => true;
+
     /// <summary>Reserves disk space for <see cref="FreeAsync"/>, if the database is a local file.</summary>
     void FillReserve()
     {

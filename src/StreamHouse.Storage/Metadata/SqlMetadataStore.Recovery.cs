@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
 
@@ -16,8 +17,10 @@ public sealed partial class SqlMetadataStore
         _sql.WriteAsync(HoldSql.Request, ct);
 
     /// <inheritdoc/>
-    public Task<long> BeginCheckpointAsync(Guid hold, CancellationToken ct) =>
-        _sql.WriteAsync(s => HoldSql.Begin(s, hold), ct);
+    /// <remarks>Dropping the checkpoints on a full disk uses the reserve. If new ones began in the freed space, the next drops would use it up.</remarks>
+    public Task<long> BeginCheckpointAsync(Guid hold, CancellationToken ct) => _sql.TryRegainReserve()
+        ? _sql.WriteAsync(s => HoldSql.Begin(s, hold), ct)
+        : Task.FromException<long>(new BrokerException(BrokerErrorCode.NoSpace, "The disk of the metadata has no space for checkpoints."));
 
     /// <inheritdoc/>
     public Task<bool> CompleteCheckpointAsync(Guid hold, CheckpointEntry checkpoint, ChangeMarks marks, long version, CancellationToken ct) =>

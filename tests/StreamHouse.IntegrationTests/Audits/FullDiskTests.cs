@@ -34,7 +34,7 @@ public sealed class FullDiskTests
             Cause(objectError).Code.ShouldBeOneOf([StreamHouseErrorCode.NoSpace, StreamHouseErrorCode.TimedOut], objectError.ToString());
             objectError.Message.ShouldContain("space", Case.Insensitive);
             (HttpStatusCode status, string reason) = await ReadyAsync(server);
-            status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+            status.ShouldBe(HttpStatusCode.ServiceUnavailable, reason + server.Log);
             reason.ShouldContain("space", Case.Insensitive);
             List<string> read = await Traffic.ReadAsync(server, "a");
             read.Take(5).ShouldBe(Traffic.Values("early", 5));
@@ -81,6 +81,28 @@ public sealed class FullDiskTests
             await DeleteTopicsAsync(again, "t3", "t4");
 
             (await Traffic.ReadAsync(again, "t0")).ShouldBe(Traffic.Values("kept", 5));
+        });
+    }
+
+    [Fact]
+    public async Task Checkpoints_stay_out_of_the_reserve_and_resume_with_space()
+    {
+        await OnSmallDiskAsync(async folder =>
+        {
+            await using ServerProcess server = await ServerProcess.StartAsync(folder, Settings);
+            await using StreamHouseClient client = new(server.Grpc.ToString());
+            await Traffic.CreateAsync(server, "a");
+            await client.Recovery.CreateCheckpointAsync();
+            string ballast = Path.Combine(folder, "ballast");
+            Fill(ballast);
+
+            // The deletion frees a mebibyte of the reserve, which would be enough for a checkpoint.
+            await client.Admin.DeleteTopicAsync("a");
+            (await Should.ThrowAsync<StreamHouseException>(client.Recovery.CreateCheckpointAsync())).Message.ShouldContain("space");
+
+            File.Delete(ballast);
+            await client.Recovery.CreateCheckpointAsync();
+            new FileInfo(Path.Combine(folder, "metadata.db-reserve")).Length.ShouldBe(8 << 20);
         });
     }
 

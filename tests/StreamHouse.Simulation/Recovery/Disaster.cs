@@ -33,7 +33,7 @@ internal sealed class Disaster(SimRun run, RecoveryRun before, SimWorld next) : 
         Dictionary<TopicId, long> uploaded = (await run.World.Database.Store.ListLeasesAsync(default))
             .Where(lease => lease.Partition.Partition == 0).ToDictionary(lease => lease.Partition.Topic, lease => lease.EndOffset);
         SimNode survivor = Abandon();
-        RestoreReport report = await new ClusterRebuild(this, _context with { At = before.Watch.Usable[^1].Name.TakenAt }).RunAsync(null, true, default);
+        RestoreReport report = await RebuildAbandonedAsync();
         survivor.Process.Resume();
         await ContinueAsync(async (log, client) =>
         {
@@ -82,6 +82,24 @@ internal sealed class Disaster(SimRun run, RecoveryRun before, SimWorld next) : 
         run.World.Nodes.Skip(1).ToList().ForEach(node => node.Kill());
         run.World.Nodes[0].Process.Pause();
         return run.World.Nodes[0];
+    }
+
+    // A milestone that was in flight can arrive after its server has gone. The rebuild must refuse then, and the operator runs it again.
+    private async Task<RestoreReport> RebuildAbandonedAsync()
+    {
+        while (true)
+        {
+            HashSet<string> keys = [.. run.World.Bucket.Objects.Keys];
+            try
+            {
+                return await new ClusterRebuild(this, _context with { At = before.Watch.Usable[^1].Name.TakenAt }).RunAsync(null, true, default);
+            }
+            catch (BrokerException e) when (run.World.Bucket.Objects.Keys.Except(keys).Any(
+                key => e.Message.Contains($"just stored '{key}'", StringComparison.Ordinal)))
+            {
+                run.Kernel.Trace.Add("rebuild", $"refuses: {e.Message}");
+            }
+        }
     }
 
     private async Task TryBesideOwnerAsync()

@@ -90,6 +90,8 @@ internal sealed class SqliteExecutor : ISqlExecutor
 
     public void FillReserve() => _reserve.Refill();
 
+    public bool TryRegainReserve() => _reserve.TryRegain();
+
     public Task<T> ReadAsync<T>(Func<SqlSession, T> work, CancellationToken ct) => EnqueueAsync(_reads.Writer, work, ct);
 
     public Task<T> ExportAsync<T>(Func<SqlSession, T> work, CancellationToken ct) => Task.Factory.StartNew(
