@@ -25,7 +25,8 @@ prepare_checkpoints() {
   cp -al "$work/data/objects" "$work/lost"
 }
 
-checkpoints_ours() { timed checkpoint "$programs/streamctl" checkpoint create; }
+# An export on request waits as long as the last one took.
+checkpoints_ours() { sleep 8; timed checkpoint "$programs/streamctl" checkpoint create; }
 checkpoints_dump() { timed dump pg_dump --format=custom --file="$work/dump" "$database"; }
 checkpoints_branch() { timed branch "$programs/streamctl" topic branch small "small-$round" --at now; }
 checkpoints_copy() { timed copy "${client[@]}" copy "$kafka" small copy 10000; }
@@ -45,9 +46,9 @@ checkpoints_busy() {
   wait $!
 }
 
-# The branch makes a checkpoint due, so the explicit one follows it. An export on request waits as long as the last one took.
+# The branch makes a checkpoint due, so the explicit one follows it.
 round_checkpoints() {
-  sleep 6
+  sleep 8
   in_turn "$1" checkpoints_quiet checkpoints_busy
   echo "  p99: $(last quiet) $(last busy)" >&2
   note p99_ratio "$(ratio busy quiet)"

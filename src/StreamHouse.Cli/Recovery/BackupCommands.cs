@@ -42,7 +42,7 @@ internal static class BackupCommands
             PruningReport? pruned = null;
             try
             {
-                pruned = parse.GetValue(keep) is { } kept ? await new VaultPruning(vault, context).RunAsync(kept, report.Name, ct) : null;
+                pruned = parse.GetValue(keep) is { } kept ? await AuditedPruning.RunAsync(vault, context, kept, report.Name, ct) : null;
                 return ExitCode.Success;
             }
             finally
@@ -139,7 +139,7 @@ internal static class BackupCommands
             Vault found = await Vault.OpenAsync(places.Open(parse.GetValue(from)!, mayWrite: false), ct);
             await found.RequireOwnAsync(ct);
             Vault vault = new(places.Open(parse.GetValue(from)!, mayWrite: !context.IsDryRun), found.ClusterId);
-            PruningReport pruned = await new VaultPruning(vault, context).RunAsync(kept, (await vault.ListAsync(ct))[^1], ct);
+            PruningReport pruned = await AuditedPruning.RunAsync(vault, context, kept, (await vault.ListAsync(ct))[^1], ct);
             new BackupOutput(terminal, options.IsJson(parse)).Write(pruned, context.IsDryRun);
             return ExitCode.Success;
         }));

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
@@ -84,6 +85,8 @@ public sealed class BackupTests
 
         RecoveryRig.FilesIn(rig.Vault, "*.json").Length.ShouldBe(3);
         (await rig.RunAsync($"backup prune --from {rig.Vault} --keep 1 -o json")).Json.GetProperty("deletedBackups").GetInt32().ShouldBe(2);
+        JsonElement audited = JsonElement.Parse(await File.ReadAllTextAsync(RecoveryRig.FilesIn(rig.Vault, "*.jsonl").Single()));
+        (audited.GetProperty("action").GetString(), audited.GetProperty("backups").GetArrayLength()).ShouldBe(("prune_backups", 2));
         RecoveryRig.FilesIn(rig.Vault, "*.part").ShouldHaveSingleItem();
         File.Exists(foreign).ShouldBeTrue();
     }

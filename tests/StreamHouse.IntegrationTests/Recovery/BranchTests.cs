@@ -147,4 +147,22 @@ public sealed class BranchTests
 
         (await client.Recovery.ListBranchesAsync("orders")).Count.ShouldBe(8);
     }
+
+    [Fact]
+    public async Task Branch_inherits_the_schema_unless_its_name_has_one()
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync();
+        await using StreamHouseClient client = rig.Servers.Connect("a");
+        (RecordSchema original, RecordSchema own) = (new(SchemaType.Avro, "\"string\""), new(SchemaType.Avro, "\"long\""));
+        await client.Records.SetSchemaAsync("orders", original);
+        await rig.RunAsync("topic create typed");
+        await client.Records.SetSchemaAsync("typed", own);
+        await rig.RunAsync("topic delete typed");
+
+        await rig.RunAsync("topic branch orders plain");
+        await rig.RunAsync("topic branch orders typed");
+
+        (await client.Records.GetRulesAsync("plain")).Schema.ShouldBe(original);
+        (await client.Records.GetRulesAsync("typed")).Schema.ShouldBe(own);
+    }
 }

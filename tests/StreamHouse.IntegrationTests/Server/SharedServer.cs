@@ -12,7 +12,8 @@ public sealed class SharedServer : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Server = await EmbeddedServer.StartAsync();
+        // Tests write records with old times, which retention would delete soon after a checkpoint has uploaded them.
+        Server = await EmbeddedServer.StartAsync(null, "Lifecycle:RetentionInterval=1d");
         Channel = GrpcChannel.ForAddress(Server.Grpc);
     }
 

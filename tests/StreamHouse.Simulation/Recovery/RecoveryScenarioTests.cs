@@ -13,4 +13,11 @@ public sealed class RecoveryScenarioTests
         StringWriter output = new();
         SimulationRunner.Run(["--scenario", scenario, "--seeds", $"1..{TestSeeds.Count}", "--no-shrink"], output).ShouldBe(0, output.ToString());
     }
+
+    [Fact]
+    public void Rebuild_succeeds_at_the_second_run_after_a_late_milestone()
+    {
+        StringWriter output = new();
+        SimulationRunner.Run(["--scenario", "recovery", "--seeds", "33102055..33102055", "--no-shrink"], output).ShouldBe(0, output.ToString());
+    }
 }
