@@ -3,6 +3,7 @@ using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
@@ -19,12 +20,16 @@ internal sealed class BranchMaker(
     private const int NamedGroupsMax = 10;
     private static readonly TimeSpan TailWaitMax = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan CheckpointWaitMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan OutageMin = TimeSpan.FromSeconds(30);
 
     private readonly IMetadataStore _metadata = services.Metadata;
     private readonly BranchSources _sources = new(services, requests, agentGroup);
 
     // Each branch loads its rows into a database of its own.
     private readonly AsyncGate _places = new(2);
+
+    private bool CannotUpload => services.Storage.Objects.AnyFault is { } fault
+        && (fault.Error is ObjectStoreFullException || services.Clock.GetElapsedTime(fault.Since) >= OutageMin);
 
     public async Task<BranchResult> RunAsync(BranchRequest request, CancellationToken ct)
     {
@@ -36,7 +41,9 @@ internal sealed class BranchMaker(
         {
             // A retry after a lost reply would swap the two topics again.
             throw new BrokerException(
-                BrokerErrorCode.InvalidRequest, $"'{request.Name}' was brought back already. To replace it anyway, name the id of the deleted topic.");
+                BrokerErrorCode.InvalidRequest,
+                $"'{request.Name}' has paused cleanup, so it may have been brought back already. To replace it anyway, name the id of the deleted topic: "
+                + "streamctl topic list --deleted shows it, and --id takes it.");
         }
         await RefuseReadersAsync(request, ct);
         (ChosenCheckpoint checkpoint, Guid? deleted) = await _sources.ChooseAsync(request, present, ct);
@@ -77,7 +84,7 @@ internal sealed class BranchMaker(
             {
                 await request.Prepare(topic);
                 await CopyAsync(topic, rows, groups, ct);
-                await (replaced is null ? FinishAsync() : SaveAndDeleteAsync(replaced, FinishAsync, ct));
+                await (replaced is null ? FinishAsync() : SaveAndDeleteAsync(replaced, FinishAsync));
 
                 // A rebuild from the last checkpoint would undo this repair. The topic exists, so a failure here is not the caller's.
                 using CancellationTokenSource limit = new(CheckpointWaitMax, services.Clock);
@@ -88,16 +95,16 @@ internal sealed class BranchMaker(
             async Task FinishAsync()
             {
                 await RefuseReadersAsync(request, ct);
-                await topics.FinishBranchAsync(topic, replaced, factor, ct);
+                await topics.FinishBranchAsync(topic, replaced, factor, CancellationToken.None);
             }
         }
     }
 
     /// <summary>Uploads the tails of a topic before its deletion, so that an undelete has them. A failure does not stop the deletion.</summary>
-    public Task SaveAndDeleteAsync(TopicDescription topic, Func<Task> delete, CancellationToken ct) =>
-        !services.Options.Enabled || DurabilityRules.Of(topic.Durability).WaitsForUpload || services.Storage.Objects.AnyFault is not null
+    public Task SaveAndDeleteAsync(TopicDescription topic, Func<Task> delete) =>
+        !services.Options.Enabled || DurabilityRules.Of(topic.Durability).WaitsForUpload || CannotUpload
             ? delete()
-            : services.Tails.UploadLastAsync(topic, TailWaitMax, delete, ct);
+            : services.Tails.UploadLastAsync(topic, TailWaitMax, delete);
 
     private static string Unqualified(string group) => GroupName.HasPrefix(group) ? group[(group.IndexOf(GroupName.Separator, 1) + 1)..] : group;
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
@@ -13,6 +14,8 @@ namespace StreamHouse.Broker.Checkpoints;
 internal sealed class TailUploads(IMetadataStore metadata, LedPartitions led, SegmentUploader uploader, ReplicaSurvey? survey, TimeProvider clock)
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly ConcurrentDictionary<TopicId, Task> _deletions = [];
 
     /// <summary>Starts the uploads of the partitions that this server leads, and returns how far they must come.</summary>
     public static TailEnd[] Start(LedPartitions led, SegmentUploader uploader, IReadOnlyList<long> groups)
@@ -51,7 +54,27 @@ internal sealed class TailUploads(IMetadataStore metadata, LedPartitions led, Se
     }
 
     /// <summary>Tries to upload a topic's tails, and then runs its deletion. Appends to a local topic wait meanwhile, so that none is missed.</summary>
-    public async Task UploadLastAsync(TopicDescription topic, TimeSpan waitMax, Func<Task> delete, CancellationToken ct)
+    /// <remarks>It cannot be cancelled, because a deletion that has begun completes without its caller.</remarks>
+    public async Task UploadLastAsync(TopicDescription topic, TimeSpan waitMax, Func<Task> delete)
+    {
+        // One at a time for each topic. Otherwise one that fails would let appends in during the other.
+        TaskCompletionSource ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        while (!_deletions.TryAdd(topic.Id, ended.Task))
+        {
+            await _deletions.GetValueOrDefault(topic.Id, Task.CompletedTask);
+        }
+        try
+        {
+            await HoldAndDeleteAsync(topic, waitMax, delete);
+        }
+        finally
+        {
+            _deletions.TryRemove(topic.Id, out _);
+            ended.SetResult();
+        }
+    }
+
+    private async Task HoldAndDeleteAsync(TopicDescription topic, TimeSpan waitMax, Func<Task> delete)
     {
         List<TopicPartition> partitions = [.. Enumerable.Range(0, topic.Partitions).Select(p => new TopicPartition(topic.Id, p))];
 
@@ -75,7 +98,7 @@ internal sealed class TailUploads(IMetadataStore metadata, LedPartitions led, Se
             {
                 await writer.WaitForDurableAsync();
             }
-            await UploadAsync(await metadata.ReadLeasesAsync(partitions, ct), waitMax, ct);
+            await UploadAsync(await metadata.ReadLeasesAsync(partitions, CancellationToken.None), waitMax, CancellationToken.None);
         }
     }
 

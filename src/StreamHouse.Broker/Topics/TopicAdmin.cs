@@ -40,7 +40,7 @@ internal sealed class TopicAdmin(
     public int FactorDefault => Replicas is { IsDefault: true } ? Replicas.DefaultFactor(cluster!.View) : 1;
 
     /// <summary>Gets a topic and the call that deletes it, while its partitions are still served.</summary>
-    public Func<TopicDescription, Func<Task>, CancellationToken, Task>? AroundDeletion { get; set; }
+    public Func<TopicDescription, Func<Task>, Task>? AroundDeletion { get; set; }
 
     public TopicDescription CheckNew(string name, int? partitionCount, Durability? durability, TopicConfig config) =>
         CheckNew(name, partitionCount, durability, config, replaced: null);
@@ -132,9 +132,12 @@ internal sealed class TopicAdmin(
 
     public Task DeleteAsync(TopicId topic, CancellationToken ct)
     {
-        return AroundDeletion is { } around && catalog.Find(topic) is { } present ? around(present, RunAsync, ct) : RunAsync();
+        return AroundDeletion is { } around && catalog.Find(topic) is { } present
+            ? around(present, () => RunAsync(CancellationToken.None)).WaitAsync(ct)
+            : RunAsync(ct);
 
-        Task RunAsync() => AnswerAsync(ChangeAsync(() => RemoveAsync(Require(topic), () => metadata.DeleteTopicAsync(topic, CancellationToken.None))), ct);
+        Task RunAsync(CancellationToken waiting) =>
+            AnswerAsync(ChangeAsync(() => RemoveAsync(Require(topic), () => metadata.DeleteTopicAsync(topic, CancellationToken.None))), waiting);
     }
 
     public Task<TopicDescription> SetConfigAsync(TopicId topic, TopicConfig config, CancellationToken ct) => ChangeConfigAsync(topic, _ => config, ct);

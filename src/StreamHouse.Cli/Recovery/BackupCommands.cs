@@ -128,7 +128,7 @@ internal static class BackupCommands
             Description = "How many backups stay", HelpName = "N", Required = true, CustomParser = NumberText.ParseOptional<int>,
         };
         HelpfulCommand command = new(
-            "prune", "Deletes old backups and the objects of failed runs, to free space. Needs no server", "streamctl backup prune --from s3://vault --keep 7")
+            "prune", "Deletes old backups, and all objects that the others do not need. Needs no server", "streamctl backup prune --from s3://vault --keep 7")
         {
             from, keep, options.DryRun, options.Format,
         };

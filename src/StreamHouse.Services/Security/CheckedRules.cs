@@ -141,9 +141,14 @@ internal sealed class CheckedRules(Caller caller)
         if ((await Rules.ReadAsync(ct)).Records.GetValueOrDefault(original) is { } inherited)
         {
             await ChangeRecordRulesAsync(
-                Right.CreateTopic, caller.Describe(AuditAction.ChangeMasks, branch, $"inherited from {original}"),
-                own => new RecordRules(branch, own.Schema ?? inherited.Schema, inherited.Masks?.With(own.Masks) ?? own.Masks), ct);
+                Right.CreateTopic, caller.Describe(AuditAction.ChangeMasks, branch, $"inherited from {original}"), Inherit, ct);
         }
+
+        // Another schema could give a masked field another name.
+        RecordRules Inherit(RecordRules own) => inherited.Masks is not null && own.Schema is not null && own.Schema != inherited.Schema
+            ? throw new BrokerException(
+                BrokerErrorCode.InvalidRequest, $"'{original}' has masks, and the name '{branch}' has another schema. Choose another name.")
+            : new RecordRules(branch, own.Schema ?? inherited.Schema, inherited.Masks?.With(own.Masks) ?? own.Masks);
     }
 
     private async Task<RecordRules> ChangeRecordRulesAsync(Right right, AuditEvent change, Func<RecordRules, RecordRules> apply, CancellationToken ct)

@@ -18,13 +18,14 @@ public sealed class VaultPruning(Vault vault, RecoveryContext context)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
         List<CheckpointName> old = [.. (await vault.ListAsync(ct)).Union([made]).OrderBy(name => name.TakenAt).SkipLast(keep).Except([made])];
+        List<CheckpointName> kept = old.Count > 0 ? [.. (await vault.ListAsync(ct)).Except(old)] : [];
+        foreach (CheckpointName name in kept)
+        {
+            await RequireReadableAsync(name, withObjects: name == made, ct);
+        }
         if (context.IsDryRun)
         {
             return new PruningReport(old, default, IsPostponed: false);
-        }
-        foreach (CheckpointName name in old.Count > 0 ? (await vault.ListAsync(ct)).Except(old) : [])
-        {
-            await RequireReadableAsync(name, ct);
         }
         foreach (CheckpointName name in old)
         {
@@ -41,10 +42,15 @@ public sealed class VaultPruning(Vault vault, RecoveryContext context)
     }
 
     // A damaged backup must not take the place of a good one.
-    private async Task RequireReadableAsync(CheckpointName name, CancellationToken ct)
+    private async Task RequireReadableAsync(CheckpointName name, bool withObjects, CancellationToken ct)
     {
         try
         {
+            if (withObjects)
+            {
+                await vault.VerifyAsync(isDeep: false, context with { At = name.TakenAt }, ct);
+                return;
+            }
             await foreach (byte[] _ in vault.Files.ReadPartsAsync(await vault.Files.ReadIndexAsync(name, ct), ct))
             {
                 // Reading checks each part.

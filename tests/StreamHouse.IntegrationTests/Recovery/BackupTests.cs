@@ -92,6 +92,22 @@ public sealed class BackupTests
     }
 
     [Fact]
+    public async Task Pruning_keeps_the_older_backup_if_the_newest_lacks_an_object()
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync();
+        string first = await rig.TimeOfAsync($"backup create --to {rig.Vault}");
+        string[] older = RecoveryRig.FilesIn(rig.Vault, "*.seg");
+        await rig.RunAsync("produce orders later");
+        await rig.RunAsync($"backup create --to {rig.Vault}");
+        File.Delete(RecoveryRig.FilesIn(rig.Vault, "*.seg").Except(older).First());
+
+        await rig.RunAsync($"backup prune --from {rig.Vault} --keep 1 --dry-run", 5, "No backup was deleted");
+        await rig.RunAsync($"backup prune --from {rig.Vault} --keep 1", 5, "No backup was deleted");
+
+        await rig.RunAsync($"backup verify --from {rig.Vault} --deep --at {first}");
+    }
+
+    [Fact]
     public async Task Wrong_places_and_newer_schemas_are_refused_before_any_write()
     {
         await using RecoveryRig rig = await RecoveryRig.StartAsync();

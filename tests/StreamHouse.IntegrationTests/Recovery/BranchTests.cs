@@ -42,7 +42,7 @@ public sealed class BranchTests
         await rig.RunAsync("topic undelete orders --replace", 0, "3 records", "lacks 1 later record");
 
         await rig.Servers.ShouldServeAsync("a");
-        await rig.RunAsync("topic undelete orders --replace", 2, "brought back already");
+        await rig.RunAsync("topic undelete orders --replace", 2, "brought back already", "--id");
         await rig.RunAsync("topic undelete orders --as later");
         (await rig.ReadAsync("later")).ShouldBe(["meanwhile"]);
     }
@@ -149,7 +149,7 @@ public sealed class BranchTests
     }
 
     [Fact]
-    public async Task Branch_inherits_the_schema_unless_its_name_has_one()
+    public async Task Branch_keeps_the_schema_of_its_name_unless_that_could_reveal_masked_fields()
     {
         await using RecoveryRig rig = await RecoveryRig.StartAsync();
         await using StreamHouseClient client = rig.Servers.Connect("a");
@@ -164,5 +164,9 @@ public sealed class BranchTests
 
         (await client.Records.GetRulesAsync("plain")).Schema.ShouldBe(original);
         (await client.Records.GetRulesAsync("typed")).Schema.ShouldBe(own);
+
+        await rig.RunAsync("topic delete typed");
+        await client.Records.SetMasksAsync("orders", new RecordMasks { Paths = ["$.card"] });
+        await rig.RunAsync("topic branch orders typed", 2, "has masks", "another schema");
     }
 }

@@ -48,6 +48,9 @@ internal sealed class EngineRig : IAsyncDisposable
     /// <summary>The tracer for the next start.</summary>
     public ITracer? NextTracer { get; set; }
 
+    /// <summary>What exports the metadata after the next start. Without it there are no checkpoints.</summary>
+    public ITableExports? NextExports { get; set; }
+
     public LocalBroker Broker { get; private set; } = null!;
 
     public BrokerMetrics Metrics => _metrics;
@@ -211,7 +214,10 @@ internal sealed class EngineRig : IAsyncDisposable
         Log = new GatedLogDevice(_folderDevice);
         Objects = new FaultyObjectStore(_stored);
         Broker = await LocalBroker.StartAsync(
-            new BrokerPorts((IMetadataStore)(object)Metadata, Objects, Log, _clock, new SystemRandom(), _metrics, _loggers) { Tracer = NextTracer },
+            new BrokerPorts((IMetadataStore)(object)Metadata, Objects, Log, _clock, new SystemRandom(), _metrics, _loggers)
+            {
+                Exports = NextExports, Tracer = NextTracer,
+            },
             NextOptions, CancellationToken.None);
     }
 
