@@ -172,12 +172,15 @@ public sealed class LogBypassTests : IAsyncLifetime
         await AnswerAsync(first);
         await EngineRig.UntilAsync(() => _rig.Broker.Uploads.InFlight == 0);
         byte[] batch = EngineRig.Batch([new string('e', BypassBytes / 2)]);
+        var queue = (UploadQueue<PartitionWriter>)typeof(SegmentUploader).GetField("_queue", BindingFlags.NonPublic | BindingFlags.Instance)!
+            .GetValue(_rig.Broker.Uploads.Local)!;
+
+        // An earlier batch still counts if it became ready while the last upload was sealed.
+        long before = queue.Bytes;
 
         await PassAsync(_rig.Append(_topic, batch), TimeSpan.FromMilliseconds(5));
 
-        object queue = typeof(SegmentUploader).GetField("_queue", BindingFlags.NonPublic | BindingFlags.Instance)!
-            .GetValue(_rig.Broker.Uploads.Local)!;
-        ((UploadQueue<PartitionWriter>)queue).Bytes.ShouldBe(batch.Length);
+        (queue.Bytes - before).ShouldBe(batch.Length);
     }
 
     private static async Task<AppendResult> AnswerAsync(Task<AppendResult> append)
