@@ -42,7 +42,7 @@ public sealed class DamageTests : IDisposable
         await FillAsync(RecordDurability.Local);
         string file;
         byte[] old;
-        await using (ServerProcess later = await ServerProcess.StartAsync(_folder))
+        await using (ServerProcess later = await ServerProcess.StartAsync(_folder, ServerProcess.NoUploads))
         {
             await Traffic.ProduceAsync(later, "a", "later", 5);
             file = LogFiles().First(f => Find(f, "later-4") >= 0);
@@ -287,8 +287,9 @@ public sealed class DamageTests : IDisposable
     /// </summary>
     private async Task FillAsync(RecordDurability durability, params string[] topics)
     {
-        await using IRunningServer server =
-            durability == RecordDurability.Object ? await EmbeddedServer.StartAsync(_folder) : await ServerProcess.StartAsync(_folder);
+        await using IRunningServer server = durability == RecordDurability.Object
+            ? await EmbeddedServer.StartAsync(_folder)
+            : await ServerProcess.StartAsync(_folder, ServerProcess.NoUploads);
         foreach (string topic in topics.DefaultIfEmpty("a"))
         {
             await Traffic.CreateAsync(server, topic, durability);

@@ -18,7 +18,7 @@ public sealed class ManyPartitionsTests(ITestOutputHelper output)
         string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
         try
         {
-            await using (ServerProcess first = await ServerProcess.StartAsync(folder))
+            await using (ServerProcess first = await ServerProcess.StartAsync(folder, ServerProcess.NoUploads))
             {
                 await ProduceAsync(first);
                 await first.KillAsync();
@@ -43,7 +43,7 @@ public sealed class ManyPartitionsTests(ITestOutputHelper output)
         for (int i = 0; i < 3 && ready >= limit; i++)
         {
             long began = Stopwatch.GetTimestamp();
-            await using ServerProcess server = await ServerProcess.StartAsync(folder);
+            await using ServerProcess server = await ServerProcess.StartAsync(folder, ServerProcess.NoUploads);
             ready = Print("ready again after SIGKILL", began);
             await server.KillAsync();
         }

@@ -28,7 +28,7 @@ public sealed class OldDataFolderTests : IDisposable
 
         for (int start = 0; start < 2; start++)
         {
-            await using ServerProcess server = await ServerProcess.StartAsync(_folder);
+            await using ServerProcess server = await ServerProcess.StartAsync(_folder, ServerProcess.NoRetention);
             (await Traffic.ReadAsync(server, "local")).Where(v => v != "more-0").ShouldBe([.. Traffic.Values("first", 100), .. Traffic.Values("second", 100)]);
             (await CountAsync(server, "object")).ShouldBe(200);
             await using StreamHouseClient client = new(server.Grpc.ToString());
@@ -50,7 +50,7 @@ public sealed class OldDataFolderTests : IDisposable
 
         for (int start = 0; start < 3; start++)
         {
-            await using ServerProcess server = await ServerProcess.StartAsync(_folder);
+            await using ServerProcess server = await ServerProcess.StartAsync(_folder, ServerProcess.NoRetention);
             (await Traffic.ReadAsync(server, "many")).ShouldBe(expected);
             await Traffic.ProduceAsync(server, "many", $"new{start}", 1);
             expected.Add($"new{start}-0");

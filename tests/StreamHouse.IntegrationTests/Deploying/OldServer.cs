@@ -21,8 +21,7 @@ public sealed class OldServer : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        await using (ServerProcess server = await ServerProcess.StartAsync(
-            Undrained, ["--set", "LocalUploads:FlushInterval=1h", "--set", "Recovery:Enabled=false"]))
+        await using (ServerProcess server = await ServerProcess.StartAsync(Undrained, ServerProcess.NoUploads))
         {
             using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
             await Site.StreamctlAsync(server, "topic create orders --partitions 2 --config retention.ms=86400000 --config max.message.bytes=99999");

@@ -12,9 +12,7 @@ public sealed class EverydayServer : IAsyncLifetime
 {
     internal EmbeddedServer Running { get; private set; } = null!;
 
-    // Tests write records with old times, which retention would delete soon after a checkpoint has uploaded them.
-    public async ValueTask InitializeAsync() =>
-        Running = await EmbeddedServer.StartAsync(null, "Http:Hosts=streams.example.org", "Lifecycle:RetentionInterval=1d");
+    public async ValueTask InitializeAsync() => Running = await EmbeddedServer.StartAsync(null, "Http:Hosts=streams.example.org");
 
     public ValueTask DisposeAsync() => Running.DisposeAsync();
 }

@@ -50,7 +50,7 @@ public sealed class HttpServerTests
         string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
         try
         {
-            await using (ServerProcess server = await ServerProcess.StartAsync(folder))
+            await using (ServerProcess server = await ServerProcess.StartAsync(folder, ServerProcess.NoUploads))
             {
                 using HttpCalls http = new(server.Http);
                 await http.CreateTopicAsync("t");
@@ -224,7 +224,7 @@ public sealed class HttpServerTests
         try
         {
             string first;
-            await using (ServerProcess server = await ServerProcess.StartAsync(folder))
+            await using (ServerProcess server = await ServerProcess.StartAsync(folder, ServerProcess.NoUploads))
             {
                 using HttpCalls http = new(server.Http);
                 await http.CreateTopicAsync("local");

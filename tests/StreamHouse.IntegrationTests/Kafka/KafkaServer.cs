@@ -1,5 +1,6 @@
 using System.Net;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Clusters;
 
 namespace StreamHouse.IntegrationTests.Kafka;
 
@@ -19,7 +20,7 @@ internal sealed class KafkaServer : IAsyncDisposable
     {
         _environment = environment;
         _proxy = new RecordingProxy(isRecorded);
-        _settings = settings;
+        _settings = [ClusterSite.NoRetention, .. settings];
     }
 
     /// <summary>The current server process.</summary>

@@ -24,7 +24,7 @@ public sealed class InteropTests
             await RunAsync("/usr/bin/protoc", [$"-I{Protos}", $"--python_out={generated}", .. files], Here);
             string batch = Path.Combine(generated, "batch");
             await File.WriteAllBytesAsync(batch, GrpcCalls.BatchOf("a", "b", "c"));
-            await using ServerProcess server = await ServerProcess.StartAsync();
+            await using ServerProcess server = await ServerProcess.StartAsync(args: ServerProcess.NoRetention);
             string output = await RunAsync(
                 "/usr/bin/python3", [Path.Combine(Here, "Rpc", "server.py"), $"{server.Grpc.Port}", generated, batch], Here);
             Held(output).ShouldBe(26);
@@ -44,7 +44,7 @@ public sealed class InteropTests
         try
         {
             await File.WriteAllBytesAsync(batch, GrpcCalls.BatchOf("a", "b", "c"));
-            await using ServerProcess server = await ServerProcess.StartAsync();
+            await using ServerProcess server = await ServerProcess.StartAsync(args: ServerProcess.NoRetention);
             string output = await RunAsync("node", [Path.Combine(Here, "Rpc", "server.cjs"), $"{server.Grpc.Port}", Protos, modules, batch], Here);
             Held(output).ShouldBe(14);
         }

@@ -9,6 +9,9 @@ namespace StreamHouse.IntegrationTests.Server;
 /// <summary>Calls the gRPC services without the client library, which would correct some mistakes.</summary>
 internal static class GrpcCalls
 {
+    /// <summary>The time of all records. Retention would delete older ones.</summary>
+    private static readonly long Began = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     /// <summary>Calls a unary method.</summary>
@@ -46,7 +49,7 @@ internal static class GrpcCalls
         using RecordBatchBuilder builder = new();
         foreach (string value in values)
         {
-            builder.Add(1_700_000_000_000, OptionalBytes.Null, Encoding.UTF8.GetBytes(value));
+            builder.Add(Began, OptionalBytes.Null, Encoding.UTF8.GetBytes(value));
         }
         return builder.Build(RecordBatchOptions.Default).ToArray();
     }

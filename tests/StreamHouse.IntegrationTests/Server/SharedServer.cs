@@ -12,8 +12,7 @@ public sealed class SharedServer : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        // Tests write records with old times, which retention would delete soon after a checkpoint has uploaded them.
-        Server = await EmbeddedServer.StartAsync(null, "Lifecycle:RetentionInterval=1d");
+        Server = await EmbeddedServer.StartAsync();
         Channel = GrpcChannel.ForAddress(Server.Grpc);
     }
 

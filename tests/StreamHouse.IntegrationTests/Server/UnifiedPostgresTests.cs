@@ -26,7 +26,7 @@ public sealed class UnifiedPostgresTests : IAsyncLifetime
     public async Task It_continues_at_once_after_a_kill_and_keeps_others_out()
     {
         string local, remote;
-        await using (ServerProcess server = await ServerProcess.StartAsync(_folder, environment: _environment))
+        await using (ServerProcess server = await ServerProcess.StartAsync(_folder, ServerProcess.NoUploads, _environment))
         {
             await using ServerProcess other = ServerProcess.Launch(null, [.. FreePorts, "--set", "StartTimeout=0s"], _environment);
             (await other.WaitForExitAsync()).ShouldBe(ExitCode.ClusterInUse, other.Log);

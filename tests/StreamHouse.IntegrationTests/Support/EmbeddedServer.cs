@@ -1,4 +1,5 @@
 using StreamHouse.Hosting;
+using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Support;
@@ -31,7 +32,7 @@ internal sealed class EmbeddedServer : IRunningServer
     public string Log => string.Join('\n', _log.All);
 
     /// <param name="dataFolder">The data folder, which is kept. Null for a temporary one.</param>
-    /// <param name="settings">More settings, as <c>key=value</c>.</param>
+    /// <param name="settings">More settings, as <c>key=value</c>. Retention runs only if they give its interval.</param>
     /// <exception cref="StreamHouseServerException">The server has refused to start.</exception>
     public static async Task<EmbeddedServer> StartAsync(string? dataFolder = null, params string[] settings)
     {
@@ -41,7 +42,7 @@ internal sealed class EmbeddedServer : IRunningServer
             Settings = { ["DataDir"] = server.DataFolder, ["KafkaPort"] = "0", ["GrpcPort"] = "0", ["HttpPort"] = "0" },
             LoggerFactory = server._log,
         };
-        foreach (string[] setting in settings.Select(s => s.Split('=', 2)))
+        foreach (string[] setting in settings.Prepend(ClusterSite.NoRetention).Select(s => s.Split('=', 2)))
         {
             options.Settings[setting[0]] = setting[1];
         }

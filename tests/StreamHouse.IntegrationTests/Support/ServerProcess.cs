@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using StreamHouse.Tests.Clusters;
 
 namespace StreamHouse.IntegrationTests.Support;
 
@@ -27,6 +28,12 @@ internal sealed class ServerProcess : IRunningServer
 
     /// <summary>The server's executable.</summary>
     public static string Executable { get; } = Tool.Published("streamhouse") ?? Path.Combine(AppContext.BaseDirectory, "streamhouse");
+
+    /// <summary><see cref="ClusterSite.NoUploads"/> as arguments.</summary>
+    public static string[] NoUploads { get; } = [.. ClusterSite.NoUploads.SelectMany(setting => new[] { "--set", setting })];
+
+    /// <summary><see cref="ClusterSite.NoRetention"/> as arguments.</summary>
+    public static string[] NoRetention { get; } = ["--set", ClusterSite.NoRetention];
 
     public string DataFolder { get; }
 

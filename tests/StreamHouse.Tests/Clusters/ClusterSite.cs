@@ -14,6 +14,9 @@ internal sealed class ClusterSite : IDisposable
     /// <summary>Settings that keep all records in the tails. A checkpoint would upload them.</summary>
     public static string[] NoUploads { get; } = ["LocalUploads:FlushInterval=1h", "Recovery:Enabled=false"];
 
+    /// <summary>Tests write records with old times, which retention would delete soon after a checkpoint has uploaded them.</summary>
+    public const string NoRetention = "Lifecycle:RetentionInterval=1d";
+
     public const string Secret = "the secret of a cluster in a test";
 
     private readonly string _root = Directory.CreateTempSubdirectory("streamhouse-cluster-").FullName;
@@ -27,7 +30,7 @@ internal sealed class ClusterSite : IDisposable
         [
             "Mode=Cluster", $"Cluster:Voters={voters}", SeedsOf(Seeds), $"Peers:SecretPath={PathOf("secret")}",
             "KafkaPort=0", "GrpcPort=0", "HttpPort=0", "ShutdownTimeout=3s", "NodeLog:FrameBytesMax=1048576",
-            "Cluster:Tick=50ms", "Cluster:ScanInterval=200ms", "Cluster:ReservedBytes=16777216",
+            "Cluster:Tick=50ms", "Cluster:ScanInterval=200ms", "Cluster:ReservedBytes=16777216", NoRetention,
         ];
     }
 

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker;
 using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Uploads;
@@ -66,6 +67,8 @@ internal sealed class EngineRig : IAsyncDisposable
 
     public static BrokerOptions Options { get; } = new()
     {
+        // The records of Batch are old, so retention would delete them in a test that a busy machine has delayed.
+        Lifecycle = new LifecycleOptions { RetentionInterval = TimeSpan.FromDays(1) },
         NodeLog = new NodeLogOptions { FileBytes = 1 << 20 },
         LocalUploads = UploadOptions.ForLocal with { RetryDelayMax = TimeSpan.FromMilliseconds(20) },
         ObjectUploads = UploadOptions.ForObject with { RetryDelayMax = TimeSpan.FromMilliseconds(20) },
@@ -171,12 +174,12 @@ internal sealed class EngineRig : IAsyncDisposable
 
     public PartitionStatus Status(TopicDescription topic, int partition = 0) => Broker.Partitions.Describe(topic.Id)[partition];
 
-    /// <summary>Uploads the tail and waits for the commit.</summary>
+    /// <summary>Uploads the tail, and waits until no upload is in flight. An upload evicts its batches only after its commit is visible.</summary>
     public async Task TierAsync(TopicDescription topic, int partition = 0)
     {
         long end = Status(topic, partition).HighWatermark;
         Broker.Uploads.Flush();
-        await UntilAsync(() => Status(topic, partition).TieredEndOffset >= end);
+        await UntilAsync(() => Status(topic, partition).TieredEndOffset >= end && Broker.Uploads.InFlight == 0);
     }
 
     public static Task UntilAsync(Func<bool> condition) => UntilAsync(() => Task.FromResult(condition()));

@@ -17,7 +17,6 @@ internal static class MergeRig
     {
         Merging = new MergeOptions { Interval = TimeSpan.FromDays(1), ObjectsMin = 2, ObjectsMax = 500, MergedSlicesMax = 3 },
         Tail = EngineRig.Options.Tail with { RetainedBytesMax = 0, ProducersAlwaysStored = 0 },
-        Lifecycle = EngineRig.Options.Lifecycle with { RetentionInterval = TimeSpan.FromDays(1) },
     };
 
     public static Task<bool> MergeAsync(this EngineRig rig) => rig.Broker.Merger!.RunOnceAsync(CancellationToken.None);

@@ -1,7 +1,6 @@
 using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
-using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
@@ -27,7 +26,8 @@ internal sealed class OwnerRig : IAsyncDisposable
     public static BrokerOptions Slow { get; } = EngineRig.Options;
 
     /// <summary>A take-over waits for a second.</summary>
-    public static BrokerOptions Fast { get; } = Slow with { Lifecycle = new LifecycleOptions { MilestoneInterval = TimeSpan.FromMilliseconds(250) } };
+    public static BrokerOptions Fast { get; } =
+        Slow with { Lifecycle = Slow.Lifecycle with { MilestoneInterval = TimeSpan.FromMilliseconds(250) } };
 
     public static CancellationToken Ct => TestContext.Current.CancellationToken;
 

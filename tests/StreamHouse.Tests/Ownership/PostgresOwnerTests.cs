@@ -36,7 +36,7 @@ public sealed class PostgresOwnerTests : IAsyncDisposable
     {
         string original = await CreateDatabaseAsync(), copied = await CreateDatabaseAsync();
         OwnerServer live = await _rig.StartAsync(
-            await OpenAsync(original), Fast with { Lifecycle = new() { MilestoneInterval = TimeSpan.FromSeconds(1) } });
+            await OpenAsync(original), Fast with { Lifecycle = Fast.Lifecycle with { MilestoneInterval = TimeSpan.FromSeconds(1) } });
         await live.AppendAsync("a");
         await CopyAsync(original, copied);
         await live.AppendAsync("b");

@@ -108,7 +108,7 @@ public sealed class GoldenTests
     private static async Task<List<StepDifference>> PlayAsync(RecordedSequence[] sequences, AcceptedDifferences accepted, Platform platform)
     {
         await using ServerProcess server = await ServerProcess.StartAsync(
-            args: ["--set", "Groups:InitialRebalanceDelay=1ms", "--set", $"Platform={platform}"]);
+            args: ["--set", "Groups:InitialRebalanceDelay=1ms", "--set", $"Platform={platform}", .. ServerProcess.NoRetention]);
         IPEndPoint address = IPEndPoint.Parse(server.Kafka);
         ConcurrentBag<(int Index, List<StepDifference> Differences)> played = [];
         await Parallel.ForEachAsync(sequences.Index(), new ParallelOptions { MaxDegreeOfParallelism = SequencesAtOnce }, async (sequence, _) =>

@@ -32,9 +32,6 @@ public sealed class ThreeBrokers : IAsyncLifetime
         // Long ticks keep a busy machine from causing an election.
         Cluster.Site.Shared.AddRange(["Cluster:Tick=200ms", "Cluster:ReplicaTick=50ms", "Cluster:ReplicaPause=10s", "ShutdownTimeout=10s"]);
         Cluster.Site.Shared.AddRange(["Security:CreateAdmin=true", $"Security:AdminPassword={Password}"]);
-
-        // Tests write records with old times, which retention would delete soon after a checkpoint has uploaded them.
-        Cluster.Site.Shared.Add("Lifecycle:RetentionInterval=1d");
         await Task.WhenAll(Cluster.Site.Seeds.Select(StartAsync));
         using RawClient first = await ConnectAsync("a", "admin");
         MetadataResponse metadata = new();
