@@ -42,29 +42,32 @@ internal sealed class BucketReplay(IObjectStore objects, Guid clusterId, ILogDev
         List<CheckpointName> all = await files.ListAsync(ct);
         CheckpointName name = CheckpointName.Choose(all, context.At);
         CheckpointIndex index = await name.UseAsync(all, () => files.ReadIndexAsync(name, ct));
-        using CheckpointDatabase tables = await name.UseAsync(all, () => CheckpointDatabase.LoadAsync(files, index, context.Key, context.Clock, ct));
         context.Announce($"Reading the objects that came after the checkpoint of {CheckpointName.Format(name.TakenAt)}.");
-        long ends = RestoreReport.SumOfLogs(tables.Session, "end_offset"), tailed = CountTailed(tables);
-        tables.Write(session => RestoredTables.Prepare(session, index, isFleet));
-        List<RebuildLoss> losses = await ReplayAsync(tables, ct);
-        if (MayBeLive && losses.Count > 0)
+        for (List<RebuildLoss>? earlier = null; ; await Task.Delay(UploadTime, context.Clock, ct))
         {
-            await Task.Delay(UploadTime, context.Clock, ct);
-            List<RebuildLoss> again = await ReplayAsync(tables, ct);
-
-            // The first replay has given up the node log's records, so the second does not miss them.
-            losses.RemoveAll(loss => loss.Place != RebuildLoss.NodeLog && !again.Exists(other => other.Place == loss.Place));
+            // A second replay needs fresh tables. The first has given up the lost records, so its tables no longer miss them.
+            using CheckpointDatabase tables =
+                await name.UseAsync(all, () => CheckpointDatabase.LoadAsync(files, index, context.Key, context.Clock, ct));
+            long ends = RestoreReport.SumOfLogs(tables.Session, "end_offset"), tailed = CountTailed(tables);
+            tables.Write(session => RestoredTables.Prepare(session, index, isFleet));
+            List<RebuildLoss> losses = await ReplayAsync(tables, ct);
+            if (MayBeLive && earlier is null && losses.Count > 0)
+            {
+                earlier = losses;
+                continue;
+            }
+            losses.RemoveAll(loss => earlier is not null && !earlier.Exists(other => other.Place == loss.Place));
+            using NeededObjects needed = new(context.Clock);
+            needed.Add(tables);
+            return await work(tables, RestoreReport.Of(name, index, tables.Session) with
+            {
+                Objects = needed.Total,
+                Replayed = RestoreReport.SumOfLogs(tables.Session, "end_offset") - ends,
+                Recovered = _recovered,
+                TopicsWithoutTails = tailed - CountTailed(tables),
+                Losses = [.. losses, .. await FindMissingAsync(needed, ct)],
+            });
         }
-        using NeededObjects needed = new(context.Clock);
-        needed.Add(tables);
-        return await work(tables, RestoreReport.Of(name, index, tables.Session) with
-        {
-            Objects = needed.Total,
-            Replayed = RestoreReport.SumOfLogs(tables.Session, "end_offset") - ends,
-            Recovered = _recovered,
-            TopicsWithoutTails = tailed - CountTailed(tables),
-            Losses = [.. losses, .. await FindMissingAsync(needed, ct)],
-        });
     }
 
     private static long CountTailed(CheckpointDatabase tables) => tables.Session.Scalar(
@@ -75,6 +78,7 @@ internal sealed class BucketReplay(IObjectStore objects, Guid clusterId, ILogDev
 
     private Task<List<RebuildLoss>> ReplayAsync(CheckpointDatabase tables, CancellationToken ct)
     {
+        _recovered.Clear();
         Rebuild rebuild = new(found => tables.Write(session => _recovered.AddRange(RestoredTables.AddUnknown(session, found, context.Clock.GetUtcNow()))));
         return OfflinePorts.UseAsync(tables, objects, nodeLog, context, ports => rebuild.RunAsync(clusterId, ports, ct));
     }

@@ -62,6 +62,25 @@ public sealed class RebuildTests
     }
 
     [Fact]
+    public async Task A_dry_run_and_the_drill_name_the_missing_first_records_of_an_unknown_topic()
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync("Topics:DurabilityDefault=Object", "Merging:Enabled=false");
+        await rig.TimeOfAsync();
+        (string[] kept, string[] objects) = (rig.ListCheckpointFiles(), RecoveryRig.FilesIn(rig.PathOf("a"), "*.seg"));
+        await rig.RunAsync("topic create late -p 1");
+        await rig.RunAsync("produce late one");
+        string first = RecoveryRig.FilesIn(rig.PathOf("a"), "*.seg").Except(objects).Single();
+        await rig.RunAsync("produce late two");
+        await rig.LoseDatabaseAsync(kept);
+        File.Delete(first);
+
+        foreach (string command in new[] { "rebuild", "rebuild --dry-run", "drill" })
+        {
+            await rig.RunAsync($"cluster {command} --data-dir {rig.PathOf("a")}", 5, "late/0: no object has its records below offset 1");
+        }
+    }
+
+    [Fact]
     public async Task Gap_stops_the_rebuild_until_the_loss_is_accepted_and_an_older_checkpoint_replaces_a_damaged_one()
     {
         await using RecoveryRig rig = await RecoveryRig.StartAsync("Topics:DurabilityDefault=Object", "Merging:Enabled=false");
