@@ -12,18 +12,20 @@ internal sealed class ObjectTransfer(NeededObjects needed, Guid clusterId, IObje
     private const int ComparedBytes = 4 << 20;
 
     /// <summary>Reads each object, and checks its checksums.</summary>
-    public Task VerifyAsync(CancellationToken ct) => RunAsync(source, static _ => true, (next, buffer) => LoadAsync(next, buffer, ct), ct);
+    public Task VerifyAsync(CancellationToken ct) => RunAsync(source, static _ => true, (next, buffer) => TryLoadAsync(next, buffer, ct), ct);
 
     /// <summary>Copies the objects that the target lacks, and compares each copy with its original. Returns what it has copied.</summary>
     public Task<ObjectCount> CopyAsync(IObjectStore target, CancellationToken ct) => RunAsync(
-        target, static next => next.Problem is not null, (next, buffer) => context.IsDryRun ? Task.CompletedTask : CopyAsync(next, buffer, target, ct), ct);
+        target, static next => next.Problem is not null,
+        (next, buffer) => context.IsDryRun ? Task.FromResult(true) : TryCopyAsync(next, buffer, target, ct), ct);
 
-    private async Task<ObjectCount> RunAsync(IObjectStore compared, Func<NeededObject, bool> isDue, Func<NeededObject, byte[], Task> work, CancellationToken ct)
+    private async Task<ObjectCount> RunAsync(
+        IObjectStore compared, Func<NeededObject, bool> isDue, Func<NeededObject, byte[], Task<bool>> work, CancellationToken ct)
     {
         (ObjectCount total, ObjectCount done, ObjectCount worked) = (needed.Total, default, default);
         int bufferBytes = checked((int)(needed.LargestBytes + 1 + Math.Min(needed.LargestBytes, ComparedBytes)));
         long atOnce = Math.Clamp(BufferBytesMax / bufferBytes, 1, AtOnceMax);
-        Queue<(Task Work, byte[] Buffer, long Bytes)> running = [];
+        Queue<(Task<bool> Work, byte[] Buffer, long Bytes)> running = [];
         try
         {
             await foreach (NeededObject next in needed.CompareAsync(compared, clusterId, ct))
@@ -47,7 +49,7 @@ internal sealed class ObjectTransfer(NeededObjects needed, Guid clusterId, IObje
         finally
         {
             // No copy may outlive the caller's lock.
-            while (running.TryDequeue(out (Task Work, byte[], long) left))
+            while (running.TryDequeue(out (Task<bool> Work, byte[], long) left))
             {
                 await left.Work.EndsAsync(CancellationToken.None);
             }
@@ -55,29 +57,28 @@ internal sealed class ObjectTransfer(NeededObjects needed, Guid clusterId, IObje
 
         async Task<byte[]> FinishOldestAsync()
         {
-            (Task oldest, byte[] buffer, long bytes) = running.Dequeue();
-            await oldest;
-            worked = worked.With(bytes);
+            (Task<bool> oldest, byte[] buffer, long bytes) = running.Dequeue();
+            worked = await oldest ? worked.With(bytes) : worked;
             context.Progress(done = done.With(bytes), total);
             return buffer;
         }
     }
 
-    // It asks for one byte more, to notice a longer object.
-    private async Task LoadAsync(NeededObject wanted, byte[] buffer, CancellationToken ct)
+    // It asks for one byte more, to notice a longer object. It returns false for a damaged object without records.
+    private async Task<bool> TryLoadAsync(NeededObject wanted, byte[] buffer, CancellationToken ct)
     {
         int length = SegmentKeys.IsSegment(clusterId, wanted.Key) ? await source.LoadAsync(wanted.Key, buffer.AsMemory(0, (int)wanted.Bytes + 1), ct) : 0;
         string? problem = (wanted with { FoundBytes = length == 0 ? null : length }).Problem
             ?? SegmentChecksums.FindDamage(wanted.Key, buffer.AsSpan(0, length));
-        if (problem is not null)
-        {
-            throw CheckpointFiles.Damaged(source, wanted.Key, problem);
-        }
+        return problem is not null && wanted.HasRecords ? throw CheckpointFiles.Damaged(source, wanted.Key, problem) : problem is null;
     }
 
-    private async Task CopyAsync(NeededObject wanted, byte[] buffer, IObjectStore target, CancellationToken ct)
+    private async Task<bool> TryCopyAsync(NeededObject wanted, byte[] buffer, IObjectStore target, CancellationToken ct)
     {
-        await LoadAsync(wanted, buffer, ct);
+        if (!await TryLoadAsync(wanted, buffer, ct))
+        {
+            return false;
+        }
         Memory<byte> original = buffer.AsMemory(0, (int)wanted.Bytes), spare = buffer.AsMemory(original.Length);
         if (wanted.FoundBytes is not null)
         {
@@ -94,5 +95,6 @@ internal sealed class ObjectTransfer(NeededObjects needed, Guid clusterId, IObje
                 throw CheckpointFiles.Damaged(target, wanted.Key, "The copy differed from the original, and is removed.");
             }
         }
+        return true;
     }
 }

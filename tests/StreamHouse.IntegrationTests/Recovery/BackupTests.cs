@@ -107,6 +107,33 @@ public sealed class BackupTests
         await rig.RunAsync($"backup verify --from {rig.Vault} --deep --at {first}");
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_lost_object_stops_backups_only_until_its_records_are_trimmed(bool isMissing)
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync("Topics:DurabilityDefault=Object", "Merging:Enabled=false");
+        string[] objects = RecoveryRig.FilesIn(rig.PathOf("a"), "*.seg");
+        await rig.RunAsync("topic create quiet -p 1");
+        await rig.RunAsync("produce quiet one");
+        string lost = RecoveryRig.FilesIn(rig.PathOf("a"), "*.seg").Except(objects).Single();
+        Action<string> lose = isMissing ? File.Delete : file => RecoveryRig.FlipByte(file, 130);
+        lose(lost);
+        await rig.RunAsync($"backup create --to {rig.Vault}", 5, Path.GetFileName(lost));
+
+        await rig.RunAsync("topic trim quiet --all --yes");
+
+        await rig.RunAsync($"backup create --to {rig.Vault}");
+        await rig.RunAsync($"backup create --to {rig.Vault} --keep 1", 0, "Copied: 0 objects");
+        await rig.RunAsync($"cluster drill --from {rig.Vault}");
+        await rig.RunAsync($"cluster drill --data-dir {rig.PathOf("a")}");
+        await rig.RunAsync($"cluster restore --from {rig.Vault} --data-dir {rig.PathOf("b")}");
+        await rig.StartSingleAsync("b");
+        await rig.Servers.ShouldServeAsync("b");
+        await rig.RunAsync("produce quiet two");
+        (await rig.ReadAsync("quiet")).ShouldBe(["two"]);
+    }
+
     [Fact]
     public async Task Wrong_places_and_newer_schemas_are_refused_before_any_write()
     {
