@@ -15,7 +15,7 @@ public interface IHoldStore
     Task<long> BeginCheckpointAsync(Guid hold, CancellationToken ct);
 
     /// <summary>Makes a checkpoint usable, after its index is stored. Returns false if its hold has ended.</summary>
-    /// <param name="version">The cluster's version in the snapshot. Topics that were deleted until then may be pruned now.</param>
+    /// <param name="version">The cluster's version when the offsets were read. Topics that were deleted until then may be pruned now.</param>
     Task<bool> CompleteCheckpointAsync(Guid hold, CheckpointEntry checkpoint, ChangeMarks marks, long version, CancellationToken ct);
 
     /// <summary>Retires an unfinished checkpoint, and ends the open request with a reason.</summary>

@@ -34,7 +34,7 @@ public interface ITableExport : IDisposable
 
 /// <summary>A finished export.</summary>
 /// <param name="TakenAt">The metadata's clock just after the snapshot began.</param>
-/// <param name="Version">The cluster's version.</param>
+/// <param name="Version">The cluster's version when the offsets were read.</param>
 /// <param name="Marks">What later changes are compared with.</param>
 /// <param name="Contents">What the index says about it.</param>
 public sealed record TableSnapshot(DateTimeOffset TakenAt, long Version, ChangeMarks Marks, CheckpointContents Contents);

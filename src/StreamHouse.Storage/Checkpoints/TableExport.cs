@@ -19,7 +19,10 @@ internal sealed class TableExport(SnapshotReader read, Guid hold, RecoveryKey? k
         ["sessions", "maintenance", "topic_usage", "usage_reports", "holds", "raft_cluster", "raft_nodes", "object_copies", "control_objects"];
 
     private readonly PartSpool _spool = new();
-    private string? _offsetsMark;
+
+    // As of the export of the offsets. A topic that is deleted after that needs the next checkpoint, because this one lacks its last commits.
+    private ChangeMarks? _marks;
+    private long _version;
     private long _rows;
 
     public async Task<bool> ReadOffsetsEarlyAsync(CancellationToken ct)
@@ -28,7 +31,7 @@ internal sealed class TableExport(SnapshotReader read, Guid hold, RecoveryKey? k
             session => session.Scalar("SELECT 1 FROM topics WHERE deleted_at IS NULL AND durability <> 'object' LIMIT 1") is not null
                 && AddOffsets(session, ct),
             ct);
-        return _offsetsMark is not null;
+        return _marks is not null;
     }
 
     public async Task<TableSnapshot> TakeSnapshotAsync(CancellationToken ct)
@@ -59,7 +62,8 @@ internal sealed class TableExport(SnapshotReader read, Guid hold, RecoveryKey? k
             string condition = table.Name switch { "objects" => "deleted_at IS NULL", Rules => $"id <> 'secret' AND NOT {IsOfUser}", _ => "1 = 1" };
             Add(session, table.Name, condition, encrypting: null, ct);
         }
-        if (_offsetsMark is null)
+        bool hasEarlyOffsets = _marks is not null;
+        if (!hasEarlyOffsets)
         {
             AddOffsets(session, ct);
         }
@@ -70,13 +74,13 @@ internal sealed class TableExport(SnapshotReader read, Guid hold, RecoveryKey? k
         CheckpointContents contents = new(
             Migrations.Current, _rows, CheckpointDatabase.ListTopics(session).Count, ObjectSql.Measure(session).Bytes,
             session.Scalar("""SELECT 1 FROM access_rules WHERE id = 'secret' AND document LIKE '%"hasLogins":true%'""") is not null, key?.Id);
-        return new(takenAt, session.Scalar("SELECT version FROM membership")!.Value, MarkSql.Read(session) with { Offsets = _offsetsMark! }, contents);
+        return new(takenAt, _version, hasEarlyOffsets ? _marks! with { Logs = MarkSql.Read(session).Logs } : _marks!, contents);
     }
 
     private bool AddOffsets(SqlSession session, CancellationToken ct)
     {
         Add(session, Offsets, "1 = 1", encrypting: null, ct);
-        _offsetsMark = MarkSql.ReadOffsets(session);
+        (_marks, _version) = (MarkSql.Read(session), session.Scalar("SELECT version FROM membership")!.Value);
         return true;
     }
 

@@ -15,7 +15,7 @@ internal static class MarkSql
         ReadOffsets(session));
 
     // Idle consumers commit the same offsets again, so the times must not count. The squares keep a reset from hiding another group's progress.
-    public static string ReadOffsets(SqlSession session) => Hash(
+    private static string ReadOffsets(SqlSession session) => Hash(
         session,
         """
         SELECT count(*) || ' ' || sum(("offset" % 1000000007 + 2) * ("offset" % 1000000007 + 2 + partition) % 1000000007) FROM group_offsets

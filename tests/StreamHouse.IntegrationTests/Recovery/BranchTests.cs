@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using StreamHouse.Client;
 using StreamHouse.Testing;
 using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.Objects;
 
 namespace StreamHouse.IntegrationTests.Recovery;
 
@@ -67,6 +68,35 @@ public sealed class BranchTests
 
         await Should.ThrowAsync<StreamHouseException>(writing);
         (await client.Recovery.UndeleteTopicAsync("orders")).Records.ShouldBeGreaterThanOrEqualTo(acknowledged);
+    }
+
+    [Fact]
+    public async Task Undelete_has_the_offsets_that_were_committed_while_a_checkpoint_waited_for_a_tail()
+    {
+        using S3Mock bucket = new();
+        await using RecoveryRig rig = await RecoveryRig.StartAsync(
+            ["Topics:DurabilityDefault=Object", "LocalUploads:FlushInterval=1h", .. ClusterSite.SettingsOf(bucket)]);
+        await rig.RunAsync("topic create slow -p 1 --durability local");
+        await rig.TimeOfAsync();
+        TaskCompletionSource uploading = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        bucket.Habit = call => call.Method == "PUT" && call.Key.EndsWith(".seg", StringComparison.Ordinal) ? Refuse() : null;
+        await rig.RunAsync("produce slow tail");
+        Task checkpoint = rig.TimeOfAsync();
+        await uploading.Task.WaitAsync(Eventually.Limit);
+
+        await rig.CommitAsync(2);
+        await rig.RunAsync("topic delete orders");
+        bucket.Habit = _ => null;
+        await checkpoint;
+        await rig.RunAsync("topic undelete orders");
+
+        (await rig.ReadOffsetAsync("a")).ShouldBe(2);
+
+        S3Mock.Reply Refuse()
+        {
+            uploading.TrySetResult();
+            return S3Mock.Error(503, "SlowDown");
+        }
     }
 
     [Fact]
