@@ -45,16 +45,20 @@ public static class WholeObjects
     }
 
     /// <summary>Stores an object whose key always has this content. It gives up after a minute without progress.</summary>
-    public static async Task EnsureAsync(this IObjectStore store, string key, ReadOnlyMemory<byte> content, TimeProvider clock, CancellationToken ct)
+    /// <returns>False if the store had it already.</returns>
+    public static async Task<bool> EnsureAsync(
+        this IObjectStore store, string key, ReadOnlyMemory<byte> content, TimeProvider clock, CancellationToken ct)
     {
         using ProgressLimit limit = new(StillMax, clock, next: null, ct);
         try
         {
             await store.PutAsync(key, [content], limit, limit.Token);
+            return true;
         }
         catch (ObjectExistsException)
         {
             // An earlier attempt has stored it.
+            return false;
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {

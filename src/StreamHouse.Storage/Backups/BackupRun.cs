@@ -39,8 +39,7 @@ public sealed class BackupRun(IObjectStore source, Vault vault, Func<Cancellatio
                         BrokerErrorCode.Overloaded, $"Another run is deleting old backups. If it was killed, its lock '{rival}' expires within ten minutes.");
                 }
                 ObjectCount copied = await WhileRenewingAsync(token => CopyAsync(index, transfer, objects, token), ct);
-                await _lock.KeepAsync(ct);
-                await vault.Store.EnsureAsync(vault.Files.IndexKey(index.Name), index.Encode(), context.Clock, ct);
+                await StoreIndexAsync(index, ct);
                 await vault.Files.ReadIndexAsync(name, ct);
                 return copied;
             }
@@ -63,6 +62,19 @@ public sealed class BackupRun(IObjectStore source, Vault vault, Func<Cancellatio
         }
         await objects.RequireAllAsync(vault.Store, vault.ClusterId, ct);
         return copied;
+    }
+
+    // If the process stands still before the index arrives, another run may prune its objects. An earlier run's index has protected them.
+    private async Task StoreIndexAsync(CheckpointIndex index, CancellationToken ct)
+    {
+        string key = vault.Files.IndexKey(index.Name);
+        await _lock.KeepAsync(ct);
+        bool isNew = await vault.Store.EnsureAsync(key, index.Encode(), context.Clock, ct);
+        if (_lock.IsStale)
+        {
+            await (isNew ? vault.Store.DeleteAsync(key, CancellationToken.None) : Task.CompletedTask);
+            throw _lock.Expired();
+        }
     }
 
     // A failed renewal cancels the work, and its error replaces the cancellation.

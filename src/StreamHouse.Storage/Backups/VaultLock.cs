@@ -17,6 +17,9 @@ internal sealed class VaultLock(Vault vault, bool prunes, RecoveryContext contex
     private string? _key;
     private (long Timestamp, DateTimeOffset Time) _storedAt;
 
+    /// <summary>Whether the process has stood still for so long that others may have ignored the lock.</summary>
+    public bool IsStale => Age >= Lifetime / 2;
+
     // The timestamp stands still while a machine sleeps.
     private TimeSpan Age => new(Math.Max(context.Clock.GetElapsedTime(_storedAt.Timestamp).Ticks, (context.Clock.GetUtcNow() - _storedAt.Time).Ticks));
 
@@ -58,6 +61,8 @@ internal sealed class VaultLock(Vault vault, bool prunes, RecoveryContext contex
 
     public Task ReleaseAsync() => _key is null ? Task.CompletedTask : TryDeleteAsync(_key);
 
+    public BrokerException Expired() => new(BrokerErrorCode.TimedOut, $"The lock in {vault.Store.Location} was not renewed in time.");
+
     private async Task StoreAsync(CancellationToken ct)
     {
         (long, DateTimeOffset) began = (context.Clock.GetTimestamp(), context.Clock.GetUtcNow());
@@ -73,9 +78,9 @@ internal sealed class VaultLock(Vault vault, bool prunes, RecoveryContext contex
 
     private void RequireFresh()
     {
-        if (Age >= Lifetime / 2)
+        if (IsStale)
         {
-            throw new BrokerException(BrokerErrorCode.TimedOut, $"The lock in {vault.Store.Location} was not renewed in time.");
+            throw Expired();
         }
     }
 

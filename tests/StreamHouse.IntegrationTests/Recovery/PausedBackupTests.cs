@@ -1,0 +1,67 @@
+using StreamHouse.Broker.Checkpoints;
+using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts;
+using StreamHouse.Storage.Backups;
+using StreamHouse.Storage.Files;
+using StreamHouse.Storage.Objects;
+using StreamHouse.Testing;
+
+namespace StreamHouse.IntegrationTests.Recovery;
+
+public sealed class PausedBackupTests
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_run_that_stands_still_before_its_index_until_its_lock_expires_fails_and_leaves_the_earlier_backup(bool isNew)
+    {
+        CancellationToken ct = TestContext.Current.CancellationToken;
+        await using RecoveryRig rig = await RecoveryRig.StartAsync();
+        string first = await rig.TimeOfAsync($"backup create --to {rig.Vault}");
+        await rig.RunAsync("produce orders later");
+        await rig.TimeOfAsync();
+        await rig.Servers.StopAllAsync();
+        using FolderObjectStore source = FolderObjectStore.OpenForReading(new() { Path = rig.PathOf("a", "objects") });
+        using FolderObjectStore folder = new(new FolderStoreOptions { Path = rig.Vault });
+        Vault found = await Vault.OpenAsync(folder, ct);
+        CheckpointName name = (await (isNew ? CheckpointFiles.Of(source, found.ClusterId) : found.Files).ListAsync(ct))[^1];
+        TestClock clock = new();
+        Vault vault = new(new PausingStore(folder, found.Files.IndexKey($"{name}"), PauseAsync), found.ClusterId);
+        BackupRun run = new(source, vault, _ => Task.CompletedTask, new RecoveryContext(clock, new SystemRandomSource()));
+
+        Exception? failure = await Record.ExceptionAsync(() => run.RunAsync(name, ct));
+
+        (await rig.TimeOfAsync($"backup verify --from {rig.Vault} --deep")).ShouldBe(first);
+        failure.ShouldBeOfType<BrokerException>().Code.ShouldBe(BrokerErrorCode.TimedOut);
+
+        Task PauseAsync()
+        {
+            TimeSpan pause = TimeSpan.FromMinutes(11);
+            clock.Advance(pause);
+            File.SetLastWriteTimeUtc(RecoveryRig.FilesIn(rig.Vault, "copy-*.json").Single(), DateTime.UtcNow - pause);
+            return rig.RunAsync($"backup prune --from {rig.Vault} --keep 1");
+        }
+    }
+
+    private sealed class PausingStore(IObjectStore below, string pausedKey, Func<Task> pause) : IObjectStore
+    {
+        public string Location => below.Location;
+
+        // The request is already on its way, so its token cannot stop it.
+        public async Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct)
+        {
+            await (key == pausedKey ? pause() : Task.CompletedTask);
+            await below.PutAsync(key, content, CancellationToken.None);
+        }
+
+        public Task<int> ReadAsync(string key, long position, Memory<byte> destination, CancellationToken ct) =>
+            below.ReadAsync(key, position, destination, ct);
+
+        public Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, string? after, int limit, CancellationToken ct) =>
+            below.ListAsync(prefix, after, limit, ct);
+
+        public Task DeleteAsync(string key, CancellationToken ct) => below.DeleteAsync(key, ct);
+
+        public Task CheckAsync(CancellationToken ct) => below.CheckAsync(ct);
+    }
+}
