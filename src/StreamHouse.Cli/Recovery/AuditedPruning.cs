@@ -12,13 +12,30 @@ internal static class AuditedPruning
     /// <inheritdoc cref="VaultPruning.RunAsync"/>
     public static async Task<PruningReport> RunAsync(Vault vault, RecoveryContext context, int keep, CheckpointName made, CancellationToken ct)
     {
-        PruningReport report = await new VaultPruning(vault, context).RunAsync(keep, made, ct);
-        if (context.IsDryRun || (report.Backups.Count == 0 && report.Objects == default))
+        VaultPruning pruning = new(vault, context);
+        PruningReport report;
+        try
         {
-            return report;
+            report = await pruning.RunAsync(keep, made, ct);
         }
+        catch
+        {
+            // The first error is the one to show.
+            using CancellationTokenSource limit = new(TimeSpan.FromSeconds(30), context.Clock);
+            await RecordAsync(vault, context, pruning.Deleted, limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+        await RecordAsync(vault, context, pruning.Deleted, ct);
+        return report;
+    }
 
-        // The event comes last, because the place may have been full.
+    // The event comes last, because the place may have been full.
+    private static async Task RecordAsync(Vault vault, RecoveryContext context, PruningReport report, CancellationToken ct)
+    {
+        if (report.Backups.Count == 0 && report.Objects == default)
+        {
+            return;
+        }
         DateTime now = context.Clock.GetUtcNow().UtcDateTime;
         JsonObject line = new()
         {
@@ -30,6 +47,5 @@ internal static class AuditedPruning
         };
         string key = FormattableString.Invariant($"{vault.ClusterId:D}/audit/{now:yyyyMMddTHHmmssfffffff}Z.jsonl");
         await vault.Store.EnsureAsync(key, Encoding.UTF8.GetBytes($"{line.ToJsonString()}\n"), context.Clock, ct);
-        return report;
     }
 }

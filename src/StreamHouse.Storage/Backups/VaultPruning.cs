@@ -12,6 +12,11 @@ public sealed class VaultPruning(Vault vault, RecoveryContext context)
     private const int DeletesAtOnce = 16;
 
     private readonly VaultLock _lock = new(vault, prunes: true, context);
+    private readonly List<CheckpointName> _backups = [];
+    private ObjectCount _objects;
+
+    /// <summary>What the run has deleted so far. After a failure, the last objects may still be there.</summary>
+    public PruningReport Deleted => new([.. _backups], _objects, IsPostponed: false);
 
     /// <summary>Keeps a number of backups. The one that was just made stays, also if it is not among the newest.</summary>
     public async Task<PruningReport> RunAsync(int keep, CheckpointName made, CancellationToken ct)
@@ -30,10 +35,13 @@ public sealed class VaultPruning(Vault vault, RecoveryContext context)
         foreach (CheckpointName name in old)
         {
             await vault.Store.DeleteAsync(vault.Files.IndexKey(name.ToString()), ct);
+            _backups.Add(name);
         }
         try
         {
-            return await _lock.TakeAsync(ct) is null ? new(old, await DeleteUnneededAsync(ct), IsPostponed: false) : new(old, default, IsPostponed: true);
+            bool isAlone = await _lock.TakeAsync(ct) is null;
+            await (isAlone ? DeleteUnneededAsync(ct) : Task.CompletedTask);
+            return Deleted with { IsPostponed = !isAlone };
         }
         finally
         {
@@ -66,7 +74,7 @@ public sealed class VaultPruning(Vault vault, RecoveryContext context)
         }
     }
 
-    private async Task<ObjectCount> DeleteUnneededAsync(CancellationToken ct)
+    private async Task DeleteUnneededAsync(CancellationToken ct)
     {
         List<(CheckpointName Name, string Key, bool IsIndex)> files = await vault.Files.ListObjectsAsync(ct);
         List<CheckpointName> kept = [.. files.Where(file => file.IsIndex).Select(file => file.Name)];
@@ -79,18 +87,16 @@ public sealed class VaultPruning(Vault vault, RecoveryContext context)
             await _lock.KeepAsync(ct);
         }
         List<string> due = [.. files.Where(file => !kept.Contains(file.Name)).Select(file => file.Key)];
-        ObjectCount deleted = default;
         await foreach (StoredObject stored in vault.Store.ListAllAsync(SegmentKeys.DataPrefix(vault.ClusterId), ct))
         {
             if (SegmentKeys.IsSegment(vault.ClusterId, stored.Key) && !needed.Contains(stored.Key))
             {
                 due.Add(stored.Key);
-                deleted = deleted.With(stored.Bytes);
+                _objects = _objects.With(stored.Bytes);
             }
             await (due.Count >= DeletesAtOnce ? DeleteAsync(due, ct) : _lock.KeepAsync(ct));
         }
         await DeleteAsync(due, ct);
-        return deleted;
     }
 
     private async Task DeleteAsync(List<string> keys, CancellationToken ct)

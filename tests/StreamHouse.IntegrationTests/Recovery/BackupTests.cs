@@ -92,6 +92,23 @@ public sealed class BackupTests
     }
 
     [Fact]
+    public async Task Pruning_that_fails_after_it_has_deleted_a_backup_is_audited()
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync();
+        await rig.RunAsync($"backup create --to {rig.Vault}");
+        JsonElement made = (await rig.RunAsync($"backup create --to {rig.Vault} -o json")).Json;
+        string locks = Path.Combine(rig.Vault, made.GetProperty("clusterId").GetString()!, "locks");
+        Directory.CreateDirectory(locks).Delete();
+        await File.WriteAllTextAsync(locks, "This file is in the way of the lock.");
+
+        await rig.RunAsync($"backup prune --from {rig.Vault} --keep 1", 1);
+
+        (await rig.RunAsync($"backup list --from {rig.Vault} -o json")).Json.GetArrayLength().ShouldBe(1);
+        JsonElement audited = JsonElement.Parse(await File.ReadAllTextAsync(RecoveryRig.FilesIn(rig.Vault, "*.jsonl").ShouldHaveSingleItem()));
+        audited.GetProperty("backups").GetArrayLength().ShouldBe(1);
+    }
+
+    [Fact]
     public async Task Pruning_keeps_the_older_backup_if_the_newest_lacks_an_object()
     {
         await using RecoveryRig rig = await RecoveryRig.StartAsync();
