@@ -67,13 +67,17 @@ internal sealed class CheckedRecovery(IBroker broker, Caller caller)
             Prepare = topic =>
             {
                 new CheckedBroker(broker, caller).Spend(topic.Partitions);
-                return keepsName ? Task.CompletedTask : new CheckedRules(caller).InheritRecordRulesAsync(request.Source, request.Name, ct);
+                return InheritAsync();
             },
         };
         BranchResult result = await (request.IsDryRun ? RunAsync() : caller.AuditAsync(Describe(request), RunAsync));
+        await (request.IsDryRun ? InheritAsync() : Task.CompletedTask);
         return result with { Groups = [.. result.Groups.Where(request.ShowsGroup)] };
 
         Task<BranchResult> RunAsync() => Recovery.BranchAsync(request, ct);
+
+        Task InheritAsync() =>
+            keepsName ? Task.CompletedTask : new CheckedRules(caller).InheritRecordRulesAsync(request.Source, request.Name, request.IsDryRun, ct);
     }
 
     public Task<BackupHold> BeginBackupAsync(DateTimeOffset? at, string target, CancellationToken ct)

@@ -136,13 +136,19 @@ internal sealed class CheckedRules(Caller caller)
         ChangeRecordRulesAsync(Right.AlterTopicSettings, change, apply, ct);
 
     /// <summary>Gives the name of a new branch the schema and the masks of its original. Masks that the name already has stay.</summary>
-    public async Task InheritRecordRulesAsync(string original, string branch, CancellationToken ct)
+    public async Task InheritRecordRulesAsync(string original, string branch, bool isDryRun, CancellationToken ct)
     {
-        if ((await Rules.ReadAsync(ct)).Records.GetValueOrDefault(original) is { } inherited)
+        AccessRules rules = await Rules.ReadAsync(ct);
+        if (rules.Records.GetValueOrDefault(original) is not { } inherited)
         {
-            await ChangeRecordRulesAsync(
-                Right.CreateTopic, caller.Describe(AuditAction.ChangeMasks, branch, $"inherited from {original}"), Inherit, ct);
+            return;
         }
+        if (isDryRun)
+        {
+            _ = Inherit(rules.Records.GetValueOrDefault(branch) ?? new RecordRules(branch));
+            return;
+        }
+        await ChangeRecordRulesAsync(Right.CreateTopic, caller.Describe(AuditAction.ChangeMasks, branch, $"inherited from {original}"), Inherit, ct);
 
         // Another schema could give a masked field another name.
         RecordRules Inherit(RecordRules own) => inherited.Masks is not null && own.Schema is not null && own.Schema != inherited.Schema

@@ -197,6 +197,7 @@ public sealed class BranchTests
 
         await rig.RunAsync("topic delete typed");
         await client.Records.SetMasksAsync("orders", new RecordMasks { Paths = ["$.card"] });
+        await rig.RunAsync("topic branch orders typed --dry-run", 2, "has masks", "another schema");
         await rig.RunAsync("topic branch orders typed", 2, "has masks", "another schema");
     }
 }
