@@ -26,7 +26,7 @@ public sealed record DeletedTopicInfo(Guid Id, string Name, DateTimeOffset Delet
 /// <param name="Partitions">Its partitions.</param>
 /// <param name="Checkpoint">The checkpoint.</param>
 /// <param name="Records">Its offsets, in all partitions.</param>
-/// <param name="LaterRecords">The offsets of the present topic that it lacks.</param>
+/// <param name="LaterRecords">An upper bound for the offsets of the present topic that it lacks, or has as aborted records.</param>
 /// <param name="Groups">The consumer groups with offsets in it.</param>
 /// <param name="IncompletePartitions">The partitions whose newest records were not uploaded in time for the checkpoint.</param>
 public sealed record BranchInfo(

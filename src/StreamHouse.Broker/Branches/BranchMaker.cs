@@ -117,10 +117,12 @@ internal sealed class BranchMaker(
         }
     }
 
-    // If another topic had the name at that time, the branch may have none of the present records.
+    // An upper bound. The branch aborts open transactions. If another topic had the name at that time, it may have none of the present records.
     private async Task<long> CountLaterAsync(TopicDescription present, ITopicRows rows, CancellationToken ct) =>
         (await partitions.ReadAsync(present.Id, ct)).Sum(
-            log => log.CountFrom(present.Id == rows.Topic.Id ? rows.Leases.ElementAtOrDefault(log.Partition.Partition)?.EndOffset ?? 0 : 0));
+            log => log.CountFrom(present.Id == rows.Topic.Id && rows.Leases.ElementAtOrDefault(log.Partition.Partition) is { } lease
+                ? lease.FirstOpenOffset ?? lease.EndOffset
+                : 0));
 
     // A running member would commit its position over the restored offset, and then skip new records.
     private async Task RefuseReadersAsync(BranchRequest request, CancellationToken ct)

@@ -29,13 +29,15 @@ public sealed class Rebuild(Action<IReadOnlyList<UnknownPartition>> addPartition
     {
         foreach (UnknownPartition found in partitions.Where(p => p.FirstOffset > p.LogStartOffset))
         {
-            Lose($"{found.Topic}/{found.Partition.Partition}", $"no object has its records below offset {found.FirstOffset}.");
+            Lose(
+                $"{found.Topic}/{found.Partition.Partition}",
+                $"no object has its records below offset {found.FirstOffset}. This partition is newer than the checkpoint.");
         }
         addPartitions(partitions);
     }
 }
 
-/// <summary>Records that a rebuild cannot bring back.</summary>
+/// <summary>Records that a rebuild or a restore cannot bring back.</summary>
 public sealed record RebuildLoss(string Place, string What)
 {
     /// <summary>The place of records that only the node log has.</summary>

@@ -63,6 +63,11 @@ internal static class BackupCommands
             Vault vault = new(places.Open(to, mayWrite: !context.IsDryRun), source.ClusterId);
             return (vault, report = await new BackupRun(source, vault, source.RenewAsync, context).RunAsync(source.Checkpoint, ct));
         }
+        catch (BrokerException e) when (e.Code == BrokerErrorCode.DataDamaged)
+        {
+            throw new CommandException(
+                ExitCode.Damaged, e.Message, "If the cluster has lost records, put their object back, or remove them with 'streamctl topic trim'.");
+        }
         finally
         {
             await source.EndAsync(isComplete: report is not null && !context.IsDryRun);

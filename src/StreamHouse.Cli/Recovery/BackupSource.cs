@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.Rpc.V1;
 
@@ -29,7 +30,15 @@ internal sealed class BackupSource(RetryingCaller server, BeginBackupResponse he
         {
             request.AtMs = time.ToUnixTimeMilliseconds();
         }
-        return new BackupSource(client.Recovery.Caller, await client.Recovery.Caller.CallOnceAsync(RecoveryService.BeginBackup, request, ct), messages);
+        try
+        {
+            RetryingCaller server = client.Recovery.Caller;
+            return new BackupSource(server, await server.CallOnceAsync(RecoveryService.BeginBackup, request, ct), messages);
+        }
+        catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.ClusterNotAuthorized)
+        {
+            throw new CommandException(ExitCode.NotAllowed, e.Message, "Log in as admin, or as one of Security:SuperUsers.");
+        }
     }
 
     /// <summary>Uses a bucket from now on, if it has the checkpoint.</summary>

@@ -46,7 +46,8 @@ internal sealed class BranchCommands(GlobalOptions globals, Terminal terminal)
             }
             await confirmation.AskAsync(
                 parse,
-                plan.LaterRecords == 0 ? null : $"This removes {Plural.Of(plan.LaterRecords, "record")} from after {TimeText.Format(plan.Checkpoint.TakenAt)}. "
+                plan.LaterRecords == 0 ? null : $"This removes up to {Plural.Of(plan.LaterRecords, "record")} that came or were committed after "
+                    + $"{TimeText.Format(plan.Checkpoint.TakenAt)}. "
                     + $"For a while, 'streamctl topic undelete {topic} --as NAME' brings them back.",
                 ct);
             return await recovery.RestoreTopicAsync(topic, plan.Checkpoint.TakenAt, dryRun: false, ct);
@@ -114,7 +115,7 @@ internal sealed class BranchCommands(GlobalOptions globals, Terminal terminal)
                 terminal,
                 $"{verb} topic {made.Topic} as of {TimeText.WithAge(made.Checkpoint.TakenAt, terminal.Clock)}: {Plural.Of(made.Records, "record")}, "
                 + $"and the offsets of {Plural.Of(made.Groups.Count, "group")}."
-                + (made.LaterRecords > 0 ? $" It lacks {Plural.Of(made.LaterRecords, "later record")}." : ""));
+                + (made.LaterRecords > 0 ? $" It lacks up to {Plural.Of(made.LaterRecords, "later record")}." : ""));
         }
         if (made.IncompletePartitions.Count > 0)
         {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Cli.NodeLogs;
 using StreamHouse.Cli.Shell;
+using StreamHouse.Contracts;
 using StreamHouse.Storage.Backups;
 using StreamHouse.Storage.NodeLogs;
 using StreamHouse.Storage.Restoring;
@@ -35,35 +36,42 @@ internal sealed class RestoreCommands(Terminal terminal)
             "streamctl cluster restore --from /mnt/backups/streamhouse --data-dir ./data",
             "streamctl cluster restore --from s3://vault --at 2026-01-31T12:00Z --dry-run")
         {
-            from, _options.At, _folder, _options.KeyFile, _options.DryRun, _options.Format,
+            from, _options.At, _folder, _options.AcceptLoss, _options.KeyFile, _options.DryRun, _options.Format,
         };
         command.SetAction((parse, ct) => Places.RunAsync(terminal, async places =>
         {
             (RecoveryContext context, RestoreOutput output) = (_options.ContextOf(parse), OutputOf(parse));
             using NewStores target = OpenTarget(parse, places);
             Vault vault = await Vault.OpenAsync(places.Open(parse.GetValue(from)!, mayWrite: false), ct);
-            output.WriteRestore(await new ClusterRestore(vault, target, context).RunAsync(ct), target.Objects.Location);
-            return ExitCode.Success;
+            try
+            {
+                output.WriteRestore(await new ClusterRestore(vault, target, context).RunAsync(ct), target.Objects.Location);
+                return ExitCode.Success;
+            }
+            catch (BrokerException e) when (e.Code == BrokerErrorCode.DataDamaged && !context.AcceptsLoss)
+            {
+                throw new CommandException(
+                    ExitCode.Damaged, e.Message, "Choose an older backup with --at. If the object has records, --accept-loss restores all others.");
+            }
         }));
         return command;
     }
 
     public HelpfulCommand Rebuild()
     {
-        Option<bool> acceptLoss = new("--accept-loss") { Description = "Continue although some records cannot come back" };
         HelpfulCommand command = new(
             "rebuild", "Fills an empty database from the bucket alone, after the former one is lost. All servers must have stopped",
             "streamctl cluster rebuild --dry-run", "streamctl cluster rebuild --data-dir ./data")
         {
-            _folder, acceptLoss, _options.At, _cluster, _options.KeyFile, _options.DryRun, _options.Format,
+            _folder, _options.AcceptLoss, _options.At, _cluster, _options.KeyFile, _options.DryRun, _options.Format,
         };
         command.SetAction((parse, ct) => Places.RunAsync(terminal, async places =>
         {
             (RecoveryContext context, RestoreOutput output) = (_options.ContextOf(parse), OutputOf(parse));
             using NewStores target = OpenTarget(parse, places);
-            RestoreReport report = await new ClusterRebuild(target, context).RunAsync(parse.GetValue(_cluster), parse.GetValue(acceptLoss), ct);
+            RestoreReport report = await new ClusterRebuild(target, context).RunAsync(parse.GetValue(_cluster), ct);
             output.WriteRebuild(report, target.Objects.Location);
-            return report.Losses.Count == 0 || parse.GetValue(acceptLoss) ? ExitCode.Success : throw new CommandException(
+            return report.Losses.Count == 0 || context.AcceptsLoss ? ExitCode.Success : throw new CommandException(
                 ExitCode.Damaged, "Nothing was changed, because records would be lost.",
                 "Put back missing objects, or copy the stores and pass --accept-loss. docs/operate/recovery.md explains each loss.");
         }));

@@ -20,6 +20,8 @@ internal sealed class SharedOptions(Terminal terminal)
 
     public Option<bool> DryRun { get; } = new("--dry-run") { Description = "Run the checks and show the result, but change nothing" };
 
+    public Option<bool> AcceptLoss { get; } = new("--accept-loss") { Description = "Continue although some records cannot come back" };
+
     public Option<string?> KeyFile { get; } = new("--key-file")
     {
         Description = "The servers' Recovery:KeyFile, which decrypts the users. Default: STREAMHOUSE_RECOVERY__KEY_FILE",
@@ -40,6 +42,7 @@ internal sealed class SharedOptions(Terminal terminal)
     {
         At = parse.GetValue(At),
         IsDryRun = parse.GetValue(DryRun),
+        AcceptsLoss = parse.GetValue(AcceptLoss),
         Key = parse.CommandResult.Command.Options.Contains(KeyFile) ? ReadKey(parse) : null,
         Announce = terminal.Error.WriteLine,
         Progress = new ObjectProgress(terminal).Report,

@@ -47,7 +47,7 @@ public sealed record BranchRequest(BranchKind Kind, string Source, string Name)
 /// <param name="Topic">The new topic.</param>
 /// <param name="Checkpoint">The checkpoint that it comes from.</param>
 /// <param name="Records">Its offsets, in all partitions.</param>
-/// <param name="LaterRecords">The offsets of the present topic that it lacks.</param>
+/// <param name="LaterRecords">An upper bound for the offsets of the present topic that it lacks, or has as aborted records.</param>
 /// <param name="Groups">The consumer groups that have offsets in it.</param>
 /// <param name="Incomplete">The partitions whose newest records were not uploaded in time for the checkpoint.</param>
 public sealed record BranchResult(

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using StreamHouse.Broker.Checkpoints;
+using StreamHouse.Broker.Repair;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Storage.Checkpoints;
 using StreamHouse.Storage.Metadata;
@@ -16,8 +17,15 @@ internal sealed class NeededObjects : IDisposable
     {
         _session = SqliteConnections.OpenTemporary(clock);
         _session.ExecuteOnce(
-            "PRAGMA cache_size = -16384; CREATE TABLE needed (key text PRIMARY KEY, bytes bigint, has_records integer) WITHOUT ROWID");
+            """
+            PRAGMA cache_size = -16384;
+            CREATE TABLE needed (key text PRIMARY KEY, bytes bigint, partition text) WITHOUT ROWID;
+            CREATE TABLE damaged (key text PRIMARY KEY) WITHOUT ROWID
+            """);
     }
+
+    /// <summary>Whether a damaged object is only noted for <see cref="ListLosses"/>. Otherwise it is an error.</summary>
+    public bool AcceptsLoss { get; init; }
 
     public ObjectCount Total => _session.Query("SELECT count(*), coalesce(sum(bytes), 0) FROM needed", row => new ObjectCount(row.Long(0), row.Long(1)))[0];
 
@@ -25,15 +33,15 @@ internal sealed class NeededObjects : IDisposable
 
     public void Add(CheckpointDatabase checkpoint) => new SqlTransactions(_session).Write(session => checkpoint.Session.Stream(
         """
-        SELECT key, bytes, EXISTS (
-                   SELECT 1 FROM segments s CROSS JOIN topics t CROSS JOIN partition_leases l
+        SELECT key, bytes, (
+                   SELECT t.name || '/' || s.partition FROM segments s CROSS JOIN topics t CROSS JOIN partition_leases l
                     WHERE s.object_id = o.id AND t.id = s.topic_id AND t.deleted_at IS NULL
                       AND l.topic_id = s.topic_id AND l.partition = s.partition AND s.end_offset > l.log_start_offset)
           FROM objects o
          WHERE EXISTS (SELECT 1 FROM segments s CROSS JOIN topics t WHERE s.object_id = o.id AND t.id = s.topic_id AND t.deleted_at IS NULL)
         """).Sum(row => (long)session.Execute(
-            "INSERT INTO needed VALUES (@key, @bytes, @has) ON CONFLICT (key) DO UPDATE SET has_records = 1 WHERE has_records < @has",
-            ("@key", row[0]), ("@bytes", row[1]), ("@has", row[2]))));
+            "INSERT INTO needed VALUES (@key, @bytes, @partition) ON CONFLICT (key) DO UPDATE SET partition = @partition WHERE partition IS NULL",
+            ("@key", row[0]), ("@bytes", row[1]), ("@partition", row[2]))));
 
     public bool Contains(string key) => _session.Scalar("SELECT 1 FROM needed WHERE key = @key", ("@key", key)) is not null;
 
@@ -42,14 +50,15 @@ internal sealed class NeededObjects : IDisposable
     {
         await using IAsyncEnumerator<StoredObject> listed = store.ListAllAsync(SegmentKeys.DataPrefix(clusterId), ct).GetAsyncEnumerator(ct);
         bool hasMore = await listed.MoveNextAsync();
-        foreach (object?[] row in _session.Stream("SELECT key, bytes, has_records FROM needed ORDER BY key"))
+        foreach (object?[] row in _session.Stream("SELECT key, bytes, partition FROM needed ORDER BY key"))
         {
             string key = (string)row[0]!;
             while (hasMore && string.CompareOrdinal(listed.Current.Key, key) < 0)
             {
                 hasMore = await listed.MoveNextAsync();
             }
-            yield return new NeededObject(key, (long)row[1]!, hasMore && listed.Current.Key == key ? listed.Current.Bytes : null, (long)row[2]! == 1);
+            long? found = hasMore && listed.Current.Key == key ? listed.Current.Bytes : null;
+            yield return new NeededObject(key, (long)row[1]!, found, (string?)row[2]);
         }
     }
 
@@ -58,19 +67,54 @@ internal sealed class NeededObjects : IDisposable
     {
         await foreach (NeededObject needed in CompareAsync(store, clusterId, ct))
         {
-            if (needed is { HasRecords: true, Problem: { } problem })
+            if (needed.Problem is { } problem)
             {
-                throw CheckpointFiles.Damaged(store, needed.Key, problem);
+                Reject(store, needed, problem);
             }
         }
     }
+
+    /// <summary>Throws for a damaged object with records, unless its loss is accepted.</summary>
+    public void Reject(IObjectStore store, NeededObject damaged, string problem)
+    {
+        if (damaged.Partition is null)
+        {
+            return;
+        }
+        if (!AcceptsLoss)
+        {
+            throw CheckpointFiles.Damaged(store, damaged.Key, $"{problem} It has records of {damaged.Partition}.");
+        }
+        _session.Execute("INSERT OR IGNORE INTO damaged VALUES (@key)", ("@key", damaged.Key));
+    }
+
+    /// <summary>Lists the partitions that have records in the rejected objects.</summary>
+    public List<RebuildLoss> ListLosses(CheckpointDatabase checkpoint) => _session.Scalar("SELECT 1 FROM damaged") is null ? [] :
+    [
+        .. checkpoint.Session.Stream(
+            """
+            SELECT o.key, t.name || '/' || s.partition, max(s.base_offset, l.log_start_offset), s.end_offset
+              FROM segments s CROSS JOIN objects o CROSS JOIN topics t CROSS JOIN partition_leases l
+             WHERE o.id = s.object_id AND t.id = s.topic_id AND t.deleted_at IS NULL
+               AND l.topic_id = s.topic_id AND l.partition = s.partition AND s.end_offset > l.log_start_offset
+            """)
+        .Where(row => _session.Scalar("SELECT 1 FROM damaged WHERE key = @key", ("@key", row[0])) is not null)
+        .AggregateBy(
+            row => (string)row[1]!, (First: long.MaxValue, End: 0L),
+            (all, row) => (Math.Min(all.First, (long)row[2]!), Math.Max(all.End, (long)row[3]!)))
+        .OrderBy(lost => lost.Key, StringComparer.Ordinal)
+        .Select(lost => new RebuildLoss(lost.Key, $"some or all records from offset {lost.Value.First} to {lost.Value.End - 1}.")),
+    ];
 
     public void Dispose() => _session.Dispose();
 }
 
 /// <summary>An object of a checkpoint, and its size in a store. That is null if the store lacks it.</summary>
-/// <remarks>If all its records are trimmed, it stays only for the state of their producers. A leader can do without that.</remarks>
-internal readonly record struct NeededObject(string Key, long Bytes, long? FoundBytes, bool HasRecords)
+/// <remarks>
+/// <paramref name="Partition"/> names one that has records in it. It is null if all are trimmed. The object then stays only for the state of their
+/// producers, and a leader can do without that.
+/// </remarks>
+internal readonly record struct NeededObject(string Key, long Bytes, long? FoundBytes, string? Partition)
 {
     public string? Problem => FoundBytes == Bytes ? null : FoundBytes is null ? "It is missing." : $"It has {FoundBytes} bytes instead of {Bytes}.";
 }

@@ -12,20 +12,21 @@ internal sealed class ObjectTransfer(NeededObjects needed, Guid clusterId, IObje
     private const int ComparedBytes = 4 << 20;
 
     /// <summary>Reads each object, and checks its checksums.</summary>
-    public Task VerifyAsync(CancellationToken ct) => RunAsync(source, static _ => true, (next, buffer) => TryLoadAsync(next, buffer, ct), ct);
+    public Task VerifyAsync(CancellationToken ct) => RunAsync(source, static _ => true, (next, buffer) => LoadAsync(next, buffer, ct), ct);
 
     /// <summary>Copies the objects that the target lacks, and compares each copy with its original. Returns what it has copied.</summary>
+    /// <remarks>If losses are accepted, it also reads the others. An interrupted run may have copied a damaged one.</remarks>
     public Task<ObjectCount> CopyAsync(IObjectStore target, CancellationToken ct) => RunAsync(
-        target, static next => next.Problem is not null,
-        (next, buffer) => context.IsDryRun ? Task.FromResult(true) : TryCopyAsync(next, buffer, target, ct), ct);
+        target, next => next.Problem is not null || needed.AcceptsLoss,
+        (next, buffer) => context.IsDryRun ? Task.FromResult(new Outcome(IsDone: true, Problem: null)) : CopyAsync(next, buffer, target, ct), ct);
 
     private async Task<ObjectCount> RunAsync(
-        IObjectStore compared, Func<NeededObject, bool> isDue, Func<NeededObject, byte[], Task<bool>> work, CancellationToken ct)
+        IObjectStore compared, Func<NeededObject, bool> isDue, Func<NeededObject, byte[], Task<Outcome>> work, CancellationToken ct)
     {
         (ObjectCount total, ObjectCount done, ObjectCount worked) = (needed.Total, default, default);
         int bufferBytes = checked((int)(needed.LargestBytes + 1 + Math.Min(needed.LargestBytes, ComparedBytes)));
         long atOnce = Math.Clamp(BufferBytesMax / bufferBytes, 1, AtOnceMax);
-        Queue<(Task<bool> Work, byte[] Buffer, long Bytes)> running = [];
+        Queue<(Task<Outcome> Work, byte[] Buffer, NeededObject Wanted)> running = [];
         try
         {
             await foreach (NeededObject next in needed.CompareAsync(compared, clusterId, ct))
@@ -33,7 +34,7 @@ internal sealed class ObjectTransfer(NeededObjects needed, Guid clusterId, IObje
                 if (isDue(next))
                 {
                     byte[] buffer = running.Count < atOnce ? GC.AllocateUninitializedArray<byte>(bufferBytes) : await FinishOldestAsync();
-                    running.Enqueue((work(next, buffer), buffer, next.Bytes));
+                    running.Enqueue((work(next, buffer), buffer, next));
                 }
                 else
                 {
@@ -49,7 +50,7 @@ internal sealed class ObjectTransfer(NeededObjects needed, Guid clusterId, IObje
         finally
         {
             // No copy may outlive the caller's lock.
-            while (running.TryDequeue(out (Task<bool> Work, byte[], long) left))
+            while (running.TryDequeue(out (Task<Outcome> Work, byte[], NeededObject) left))
             {
                 await left.Work.EndsAsync(CancellationToken.None);
             }
@@ -57,27 +58,34 @@ internal sealed class ObjectTransfer(NeededObjects needed, Guid clusterId, IObje
 
         async Task<byte[]> FinishOldestAsync()
         {
-            (Task<bool> oldest, byte[] buffer, long bytes) = running.Dequeue();
-            worked = await oldest ? worked.With(bytes) : worked;
-            context.Progress(done = done.With(bytes), total);
+            (Task<Outcome> oldest, byte[] buffer, NeededObject wanted) = running.Dequeue();
+            (bool isDone, string? problem) = await oldest;
+            if (problem is not null)
+            {
+                needed.Reject(source, wanted, problem);
+            }
+            worked = isDone ? worked.With(wanted.Bytes) : worked;
+            context.Progress(done = done.With(wanted.Bytes), total);
             return buffer;
         }
     }
 
-    // It asks for one byte more, to notice a longer object. It returns false for a damaged object without records.
-    private async Task<bool> TryLoadAsync(NeededObject wanted, byte[] buffer, CancellationToken ct)
+    // It asks for one byte more, to notice a longer object. The load is done if the object has its size.
+    private async Task<Outcome> LoadAsync(NeededObject wanted, byte[] buffer, CancellationToken ct)
     {
         int length = SegmentKeys.IsSegment(clusterId, wanted.Key) ? await source.LoadAsync(wanted.Key, buffer.AsMemory(0, (int)wanted.Bytes + 1), ct) : 0;
-        string? problem = (wanted with { FoundBytes = length == 0 ? null : length }).Problem
-            ?? SegmentChecksums.FindDamage(wanted.Key, buffer.AsSpan(0, length));
-        return problem is not null && wanted.HasRecords ? throw CheckpointFiles.Damaged(source, wanted.Key, problem) : problem is null;
+        return (wanted with { FoundBytes = length == 0 ? null : length }).Problem is { } problem
+            ? new(IsDone: false, problem)
+            : new(IsDone: true, SegmentChecksums.FindDamage(wanted.Key, buffer.AsSpan(0, length)));
     }
 
-    private async Task<bool> TryCopyAsync(NeededObject wanted, byte[] buffer, IObjectStore target, CancellationToken ct)
+    private async Task<Outcome> CopyAsync(NeededObject wanted, byte[] buffer, IObjectStore target, CancellationToken ct)
     {
-        if (!await TryLoadAsync(wanted, buffer, ct))
+        // An object with an accepted damage is copied as it is, because the servers can read its sound slices.
+        Outcome loaded = await LoadAsync(wanted, buffer, ct);
+        if (!loaded.IsDone || (loaded.Problem is not null && !needed.AcceptsLoss) || wanted.Problem is null)
         {
-            return false;
+            return loaded with { IsDone = false };
         }
         Memory<byte> original = buffer.AsMemory(0, (int)wanted.Bytes), spare = buffer.AsMemory(original.Length);
         if (wanted.FoundBytes is not null)
@@ -95,6 +103,9 @@ internal sealed class ObjectTransfer(NeededObjects needed, Guid clusterId, IObje
                 throw CheckpointFiles.Damaged(target, wanted.Key, "The copy differed from the original, and is removed.");
             }
         }
-        return true;
+        return loaded;
     }
+
+    /// <summary>The end of the work on one object. <paramref name="Problem"/> describes a damage of the original.</summary>
+    private readonly record struct Outcome(bool IsDone, string? Problem);
 }

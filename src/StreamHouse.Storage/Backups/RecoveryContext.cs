@@ -12,6 +12,9 @@ public sealed record RecoveryContext(TimeProvider Clock, IRandomSource Random)
     /// <summary>Whether to run the checks, and change nothing.</summary>
     public bool IsDryRun { get; init; }
 
+    /// <summary>Whether to continue although some records cannot come back.</summary>
+    public bool AcceptsLoss { get; init; }
+
     /// <summary>Decrypts the users.</summary>
     public RecoveryKey? Key { get; init; }
 

@@ -80,7 +80,7 @@ public sealed class Vault(IObjectStore store, Guid clusterId)
         {
             CheckpointIndex index = await Files.ReadIndexAsync(name, ct);
             using CheckpointDatabase tables = await CheckpointDatabase.LoadAsync(Files, index, context.Key, context.Clock, ct);
-            using NeededObjects objects = new(context.Clock);
+            using NeededObjects objects = new(context.Clock) { AcceptsLoss = context.AcceptsLoss };
             tables.RequireNoGaps();
             objects.Add(tables);
             await objects.RequireAllAsync(store, clusterId, ct);

@@ -23,8 +23,7 @@ public sealed class VaultPruning(Vault vault, RecoveryContext context)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
         List<CheckpointName> old = [.. (await vault.ListAsync(ct)).Union([made]).OrderBy(name => name.TakenAt).SkipLast(keep).Except([made])];
-        List<CheckpointName> kept = old.Count > 0 ? [.. (await vault.ListAsync(ct)).Except(old)] : [];
-        foreach (CheckpointName name in kept)
+        foreach (CheckpointName name in (await vault.ListAsync(ct)).Except(old))
         {
             await RequireReadableAsync(name, withObjects: name == made, ct);
         }

@@ -88,7 +88,7 @@ internal sealed class BucketReplay(IObjectStore objects, Guid clusterId, ILogDev
         List<RebuildLoss> missing = [];
         await foreach (NeededObject stored in needed.CompareAsync(objects, clusterId, ct))
         {
-            if (stored is { HasRecords: true, Problem: { } problem } && missing.Count < ListedMissingMax)
+            if (stored is { Partition: not null, Problem: { } problem } && missing.Count < ListedMissingMax)
             {
                 string result = SegmentKeys.IsParked(stored.Key) ? "it is only on the servers' disks, if they still have it." : "reads of its records fail.";
                 missing.Add(new RebuildLoss($"The object '{stored.Key}'", $"{result} {problem}"));

@@ -11,7 +11,7 @@ public sealed class ClusterRebuild(RestoreTarget target, RecoveryContext context
 {
     /// <summary>Runs the rebuild. If it finds losses that are not accepted, it changes nothing, and its report is not installed.</summary>
     /// <param name="cluster">Chooses among the clusters of a shared bucket.</param>
-    public async Task<RestoreReport> RunAsync(Guid? cluster, bool acceptsLoss, CancellationToken ct)
+    public async Task<RestoreReport> RunAsync(Guid? cluster, CancellationToken ct)
     {
         target.RequireEmpty();
         Guid clusterId = await BucketReplay.FindClusterAsync(target.Objects, cluster, ct);
@@ -20,7 +20,7 @@ public sealed class ClusterRebuild(RestoreTarget target, RecoveryContext context
         return await new BucketReplay(target.Objects, clusterId, target.NodeLog, target.IsFleet, context) { MayBeLive = claim is null }.UseAsync(
             async (tables, report) =>
             {
-                if (claim is null || (report.Losses.Count > 0 && !acceptsLoss))
+                if (claim is null || (report.Losses.Count > 0 && !context.AcceptsLoss))
                 {
                     return report;
                 }

@@ -35,7 +35,7 @@ public sealed class ClusterRestore(Vault vault, RestoreTarget target, RecoveryCo
         RestoreReport report = Prepare(backup, target.IsFleet);
         if (context.IsDryRun)
         {
-            return report;
+            return report with { Losses = backup.Objects.ListLosses(backup.Tables) };
         }
         target.Open();
         IObjectStore objects = target.Objects;
@@ -45,8 +45,10 @@ public sealed class ClusterRestore(Vault vault, RestoreTarget target, RecoveryCo
         await DeleteLeftoversAsync(backup, ct);
         await new ObjectTransfer(backup.Objects, vault.ClusterId, vault.Store, context).CopyAsync(objects, ct);
         await backup.Objects.RequireAllAsync(objects, vault.ClusterId, ct);
+        report = report with { Losses = backup.Objects.ListLosses(backup.Tables) };
         await claim.ClaimAsync(backup.Tables.Store, backup.HighestNumber, ct);
-        string note = $"from the backup of {CheckpointName.Format(backup.Name.TakenAt)} in {vault.Store.Location}, by {target.Operator}";
+        string losses = report.Losses.Count > 0 ? $"with {report.Losses.Count} losses, " : "";
+        string note = $"from the backup of {CheckpointName.Format(backup.Name.TakenAt)} in {vault.Store.Location}, {losses}by {target.Operator}";
         backup.Tables.Write(session => RestoredTables.Finish(session, isRebuild: false, note));
         target.Install(backup.Tables.Session, ct);
         await objects.DeleteAsync(claimKey, CancellationToken.None);

@@ -24,7 +24,7 @@ public sealed record RestoreReport(CheckpointName Checkpoint, CheckpointIndex In
     /// <summary>The topics whose newest records were only in a node log or in replicas that are not at hand.</summary>
     public long TopicsWithoutTails { get; init; }
 
-    /// <summary>The records that a rebuild knows to be lost.</summary>
+    /// <summary>The records that are known to be lost.</summary>
     public IReadOnlyList<RebuildLoss> Losses { get; init; } = [];
 
     /// <summary>The topics that were created after the checkpoint.</summary>

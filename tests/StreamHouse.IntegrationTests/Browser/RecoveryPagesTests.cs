@@ -20,7 +20,7 @@ public sealed class RecoveryPagesTests(ConsoleFixture fixture) : BrowserTest(fix
         await Expect(tab.Dialog).ToContainTextAsync("The possible times are");
         await tab.Dialog.GetByLabel("Time in UTC").FillAsync($"{good.TakenAt:O}");
         await tab.DialogButton("Preview").ClickAsync();
-        await Expect(tab.Dialog).ToContainTextAsync("has 1 record, and lacks 1 later record");
+        await Expect(tab.Dialog).ToContainTextAsync("has 1 record, and lacks up to 1 later record");
         await tab.InspectAsync("topic-restore");
         await tab.DialogButton("Restore").ClickAsync();
         await Expect(tab.Main).ToContainTextAsync("The topic holds 1 record.");

@@ -68,6 +68,38 @@ public sealed class BackupTests
         await rig.Servers.ShouldServeAsync("b");
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_restore_that_accepts_a_damaged_object_names_its_offsets_and_brings_back_all_other_records(bool isMissing)
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync("Topics:DurabilityDefault=Object", "Merging:Enabled=false");
+        await rig.RunAsync("topic create hurt -p 1");
+        await rig.RunAsync("produce hurt one");
+        await rig.RunAsync($"backup create --to {rig.Vault}");
+        string[] sound = RecoveryRig.FilesIn(rig.Vault, "*.seg");
+        await rig.RunAsync("produce hurt two");
+        await rig.RunAsync($"backup create --to {rig.Vault}");
+        string damaged = RecoveryRig.FilesIn(rig.Vault, "*.seg").Except(sound).Single();
+        await rig.RunAsync("produce hurt three");
+        await rig.RunAsync($"backup create --to {rig.Vault}");
+        Action<string> lose = isMissing ? File.Delete : file => RecoveryRig.FlipByte(file, 130);
+        lose(damaged);
+        string restore = $"cluster restore --from {rig.Vault} --data-dir {rig.PathOf("b")}";
+        await rig.RunAsync(restore, 5, Path.GetFileName(damaged), "It has records of hurt/0.", "--accept-loss");
+
+        await rig.RunAsync($"{restore} --accept-loss", 0, "Restored a part of the backup", "hurt/0: some or all records from offset 1 to 1.");
+
+        File.Exists(damaged.Replace(rig.Vault, rig.PathOf("b", "objects"), StringComparison.Ordinal)).ShouldBe(!isMissing);
+        await rig.StartSingleAsync("b");
+        await rig.Servers.ShouldServeAsync("b");
+        (await rig.RunAsync("consume hurt --limit 1 -o raw")).Lines.ShouldBe(["one"]);
+        await rig.RunAsync("topic trim hurt --partition 0 --before-offset 2 --yes");
+        await rig.RunAsync("produce hurt four");
+        (await rig.ReadAsync("hurt")).ShouldBe(["three", "four"]);
+        await rig.RunAsync($"backup create --to {rig.PathOf("second")}");
+    }
+
     [Fact]
     public async Task The_drill_finds_damage_in_the_middle_and_pruning_spares_good_backups_and_foreign_files()
     {
@@ -80,6 +112,7 @@ public sealed class BackupTests
         await rig.RunAsync($"cluster drill --from {rig.Vault}", 5, "damaged");
         File.Delete(RecoveryRig.FilesIn(rig.Vault, "*.part")[1]);
 
+        await rig.RunAsync($"backup prune --from {rig.Vault} --keep 14", 5, "To give this one up");
         await rig.RunAsync($"backup create --to {rig.Vault} --keep 2", 5, "No backup was deleted");
         await rig.RunAsync($"backup prune --from {rig.Vault} --keep 1 --dry-run");
 
@@ -136,7 +169,7 @@ public sealed class BackupTests
         string lost = RecoveryRig.FilesIn(rig.PathOf("a"), "*.seg").Except(objects).Single();
         Action<string> lose = isMissing ? File.Delete : file => RecoveryRig.FlipByte(file, 130);
         lose(lost);
-        await rig.RunAsync($"backup create --to {rig.Vault}", 5, Path.GetFileName(lost));
+        await rig.RunAsync($"backup create --to {rig.Vault}", 5, Path.GetFileName(lost), "quiet/0", "topic trim");
 
         await rig.RunAsync("topic trim quiet --all --yes");
 
@@ -197,14 +230,16 @@ public sealed class BackupTests
         await using (StreamHouseClient client = rig.Servers.Connect("a"))
         {
             await client.Records.SetMasksAsync("orders", new RecordMasks { Headers = ["card"] });
+            await client.Security.AddUserAsync("alice", "alices-password");
         }
         await rig.RunAsync("topic branch orders trial");
         await rig.RunAsync($"backup create --to {rig.Vault}");
+        await rig.RunAsync($"backup create --to {rig.Vault} --user alice --password alices-password", 7, "no super user", "Security:SuperUsers");
         string restore = $"cluster restore --from {rig.Vault} --data-dir";
 
         await rig.RunAsync($"{restore} {rig.PathOf("b")} --key-file {wrong}", 1, "another key");
         await File.WriteAllTextAsync(key, new string('k', 40) + "\r\n", System.Text.Encoding.Unicode);
-        await rig.RunAsync($"{restore} {rig.PathOf("b")} --key-file {key}", 0, "1 user");
+        await rig.RunAsync($"{restore} {rig.PathOf("b")} --key-file {key}", 0, "2 users");
         await rig.RunAsync($"{restore} {rig.PathOf("c")}", 0, "all users, without --key-file", "--create-admin");
 
         await rig.StartSingleAsync("b");

@@ -40,7 +40,7 @@ public sealed class BranchTests
         await rig.RunAsync("produce orders meanwhile");
         await rig.RunAsync("topic undelete orders", 6, "--replace");
 
-        await rig.RunAsync("topic undelete orders --replace", 0, "3 records", "lacks 1 later record");
+        await rig.RunAsync("topic undelete orders --replace", 0, "3 records", "lacks up to 1 later record");
 
         await rig.Servers.ShouldServeAsync("a");
         await rig.RunAsync("topic undelete orders --replace", 2, "brought back already", "--id");
@@ -116,7 +116,7 @@ public sealed class BranchTests
         await rig.RunAsync("topic restore orders --at 2h", 3, "The possible times are", good);
         await rig.RunAsync("topic restore orders --at 2099-01-01", 2, "in the future");
         await rig.RunAsync("topic restore orders", 2, "--at");
-        await rig.RunAsync($"topic restore orders --at {good} --dry-run", 0, good, "lacks 2 later records");
+        await rig.RunAsync($"topic restore orders --at {good} --dry-run", 0, good, "lacks up to 2 later records");
 
         await rig.RunAsync($"topic restore orders --at {good}");
 
@@ -124,6 +124,22 @@ public sealed class BranchTests
         await rig.Servers.ShouldServeAsync("a");
         await rig.RunAsync("topic undelete orders --as former");
         (await rig.ReadAsync("former"))[3..].ShouldBe(["bad", "worse"]);
+    }
+
+    [Fact]
+    public async Task The_loss_of_a_restore_counts_a_transaction_that_was_open_at_its_time()
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync();
+        await using StreamHouseClient client = rig.Servers.Connect("a");
+        await using Producer producer = client.CreateProducer(new ProducerOptions { TransactionalId = "open" });
+        await using ProducerTransaction transaction = await producer.BeginTransactionAsync();
+        for (int i = 0; i < 5; i++)
+        {
+            await producer.SendAsync("orders", default, new byte[1]);
+        }
+        string during = await rig.TimeOfAsync();
+
+        await rig.RunAsync($"topic restore orders --at {during} --dry-run", 0, "lacks up to 5 later records");
     }
 
     [Fact]

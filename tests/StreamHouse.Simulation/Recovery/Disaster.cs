@@ -92,7 +92,8 @@ internal sealed class Disaster(SimRun run, RecoveryRun before, SimWorld next) : 
             HashSet<string> keys = [.. run.World.Bucket.Objects.Keys];
             try
             {
-                return await new ClusterRebuild(this, _context with { At = before.Watch.Usable[^1].Name.TakenAt }).RunAsync(null, true, default);
+                RecoveryContext context = _context with { At = before.Watch.Usable[^1].Name.TakenAt, AcceptsLoss = true };
+                return await new ClusterRebuild(this, context).RunAsync(null, default);
             }
             catch (BrokerException e) when (run.World.Bucket.Objects.Keys.Except(keys).Any(
                 key => e.Message.Contains($"just stored '{key}'", StringComparison.Ordinal)))
@@ -108,7 +109,7 @@ internal sealed class Disaster(SimRun run, RecoveryRun before, SimWorld next) : 
         await new Drill(Objects, context) { NodeLog = NodeLog }.RunAsync(null, default);
         try
         {
-            await new ClusterRebuild(this, context).RunAsync(null, acceptsLoss: true, default);
+            await new ClusterRebuild(this, context with { AcceptsLoss = true }).RunAsync(null, default);
         }
         catch (BrokerException e) when (e.Code == BrokerErrorCode.InvalidRequest)
         {
