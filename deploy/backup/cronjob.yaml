@@ -23,7 +23,7 @@ spec:
           initContainers:
             - name: create
               image: registry.example.org/streamhouse:0.5.0
-              command: [streamctl, backup, create, --to, $(BACKUP_TO), --keep, $(BACKUP_KEEP)]
+              command: [streamctl, backup, create, --to, $(BACKUP_TO)]
               envFrom: [{ secretRef: { name: streamhouse-backup } }]
               env: [{ name: STREAMHOUSE_ADDR, value: "http://streamhouse:50051" }]
               resources:
@@ -34,10 +34,23 @@ spec:
                 readOnlyRootFilesystem: true
                 allowPrivilegeEscalation: false
                 capabilities: { drop: [ALL] }
-          containers:
             - name: drill
               image: registry.example.org/streamhouse:0.5.0
               command: [streamctl, cluster, drill, --from, $(BACKUP_TO)]
+              envFrom: [{ secretRef: { name: streamhouse-backup } }]
+              resources:
+                requests: { cpu: 500m, memory: 1Gi }
+                limits: { memory: 1Gi }
+              volumeMounts: [{ name: tmp, mountPath: /tmp }]
+              securityContext:
+                readOnlyRootFilesystem: true
+                allowPrivilegeEscalation: false
+                capabilities: { drop: [ALL] }
+          # This runs only after a successful drill. Otherwise damaged backups would replace the good ones.
+          containers:
+            - name: prune
+              image: registry.example.org/streamhouse:0.5.0
+              command: [streamctl, backup, prune, --from, $(BACKUP_TO), --keep, $(BACKUP_KEEP)]
               envFrom: [{ secretRef: { name: streamhouse-backup } }]
               resources:
                 requests: { cpu: 500m, memory: 1Gi }

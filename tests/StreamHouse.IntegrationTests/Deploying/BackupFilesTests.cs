@@ -8,7 +8,7 @@ namespace StreamHouse.IntegrationTests.Deploying;
 public sealed class BackupFilesTests
 {
     [Fact]
-    public async Task Commands_of_the_timer_and_of_the_cron_job_make_a_backup_and_drill_it()
+    public async Task Commands_of_the_timer_and_of_the_cron_job_make_a_backup_and_prune_only_after_its_drill()
     {
         await using RecoveryRig rig = await RecoveryRig.StartAsync();
         const string Program = "/usr/local/bin/streamctl", Start = $"ExecStart={Program} ";
@@ -21,9 +21,10 @@ public sealed class BackupFilesTests
         V1PodSpec pod = KubernetesYaml.Deserialize<V1CronJob>(DeployFiles.Read("backup/cronjob.yaml"), strict: true).Spec.JobTemplate.Spec.Template.Spec;
         pod.InitContainers.Concat(pod.Containers).Select(c => string.Join(' ', c.Command.Skip(1)).Replace('(', '{').Replace(')', '}')).ShouldBe(lines);
         string keep = DeployFiles.Assignments(DeployFiles.Read("backup/backup.env").Split('\n'))["BACKUP_KEEP"];
-        foreach (string line in lines)
+        lines.Select(line => line.Contains("--keep", StringComparison.Ordinal)).ShouldBe([false, false, true]);
+        foreach ((string line, string phrase) in lines.Zip(["Backed up 1 topic", "can be restored", "Freed"]))
         {
-            await rig.RunAsync(line.Replace("${BACKUP_TO}", rig.Vault).Replace("${BACKUP_KEEP}", keep), 0, "1 topic");
+            await rig.RunAsync(line.Replace("${BACKUP_TO}", rig.Vault).Replace("${BACKUP_KEEP}", keep), 0, phrase);
         }
     }
 }
