@@ -16,7 +16,7 @@ internal sealed class RestoreOutput(Terminal terminal, bool isJson, bool hasKey)
         Write(report, $"{(report.IsInstalled ? "Restored" : "Can restore")} {what}, with its objects in {location}.", isBackup: true);
         if (report.Losses.Count > 0)
         {
-            terminal.Error.WriteLine("Reads stop at the lost records. Export what you need of those partitions, and then use 'streamctl topic trim'.");
+            terminal.Error.WriteLine("Reads stop at the lost records. Export the records before them, and then use 'streamctl topic trim'.");
         }
         terminal.Error.WriteLine("Topics, users and rights that were removed after the checkpoint come back with it. Remove them again.");
         terminal.Error.WriteLine($"Retention and compaction are paused until: streamctl topic alter TOPIC --reset {TopicConfig.CleanupPausedName}");
