@@ -70,9 +70,9 @@ public static class ClusterMarker
         {
             throw Refuse(
                 $"The metadata is new (cluster {clusterId:D}), but {store.Location} holds cluster {other:D}. "
-                + "If its metadata was lost, restore the metadata file, or run 'streamctl cluster rebuild'. "
+                + "If its metadata was lost, restore the database or its file, or run 'streamctl cluster rebuild'. "
                 + "If 'streamctl cluster restore' was interrupted, run it again. Otherwise use another bucket or folder. "
-                + "To let several clusters share this one, allow it in the options.");
+                + "Broker:AllowOtherClusters lets several clusters share this one.");
         }
         return false;
     }

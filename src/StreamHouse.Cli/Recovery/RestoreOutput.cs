@@ -16,7 +16,13 @@ internal sealed class RestoreOutput(Terminal terminal, bool isJson, bool hasKey)
         Write(report, $"{(report.IsInstalled ? "Restored" : "Can restore")} {what}, with its objects in {location}.", isBackup: true);
         if (report.Losses.Count > 0)
         {
-            terminal.Error.WriteLine("Reads stop at the lost records. Export the records before them, and then use 'streamctl topic trim'.");
+            terminal.Error.WriteLine(
+                "Reads stop at lost records until: streamctl topic trim TOPIC --partition N --before-offset N. "
+                + "That also deletes all earlier records, so export them first.");
+        }
+        if (!report.IsInstalled)
+        {
+            terminal.Error.WriteLine("A dry run does not read the objects' checksums. 'streamctl cluster drill' does.");
         }
         terminal.Error.WriteLine("Topics, users and rights that were removed after the checkpoint come back with it. Remove them again.");
         terminal.Error.WriteLine($"Retention and compaction are paused until: streamctl topic alter TOPIC --reset {TopicConfig.CleanupPausedName}");
@@ -28,6 +34,10 @@ internal sealed class RestoreOutput(Terminal terminal, bool isJson, bool hasKey)
         string verb = report.IsInstalled ? "Rebuilt" : report.Losses.Count == 0 ? "Can rebuild" : "Can only partly rebuild";
         Write(report, $"{verb} the database from {location}.", isBackup: false);
         terminal.Error.WriteLine("The rebuilt cluster cannot undelete or go back to earlier times. Only --at of this command can.");
+        if (!report.IsInstalled && report.Losses.Count == 0)
+        {
+            terminal.Error.WriteLine("A dry run does not check that all servers have stopped.");
+        }
         WriteNextStep(report);
     }
 

@@ -103,7 +103,7 @@ internal sealed class NeededObjects : IDisposable
             row => (string)row[1]!, (First: long.MaxValue, End: 0L),
             (all, row) => (Math.Min(all.First, (long)row[2]!), Math.Max(all.End, (long)row[3]!)))
         .OrderBy(lost => lost.Key, StringComparer.Ordinal)
-        .Select(lost => new RebuildLoss(lost.Key, $"some or all records from offset {lost.Value.First} to {lost.Value.End - 1}.")),
+        .Select(lost => new RebuildLoss(lost.Key, $"some or all records from offset {lost.Value.First}, and before offset {lost.Value.End}.")),
     ];
 
     public void Dispose() => _session.Dispose();

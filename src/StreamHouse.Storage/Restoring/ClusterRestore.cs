@@ -49,7 +49,11 @@ public sealed class ClusterRestore(Vault vault, RestoreTarget target, RecoveryCo
         await claim.ClaimAsync(backup.Tables.Store, backup.HighestNumber, ct);
         string losses = report.Losses.Count > 0 ? $"with {report.Losses.Count} losses, " : "";
         string note = $"from the backup of {CheckpointName.Format(backup.Name.TakenAt)} in {vault.Store.Location}, {losses}by {target.Operator}";
-        backup.Tables.Write(session => RestoredTables.Finish(session, isRebuild: false, note));
+        backup.Tables.Write(session =>
+        {
+            RestoredTables.ReplaceGroups(session);
+            RestoredTables.Finish(session, isRebuild: false, note);
+        });
         target.Install(backup.Tables.Session, ct);
         await objects.DeleteAsync(claimKey, CancellationToken.None);
         return report with { IsInstalled = true };

@@ -13,6 +13,8 @@ internal static class RestoredTables
     /// <summary>Beyond the groups that the lost database may have given out, which node logs and replicas still know.</summary>
     private const long GroupMargin = 100_000_000;
 
+    private const int GroupsPerMillisecond = 1000;
+
     /// <summary>Forgets the former servers, and gives each topic a durability that the new ones have.</summary>
     public static void Prepare(SqlSession session, CheckpointIndex index, bool isFleet)
     {
@@ -59,6 +61,22 @@ internal static class RestoredTables
         {
             TopicSql.ChangeConfig(session, topic.Id, Paused);
         }
+    }
+
+    /// <summary>Gives the quorum partitions of a backup new Raft groups. Otherwise old replica folders would bring later records back.</summary>
+    /// <remarks>Call it in the new era. Two restores of one backup have the same era, so the clock keeps their groups apart.</remarks>
+    public static void ReplaceGroups(SqlSession session)
+    {
+        long first = session.Scalar($"SELECT max(next_id, {session.Dialect.Now} * {GroupsPerMillisecond}) FROM group_ids")!.Value;
+        int replaced = session.Execute(
+            """
+            UPDATE partition_leases SET group_id = @first + former.earlier
+              FROM (SELECT group_id AS id, row_number() OVER (ORDER BY group_id) - 1 AS earlier FROM partition_leases
+                     WHERE topic_id IN (SELECT id FROM topics WHERE durability = 'quorum')) AS former
+             WHERE group_id = former.id
+            """,
+            ("@first", first));
+        session.Execute("UPDATE group_ids SET next_id = @next", ("@next", first + replaced));
     }
 
     /// <summary>Adds the partitions that only objects know. Returns the former name of each new topic.</summary>

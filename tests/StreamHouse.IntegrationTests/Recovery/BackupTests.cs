@@ -88,7 +88,8 @@ public sealed class BackupTests
         string restore = $"cluster restore --from {rig.Vault} --data-dir {rig.PathOf("b")}";
         await rig.RunAsync(restore, 5, Path.GetFileName(damaged), "It has records of hurt/0.", "--accept-loss");
 
-        await rig.RunAsync($"{restore} --accept-loss", 0, "Restored a part of the backup", "hurt/0: some or all records from offset 1 to 1.");
+        await rig.RunAsync(
+            $"{restore} --accept-loss", 0, "Restored a part of the backup", "hurt/0: some or all records from offset 1, and before offset 2.");
 
         File.Exists(damaged.Replace(rig.Vault, rig.PathOf("b", "objects"), StringComparison.Ordinal)).ShouldBe(!isMissing);
         await rig.StartSingleAsync("b");

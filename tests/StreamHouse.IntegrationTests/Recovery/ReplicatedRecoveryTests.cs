@@ -70,6 +70,28 @@ public sealed class ReplicatedRecoveryTests(Azurite azurite)
         (await rig.ReadOffsetAsync("e", "trial")).ShouldBe(2);
     }
 
+    [Fact]
+    public async Task Each_restore_of_a_fleet_leaves_out_the_later_records_in_the_folders_of_its_former_replicas()
+    {
+        using S3Mock bucket = new(), second = new(), third = new();
+        await using RecoveryRig rig = new(voters: 3);
+        await UseStoresAsync(rig, bucket);
+        await rig.Servers.FoundAsync(RecordDurability.Quorum);
+        rig.Variables["STREAMHOUSE_ADDR"] = rig.Servers["a"].Endpoints.Grpc;
+        await rig.RunAsync($"backup create --to {rig.Vault} -o json", 0, "\"incompletePartitions\": 0");
+        await rig.Servers.WriteAsync("a");
+
+        foreach (S3Mock empty in new[] { second, third })
+        {
+            await rig.Servers.StopAllAsync();
+            await UseStoresAsync(rig, empty);
+            await rig.RunAsync($"cluster restore --from {rig.Vault}");
+            rig.Servers.Written = 3;
+            await rig.Servers.StartAllAsync("a", "b", "c");
+            await rig.Servers.ShouldServeAsync("b");
+        }
+    }
+
     private static async Task UseStoresAsync(RecoveryRig rig, S3Mock bucket)
     {
         (Dictionary<string, string> set, S3StoreOptions s3) = (rig.Variables, bucket.Options);
