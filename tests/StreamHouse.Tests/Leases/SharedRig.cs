@@ -63,7 +63,9 @@ internal sealed class SharedRig : IAsyncDisposable
         BrokerPorts ports = new(
             (IMetadataStore)(object)rig.Metadata, rig.Objects, new NoLogDevice(), clockOver?.Invoke(rig.Time) ?? rig.Time, new CountingRandom(),
             rig._metrics, rig.Log);
-        rig.Broker = await LocalBroker.StartSharedAsync(ports, EngineRig.Options, Membership, CancellationToken.None);
+
+        // With a manual clock, retention can keep its usual interval.
+        rig.Broker = await LocalBroker.StartSharedAsync(ports, EngineRig.Options with { Lifecycle = new() }, Membership, CancellationToken.None);
         await rig.Broker.JoinAsync(new Dictionary<string, string>(), CancellationToken.None);
         return rig;
     }
