@@ -159,7 +159,7 @@ public sealed class ShutdownTests
             string topic;
             List<string> acknowledged = [];
             // Ignore SIGXFSZ, which comes with EFBIG. Otherwise it would end the process before the process sees the error.
-            await using (ServerProcess server = await ServerProcess.StartAsync(folder, shell: "trap '' XFSZ"))
+            await using (ServerProcess server = await ServerProcess.StartAsync(folder, ServerProcess.NoUploads, shell: "trap '' XFSZ"))
             {
                 using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
                 topic = await channel.CreateTopicAsync();
