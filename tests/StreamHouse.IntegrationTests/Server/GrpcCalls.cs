@@ -56,10 +56,21 @@ internal static class GrpcCalls
 
     public static async Task<List<(long Offset, string Value)>> FetchAsync(this GrpcChannel channel, string topic, int partition, long offset, int maxWaitMs = 0)
     {
-        FetchResponse answer = await channel.UnaryAsync(
-            ConsumerService.Fetch,
-            new FetchRequest { Topic = topic, Partition = partition, Offset = offset, MaxWaitMs = maxWaitMs, MinBytes = 1 });
-        return RecordsOf(answer.Batches.Span);
+        // One response can end where an upload did, so read until the end of the log.
+        List<(long Offset, string Value)> all = [];
+        while (true)
+        {
+            FetchResponse answer = await channel.UnaryAsync(
+                ConsumerService.Fetch,
+                new FetchRequest { Topic = topic, Partition = partition, Offset = offset, MaxWaitMs = maxWaitMs, MinBytes = 1 });
+            List<(long Offset, string Value)> records = RecordsOf(answer.Batches.Span);
+            if (records.Count == 0)
+            {
+                return all;
+            }
+            all.AddRange(records);
+            (offset, maxWaitMs) = (records[^1].Offset + 1, 0);
+        }
     }
 
     public static List<(long Offset, string Value)> RecordsOf(ReadOnlySpan<byte> batches)
