@@ -3,6 +3,7 @@ using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Compaction;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
+using StreamHouse.Broker.Links;
 using StreamHouse.Broker.Merging;
 using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.NodeLogs;
@@ -101,6 +102,9 @@ public sealed record BrokerOptions
 
     /// <summary>Settings of checkpoints.</summary>
     public RecoveryOptions Recovery { get; init; } = new();
+
+    /// <summary>Mirrors and active-active topics.</summary>
+    public RegionOptions Regions { get; init; } = new();
 
     /// <summary>What front ends report to clients.</summary>
     public ServerLimits Limits => new()

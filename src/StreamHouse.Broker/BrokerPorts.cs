@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Broker.Links;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Remote;
@@ -55,4 +56,7 @@ public sealed record BrokerPorts(
 
     /// <summary>Exports the metadata. Without it the engine has neither checkpoints nor branches.</summary>
     public ITableExports? Exports { get; init; }
+
+    /// <summary>The other clusters that topics may follow, by the names of their links.</summary>
+    public IReadOnlyDictionary<string, IRemoteLog> Links { get; init; } = new Dictionary<string, IRemoteLog>();
 }

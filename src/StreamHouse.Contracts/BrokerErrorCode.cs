@@ -190,6 +190,15 @@ public enum BrokerErrorCode
 
     /// <summary>No checkpoint fits the request. The message names the possible times.</summary>
     NoCheckpoint,
+
+    /// <summary>The topic is a mirror or is sealed, so it takes no records. Kafka's 44.</summary>
+    TopicReadOnly,
+
+    /// <summary>The topic is no mirror, or there is no such link or pattern.</summary>
+    UnknownMirror,
+
+    /// <summary>The source of a link is away, refuses, or answers nonsense. The message says which.</summary>
+    LinkFailed,
 }
 
 /// <summary>Properties of error codes that are the same for every front end.</summary>
@@ -201,7 +210,7 @@ public static class BrokerErrorCodes
         BrokerErrorCode.NotLeader or BrokerErrorCode.Fenced or BrokerErrorCode.FencedLeaderEpoch or BrokerErrorCode.UnknownLeaderEpoch
             or BrokerErrorCode.Overloaded or BrokerErrorCode.NoSpace or BrokerErrorCode.ShuttingDown or BrokerErrorCode.TimedOut
             or BrokerErrorCode.StorageFailed or BrokerErrorCode.QuotaExceeded or BrokerErrorCode.ConcurrentTransactions
-            or BrokerErrorCode.NotEnoughReplicas => true,
+            or BrokerErrorCode.NotEnoughReplicas or BrokerErrorCode.LinkFailed => true,
         BrokerErrorCode.None or BrokerErrorCode.UnknownTopic or BrokerErrorCode.UnknownPartition or BrokerErrorCode.TopicAlreadyExists
             or BrokerErrorCode.InvalidTopic or BrokerErrorCode.InvalidPartitions or BrokerErrorCode.InvalidConfig or BrokerErrorCode.InvalidRequest
             or BrokerErrorCode.CorruptBatch or BrokerErrorCode.InvalidRecord or BrokerErrorCode.BatchTooLarge
@@ -217,7 +226,8 @@ public static class BrokerErrorCodes
             or BrokerErrorCode.TransactionalIdNotAuthorized or BrokerErrorCode.TransactionLimitReached or BrokerErrorCode.OffsetsChanged
             or BrokerErrorCode.UnknownUser or BrokerErrorCode.UserAlreadyExists or BrokerErrorCode.InvalidTransactionState
             or BrokerErrorCode.InvalidReplicationFactor or BrokerErrorCode.InvalidReplicaAssignment or BrokerErrorCode.NoMoveInProgress
-            or BrokerErrorCode.ElectionNotNeeded or BrokerErrorCode.PreferredLeaderUnavailable or BrokerErrorCode.NoCheckpoint => false,
+            or BrokerErrorCode.ElectionNotNeeded or BrokerErrorCode.PreferredLeaderUnavailable or BrokerErrorCode.NoCheckpoint
+            or BrokerErrorCode.TopicReadOnly or BrokerErrorCode.UnknownMirror => false,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),
     };
 }

@@ -1,6 +1,7 @@
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
@@ -38,6 +39,9 @@ public interface IBroker
 
     /// <summary>Checkpoints and branches. Null if the host cannot export the metadata.</summary>
     IRecovery? Recovery => null;
+
+    /// <summary>Mirrors, and the links of active-active topics. Null if the broker has none of either.</summary>
+    IMirrors? Mirrors => null;
 
     /// <summary>The pool for received requests.</summary>
     BufferPool Buffers { get; }

@@ -92,4 +92,7 @@ public enum BackgroundLoop
 
     /// <summary>Writes and deletes checkpoints of the metadata.</summary>
     Checkpoints,
+
+    /// <summary>Follows other clusters, for mirrors and active-active topics.</summary>
+    Links,
 }

@@ -41,6 +41,15 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
     /// <summary>The name of the setting <see cref="IsCleanupPaused"/>.</summary>
     public const string CleanupPausedName = "streamhouse.cleanup.paused";
 
+    /// <summary>The name of the setting <see cref="IsSealed"/>.</summary>
+    public const string SealedName = "streamhouse.sealed";
+
+    /// <summary>The name of the setting <see cref="Merge"/>.</summary>
+    public const string MergeName = "streamhouse.merge";
+
+    /// <summary>The name of the setting <see cref="Regions"/>.</summary>
+    public const string RegionsName = "streamhouse.regions";
+
     internal const string AgentGroupName = "streamhouse.agent.group";
 
     private TopicConfig(ImmutableSortedDictionary<string, string> overrides)
@@ -49,6 +58,9 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
         CleanupPolicy = PolicyOf(this["cleanup.policy"]);
         AgentGroup = this[AgentGroupName];
         IsCleanupPaused = this[CleanupPausedName] == "true";
+        IsSealed = this[SealedName] == "true";
+        Merge = Enum.Parse<MergeKind>(this[MergeName], ignoreCase: true);
+        Regions = [.. TopicSetting.Items(this[RegionsName]).Order(StringComparer.Ordinal)];
         Partitioner = KeyPartitioner.FindHash(this[PartitionerName]) ?? KeyHash.Murmur2;
         RetentionMs = Number("retention.ms");
         RetentionBytes = Number("retention.bytes");
@@ -88,6 +100,15 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
 
     /// <summary><c>streamhouse.cleanup.paused</c>: whether retention and compaction leave the topic alone.</summary>
     public bool IsCleanupPaused { get; }
+
+    /// <summary><c>streamhouse.sealed</c>: whether the topic refuses all records.</summary>
+    public bool IsSealed { get; }
+
+    /// <summary><c>streamhouse.merge</c>: how an active-active topic resolves concurrent writes.</summary>
+    public MergeKind Merge { get; }
+
+    /// <summary><c>streamhouse.regions</c>: the regions of an active-active topic, ordered by name.</summary>
+    public ImmutableArray<string> Regions { get; }
 
     /// <summary><c>streamhouse.partitioner</c>: how keys map to partitions, unless the producer chooses.</summary>
     public KeyHash Partitioner { get; }

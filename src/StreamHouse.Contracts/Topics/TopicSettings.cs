@@ -117,11 +117,17 @@ public static class TopicSettings
         },
         new("streamhouse.agent.group", Text, "", "The Cluster:AgentGroup of the server that created the topic. A fleet refuses to change it."),
         new("streamhouse.cleanup.paused", Flag, "false", "Stops retention and compaction. Restored topics and branches begin with true."),
+        new("streamhouse.merge", Text, "none", "How an active-active topic resolves concurrent writes. It cannot be changed.")
+        {
+            Choices = ["none", "lww", "counter", "set"],
+        },
         new("streamhouse.partitioner", Text, "murmur2",
             "Maps keys to partitions: murmur2 as Java, crc32 as librdkafka. Kafka's clients do not read it.")
         {
             Choices = ["murmur2", "crc32"],
         },
+        new("streamhouse.regions", Text, "", "The regions of an active-active topic, separated by commas. Each other one needs a link."),
+        new("streamhouse.sealed", Flag, "false", "Refuses all records. A planned promotion sets it at the source."),
         NoEffect("unclean.leader.election.enable", Flag, "false", 0, "Only an operator can give up records.", "unclean.leader.election.enable"),
     ];
 

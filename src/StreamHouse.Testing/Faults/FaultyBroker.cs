@@ -2,6 +2,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
@@ -25,6 +26,8 @@ internal sealed class FaultyBroker(IBroker broker, AppendFaults faults) : IBroke
     public IServerInfo Server => broker.Server;
 
     public IRecovery? Recovery => broker.Recovery;
+
+    public IMirrors? Mirrors => broker.Mirrors;
 
     public BufferPool Buffers => broker.Buffers;
 

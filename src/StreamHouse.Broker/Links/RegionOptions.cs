@@ -1,0 +1,17 @@
+namespace StreamHouse.Broker.Links;
+
+/// <summary>Settings of mirrors and active-active topics.</summary>
+public sealed record RegionOptions
+{
+    /// <summary>This cluster's name in <c>streamhouse.regions</c>. If it is empty, it is the only name there that has no link.</summary>
+    public string Name { get; init; } = "";
+
+    /// <summary>Above this much state of active-active topics, the server refuses local writes that grow it.</summary>
+    public long StateBytesMax { get; init; } = 256L << 20;
+
+    /// <summary>How often settings, partitions, group offsets and ACLs are read from a source, and positions and lag are stored.</summary>
+    public TimeSpan SyncInterval { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long the ends of a source without a seal must stand still before a planned promotion.</summary>
+    public TimeSpan StandstillTime { get; init; } = TimeSpan.FromSeconds(10);
+}

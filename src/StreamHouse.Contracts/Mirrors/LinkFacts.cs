@@ -1,0 +1,25 @@
+namespace StreamHouse.Contracts.Mirrors;
+
+/// <summary>
+/// The names of what a cluster tells the links of others about a topic. They are no settings: nobody can change them, and each read asks the metadata.
+/// </summary>
+public static class LinkFacts
+{
+    /// <summary>Of a sealed topic: <c>partition:offset</c> for each partition that will get no more records.</summary>
+    public const string FinalOffsets = "streamhouse.final.offsets";
+
+    /// <summary>Of a mirror, also a promoted one: the id of its source topic.</summary>
+    public const string MirrorOf = "streamhouse.mirror.of";
+
+    /// <summary>Of a promoted mirror: <c>partition:offset:epoch</c>, with the source's epoch of the last copied batch.</summary>
+    public const string PromotedOffsets = "streamhouse.promoted.offsets";
+
+    /// <summary>Of an active-active topic: its replica id, or <see cref="Outdated"/>.</summary>
+    public const string Replica = "streamhouse.replica";
+
+    /// <summary>Of an active-active topic: the topic ids of removed regions.</summary>
+    public const string Removed = "streamhouse.removed";
+
+    /// <summary>Stands for a replica that must join again with an empty topic.</summary>
+    public const string Outdated = "outdated";
+}
