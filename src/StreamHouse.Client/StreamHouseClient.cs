@@ -58,6 +58,7 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
         Nodes = new NodeAdmin(caller);
         Replicas = new ReplicaAdmin(caller);
         Recovery = new RecoveryAdmin(caller);
+        Mirrors = new MirrorAdmin(caller, clock);
         Partitions = new PartitionReader(caller);
     }
 
@@ -87,6 +88,9 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
 
     /// <summary>Branches, restores and undeletes topics.</summary>
     public RecoveryAdmin Recovery { get; }
+
+    /// <summary>Creates, promotes and describes mirrors of other clusters' topics.</summary>
+    public MirrorAdmin Mirrors { get; }
 
     /// <summary>Reads a partition once, with a chosen consistency.</summary>
     public PartitionReader Partitions { get; }

@@ -191,6 +191,15 @@ public enum StreamHouseErrorCode
     /// <summary>No checkpoint fits the request. The message names the possible times.</summary>
     NoCheckpoint = 61,
 
+    /// <summary>The topic is a mirror or is sealed. Nothing was written. The producer can send again once the topic is writable.</summary>
+    TopicReadOnly = 62,
+
+    /// <summary>The topic is no mirror, or there is no such link or pattern.</summary>
+    UnknownMirror = 63,
+
+    /// <summary>The source of a link is away, refuses, or answers nonsense. The message says which.</summary>
+    LinkFailed = 64,
+
     /// <summary>The server is unreachable, or the connection broke. The outcome of a request in flight is unknown.</summary>
     Unavailable = 100,
 

@@ -13,6 +13,7 @@ using StreamHouse.FrontEnds.Grpc.Health;
 using StreamHouse.FrontEnds.Grpc.Insight;
 using StreamHouse.FrontEnds.Grpc.Inspection;
 using StreamHouse.FrontEnds.Grpc.Limits;
+using StreamHouse.FrontEnds.Grpc.Mirrors;
 using StreamHouse.FrontEnds.Grpc.Producing;
 using StreamHouse.FrontEnds.Grpc.Recovery;
 using StreamHouse.FrontEnds.Grpc.Security;
@@ -64,6 +65,7 @@ internal static class GrpcApi
             .AddServiceOptions<ClusterService>(Guard)
             .AddServiceOptions<ReplicaService>(Guard)
             .AddServiceOptions<RecoveryService>(Guard)
+            .AddServiceOptions<MirrorService>(Guard)
             .AddServiceOptions<ConsumerService>(Guard)
             .AddServiceOptions<GroupService>(Guard)
             .AddServiceOptions<InsightService>(Guard)
@@ -90,6 +92,7 @@ internal static class GrpcApi
         services.AddSingleton<ClusterService>();
         services.AddSingleton<ReplicaService>();
         services.AddSingleton<RecoveryService>();
+        services.AddSingleton<MirrorService>();
         services.AddSingleton<GroupService>();
         services.AddSingleton<InsightService>().TryAddSingleton<FleetInsight>();
         services.AddSingleton<SecurityService>();
@@ -120,6 +123,7 @@ internal static class GrpcApi
         endpoints.MapGrpcService<ClusterService>();
         endpoints.MapGrpcService<ReplicaService>();
         endpoints.MapGrpcService<RecoveryService>();
+        endpoints.MapGrpcService<MirrorService>();
         endpoints.MapGrpcService<GroupService>();
         endpoints.MapGrpcService<InsightService>();
         endpoints.MapGrpcService<SecurityService>();

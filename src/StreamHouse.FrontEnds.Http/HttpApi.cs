@@ -11,6 +11,7 @@ using StreamHouse.FrontEnds.Http.Events;
 using StreamHouse.FrontEnds.Http.Groups;
 using StreamHouse.FrontEnds.Http.Home;
 using StreamHouse.FrontEnds.Http.Insight;
+using StreamHouse.FrontEnds.Http.Mirrors;
 using StreamHouse.FrontEnds.Http.Offsets;
 using StreamHouse.FrontEnds.Http.Problems;
 using StreamHouse.FrontEnds.Http.Produce;
@@ -106,6 +107,7 @@ internal static class HttpApi
         EventsEndpoint.Map(api);
         api.MapCluster();
         RecoveryEndpoints.Map(api);
+        MirrorEndpoints.Map(api);
         api.MapAudit();
         api.MapInsight();
         api.MapOffsets();

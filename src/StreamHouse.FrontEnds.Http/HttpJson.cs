@@ -5,6 +5,7 @@ using StreamHouse.FrontEnds.Http.Consume;
 using StreamHouse.FrontEnds.Http.Events;
 using StreamHouse.FrontEnds.Http.Groups;
 using StreamHouse.FrontEnds.Http.Home;
+using StreamHouse.FrontEnds.Http.Mirrors;
 using StreamHouse.FrontEnds.Http.Offsets;
 using StreamHouse.FrontEnds.Http.Problems;
 using StreamHouse.FrontEnds.Http.Produce;
@@ -88,4 +89,12 @@ namespace StreamHouse.FrontEnds.Http;
 [JsonSerializable(typeof(BranchList))]
 [JsonSerializable(typeof(NewBranch))]
 [JsonSerializable(typeof(BranchDetails))]
+[JsonSerializable(typeof(NewMirror))]
+[JsonSerializable(typeof(NewFailback))]
+[JsonSerializable(typeof(NewMirrorLimit))]
+[JsonSerializable(typeof(NewPromotion))]
+[JsonSerializable(typeof(MirrorList))]
+[JsonSerializable(typeof(CreatedMirrors))]
+[JsonSerializable(typeof(RestartedMirror))]
+[JsonSerializable(typeof(DeletedMirror))]
 internal sealed partial class HttpJson : JsonSerializerContext;

@@ -66,7 +66,9 @@ internal static class KafkaErrors
         BrokerErrorCode.NoMoveInProgress => KafkaErrorCode.NoReassignmentInProgress,
         BrokerErrorCode.ElectionNotNeeded => KafkaErrorCode.ElectionNotNeeded,
         BrokerErrorCode.PreferredLeaderUnavailable => KafkaErrorCode.PreferredLeaderNotAvailable,
-        BrokerErrorCode.NoCheckpoint => KafkaErrorCode.ResourceNotFound,
+        BrokerErrorCode.NoCheckpoint or BrokerErrorCode.UnknownMirror => KafkaErrorCode.ResourceNotFound,
+        BrokerErrorCode.TopicReadOnly => KafkaErrorCode.PolicyViolation,
+        BrokerErrorCode.LinkFailed => KafkaErrorCode.RequestTimedOut,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),
     };
 

@@ -13,7 +13,7 @@ internal sealed class HealthService(ReadinessProbe probe, IHostApplicationLifeti
     private static readonly string[] Names =
     [
         "", AdminService.Descriptor.FullName, ClusterService.Descriptor.FullName, ConsumerService.Descriptor.FullName,
-        ReplicaService.Descriptor.FullName, RecoveryService.Descriptor.FullName,
+        ReplicaService.Descriptor.FullName, RecoveryService.Descriptor.FullName, MirrorService.Descriptor.FullName,
         GroupService.Descriptor.FullName, ProducerService.Descriptor.FullName, SecurityService.Descriptor.FullName,
     ];
 

@@ -103,6 +103,11 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         BranchTopicRequest r => [new(Right.Consume, r.Topic)],
         ListDeletedTopicsRequest or BeginBackupRequest or RenewBackupRequest or ReadBackupObjectRequest or EndBackupRequest => [],
 
+        // CheckedMirrors demands the right to describe a topic that the request names.
+        DescribeMirrorsRequest => [new(Right.DescribeCluster)],
+        CreateMirrorsRequest or PauseMirrorRequest or ResumeMirrorRequest or LimitMirrorRequest or PromoteMirrorRequest => [new(Right.AlterCluster)],
+        ResetMirrorRequest or FailBackMirrorRequest or DeleteMirrorRequest or DeleteMirrorPatternRequest => [new(Right.AlterCluster)],
+
         // AuditReader knows the name of the topic.
         ListAuditEventsRequest => [],
 

@@ -28,6 +28,9 @@ internal static class HttpStatus
         BrokerErrorCode.NoMoveInProgress or BrokerErrorCode.ElectionNotNeeded
             or BrokerErrorCode.PreferredLeaderUnavailable => StatusCodes.Status409Conflict,
         BrokerErrorCode.NotEnoughReplicas => StatusCodes.Status503ServiceUnavailable,
+        BrokerErrorCode.TopicReadOnly => StatusCodes.Status409Conflict,
+        BrokerErrorCode.UnknownMirror => StatusCodes.Status404NotFound,
+        BrokerErrorCode.LinkFailed => StatusCodes.Status503ServiceUnavailable,
         BrokerErrorCode.InvalidTopic or BrokerErrorCode.InvalidPartitions or BrokerErrorCode.InvalidConfig or BrokerErrorCode.InvalidRequest
             or BrokerErrorCode.CorruptBatch or BrokerErrorCode.InvalidRecord or BrokerErrorCode.InvalidTimestamp
             or BrokerErrorCode.UnsupportedCompression or BrokerErrorCode.OffsetMetadataTooLarge or BrokerErrorCode.InvalidGroupId

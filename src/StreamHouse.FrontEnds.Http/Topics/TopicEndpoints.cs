@@ -133,7 +133,7 @@ internal static class TopicEndpoints
         _ => throw new ArgumentOutOfRangeException(nameof(durability), durability, "Not a durability."),
     };
 
-    private static Durability? ParseDurability(string? text) => text switch
+    public static Durability? ParseDurability(string? text) => text switch
     {
         null => null,
         "local" => Durability.Local,

@@ -130,3 +130,17 @@ public static partial class RecoveryService
     internal static Method<ReadBackupObjectRequest, ReadBackupObjectResponse> ReadBackupObject => __Method_ReadBackupObject;
     internal static Method<EndBackupRequest, EndBackupResponse> EndBackup => __Method_EndBackup;
 }
+
+public static partial class MirrorService
+{
+    internal static Method<DescribeMirrorsRequest, DescribeMirrorsResponse> DescribeMirrors => __Method_DescribeMirrors;
+    internal static Method<CreateMirrorsRequest, CreateMirrorsResponse> CreateMirrors => __Method_CreateMirrors;
+    internal static Method<PauseMirrorRequest, PauseMirrorResponse> PauseMirror => __Method_PauseMirror;
+    internal static Method<ResumeMirrorRequest, ResumeMirrorResponse> ResumeMirror => __Method_ResumeMirror;
+    internal static Method<LimitMirrorRequest, LimitMirrorResponse> LimitMirror => __Method_LimitMirror;
+    internal static Method<PromoteMirrorRequest, PromoteMirrorResponse> PromoteMirror => __Method_PromoteMirror;
+    internal static Method<ResetMirrorRequest, ResetMirrorResponse> ResetMirror => __Method_ResetMirror;
+    internal static Method<FailBackMirrorRequest, FailBackMirrorResponse> FailBackMirror => __Method_FailBackMirror;
+    internal static Method<DeleteMirrorRequest, DeleteMirrorResponse> DeleteMirror => __Method_DeleteMirror;
+    internal static Method<DeleteMirrorPatternRequest, DeleteMirrorPatternResponse> DeleteMirrorPattern => __Method_DeleteMirrorPattern;
+}

@@ -30,6 +30,9 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
     /// <summary>Uses checkpoints for the same caller.</summary>
     public CheckedRecovery Recovery => new(broker, caller);
 
+    /// <summary>Uses mirrors for the same caller.</summary>
+    public CheckedMirrors Mirrors => new(broker, caller);
+
     public async Task<TopicDescription> CreateTopicAsync(
         string name, int? partitions, Durability? durability, TopicConfig config, CancellationToken ct) =>
         (await CreateTopicAsync(name, partitions, durability, config, default(ReplicaRequest), dryRun: false, ct)).Topic;

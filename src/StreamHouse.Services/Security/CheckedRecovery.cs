@@ -76,8 +76,8 @@ internal sealed class CheckedRecovery(IBroker broker, Caller caller)
 
         Task<BranchResult> RunAsync() => Recovery.BranchAsync(request, ct);
 
-        Task InheritAsync() =>
-            keepsName ? Task.CompletedTask : new CheckedRules(caller).InheritRecordRulesAsync(request.Source, request.Name, request.IsDryRun, ct);
+        Task InheritAsync() => keepsName ? Task.CompletedTask
+            : new CheckedRules(caller).InheritRecordRulesAsync(request.Source, request.Name, Right.CreateTopic, request.IsDryRun, ct);
     }
 
     public Task<BackupHold> BeginBackupAsync(DateTimeOffset? at, string target, CancellationToken ct)

@@ -136,7 +136,7 @@ internal sealed class CheckedRules(Caller caller)
         ChangeRecordRulesAsync(Right.AlterTopicSettings, change, apply, ct);
 
     /// <summary>Gives the name of a new branch the schema and the masks of its original. Masks that the name already has stay.</summary>
-    public async Task InheritRecordRulesAsync(string original, string branch, bool isDryRun, CancellationToken ct)
+    public async Task InheritRecordRulesAsync(string original, string branch, Right right, bool isDryRun, CancellationToken ct)
     {
         AccessRules rules = await Rules.ReadAsync(ct);
         if (rules.Records.GetValueOrDefault(original) is not { } inherited)
@@ -148,7 +148,7 @@ internal sealed class CheckedRules(Caller caller)
             _ = Inherit(rules.Records.GetValueOrDefault(branch) ?? new RecordRules(branch));
             return;
         }
-        await ChangeRecordRulesAsync(Right.CreateTopic, caller.Describe(AuditAction.ChangeMasks, branch, $"inherited from {original}"), Inherit, ct);
+        await ChangeRecordRulesAsync(right, caller.Describe(AuditAction.ChangeMasks, branch, $"inherited from {original}"), Inherit, ct);
 
         // Another schema could give a masked field another name.
         RecordRules Inherit(RecordRules own) => inherited.Masks is not null && own.Schema is not null && own.Schema != inherited.Schema
@@ -161,7 +161,7 @@ internal sealed class CheckedRules(Caller caller)
     {
         // Every server reads all documents after each change.
         const long CharsMax = 8 << 20;
-        caller.Demand(right, change.Resource);
+        caller.Demand(right, right.Type == ResourceType.Cluster ? Acl.ClusterName : change.Resource);
         RecordRules changed = new(change.Resource);
         await ChangeAsync(change, Apply, ct);
         return changed;

@@ -43,6 +43,9 @@ public sealed class AuditTests
         lines.ShouldContain("http admin set_offsets g succeeded t:1=0");
         lines.ShouldContain("http admin replay_records u succeeded 1 of 1 records from t");
         lines.ShouldContain("http admin leave_node a failed InvalidRequest: force=true, successor=b");
+        lines.ShouldContain("http admin create_mirror m failed UnknownMirror: acls=true, link=east, source=s");
+        lines.ShouldContain(line => line.StartsWith("http admin promote_mirror m failed", StringComparison.Ordinal)
+            && line.EndsWith(": forced", StringComparison.Ordinal));
         lines.ShouldContain("grpc admin add_acl t succeeded Allow User:carol from * to Read on Topic 't'");
         lines.ShouldContain("grpc admin change_quotas user 'carol' succeeded producer_byte_rate=5");
         rig.Audit.ShouldAllBe(
@@ -66,6 +69,7 @@ public sealed class AuditTests
         (await admin.ProduceAsync("__audit", EngineRig.Batch(["forged"]))).ErrorCode.ShouldBe(KafkaErrorCode.TopicAuthorizationFailed);
         (await SendAsync(rig, "admin", "DELETE /v1/topics/__audit")).ShouldBe(HttpStatusCode.Forbidden);
         (await SendAsync(rig, "admin", "DELETE /v1/topics/__audit/partitions/0/records?before=-1")).ShouldBe(HttpStatusCode.Forbidden);
+        (await SendAsync(rig, "admin", """POST /v1/mirrors/__audit/failback {"link":"east"}""")).ShouldBe(HttpStatusCode.Forbidden);
         (await SendAsync(rig, "alice", $"PATCH /v1/topics/__audit {Shorter}")).ShouldBe(HttpStatusCode.Forbidden);
         (await SendAsync(rig, "alice", "GET /v1/topics/__audit/partitions/0/records")).ShouldBe(HttpStatusCode.OK);
         (await SendAsync(rig, "admin", $"PATCH /v1/topics/__audit {Shorter}")).ShouldBe(HttpStatusCode.OK);
@@ -184,6 +188,9 @@ public sealed class AuditTests
             "PUT /v1/cluster/nodes/a/leave?successor=b&force=true", "DELETE /v1/cluster/nodes/a/leave",
             "POST /v1/checkpoints", """POST /v1/topics/u/branches {"name":"v"}""", """POST /v1/topics/u/restore {"at":"1s"}""",
             "POST /v1/topics/t/undelete {}",
+            """POST /v1/mirrors {"link":"east","topic":"m","source":"s","acls":true}""", "POST /v1/mirrors/m/pause", "POST /v1/mirrors/m/resume",
+            """POST /v1/mirrors/m/limit {"bytesPerSecond":5}""", """POST /v1/mirrors/m/promote {"mode":"forced"}""", "POST /v1/mirrors/m/reset",
+            """POST /v1/mirrors/m/failback {"link":"east"}""", "DELETE /v1/mirrors/m", "DELETE /v1/mirrors?link=east&pattern=m.*",
         ];
         foreach (string request in requests)
         {

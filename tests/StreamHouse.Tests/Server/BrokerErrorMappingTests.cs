@@ -42,6 +42,9 @@ public sealed class BrokerErrorMappingTests
     [InlineData(BrokerErrorCode.StorageFailed, StatusCode.Internal)]
     [InlineData(BrokerErrorCode.OffsetOutOfRange, StatusCode.OutOfRange)]
     [InlineData(BrokerErrorCode.TopicAlreadyExists, StatusCode.AlreadyExists)]
+    [InlineData(BrokerErrorCode.TopicReadOnly, StatusCode.FailedPrecondition)]
+    [InlineData(BrokerErrorCode.UnknownMirror, StatusCode.NotFound)]
+    [InlineData(BrokerErrorCode.LinkFailed, StatusCode.Unavailable)]
     public void Status_is_what_the_protocol_promises(BrokerErrorCode code, StatusCode status) => BrokerErrors.StatusOf(code).ShouldBe(status);
 
     [Fact]

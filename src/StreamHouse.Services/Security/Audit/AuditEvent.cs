@@ -48,6 +48,15 @@ internal enum AuditAction
     UndeleteTopic,
     RestoreCluster,
     RebuildCluster,
+    CreateMirror,
+    PauseMirror,
+    ResumeMirror,
+    LimitMirror,
+    PromoteMirror,
+    ResetMirror,
+    FailBackMirror,
+    DeleteMirror,
+    DeleteMirrorPattern,
 }
 
 /// <summary>How an action ended.</summary>
