@@ -6,6 +6,7 @@ using StreamHouse.Cli.Completion;
 using StreamHouse.Cli.Consuming;
 using StreamHouse.Cli.Cost;
 using StreamHouse.Cli.Groups;
+using StreamHouse.Cli.Mirrors;
 using StreamHouse.Cli.NodeLogs;
 using StreamHouse.Cli.Nodes;
 using StreamHouse.Cli.Offsets;
@@ -138,6 +139,7 @@ internal static class Streamctl
             ClusterCommands.Build(globals, terminal),
             CheckpointCommands.Build(globals, terminal),
             BackupCommands.Build(globals, terminal),
+            MirrorCommands.Build(globals, terminal),
             AgentCommands.Build(globals, terminal),
             NodeCommands.Build(globals, terminal),
             PartitionCommands.Build(globals, terminal),

@@ -136,6 +136,8 @@ internal sealed class Completer(RootCommand root, Terminal terminal)
         "TOPIC" or "TOPIC[:N,N]" => ToCandidates(await ServerNames.TopicsAsync(Connection, terminal, prefix, ct)),
         "GROUP" => ToCandidates(await ServerNames.GroupsAsync(Connection, terminal, prefix, ct)),
         "NODE" or "OLD" or "NEW" => ToCandidates(await ServerNames.NodesAsync(Connection, terminal, prefix, ct)),
+        "MIRROR" => ToCandidates(await ServerNames.MirrorsAsync(Connection, terminal, prefix, ct)),
+        "LINK" => ToCandidates(await ServerNames.LinksAsync(Connection, terminal, prefix, ct)),
         "PATH" or "DIR" or "OBJECT" => [Candidate.File],
         _ when kind.Contains('|', StringComparison.Ordinal) => ToCandidates(kind.Split('|').Where(value => Matches(value, prefix))),
         _ => [],

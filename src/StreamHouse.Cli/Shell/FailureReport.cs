@@ -34,6 +34,10 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
             or StreamHouseErrorCode.GroupNotFound or StreamHouseErrorCode.UnknownUser or StreamHouseErrorCode.NoCheckpoint => Shell.ExitCode.NotFound,
         StreamHouseErrorCode.Unauthenticated or StreamHouseErrorCode.TopicNotAuthorized or StreamHouseErrorCode.GroupNotAuthorized
             or StreamHouseErrorCode.ClusterNotAuthorized or StreamHouseErrorCode.TransactionalIdNotAuthorized => Shell.ExitCode.NotAllowed,
+        StreamHouseErrorCode.UnknownMirror => Shell.ExitCode.NotFound,
+
+        // The code for an unreachable server would tell a script that this cluster is down, not the source.
+        StreamHouseErrorCode.LinkFailed or StreamHouseErrorCode.TopicReadOnly => Shell.ExitCode.Failure,
         StreamHouseErrorCode.Unavailable or StreamHouseErrorCode.ShuttingDown => Shell.ExitCode.Unreachable,
         StreamHouseErrorCode.CorruptBatch or StreamHouseErrorCode.DataDamaged => Shell.ExitCode.Damaged,
         StreamHouseErrorCode.TopicAlreadyExists or StreamHouseErrorCode.UserAlreadyExists => Shell.ExitCode.AlreadyExists,
@@ -62,6 +66,9 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
             ? $"Offsets {start} to {failure.HighWatermark} can be read. --from-beginning starts at the first."
             : $"List the available offsets with 'streamctl offsets {failure.Topic ?? "NAME"}'.",
         StreamHouseErrorCode.NotEnoughReplicas => "Find the missing replicas with 'streamctl partition replicas --under-replicated'.",
+        StreamHouseErrorCode.TopicReadOnly => "Write to the cluster where the topic is writable, or see 'streamctl mirror promote --help'.",
+        StreamHouseErrorCode.UnknownMirror => "List the links and the mirrors with 'streamctl mirror status'.",
+        StreamHouseErrorCode.LinkFailed => "Check the other cluster, and this server's settings Links:NAME. Then try again.",
         StreamHouseErrorCode.GroupNotFound => "List the groups with 'streamctl group list'.",
         StreamHouseErrorCode.GroupNotEmpty => "Stop the group's members first.",
         StreamHouseErrorCode.TopicAlreadyExists => "Choose another name, or pass --if-not-exists.",

@@ -37,6 +37,18 @@ internal static class ServerNames
         (await client.Nodes.ListAsync(limit)).Nodes.Where(node => node.State != NodeState.Left).Select(node => node.Name)
             .Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && ForeignText.Printable(name) == name).ToList(), ct);
 
+    /// <summary>Returns the mirrors whose names start with a text, at most 1,000.</summary>
+    public static Task<List<string>> MirrorsAsync(
+        ParseResult parse, Terminal terminal, string prefix, CancellationToken ct) => AskAsync(parse, terminal, async (client, limit) =>
+        (await client.Mirrors.ListAsync(limit)).Mirrors.Select(mirror => mirror.Topic)
+            .Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Take(NamesMax).ToList(), ct);
+
+    /// <summary>Returns the links whose names start with a text.</summary>
+    public static Task<List<string>> LinksAsync(
+        ParseResult parse, Terminal terminal, string prefix, CancellationToken ct) => AskAsync(parse, terminal, async (client, limit) =>
+        (await client.Mirrors.ListAsync(limit)).Links.Select(link => link.Name)
+            .Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && ForeignText.Printable(name) == name).ToList(), ct);
+
     private static async Task<List<string>> AskAsync(
         ParseResult parse, Terminal terminal, Func<StreamHouseClient, CancellationToken, Task<List<string>>> ask, CancellationToken ct) =>
         await SideQuestion.AskAsync<List<string>>(parse, terminal, ask!, ct) ?? [];

@@ -28,6 +28,15 @@ internal static class TopicCommands
     /// <summary>Creates the argument for a topic's name.</summary>
     public static Argument<string> Name() => new("TOPIC") { Description = "The topic's name" };
 
+    /// <summary>Creates the option for a new topic's durability.</summary>
+    public static Option<RecordDurability?> Durability() => new("--durability")
+    {
+        Description = "When records are acknowledged: local (on the server's disk), quorum (on the disks of most replicas) "
+            + "or object (in the object store). Cannot be changed later",
+        HelpName = "local|quorum|object",
+        CustomParser = ParseDurability,
+    };
+
     private static HelpfulCommand Create(GlobalOptions globals, Terminal terminal)
     {
         Argument<string> name = Name();
@@ -37,13 +46,8 @@ internal static class TopicCommands
             HelpName = "N",
             CustomParser = NumberText.ParseOptional<int>,
         };
-        Option<RecordDurability?> durability = new("--durability")
-        {
-            Description = "When records are acknowledged: local (on the server's disk), quorum (on the disks of most replicas) "
-                + "or object (in the object store). Cannot be changed later",
-            HelpName = "local|quorum|object",
-            CustomParser = ParseDurability,
-        };
+        Option<RecordDurability?> durability = Durability();
+        RegionOptions regions = new();
         Option<string[]> config = Config();
         Option<int?> factor = Factor();
         Option<bool> ifNotExists = new("--if-not-exists") { Description = "Succeed without changes if the topic already exists" };
@@ -55,9 +59,10 @@ internal static class TopicCommands
             "streamctl topic create orders",
             "streamctl topic create orders --partitions 12 --config retention.ms=3d",
             "streamctl topic create payments --durability quorum --replication-factor 3",
+            "streamctl topic create carts --regions east,west --merge lww --partitioner murmur2",
             "streamctl topic create audit --durability object --if-not-exists")
         {
-            name, partitions, durability, factor, config, ifNotExists, check, output,
+            name, partitions, durability, factor, config, regions.Regions, regions.Merge, regions.Partitioner, ifNotExists, check, output,
         };
         command.Check(parse => parse.GetValue(partitions) < 1, "--partitions must be 1 or more.");
         command.SetAction(async (parse, ct) =>
@@ -68,7 +73,7 @@ internal static class TopicCommands
                 Partitions = parse.GetValue(partitions),
                 Durability = parse.GetValue(durability),
                 ReplicationFactor = parse.GetValue(factor),
-                Config = ToSettings(parse.GetValue(config)!),
+                Config = regions.AddTo(ToSettings(parse.GetValue(config)!), parse),
                 ValidateOnly = parse.GetValue(check),
             };
             string done = topic.ValidateOnly ? "Can create" : "Created";

@@ -114,6 +114,9 @@ public sealed class CommandLineTests
     [InlineData(StreamHouseErrorCode.TopicAlreadyExists, ExitCode.AlreadyExists)]
     [InlineData(StreamHouseErrorCode.InvalidConfig, ExitCode.Usage)]
     [InlineData(StreamHouseErrorCode.NoSpace, ExitCode.Failure)]
+    [InlineData(StreamHouseErrorCode.UnknownMirror, ExitCode.NotFound)]
+    [InlineData(StreamHouseErrorCode.LinkFailed, ExitCode.Failure)]
+    [InlineData(StreamHouseErrorCode.TopicReadOnly, ExitCode.Failure)]
     public void Errors_have_their_exit_codes(StreamHouseErrorCode error, int expected) => FailureReport.CodeOf(error).ShouldBe(expected);
 
     [Fact]

@@ -14,6 +14,9 @@ public sealed class CompleterTests
     [InlineData("topic create orders --durability=o", "--durability=object")]
     [InlineData("topic create orders --durability=", "--durability=local --durability=quorum --durability=object")]
     [InlineData("topic create orders --durability local --dur", "")]
+    [InlineData("topic create carts --merge ", "lww counter set")]
+    [InlineData("mirror p", "pause promote")]
+    [InlineData("mirror promote orders --f", "--force")]
     [InlineData("produce orders --header a=b --hea", "--header")]
     [InlineData("consume orders -o r", "raw")]
     [InlineData("--timeout 3s stat", "status")]
@@ -24,8 +27,8 @@ public sealed class CompleterTests
     [InlineData("produce orders -- --k", "")]
     [InlineData("topic describe o", "")]
     [InlineData("nonsense ",
-        "topic produce consume offsets group transaction segment wal status health top cost cluster checkpoint backup agent node partition "
-        + "user acl quota context bench completion help")]
+        "topic produce consume offsets group transaction segment wal status health top cost cluster checkpoint backup mirror agent node "
+        + "partition user acl quota context bench completion help")]
     public async Task Words_that_can_follow_are_found(string line, string expected)
     {
         List<string> found = await FindAsync(line);
