@@ -116,7 +116,7 @@ public abstract class LivePage : ComponentBase, IAsyncDisposable
     {
         IDialogReference dialog = await Dialogs.ShowAsync<T>(title, parameters ?? []);
         DialogResult? result = await dialog.Result;
-        await ReportAsync(result is { Canceled: false }, $"{success} {result?.Data as string}".TrimEnd());
+        await ReportAsync(result is { Canceled: false }, $"{success} {result?.Data as string}".Trim());
     }
 
     /// <summary>Says that a dialog has made its change, and loads the page again.</summary>
