@@ -11,11 +11,22 @@ namespace StreamHouse.Kafka;
 public ref struct KafkaReader
 {
     private readonly ReadOnlySpan<byte> _frame;
+    private readonly int _objectsMax;
     private int _position;
+    private int _objects;
 
     /// <summary>Creates a reader at the start of <paramref name="frame"/>.</summary>
     /// <param name="frame">A frame without its length prefix, or a part of one.</param>
     public KafkaReader(ReadOnlySpan<byte> frame) => _frame = frame;
+
+    /// <summary>Creates a reader that limits the structs and strings in all arrays together. Those in tagged fields do not count.</summary>
+    /// <param name="frame">A frame without its length prefix, or a part of one.</param>
+    /// <param name="objectsMax">The limit; at least 1.</param>
+    public KafkaReader(ReadOnlySpan<byte> frame, int objectsMax)
+    {
+        _frame = frame;
+        _objectsMax = objectsMax;
+    }
 
     /// <summary>Bytes read so far.</summary>
     public readonly int Position => _position;
@@ -167,6 +178,15 @@ public ref struct KafkaReader
         ReadOnlySpan<byte> taken = _frame.Slice(_position, bytes);
         _position += bytes;
         return taken;
+    }
+
+    /// <summary>Counts objects before they are allocated.</summary>
+    internal void CountObjects(int count)
+    {
+        if (_objectsMax > 0 && (_objects += count) > _objectsMax)
+        {
+            throw new KafkaFormatException($"The arrays have more than {_objectsMax} elements.");
+        }
     }
 
     private int ReadStringLength(bool flexible) => flexible ? ReadCompactLength() : CheckedLength(ReadInt16());

@@ -63,6 +63,7 @@ internal static class KafkaReaderArrays
             return [];
         }
 
+        reader.CountObjects(count);
         string[] values = new string[count];
         for (int i = 0; i < values.Length; i++)
         {
@@ -80,6 +81,7 @@ internal static class KafkaReaderArrays
             return [];
         }
 
+        reader.CountObjects(count);
         var elements = new T[count];
         for (int i = 0; i < elements.Length; i++)
         {

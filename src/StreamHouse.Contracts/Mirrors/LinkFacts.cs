@@ -5,6 +5,9 @@ namespace StreamHouse.Contracts.Mirrors;
 /// </summary>
 public static class LinkFacts
 {
+    /// <summary>The client id of links. Only they get facts that are too long for other Kafka clients.</summary>
+    public const string ClientId = "streamhouse-link";
+
     /// <summary>Of a sealed topic: <c>partition:offset</c> for each partition that will get no more records.</summary>
     public const string FinalOffsets = "streamhouse.final.offsets";
 

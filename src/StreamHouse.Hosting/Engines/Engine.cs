@@ -149,6 +149,7 @@ internal sealed class Engine : IAsyncDisposable
                 LeadsMetadata = host.Node is { } member ? () => member.LeadsMetadata : null,
                 ReadRulesVersion = () => access.Rules.Current.Version,
             },
+            Links = SourceLinks.Open(settings, undo),
             Replicas = quorum?.Replicas,
             Objects = quorum?.Parking ?? stores.Objects,
             CanPark = quorum?.Parking is not null,

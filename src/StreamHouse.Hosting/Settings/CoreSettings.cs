@@ -4,6 +4,7 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Compaction;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
+using StreamHouse.Broker.Links;
 using StreamHouse.Broker.Merging;
 using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.NodeLogs;
@@ -14,6 +15,7 @@ using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Broker.Transactions;
 using StreamHouse.Broker.Uploads;
+using StreamHouse.Links.Settings;
 using StreamHouse.Services.Browsing;
 using StreamHouse.Services.Features;
 using StreamHouse.Services.Listening;
@@ -59,6 +61,8 @@ internal static class CoreSettings
         OptionSection.Of<CompactionOptions>("Compaction"),
         OptionSection.Of<LifecycleOptions>("Lifecycle"),
         new("Recovery", static () => new RecoveryOptions()) { Problems = static o => RecoveryKeys.FindProblems((RecoveryOptions)o) },
+        OptionSection.Of<RegionOptions>("Regions"),
+        new($"Links:{OptionSection.Placeholder}", static () => new SourceOptions()) { Problems = static o => ((SourceOptions)o).FindProblems() },
         new("SegmentCache", static () => new SegmentCacheOptions()) { Problems = static o => ((SegmentCacheOptions)o).Validate() },
         new("Metadata", static () => new SqliteOptions { Path = "metadata.db" }) { Hidden = [nameof(SqliteOptions.Path)] },
         new("Objects", static () => new FolderStoreOptions { Path = "objects" })

@@ -3,6 +3,7 @@ using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Compaction;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
+using StreamHouse.Broker.Links;
 using StreamHouse.Broker.Merging;
 using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.NodeLogs;
@@ -39,5 +40,6 @@ internal static class EngineOptions
         Cost = settings.Get<CostOptions>(),
         Lifecycle = settings.Get<LifecycleOptions>(),
         Recovery = settings.Get<RecoveryOptions>(),
+        Regions = settings.Get<RegionOptions>(),
     };
 }

@@ -16,12 +16,12 @@ internal static class SettingBinder
         List<SettingInForce> inForce = [];
         // The section with the limit of the whole process comes first.
         long memoryBytes = MemoryShares.AutomaticBytes;
-        foreach (OptionSection section in values.Catalog.Sections)
+        foreach ((OptionSection section, (Setting Setting, SettingValue? Value)[] given) in values.ListSections())
         {
             object record = section.Create();
-            foreach (Setting setting in values.Catalog.Of(section))
+            foreach ((Setting setting, SettingValue? found) in given)
             {
-                if (values.TryGet(setting, out SettingValue value))
+                if (found is { } value)
                 {
                     Assign(record, setting, value, failures);
                 }
@@ -34,8 +34,7 @@ internal static class SettingBinder
                     setting.Property.SetValue(record, Convert.ChangeType(share, setting.Property.PropertyType, CultureInfo.InvariantCulture));
                 }
             }
-            inForce.AddRange(values.Catalog.Of(section).Select(
-                setting => new SettingInForce(setting, record, values.TryGet(setting, out SettingValue given) ? given.Source : "")));
+            inForce.AddRange(given.Select(g => new SettingInForce(g.Setting, record, g.Value?.Source ?? "")));
             // Invalid settings keep their defaults here, so that one run reports the errors of the other settings too.
             string prefix = section.Name.Length == 0 ? "" : section.Name + ":";
             failures.AddRange(section.Problems(record).Select(p => prefix + p));

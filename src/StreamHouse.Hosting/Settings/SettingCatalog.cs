@@ -53,8 +53,21 @@ internal sealed class SettingCatalog
         "STREAMHOUSE_TOKEN_FILE", "STREAMHOUSE_SIM_SEED",
     };
 
-    /// <summary>Finds a setting by key, ignoring case. Null if there is none.</summary>
-    public Setting? Find(string key) => All.FirstOrDefault(s => s.Key.Equals(key, StringComparison.OrdinalIgnoreCase));
+    /// <summary>Finds a setting by key, ignoring case. Null if there is none. A key with an operator's name finds its template.</summary>
+    public Setting? Find(string key)
+    {
+        key = key.Split(':') is [var section, _, var property] ? $"{section}:{OptionSection.Placeholder}:{property}" : key;
+        return All.FirstOrDefault(s => s.Key.Equals(key, StringComparison.OrdinalIgnoreCase));
+    }
+
+    /// <summary>Finds the template and the operator's name in a variable such as <c>STREAMHOUSE_LINKS__EAST__ADDRESS</c>.</summary>
+    public (Setting Template, string Name)? FindNamed(string variable)
+    {
+        int start = variable.IndexOf("__", StringComparison.Ordinal) + 2, end = variable.LastIndexOf("__", StringComparison.Ordinal);
+        string? general = start <= end ? variable[..start] + OptionSection.Placeholder + variable[end..] : null;
+        return general is not null && All.FirstOrDefault(s => s.EnvironmentVariable == general) is { } template
+            ? (template, variable[start..end].ToLowerInvariant()) : null;
+    }
 
     /// <summary>The settings of one section.</summary>
     public IEnumerable<Setting> Of(OptionSection section) => _bySection[section];

@@ -20,6 +20,7 @@ internal sealed class SettingValues(SettingCatalog catalog)
     private const string EndpointKey = "S3:EndpointUrl";
 
     private readonly Dictionary<Setting, SettingValue> _values = [];
+    private readonly NamedValues _named = new();
 
     /// <summary>The settings that exist.</summary>
     public SettingCatalog Catalog => catalog;
@@ -38,7 +39,8 @@ internal sealed class SettingValues(SettingCatalog catalog)
     /// </summary>
     public IEnumerable<string> FindLeftovers()
     {
-        foreach ((string text, string source) in _values.Values.Where(v => v.Source.StartsWith("environment variable ", StringComparison.Ordinal)))
+        IEnumerable<SettingValue> all = _values.Values.Union(_named.All);
+        foreach ((string text, string source) in all.Where(v => v.Source.StartsWith("environment variable ", StringComparison.Ordinal)))
         {
             if (text is [.., '\r' or '\n'])
             {
@@ -52,6 +54,23 @@ internal sealed class SettingValues(SettingCatalog catalog)
     }
 
     public bool TryGet(Setting setting, out SettingValue value) => _values.TryGetValue(setting, out value);
+
+    /// <summary>Lists the sections to bind, each with its settings and their given values. A template yields a section for each name.</summary>
+    public IEnumerable<(OptionSection Section, (Setting Setting, SettingValue? Value)[] Settings)> ListSections()
+    {
+        foreach (OptionSection section in catalog.Sections)
+        {
+            if (!section.IsTemplate)
+            {
+                yield return (section, [.. catalog.Of(section).Select(s => (s, TryGet(s, out SettingValue value) ? value : (SettingValue?)null))]);
+            }
+            foreach (string name in _named.NamesOf(section))
+            {
+                OptionSection named = section.Named(name);
+                yield return (named, [.. Setting.Of(named).Zip(catalog.Of(section), (own, template) => (own, _named.Find(template, name)))]);
+            }
+        }
+    }
 
     /// <summary>Reads a JSON file: objects are sections, values are settings. Comments and trailing commas are allowed.</summary>
     public void AddFile(string path)
@@ -95,6 +114,10 @@ internal sealed class SettingValues(SettingCatalog catalog)
                     Add(key, new SettingValue(text, source));
                 }
             }
+            else if (catalog.FindNamed(name) is { } named)
+            {
+                AddNamed(named.Template, named.Name, isSpelled: false, new SettingValue(text, source));
+            }
             else if (catalog.All.FirstOrDefault(s => s.EnvironmentVariable == name) is { } setting)
             {
                 _values[setting] = new SettingValue(text, source);
@@ -112,6 +135,10 @@ internal sealed class SettingValues(SettingCatalog catalog)
         if (catalog.Find(key) is { } setting)
         {
             _values[setting] = value;
+            if (setting.Section.IsTemplate)
+            {
+                AddNamed(setting, key.Split(':')[1], isSpelled: true, value);
+            }
         }
         else
         {
@@ -141,6 +168,14 @@ internal sealed class SettingValues(SettingCatalog catalog)
             ? value.EnumerateObject().Any(member => HasReplacement(member.Value)) : value.GetRawText().Contains('\uFFFD');
     }
 
+    private void AddNamed(Setting template, string name, bool isSpelled, SettingValue value)
+    {
+        if (_named.Add(template, name, isSpelled, value) is { } problem)
+        {
+            Failures.Add($"{template.Section.Named(name).Name}: {problem} ({value.Source}).");
+        }
+    }
+
     // The profile and AWS_DEFAULT_REGION serve all AWS tools of a user, so they are only defaults and do not replace the server's own file.
     private void AddAws(AwsEnvironment aws)
     {
@@ -157,6 +192,9 @@ internal sealed class SettingValues(SettingCatalog catalog)
         }
     }
 
+    private static bool IsTemplateOf(OptionSection section, string prefix) =>
+        section.IsTemplate && section.Name.Equals(prefix + OptionSection.Placeholder, StringComparison.OrdinalIgnoreCase);
+
     private void AddObject(JsonElement section, string prefix, string path)
     {
         foreach (JsonProperty property in section.EnumerateObject())
@@ -164,7 +202,7 @@ internal sealed class SettingValues(SettingCatalog catalog)
             string key = prefix + property.Name;
             switch (property.Value.ValueKind)
             {
-                case JsonValueKind.Object when prefix.Length == 0:
+                case JsonValueKind.Object when prefix.Length == 0 || catalog.Sections.Any(s => IsTemplateOf(s, prefix)):
                     AddObject(property.Value, key + ":", path);
                     break;
                 case JsonValueKind.Null:

@@ -25,6 +25,10 @@ internal sealed class ServerSettings
     /// <summary>The options record of a section. Needed for a type that several sections share.</summary>
     public T Get<T>(string section) where T : class => (T)_options[section];
 
+    /// <summary>The records of the sections that the operator has named, such as <c>Links:east</c>, with those names.</summary>
+    public IEnumerable<(string Name, T Options)> GetNamed<T>()
+        where T : class => _options.Where(o => o.Value is T).Select(o => (o.Key.Split(':')[1], (T)o.Value));
+
     /// <summary>Returns the same settings with another record in place of that of its type.</summary>
     public ServerSettings With<T>(T record)
         where T : class => new(_options.ToDictionary(o => o.Key, o => o.Value is T ? record : o.Value), Warnings) { InForce = InForce };

@@ -14,7 +14,8 @@ internal sealed class Setting
         Section = section;
         Property = property;
         Key = section.Name.Length == 0 ? property.Name : $"{section.Name}:{property.Name}";
-        EnvironmentVariable = "STREAMHOUSE_" + (section.Name.Length == 0 ? "" : Snake(section.Name) + "__") + Snake(property.Name);
+        string prefix = section.Name.Split(':') is [var kind, var name] ? $"{Snake(kind)}__{OptionSection.VariablePart(name)}" : Snake(section.Name);
+        EnvironmentVariable = "STREAMHOUSE_" + (prefix.Length == 0 ? "" : prefix + "__") + Snake(property.Name);
         Range = property.GetCustomAttribute<RangeAttribute>();
         IsRequired = property.GetCustomAttribute<RequiredAttribute>() is not null;
         DefaultText = SettingText.Format(defaultValue);

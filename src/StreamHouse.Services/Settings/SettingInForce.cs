@@ -10,7 +10,10 @@ internal sealed record SettingInForce(Setting Setting, object Options, string So
 {
     // A text can be a secret, or an address that contains one. So a new setting is hidden until it is listed here.
     private static readonly string[] PublicEndings =
-        ["Path", "Dir", "File", "Bind", "Host", "Hosts", "Zone", "AgentId", "AgentGroup", "Bucket", "Container", "Region", "Prefix", "Currency"];
+    [
+        "Path", "Dir", "File", "Bind", "Host", "Hosts", "Zone", "AgentId", "AgentGroup", "Bucket", "Container", "Region", "Prefix", "Currency",
+        ":Address", ":Mechanism", "Regions:Name",
+    ];
 
     /// <summary>The value with its unit. Null if it may contain a secret.</summary>
     public string? Shown => Setting.Property.GetValue(Options) switch

@@ -1,0 +1,104 @@
+using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Text;
+using StreamHouse.Broker.Links;
+using StreamHouse.Kafka;
+using StreamHouse.Kafka.Messages;
+using StreamHouse.Links.Connections;
+using StreamHouse.Links.Settings;
+
+namespace StreamHouse.Links.Logins;
+
+/// <summary>Logs one connection in, and again before its session ends (KIP-368).</summary>
+internal sealed class SaslLogin(SourceConnection connection, SourceOptions options)
+{
+    // Brokers refuse a second renewal within a second.
+    private static readonly TimeSpan RenewalPauseMin = TimeSpan.FromMilliseconds(1100);
+
+    private long _begunAt;
+    private long _endedAt;
+    private long _lifetimeMs;
+
+    /// <summary>Whether the source has refused the user or the password.</summary>
+    public bool WasRefused { get; private set; }
+
+    private SourceAddress Address => connection.Channel.Address;
+
+    /// <summary>Logs in. A failure closes the connection.</summary>
+    public async Task RunAsync(CancellationToken ct)
+    {
+        try
+        {
+            _begunAt = Stopwatch.GetTimestamp();
+            string password = options.ReadPassword();
+            connection.Secret = password;
+            await ShakeHandsAsync(ct);
+            await (options.MechanismInForce == SourceOptions.Plain ? StepAsync($"\0{options.User}\0{password}", ct) : ScramAsync(password, ct));
+            _endedAt = Stopwatch.GetTimestamp();
+            connection.RenewLogin = _lifetimeMs > 0 ? RenewAsync : null;
+        }
+        catch (Exception e)
+        {
+            connection.Dispose();
+            if (e is InvalidDataException or FormatException)
+            {
+                throw e is FormatException ? connection.Channel.Nonsense(e.Message) : new LinkException($"The link has no password. {e.Message}");
+            }
+            throw;
+        }
+    }
+
+    // A broker checks the session when a request arrives. It takes a new login also after the session's end.
+    private async Task RenewAsync(CancellationToken ct)
+    {
+        if (Stopwatch.GetElapsedTime(_begunAt).TotalMilliseconds < _lifetimeMs / 2)
+        {
+            return;
+        }
+        if (RenewalPauseMin - Stopwatch.GetElapsedTime(_endedAt) is { Ticks: > 0 } pause)
+        {
+            await Task.Delay(pause, ct);
+        }
+        await RunAsync(ct);
+    }
+
+    private async Task ShakeHandsAsync(CancellationToken ct)
+    {
+        string mechanism = options.MechanismInForce;
+        SaslHandshakeResponse response = await connection.CallAsync<SaslHandshakeRequest, SaslHandshakeResponse>(new() { Mechanism = mechanism }, ct);
+        if (response.ErrorCode != KafkaErrorCode.None)
+        {
+            throw response.ErrorCode switch
+            {
+                KafkaErrorCode.UnsupportedSaslMechanism =>
+                    new LinkException($"{Address} does not offer {mechanism}. It offers: {connection.Quote(string.Join(", ", response.Mechanisms))}."),
+                KafkaErrorCode.IllegalSaslState => new LinkException($"{Address} expects no login. Remove the link's User, or choose another port."),
+                _ => connection.Refusal(response.ErrorCode),
+            };
+        }
+    }
+
+    private async Task ScramAsync(string password, CancellationToken ct)
+    {
+        HashAlgorithmName hash = options.MechanismInForce == SourceOptions.Scram256 ? HashAlgorithmName.SHA256 : HashAlgorithmName.SHA512;
+        ScramClient scram = new(hash, options.User, RandomNumberGenerator.GetHexString(32, lowercase: true));
+        string challenge = await StepAsync(scram.First, ct);
+        if (!scram.Verify(await StepAsync(scram.Prove(challenge, password), ct)))
+        {
+            throw new LinkException($"{Address} did not prove that it knows the link's user. It may not be the source.");
+        }
+    }
+
+    // The source's message is left out, because it may repeat the login.
+    private async Task<string> StepAsync(string message, CancellationToken ct)
+    {
+        connection.Channel.Hint = " It did not finish the login.";
+        SaslAuthenticateResponse response =
+            await connection.CallAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(new() { AuthBytes = Encoding.UTF8.GetBytes(message) }, ct);
+        WasRefused = response.ErrorCode == KafkaErrorCode.SaslAuthenticationFailed;
+        _lifetimeMs = response.SessionLifetimeMs;
+        return response.ErrorCode == KafkaErrorCode.None ? Encoding.UTF8.GetString(response.AuthBytes)
+            : throw (WasRefused ? new LinkException($"{Address} refused the login. Check the link's user and password.")
+                : connection.Refusal(response.ErrorCode));
+    }
+}

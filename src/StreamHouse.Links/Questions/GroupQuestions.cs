@@ -1,0 +1,85 @@
+using StreamHouse.Broker.Links;
+using StreamHouse.Kafka;
+using StreamHouse.Kafka.Messages;
+using StreamHouse.Links.Connections;
+using StreamHouse.Links.Settings;
+
+namespace StreamHouse.Links.Questions;
+
+/// <summary>Asks a broker about consumer groups. Results contain the error, because the caller retries some at another broker.</summary>
+internal static class GroupQuestions
+{
+    public static async Task<(KafkaErrorCode Error, SourceAddress? Address)> FindCoordinatorAsync(
+        this SourceConnection connection, string group, CancellationToken ct)
+    {
+        FindCoordinatorResponse response = await connection.CallAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new() { Key = group }, ct);
+        return response.ErrorCode != KafkaErrorCode.None ? (response.ErrorCode, null)
+            : (KafkaErrorCode.None, SourceAddress.Of(response.Host, response.Port) ?? throw connection.Channel.Nonsense("It names no valid address."));
+    }
+
+    /// <summary>Lists the broker's consumer groups. A group that only stores offsets has no protocol. Null if the broker lacks the API.</summary>
+    public static async Task<string[]?> ListGroupsAsync(this SourceConnection connection, CancellationToken ct)
+    {
+        if (connection.Versions.Find(ApiKey.ListGroups) is null)
+        {
+            return null;
+        }
+        ListGroupsResponse response = await connection.CallAsync<ListGroupsRequest, ListGroupsResponse>(new(), ct);
+        return response.ErrorCode != KafkaErrorCode.None
+            ? throw connection.Refusal(response.ErrorCode)
+            : [.. response.Groups.Where(static g => g.ProtocolType is "" or "consumer").Select(static g => g.GroupId)];
+    }
+
+    /// <summary>See <see cref="IRemoteLog.ReadCommitsAsync"/>. No partition may occur twice.</summary>
+    public static async Task<(KafkaErrorCode Error, RemoteCommit[] Commits)> ReadCommitsAsync(
+        this SourceConnection connection, string group, RemotePartition[] partitions, CancellationToken ct)
+    {
+        OffsetFetchRequest request = new()
+        {
+            GroupId = group,
+            Topics = [.. partitions.GroupBy(static p => p.Topic).Select(static topic => new OffsetFetchRequest.Topic
+            {
+                Name = topic.Key, PartitionIndexes = [.. topic.Select(static p => p.Partition)],
+            })],
+        };
+        OffsetFetchResponse response = await connection.CallAsync<OffsetFetchRequest, OffsetFetchResponse>(request, ct);
+        if (response.ErrorCode != KafkaErrorCode.None)
+        {
+            return (response.ErrorCode == KafkaErrorCode.GroupIdNotFound ? KafkaErrorCode.None : response.ErrorCode, []);
+        }
+        Answers<RemotePartition, OffsetFetchResponse.Partition> answers = new(connection.Channel, partitions);
+        foreach (OffsetFetchResponse.Topic topic in response.Topics)
+        {
+            Array.ForEach(topic.Partitions, p => answers.Add(new(topic.Name, p.PartitionIndex), p));
+        }
+        OffsetFetchResponse.Partition[] found = answers.Finish();
+        return (
+            found.Select(static p => p.ErrorCode).FirstOrDefault(static e => e is not (KafkaErrorCode.None or KafkaErrorCode.UnknownTopicOrPartition)),
+            [.. partitions.Zip(found).Where(static p => p.Second is { ErrorCode: KafkaErrorCode.None, CommittedOffset: >= 0 })
+                .Select(static p => new RemoteCommit(p.First, p.Second.CommittedOffset, p.Second.Metadata))]);
+    }
+
+    /// <summary>See <see cref="IRemoteLog.CommitAsync"/>. No partition may occur twice.</summary>
+    public static async Task<KafkaErrorCode> CommitAsync(this SourceConnection connection, string group, RemoteCommit[] commits, CancellationToken ct)
+    {
+        OffsetCommitRequest request = new()
+        {
+            GroupId = group,
+            Topics = [.. commits.GroupBy(static c => c.Partition.Topic).Select(static topic => new OffsetCommitRequest.Topic
+            {
+                Name = topic.Key,
+                Partitions = [.. topic.Select(static c => new OffsetCommitRequest.Partition
+                {
+                    PartitionIndex = c.Partition.Partition, CommittedOffset = c.Offset, CommittedMetadata = c.Metadata,
+                })],
+            })],
+        };
+        OffsetCommitResponse response = await connection.CallAsync<OffsetCommitRequest, OffsetCommitResponse>(request, ct);
+        Answers<RemotePartition, KafkaErrorCode> answers = new(connection.Channel, commits.Select(static c => c.Partition));
+        foreach (OffsetCommitResponse.Topic topic in response.Topics)
+        {
+            Array.ForEach(topic.Partitions, p => answers.Add(new(topic.Name, p.PartitionIndex), p.ErrorCode));
+        }
+        return Array.Find(answers.Finish(), static error => error != KafkaErrorCode.None);
+    }
+}
