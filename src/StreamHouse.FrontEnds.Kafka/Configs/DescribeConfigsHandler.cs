@@ -1,4 +1,5 @@
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Mirrors;
 using StreamHouse.FrontEnds.Kafka.Dispatch;
 using StreamHouse.FrontEnds.Kafka.Metadata;
 using StreamHouse.Kafka;
@@ -14,6 +15,8 @@ internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions option
 
     // Kafka answers each mention of a resource. For the same reason, further repetitions are left out here.
     private const int RepetitionsMax = 100;
+
+    private const string FactMeaning = "The server tells this to the links of other clusters. It is not a setting.";
 
     private readonly KafkaGroupConfig _groups = new(broker);
 
@@ -39,6 +42,10 @@ internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions option
                 DescribeConfigsResponse.Result result = new() { ResourceType = asked.ResourceType, ResourceName = asked.ResourceName };
                 (result.ErrorCode, result.ErrorMessage) =
                     PartFailure.Of(() => result.Configs = [.. Wanted(asked, call).Select(s => Of(s, request))]);
+                if (result.ErrorCode == KafkaErrorCode.None && asked.ResourceType == ConfigResource.Topic)
+                {
+                    (result.ErrorCode, result.ErrorMessage) = await PartFailure.OfAsync(() => AddFactsAsync(result, asked, request, call));
+                }
                 results.Add(result);
             }
         }
@@ -52,6 +59,27 @@ internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions option
             ResourceType = r.ResourceType, ResourceName = r.ResourceName, ErrorCode = error, ErrorMessage = message,
         })],
     };
+
+    // Tools copy the settings that a topic overrides. So the facts are read-only, and look like defaults.
+    private async Task AddFactsAsync(
+        DescribeConfigsResponse.Result result, DescribeConfigsRequest.Resource asked, DescribeConfigsRequest request, KafkaCall call)
+    {
+        if (broker.Mirrors is not { } mirrors || broker.Topics.Find(asked.ResourceName) is not { } topic)
+        {
+            return;
+        }
+
+        // Java's client refuses a longer string in every version.
+        int charsMax = call is { ClientId: LinkFacts.ClientId, Version: >= 4 } ? int.MaxValue : short.MaxValue;
+        IReadOnlyDictionary<string, string> facts = await mirrors.ReadFactsAsync(topic, call.Client.Closed);
+        result.Configs =
+        [
+            .. result.Configs,
+            .. facts.Where(f => f.Value.Length <= charsMax && (asked.ConfigurationKeys is not { Length: > 0 } keys || keys.Contains(f.Key)))
+                .OrderBy(f => f.Key, StringComparer.Ordinal)
+                .Select(f => Of(new SettingInfo(f.Key, f.Value, SettingType.String, SettingSource.Default, ReadOnly: true, FactMeaning, []), request)),
+        ];
+    }
 
     private IEnumerable<SettingInfo> Wanted(DescribeConfigsRequest.Resource asked, KafkaCall call)
     {
