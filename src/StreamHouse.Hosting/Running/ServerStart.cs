@@ -53,6 +53,7 @@ internal sealed class ServerStart(Surroundings host)
             IReadOnlyList<BoundListener> bound = await ListenAsync(engine, folder, listeners, peerTls, ct);
             await security.RecordRestoreAsync(engine.Broker.Recovery);
             await security.FinishAsync(host.Output, CancellationToken.None);
+            _undo.Add(new AclLoops(engine, host).DisposeAsync);
             server.Announce(bound);
             _ = StopAfterLeaveAsync(server);
             return server;

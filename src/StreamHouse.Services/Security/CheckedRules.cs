@@ -86,7 +86,7 @@ internal sealed class CheckedRules(Caller caller)
         return Rules.Current.Acls.All;
     }
 
-    /// <summary>Adds all ACLs or none.</summary>
+    /// <summary>Adds all ACLs or none. One that a mirror has copied becomes a local one.</summary>
     public Task AddAclsAsync(IReadOnlyList<Acl> acls, CancellationToken ct)
     {
         DemandWithLogins(Right.AlterCluster);
@@ -94,7 +94,8 @@ internal sealed class CheckedRules(Caller caller)
         {
             acl.ThrowIfInvalid();
         }
-        return ChangeAclsAsync(AuditAction.AddAcl, rules => acls.Distinct().Where(acl => rules.Find(Rule.IdOf(acl)) is null), ct);
+        return ChangeAclsAsync(
+            AuditAction.AddAcl, rules => acls.Distinct().Where(acl => rules.Find(Rule.IdOf(acl)) is null or { CopiedFor: not null }), ct);
     }
 
     /// <summary>Removes ACLs, and returns them.</summary>

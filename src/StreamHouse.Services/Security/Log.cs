@@ -30,4 +30,7 @@ internal static partial class Log
 
     [LoggerMessage(9, LogLevel.Warning, "Security:AdminPassword has no effect, and clients need no login. Set Security:CreateAdmin=true too")]
     public static partial void PasswordIsUnused(this ILogger logger);
+
+    [LoggerMessage(10, LogLevel.Warning, "The ACLs of the link {Link} are not copied, and stay as they are. {Problem}")]
+    public static partial void AclsNotCopied(this ILogger logger, string link, string problem);
 }

@@ -14,6 +14,7 @@ internal sealed class AccessRules
     {
         (Version, _byId) = (version, byId);
         Acls = new AclIndex([.. byId.Values.Select(r => r.Acl).OfType<Acl>()]);
+        CopiedAcls = byId.Values.Where(r => r is { Acl: not null, CopiedFor: not null }).ToDictionary(r => r.Acl!, r => r.CopiedFor!);
         Quotas = new QuotaIndex([.. byId.Values.Select(r => r.Quota).OfType<Quota>()]);
         Users = byId.Values.Select(r => r.User).OfType<User>().ToDictionary(u => u.Name, StringComparer.Ordinal);
         Records = byId.Values.Select(r => r.Records).OfType<RecordRules>().ToDictionary(r => r.Topic, StringComparer.Ordinal);
@@ -31,6 +32,9 @@ internal sealed class AccessRules
     public object Identity { get; } = new();
 
     public AclIndex Acls { get; }
+
+    /// <summary>The ACLs that come from the sources of mirrors, with those mirrors.</summary>
+    public IReadOnlyDictionary<Acl, IReadOnlyList<string>> CopiedAcls { get; }
 
     public QuotaIndex Quotas { get; }
 

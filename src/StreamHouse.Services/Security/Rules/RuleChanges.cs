@@ -14,6 +14,10 @@ internal sealed class RuleChanges
 
     public void Put(Acl acl) => _byId[Rule.IdOf(acl)] = new Rule(Acl: acl);
 
+    /// <summary>Stores an ACL of a source, or removes one that no mirror needs.</summary>
+    public void PutCopied(Acl acl, IReadOnlyList<string> mirrors) =>
+        _byId[Rule.IdOf(acl)] = mirrors.Count > 0 ? new Rule(Acl: acl) { CopiedFor = mirrors } : null;
+
     public void Remove(Acl acl) => _byId[Rule.IdOf(acl)] = null;
 
     /// <summary>Stores a user, or removes one that has no credentials.</summary>
