@@ -11,6 +11,7 @@ using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
@@ -59,6 +60,9 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
 
     /// <inheritdoc/>
     public IRecovery? Recovery => Engine.Recovery?.Admin;
+
+    /// <inheritdoc/>
+    public IMirrors Mirrors => Engine.Links.Admin;
 
     /// <summary>Measures load, lag and usage.</summary>
     public EngineMonitor Monitor => Engine.Monitor;
@@ -144,6 +148,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         }
         Engine.Parts.Led.Stop();
         StopSteps steps = new(_core.Logger<LocalBroker>());
+        await steps.DisposeAsync("links", Engine.Links.Keeper);
         await steps.DisposeAsync("checkpoints", Engine.Recovery?.Keeper);
         await steps.DisposeAsync("transactions", Engine.Coordinator);
         await steps.DisposeAsync("consumer groups", (IAsyncDisposable)Groups);
@@ -210,6 +215,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         Uploads.Start();
         _role.Start();
         Engine.Coordinator.Start();
+        Engine.Links.Keeper.Start();
         if (_role.Leader?.Lifecycle is { } lifecycle)
         {
             Engine.Recovery?.Keeper.Start(_core.Loops, lifecycle.TryHoldAsync);

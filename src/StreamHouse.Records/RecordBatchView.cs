@@ -82,6 +82,9 @@ public readonly ref struct RecordBatchView
     /// <summary>The codec bits. An invalid batch may have values above <see cref="CompressionCodec.Zstd"/>.</summary>
     public CompressionCodec Codec => (CompressionCodec)(Attributes & RecordBatchLayout.CodecMask);
 
+    /// <summary>Number of offsets that the batch covers. Compaction and mirrors leave batches with fewer records than that.</summary>
+    public int OffsetCount => LastOffsetDelta + 1;
+
     /// <summary>Whether the producer is idempotent or transactional.</summary>
     public bool HasProducerId => ProducerId >= 0;
 

@@ -50,7 +50,8 @@ internal static class ClusterJson
     {
         foreach (JsonPropertyInfo property in type.Type == typeof(Lease) ? type.Properties : [])
         {
-            property.ShouldSerialize = static (_, value) => value is not (null or 0L or false or IReadOnlyList<OpenTransaction> { Count: 0 });
+            property.ShouldSerialize = static (_, value) => value
+                is not (null or 0L or false or WriteGate.Open or IReadOnlyList<OpenTransaction> { Count: 0 });
         }
     }
 

@@ -84,6 +84,10 @@ internal sealed class BranchMaker(
             {
                 await request.Prepare(topic);
                 await CopyAsync(topic, rows, groups, ct);
+                if (topic.Config.Merge != MergeKind.None)
+                {
+                    await _metadata.TryChangeRegionAsync(StoredRegion.First(id, checkpoint.Entry.TakenAt), ct);
+                }
                 await (replaced is null ? FinishAsync() : SaveAndDeleteAsync(replaced, FinishAsync));
 
                 // A rebuild from the last checkpoint would undo this repair. The topic exists, so a failure here is not the caller's.

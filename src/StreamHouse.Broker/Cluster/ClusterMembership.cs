@@ -93,6 +93,7 @@ public sealed record ClusterMembership
     {
         Zone = Zone, AgentGroup = AgentGroup, Capacity = Capacity, Version = Version, IsAlone = IsAlone, KnowsQuorums = true,
         KnowsCheckpoints = true,
+        KnowsRegions = true,
         SharedSettings = new Dictionary<string, string>(SharedSettings) { ["Cluster:SessionTimeToLive"] = SessionTimeToLive.ToString("c") },
     };
 }

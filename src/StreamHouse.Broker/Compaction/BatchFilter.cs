@@ -21,6 +21,9 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
     /// <summary>The end of the records that the pass compacts. It moves back if the key map gets full.</summary>
     public long End { get; private set; } = state.CleanableEnd;
 
+    /// <summary>Tombstones from this offset on do not expire.</summary>
+    public long TombstoneFence { get; init; } = long.MaxValue;
+
     /// <summary>The number of dirty keys.</summary>
     public int Keys => _keys.Count;
 
@@ -97,7 +100,7 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
 
         // A producer can set the flag too. So trust it only if an earlier pass has checked the batch and removed all older values.
         long? stamped = batch.HasDeleteHorizon && batch.NextOffset <= state.CompactedOffset ? batch.BaseTimestamp : null;
-        bool isExpired = CompactionPolicy.TombstonesDueAt(stamped, config) <= nowMs;
+        bool isExpired = CompactionPolicy.TombstonesDueAt(stamped, config) <= nowMs && batch.NextOffset <= TombstoneFence;
         int kept = Choose(records, batch.IsControl, isExpired, out bool hasTombstones);
         long? since = hasTombstones && batch.NextOffset <= End ? stamped ?? nowMs : null;
         if (kept == 0)

@@ -113,7 +113,11 @@ internal sealed class Compactor(LedPartitions led, CompactionServices services) 
         state = state with { EndOffset = Math.Min(state.EndOffset, end) };
         bool isDirtyDue = state.DirtyBytes > 0
             && (state.CompactedOffset < partition.Goal || CompactionPolicy.DirtyDueAt(state, config, services.Options) <= state.NowMs);
-        if (!isDirtyDue && CompactionPolicy.TombstonesDueAt(state.TombstonesSinceMs, config) > state.NowMs)
+
+        // Tombstones that wait for other regions stay due. Another pass helps only when the fence has moved, or when more of them are due.
+        long fence = writer.TombstoneFence;
+        bool isFenced = fence != long.MaxValue && partition.LastPass is { } last && last.Fence == fence && MsSince(last.At) < config.DeleteRetentionMs;
+        if (!isDirtyDue && (isFenced || CompactionPolicy.TombstonesDueAt(state.TombstonesSinceMs, config) > state.NowMs))
         {
             partition.Idle = (end, config, _clock.GetTimestamp(), CompactionPolicy.NextCheckAt(state, config, services.Options) - state.NowMs);
             return false;
@@ -127,6 +131,7 @@ internal sealed class Compactor(LedPartitions led, CompactionServices services) 
         {
             return false;
         }
+        partition.LastPass = (fence, _clock.GetTimestamp());
         services.Ports.Metrics.CompactionPassed();
         Log.Compacted(_logger, writer.Topic, writer.Partition.Partition, compacted, pass.Keys);
         return isDirtyDue && compacted < Math.Min(partition.Goal, state.CleanableEnd);
@@ -144,6 +149,9 @@ internal sealed class Compactor(LedPartitions led, CompactionServices services) 
 
         /// <summary>The last check that found nothing to do, and how long its result holds.</summary>
         public (long End, TopicConfig Config, long CheckedAt, long WaitMs)? Idle { get; set; }
+
+        /// <summary>The fence of tombstones in the last complete pass, and when that pass ended.</summary>
+        public (long Fence, long At)? LastPass { get; set; }
 
         public int RoundsToSkip { get; set; }
 

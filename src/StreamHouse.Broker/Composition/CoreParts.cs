@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Convergence;
 using StreamHouse.Broker.Health;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Ownership;
@@ -24,6 +25,7 @@ internal sealed class CoreParts
         Loops = new BackgroundLoops(Ports.Metrics.BackgroundLoopFailed, Ports.Clock, Logger<BackgroundLoops>()) { Latch = Latch };
         Memory = new TailMemory(Options.Tail);
         Catalog = new TopicCatalog(Ports.Clock);
+        Regions = new RegionRules(Options.Regions.Name, Ports.Links.ContainsKey);
         Leadership = new Leadership(Start.Incarnation);
         Storage = new StorageHealth(Ports.Clock, Logger<StorageHealth>());
         Cache = new SegmentCache(reads, Buffers, Ports.Metrics, Options.SegmentCache);
@@ -56,6 +58,8 @@ internal sealed class CoreParts
     public TopicCatalog Catalog { get; }
 
     public TopicGate TopicGate { get; } = new();
+
+    public RegionRules Regions { get; }
 
     public Leadership Leadership { get; }
 

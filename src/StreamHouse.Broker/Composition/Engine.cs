@@ -28,6 +28,7 @@ internal sealed class Engine
         parts.Writes.TransactionCheck.Connect(Coordinator);
         (Monitor, Server) = ComposeReports();
         Recovery = core.Ports.Exports is { } exports ? new RecoveryParts(core, parts, exports) : null;
+        Links = new LinkParts(core, parts, Recovery?.Admin);
     }
 
     public CoreParts Core { get; }
@@ -50,6 +51,8 @@ internal sealed class Engine
 
     /// <summary>Null if the host cannot export the metadata.</summary>
     public RecoveryParts? Recovery { get; }
+
+    public LinkParts Links { get; }
 
     private TransactionCoordinator ComposeTransactions()
     {

@@ -108,6 +108,7 @@ internal sealed class FleetParts
             ports.Metrics, core.Loops, core.TopicGate, fleet.Access.CheckTakenAsync)
         {
             Replicas = Quorums.Rules,
+            Regions = core.Regions,
             AwaitLeaders = topic =>
                 DurabilityRules.Of(topic.Durability).IsReplicated ? Quorums.Admin.AwaitFoundingAsync(topic) : Member.AwaitLeadersAsync(topic),
             Announce = ports.PeerCalls is { } peers ? new TopicAnnouncer(peers, fleet.Follower, fleet.Membership).AnnounceAsync : null,

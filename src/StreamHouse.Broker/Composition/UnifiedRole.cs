@@ -45,7 +45,10 @@ internal sealed class UnifiedRole : IRole
             GroupStore = ports.Metadata, AgentId = LoneServer.AgentId, Zones = new ZoneTraffic("", ports.Metrics),
             Topics = new TopicAdmin(
                 ports.Metadata, core.Catalog, led, options.Topics, _settings, core.Leadership, cluster: null, ports.Random, ports.Clock,
-                ports.Metrics, core.Loops, core.TopicGate, access.CheckTakenAsync),
+                ports.Metrics, core.Loops, core.TopicGate, access.CheckTakenAsync)
+            {
+                Regions = core.Regions,
+            },
             Cluster = new LocalCluster(follower: null, member: null, admin, _settings),
             Health = new HealthMonitor(ports, access.CheckAsync, core.Storage, core.Memory, core.Catalog, agentCheck: null, static () => null)
             {

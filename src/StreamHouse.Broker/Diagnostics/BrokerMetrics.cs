@@ -301,7 +301,7 @@ public sealed class BrokerMetrics : IMetricSource, IDisposable
     public void Observe(ObservedMetric metric, Func<IEnumerable<Measurement<double>>> read)
     {
         (string name, string? unit, string description) = MetricGauges.Describe(metric);
-        if (metric is ObservedMetric.TopicPuts or ObservedMetric.TopicGets)
+        if (metric is ObservedMetric.TopicPuts or ObservedMetric.TopicGets or ObservedMetric.RegionConflicts or ObservedMetric.LinkBytes)
         {
             Meter.CreateObservableCounter(name, read, unit, description);
         }

@@ -62,6 +62,25 @@ internal static class MetricGauges
         ObservedMetric.CheckpointsDropped => ("streamhouse.checkpoints.dropped", null, "1 while all checkpoints are given up, so that objects can be deleted."),
         ObservedMetric.HeldBytes => ("streamhouse.checkpoint.held", "By", "Size of the deleted and replaced objects that checkpoints keep."),
         ObservedMetric.BackupAge => ("streamhouse.backup.age", "s", "Age of the newest backup's checkpoint. Absent before the first backup."),
+        ObservedMetric.MirrorLagOffsets => (
+            "streamhouse.mirror.lag.offsets", null, "Offsets of the source that a mirror still lacks, by topic and link."),
+        ObservedMetric.MirrorLagSeconds => (
+            "streamhouse.mirror.lag", "s", "Time since a mirror last had everything. It grows while the link is down."),
+        ObservedMetric.MirrorStrayOffsets => ("streamhouse.mirror.stray.offsets", null, "Offsets that only the source of a promoted mirror has."),
+        ObservedMetric.MirrorPartitions => (
+            "streamhouse.mirror.partitions", null, "Partitions of mirrors that this server leads, by topic, link and state."),
+        ObservedMetric.RegionLagOffsets => (
+            "streamhouse.region.lag.offsets", null, "Offsets of another region that an active-active topic has not merged."),
+        ObservedMetric.RegionLagSeconds => (
+            "streamhouse.region.lag", "s", "Time since an active-active topic last had everything of another region."),
+        ObservedMetric.RegionPartitions => (
+            "streamhouse.region.partitions", null, "Active-active partitions that this server leads, by topic, link and state."),
+        ObservedMetric.RegionConflicts => (
+            "streamhouse.region.conflicts", null, "Records of other regions that were concurrent with the state of their key."),
+        ObservedMetric.RegionStateBytes => ("streamhouse.region.state", "By", "Memory for the keys of active-active topics."),
+        ObservedMetric.RegionStateBytesMax => (
+            "streamhouse.region.state.limit", "By", "Above this much, local writes that grow the state are refused."),
+        ObservedMetric.LinkBytes => ("streamhouse.link.received", "By", "Bytes of records that were fetched from a source, by link."),
         _ => throw new ArgumentOutOfRangeException(nameof(metric), metric, "Not a metric."),
     };
 }

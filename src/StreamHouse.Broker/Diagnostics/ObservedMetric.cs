@@ -83,4 +83,37 @@ public enum ObservedMetric
 
     /// <summary>Age of the newest backup's checkpoint. Absent before the first backup.</summary>
     BackupAge,
+
+    /// <summary>Offsets of the source that a mirror still lacks, by topic and link.</summary>
+    MirrorLagOffsets,
+
+    /// <summary>Time since a mirror last had everything. It grows while the link is down.</summary>
+    MirrorLagSeconds,
+
+    /// <summary>Offsets that only the source of a promoted mirror has.</summary>
+    MirrorStrayOffsets,
+
+    /// <summary>Partitions of mirrors that this server leads, by topic, link and state.</summary>
+    MirrorPartitions,
+
+    /// <summary>Offsets of another region that an active-active topic has not merged.</summary>
+    RegionLagOffsets,
+
+    /// <summary>Time since an active-active topic last had everything of another region.</summary>
+    RegionLagSeconds,
+
+    /// <summary>Active-active partitions that this server leads, by topic, link and state.</summary>
+    RegionPartitions,
+
+    /// <summary>Records of other regions that were concurrent with the state of their key.</summary>
+    RegionConflicts,
+
+    /// <summary>Memory for the keys of active-active topics.</summary>
+    RegionStateBytes,
+
+    /// <summary>Above this much, local writes that grow the state are refused.</summary>
+    RegionStateBytesMax,
+
+    /// <summary>Bytes of records that were fetched from a source, by link.</summary>
+    LinkBytes,
 }

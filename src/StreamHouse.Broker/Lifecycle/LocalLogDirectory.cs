@@ -1,15 +1,16 @@
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Lifecycle;
 
-/// <summary>Lists the partitions of this process for the lifecycle workers.</summary>
+/// <summary>Lists the partitions of this process for the lifecycle workers. Mirrors are left out, because their log starts follow the source.</summary>
 internal sealed class LocalLogDirectory(LedPartitions partitions) : ILogDirectory
 {
     /// <inheritdoc/>
     public IReadOnlyList<LedPartition> LedPartitions =>
     [
-        .. partitions.Visible.Select(p => (Writer: p, Status: p.Describe())).Where(p => p.Status.Online)
+        .. partitions.Visible.Where(p => p.Gate != WriteGate.Copying).Select(p => (Writer: p, Status: p.Describe())).Where(p => p.Status.Online)
             .Select(p => new LedPartition(
                 p.Status.Partition, p.Writer.Topic, p.Writer.Config, p.Writer.Holder, p.Status.LeaderEpoch, p.Status.HighWatermark,
                 p.Status.LogStartOffset)),

@@ -5,6 +5,9 @@ namespace StreamHouse.Broker.Links;
 /// <summary>Settings of mirrors and active-active topics.</summary>
 public sealed record RegionOptions
 {
+    /// <summary>With a region's name, the consumer group that has its positions in the other regions.</summary>
+    public const string GroupPrefix = "streamhouse.region.";
+
     /// <summary>This cluster's name in <c>streamhouse.regions</c>. If it is empty, it is the only name there that has no link.</summary>
     public string Name { get; init; } = "";
 

@@ -97,6 +97,12 @@ public sealed record Lease(
     /// <summary>The Raft term of the last leader that has taken the lease of a quorum partition.</summary>
     public long Term { get; init; }
 
+    /// <summary>Who may append. It is current only in a lease that was just taken or read.</summary>
+    public WriteGate Gate { get; init; }
+
+    /// <summary>See <see cref="GateChange.Turn"/>.</summary>
+    public long GateTurn { get; init; }
+
     /// <summary>The first offset of the oldest open transaction. Null if there is none.</summary>
     public long? FirstOpenOffset => OpenTransactions.Count == 0 ? null : OpenTransactions.Min(static t => t.FirstOffset);
 }

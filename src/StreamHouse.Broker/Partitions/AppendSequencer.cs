@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Buffers;
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Producers;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Contracts;
@@ -14,7 +15,7 @@ namespace StreamHouse.Broker.Partitions;
 /// Assigns offsets to a partition's batches and tracks the batches until they are durable. Not safe for concurrent use: the partition's lock guards
 /// it.
 /// </summary>
-internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog log, PartitionProducers producers, PartitionServices services)
+internal sealed partial class AppendSequencer(PartitionWriter partition, PartitionLog log, PartitionProducers producers, PartitionServices services)
 {
     // Limits the memory of traces while uploads fail. Further traces lack the spans of upload and commit.
     private const int UnsealedTracesMax = 256;
@@ -52,6 +53,11 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         {
             return false;
         }
+        if (!partition.IsPlain && AnswerAtGate(view, idempotent ? stamp : null) is { } stopped)
+        {
+            answer = stopped;
+            return true;
+        }
         if (idempotent && !view.IsControl && _transactions.Refuse(request, stamp, view.IsTransactional) is { } outside)
         {
             // As in Kafka, only refusals that need no coordinator name the log start.
@@ -69,6 +75,10 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
                 $"Too few replicas of {partition.Name} are in sync for min.insync.replicas={partition.Config.MinInSyncReplicas}. Nothing was written. "
                 + "Start the missing servers, or lower the setting."));
             return true;
+        }
+        if (partition.Config.Merge != MergeKind.None)
+        {
+            return TryMerge(request, idempotent ? stamp : null, out answer);
         }
         switch (services.Admission.Admit(partition.Durability, request.Batch.Length, out AppendResult refusal))
         {
@@ -286,7 +296,7 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         long now = NowMs;
         BufferSlice stored = Store(request.Batch);
         long appendTime = -1;
-        if (partition.Config.TimestampType == TimestampType.LogAppendTime)
+        if (partition.Config.TimestampType == TimestampType.LogAppendTime && partition.Gate != WriteGate.Copying)
         {
             appendTime = now;
             RecordBatchStamp.SetLogAppendTime(stored.Span, now);
@@ -327,7 +337,7 @@ internal sealed class AppendSequencer(PartitionWriter partition, PartitionLog lo
         {
             log.AnsweredEarlyEnd = log.End;
         }
-        CountSequenced(count, stored.Length);
+        CountSequenced(new RecordBatchView(stored.Span).RecordCount, stored.Length);
         services.Admission.CountInFlight(partition.Durability, stored.Length);
         if (!Bypassed.TryAdd(append))
         {

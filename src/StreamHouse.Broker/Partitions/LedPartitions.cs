@@ -30,6 +30,9 @@ internal sealed class LedPartitions(
     /// <summary>This process ceases to lead a partition. <see cref="Find"/> still returns it.</summary>
     public event Action<PartitionWriter>? Leaving;
 
+    /// <summary>A writer has opened or has new settings, and <see cref="PartitionWriter.IsPlain"/> is false. Handlers must be short.</summary>
+    public event Action? NeedsKeeper;
+
     /// <summary>All writers, those of hidden topics too.</summary>
     public IEnumerable<PartitionWriter> All => _writers.Select(static w => w.Value);
 
@@ -54,7 +57,7 @@ internal sealed class LedPartitions(
     {
         foreach (Lease lease in leases.Where(l => l.Partition.Partition < topic.Partitions && Find(l.Partition) is null))
         {
-            _writers[lease.Partition] = Create(topic, lease, DropCommitted(lease, recovered?.GetValueOrDefault(lease.GroupId) ?? []));
+            Announce(_writers[lease.Partition] = Create(topic, lease, DropCommitted(lease, recovered?.GetValueOrDefault(lease.GroupId) ?? [])));
         }
         foreach (TopicPartition partition in PartitionsOf(topic).Where(p => Find(p) is null))
         {
@@ -75,7 +78,7 @@ internal sealed class LedPartitions(
         foreach ((long epoch, ReadOnlyMemory<byte> batch) in tail)
         {
             RecordBatchView view = new(batch.Span);
-            recovered.Add(new RecoveredBatch(epoch, view.BaseOffset, view.RecordCount, services.Slabs.Copy(batch.Span)));
+            recovered.Add(new RecoveredBatch(epoch, view.BaseOffset, view.OffsetCount, services.Slabs.Copy(batch.Span)));
         }
         return Replace(topic, lease, recovered, durability);
     }
@@ -88,7 +91,16 @@ internal sealed class LedPartitions(
             before.PassHeldTo(next);
             before.Close(BrokerErrorCode.Fenced, "The partition's lease has a new epoch. Retry.");
         }
-        return _writers[lease.Partition] = next;
+        Announce(_writers[lease.Partition] = next);
+        return next;
+    }
+
+    private void Announce(PartitionWriter writer)
+    {
+        if (!writer.IsPlain)
+        {
+            NeedsKeeper?.Invoke();
+        }
     }
 
     /// <summary>Applies the settings of a topic.</summary>
@@ -99,6 +111,7 @@ internal sealed class LedPartitions(
             if (Find(partition) is { } writer)
             {
                 writer.Config = topic.Config;
+                Announce(writer);
             }
         }
     }

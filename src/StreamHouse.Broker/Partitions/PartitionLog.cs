@@ -109,6 +109,9 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, F
         List<BufferSlice> batches = [];
         bytes = 0;
         uncompressedBytes = 0;
+
+        // The index of a slice has 32 bits for an offset. The gaps of a mirror can be longer.
+        end = Math.Min(end, SealedEnd + int.MaxValue);
         for (int i = Tail.Find(SealedEnd); i < Tail.Count && Tail[i].EndOffset <= end && bytes < bytesMax; i++)
         {
             BufferSlice slice = Tail[i].Slice;
@@ -161,6 +164,11 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, F
         for (int i = Tail.Find(offset); i < Tail.Count && Tail[i].EndOffset <= end; i++)
         {
             BufferSlice slice = Tail[i].Slice;
+            if (fetch.Bytes == 0 && new RecordBatchView(slice.Span).RecordCount == 0)
+            {
+                // Some clients make no progress with a response that has only the empty batches of a gap.
+                continue;
+            }
             bool fits = fetch.Bytes + (long)slice.Length <= bytesMax && (fetch.Hold is null || fetch.Hold.MayEnter(slice.Owner));
             if (!fits && !(wholeFirst && fetch.Bytes == 0))
             {

@@ -1,5 +1,6 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Partitions;
 
@@ -30,7 +31,9 @@ internal sealed partial class PartitionWriter
         lock (_lock)
         {
             _watched = false;
-            string what = _producers.LoadRequested ? "The state of the partition's producers could not be read" : "There was no space for the batch";
+            string what = _producers.LoadRequested ? "The state of the partition's producers could not be read"
+                : Config.Merge != MergeKind.None && Merges is null ? "The state of the partition's keys was not loaded"
+                : "There was no space for the batch";
             AppendResult refusal = _services.Admission.RefuseWaiting($"{what} within {_services.AppendTimeouts.WaitMax.TotalSeconds:0.#} s");
             for (int refused = _queue.RefuseOverdue(refusal); refused > 0; refused--)
             {

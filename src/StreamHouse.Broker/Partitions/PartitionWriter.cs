@@ -48,6 +48,8 @@ internal sealed partial class PartitionWriter : IReadablePartition
         Holder = lease.Holder ?? Guid.Empty;
         Group = lease.GroupId;
         _config = topic.Config;
+        (_gate, _gateTurn) = (lease.Gate, lease.GateTurn);
+        _tombstoneFence = topic.Config.Merge == MergeKind.None ? long.MaxValue : 0;
         _queue = new AppendQueue(this, services.Memory, services.AppendTimeouts, services.Clock);
         _log = new PartitionLog(lease, services.Memory, _lock, services.Latch);
         lock (_lock)
@@ -151,7 +153,9 @@ internal sealed partial class PartitionWriter : IReadablePartition
         prepared = prepared with { ArrivedAt = arrivedAt, Acks = mustWait ? Acks.All : prepared.Acks };
         try
         {
-            Task<AppendResult> answer = AppendPrepared(prepared.Transaction is { } claim ? StartCheck(prepared, claim) : prepared);
+            Task<AppendResult> answer = Config.Merge != MergeKind.None && new RecordBatchView(prepared.Batch.Span).IsTransactional
+                ? Refuse(AppendResult.Refused(BrokerErrorCode.InvalidRecord, $"'{Topic}' is active-active, so it takes no transactions."))
+                : AppendPrepared(prepared.Transaction is { } claim ? StartCheck(prepared, claim) : prepared);
             prepared.Trace?.EndWith(answer);
             return answer;
         }

@@ -27,7 +27,7 @@ internal readonly record struct TailEntry(TailEntryKind Kind, long Epoch, long O
     private const byte Version = 1;
 
     /// <summary>The offset after a batch's last record.</summary>
-    public long EndOffset => Offset + new RecordBatchView(Batch.Span).RecordCount;
+    public long EndOffset => Offset + new RecordBatchView(Batch.Span).OffsetCount;
 
     /// <exception cref="InvalidOperationException">A newer program wrote the entry.</exception>
     public static TailEntry Decode(ReadOnlyMemory<byte> entry)

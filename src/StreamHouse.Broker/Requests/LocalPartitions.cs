@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Broker.Remote;
@@ -110,6 +111,12 @@ internal sealed class LocalPartitions(
     public Task<long> DeleteRecordsAsync(TopicPartition partition, long offset, CancellationToken ct) => StorageFaults.TranslateAsync(() =>
     {
         PartitionWriter writer = RequireLed(partition);
+        if (writer.Gate == WriteGate.Copying || writer.Config.Merge != MergeKind.None)
+        {
+            throw new BrokerException(BrokerErrorCode.TopicReadOnly, writer.Config.Merge == MergeKind.None
+                ? $"'{writer.Topic}' is a mirror. Trim its source, and it follows."
+                : $"'{writer.Topic}' is active-active, so it cannot be trimmed. The regions would differ.");
+        }
         return _logStarts.AdvanceAsync(writer, uploaderOf(writer), offset, ct);
     });
 

@@ -19,6 +19,9 @@ internal abstract class StoredPartitions(Guid clusterId, string? agentGroup, Bro
     /// <summary>See <see cref="IPartitions.NewProducerIdAsync"/>.</summary>
     public Task<long> NewProducerIdAsync(CancellationToken ct) => StorageFaults.TranslateAsync(() => _producerIds.NextAsync(ct));
 
+    /// <summary>See <see cref="ProducerIds.SkipBelow"/>.</summary>
+    public void SkipProducerIdsBelow(long floor) => _producerIds.SkipBelow(floor);
+
     /// <summary>See <see cref="IPartitions.WriteMarkerAsync"/>.</summary>
     public Task WriteMarkerAsync(TopicPartition partition, TransactionMarker marker, CancellationToken ct) => markers.SendAsync(partition, marker, ct);
 

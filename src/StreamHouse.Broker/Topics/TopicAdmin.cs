@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Convergence;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Metadata;
@@ -34,6 +35,9 @@ internal sealed class TopicAdmin(
 
     /// <summary>Places the replicas of new partitions. Null for a unified server.</summary>
     public ReplicaRules? Replicas { get; init; }
+
+    /// <summary>Checks the settings of active-active topics.</summary>
+    public required RegionRules Regions { get; init; }
 
     public Durability DurabilityDefault => Replicas is null ? options.DurabilityDefault : Replicas.IsDefault ? Durability.Quorum : Durability.Object;
 
@@ -78,7 +82,23 @@ internal sealed class TopicAdmin(
     }
 
     /// <summary>Serves a branch whose rows are stored.</summary>
-    public Task FinishBranchAsync(TopicDescription topic, TopicDescription? replaced, int? factor, CancellationToken ct) => AnswerAsync(
+    public Task FinishBranchAsync(TopicDescription topic, TopicDescription? replaced, int? factor, CancellationToken ct) =>
+        AddAsync(topic, replaced, factor, placed => metadata.FinishBranchAsync(topic, replaced?.Id, placed, CancellationToken.None), ct);
+
+    /// <summary>Changes a topic with a transaction of the caller, and serves the topic that it returns.</summary>
+    public Task ApplyAsync(TopicId id, Func<TopicDescription, Task<TopicDescription>> change, CancellationToken ct) => AnswerAsync(
+        ChangeAsync(async () =>
+        {
+            TopicDescription changed = await change(Require(id));
+            _sync.Configure(changed with { Partitions = Require(id).Partitions });
+            await _sync.OpenAsync(changed);
+            return changed;
+        }),
+        ct);
+
+    /// <summary>Checks a new topic, lets the caller store it with its replicas, and serves it in place of <paramref name="replaced"/>.</summary>
+    public Task AddAsync(
+        TopicDescription topic, TopicDescription? replaced, int? factor, Func<List<ReplicaSet>?, Task> store, CancellationToken ct) => AnswerAsync(
         LedAsync(ChangeAsync(async () =>
         {
             List<ReplicaSet>? placed = PlanBranch(topic, replaced, factor);
@@ -86,16 +106,17 @@ internal sealed class TopicAdmin(
             await _sync.OpenAsync(topic);
             return topic;
 
-            Task FinishAsync() => metadata.FinishBranchAsync(topic, replaced?.Id, placed, CancellationToken.None);
+            Task FinishAsync() => store(placed);
         })),
         ct);
 
-    private TopicDescription CheckNew(string name, int? partitionCount, Durability? durability, TopicConfig config, TopicDescription? replaced)
+    /// <summary>Checks a new topic that may take the place of another.</summary>
+    public TopicDescription CheckNew(string name, int? partitionCount, Durability? durability, TopicConfig config, TopicDescription? replaced)
     {
         CheckName(name, replaced);
         int count = partitionCount ?? settings.Current.PartitionsDefault ?? options.PartitionsDefault;
         ThrowIfTooMany(count, count - (replaced?.Partitions ?? 0));
-        TopicDescription topic = new(default, name, count, durability ?? DurabilityDefault, Claim(config), default);
+        TopicDescription topic = new(default, name, count, durability ?? DurabilityDefault, Claim(Regions.CheckNew(config)), default);
         DurabilityRules rules = DurabilityRules.Of(topic.Durability);
         if (Replicas is null && rules.IsReplicated)
         {
@@ -195,7 +216,8 @@ internal sealed class TopicAdmin(
         return true;
     }
 
-    private List<ReplicaSet>? PlanAdded(TopicDescription topic, int count, IReadOnlyList<IReadOnlyList<int>>? lists)
+    /// <summary>Checks new partitions, and places their replicas.</summary>
+    public List<ReplicaSet>? PlanAdded(TopicDescription topic, int count, IReadOnlyList<IReadOnlyList<int>>? lists)
     {
         CheckAdded(topic, count);
         return DurabilityRules.Of(topic.Durability).IsReplicated ? Replicas!.PlaceAdded(topic.Id, count - topic.Partitions, lists) : null;
@@ -218,7 +240,8 @@ internal sealed class TopicAdmin(
             TopicDescription present = Require(id);
 
             // The metadata applies the change: another server may have changed other settings a moment ago.
-            TopicConfig config = await metadata.ChangeTopicConfigAsync(id, stored => Claim(change(stored)), CancellationToken.None);
+            TopicConfig config = await metadata.ChangeTopicConfigAsync(
+                id, stored => Claim(Regions.CheckChange(stored, change(stored))), CancellationToken.None);
             TopicDescription changed = present with { Config = config };
             _sync.Configure(changed);
             return changed;
@@ -303,6 +326,11 @@ internal sealed class TopicAdmin(
     private void CheckAdded(TopicDescription topic, int count)
     {
         int present = topic.Partitions;
+        if (topic.Config.Merge != MergeKind.None)
+        {
+            throw new BrokerException(
+                BrokerErrorCode.InvalidPartitions, $"Topic '{topic.Name}' is active-active, so it gets no new partitions. Its keys would move.");
+        }
         if (count <= present)
         {
             throw new BrokerException(

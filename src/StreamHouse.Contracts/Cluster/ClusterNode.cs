@@ -35,6 +35,9 @@ public sealed record Session(Guid Incarnation, string AgentId, IReadOnlyDictiona
     /// <summary>Whether the program respects holds, and can read branches. False by default, like <see cref="KnowsQuorums"/>.</summary>
     public bool KnowsCheckpoints { get; init; }
 
+    /// <summary>Whether the process refuses appends to mirrors and sealed topics, and merges those to active-active topics.</summary>
+    public bool KnowsRegions { get; init; }
+
     /// <summary>See <see cref="ReplicaHolder.Id"/>. 0 for a process that holds no replicas.</summary>
     public int Holder { get; init; }
 

@@ -11,11 +11,20 @@ public static class LinkFacts
     /// <summary>Of a sealed topic: <c>partition:offset</c> for each partition that will get no more records.</summary>
     public const string FinalOffsets = "streamhouse.final.offsets";
 
+    /// <summary>Of a sealed topic: the number of its partitions.</summary>
+    public const string FinalPartitions = "streamhouse.final.partitions";
+
+    /// <summary>Of a mirror, also a promoted one: one more than the same number of its source.</summary>
+    public const string Generation = "streamhouse.mirror.generation";
+
     /// <summary>Of a mirror, also a promoted one: the id of its source topic.</summary>
     public const string MirrorOf = "streamhouse.mirror.of";
 
     /// <summary>Of a promoted mirror: <c>partition:offset:epoch</c>, with the source's epoch of the last copied batch.</summary>
     public const string PromotedOffsets = "streamhouse.promoted.offsets";
+
+    /// <summary>Of a promoted mirror: the time of the promotion, in ms since 1970.</summary>
+    public const string PromotedAt = "streamhouse.promoted.at";
 
     /// <summary>Of an active-active topic: its replica id, or <see cref="Outdated"/>.</summary>
     public const string Replica = "streamhouse.replica";

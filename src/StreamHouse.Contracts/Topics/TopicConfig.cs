@@ -60,7 +60,7 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
         IsCleanupPaused = this[CleanupPausedName] == "true";
         IsSealed = this[SealedName] == "true";
         Merge = Enum.Parse<MergeKind>(this[MergeName], ignoreCase: true);
-        Regions = [.. TopicSetting.Items(this[RegionsName]).Order(StringComparer.Ordinal)];
+        Regions = [.. TopicSetting.Items(this[RegionsName].ToLowerInvariant()).Order(StringComparer.Ordinal)];
         Partitioner = KeyPartitioner.FindHash(this[PartitionerName]) ?? KeyHash.Murmur2;
         RetentionMs = Number("retention.ms");
         RetentionBytes = Number("retention.bytes");
@@ -107,7 +107,7 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
     /// <summary><c>streamhouse.merge</c>: how an active-active topic resolves concurrent writes.</summary>
     public MergeKind Merge { get; }
 
-    /// <summary><c>streamhouse.regions</c>: the regions of an active-active topic, ordered by name.</summary>
+    /// <summary><c>streamhouse.regions</c>: the regions of an active-active topic, in lower case and in order.</summary>
     public ImmutableArray<string> Regions { get; }
 
     /// <summary><c>streamhouse.partitioner</c>: how keys map to partitions, unless the producer chooses.</summary>

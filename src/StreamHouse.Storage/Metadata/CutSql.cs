@@ -33,6 +33,7 @@ internal static class CutSql
         ClusterVersion.Raise(session);
         RepairSql.LockMilestone(session, milestone);
         DropTails(session, tails);
+        MirrorSql.EndReplicas(session, topic: null);
         Store(
             session, LeaseSql.List(session).FindAll(
                 l => !l.TopicDeleted && (l.OpenTransactions.Count > 0 || l.Replicas is not null || tails.Ends.ContainsKey(l.GroupId))),
@@ -59,6 +60,7 @@ internal static class CutSql
                 TransactionSql.TryChange(session, group, ForcedAbort.Of(open));
             }
         }
+        MirrorSql.EndReplicas(session, partition.Topic);
         HashSet<long> producers = [.. plan.Producers];
         IEnumerable<CommitVerdict> verdicts = TransactionSql.List(session, group, onlyUnfinished: false)
             .Where(row => row.IsCommitted && producers.Contains(row.Producer.Id))

@@ -41,7 +41,7 @@ internal static class GroupSql
               FROM topics t WHERE t.id = @topic AND t.deleted_at IS NULL AND t.partitions > @partition
             ON CONFLICT (group_id, topic_id, partition) DO UPDATE SET
               "offset" = excluded."offset", leader_epoch = excluded.leader_epoch, metadata = excluded.metadata, committed_at = excluded.committed_at,
-              turn = CASE WHEN excluded.turn > group_offsets.turn THEN excluded.turn ELSE group_offsets.turn END
+              turn = CASE WHEN excluded.turn > group_offsets.turn THEN excluded.turn ELSE group_offsets.turn END, copied = 0
             """,
             order, ["@group", "@topic", "@partition", "@offset", "@epoch", "@metadata", "@committedAt"],
             (i, values) =>

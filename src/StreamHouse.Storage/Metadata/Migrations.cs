@@ -14,6 +14,7 @@ internal static class Migrations
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
         DeletedObjects, Merging, SessionFaults, Usage, References, Access, PartitionTransactions,
         TransactionalIds, Compaction, OffsetTurns, Owner, Repairs, ImplicitTransactions, BrokerIds, RaftClusters, Quorums, Checkpoints,
+        Regions,
     ];
 
     /// <summary>The schema version of this program.</summary>
@@ -27,6 +28,9 @@ internal static class Migrations
 
     /// <summary>The first version with holds and branches.</summary>
     public static int WithCheckpoints => Array.IndexOf(Steps, Checkpoints) + 1;
+
+    /// <summary>The first version with mirrors, seals and active-active topics.</summary>
+    public static int WithRegions => Array.IndexOf(Steps, Regions) + 1;
 
     /// <summary>The tables of the current schema.</summary>
     public static string[] TableNames(SqlDialect dialect) =>
@@ -505,5 +509,57 @@ internal static class Migrations
         "UPDATE topics SET kept_in = 0 WHERE deleted_at IS NOT NULL",
         "ALTER TABLE partition_leases ADD COLUMN own_from bigint NOT NULL DEFAULT 0",
         "ALTER TABLE sessions ADD COLUMN knows_checkpoints integer NOT NULL DEFAULT 0",
+    ];
+
+    // See MirrorSql, GateSql and LinkProgressSql. "promoted_partitions" is 0 until the promotion.
+    private static string[] Regions(SqlDialect d) =>
+    [
+        "ALTER TABLE partition_leases ADD COLUMN gate integer NOT NULL DEFAULT 0",
+        "ALTER TABLE partition_leases ADD COLUMN gate_turn bigint NOT NULL DEFAULT 0",
+        "ALTER TABLE group_offsets ADD COLUMN copied integer NOT NULL DEFAULT 0",
+        "ALTER TABLE sessions ADD COLUMN knows_regions integer NOT NULL DEFAULT 0",
+        $"CREATE TABLE mirrors (topic_id {d.UuidType} PRIMARY KEY, version bigint NOT NULL, promoted_partitions integer NOT NULL, document text NOT NULL)",
+        $"CREATE TABLE mirror_patterns (id {d.UuidType} PRIMARY KEY, version bigint NOT NULL, document text NOT NULL)",
+        $"CREATE TABLE region_topics (topic_id {d.UuidType} PRIMARY KEY, version bigint NOT NULL, replica bigint NOT NULL, document text NOT NULL)",
+        $"""
+        CREATE TABLE mirror_epochs (
+            topic_id    {d.UuidType} NOT NULL,
+            partition   integer NOT NULL,
+            epoch       integer NOT NULL,
+            from_offset bigint NOT NULL,
+            PRIMARY KEY (topic_id, partition, epoch))
+        """,
+        $"""
+        CREATE TABLE mirror_promotions (
+            topic_id      {d.UuidType} NOT NULL,
+            partition     integer NOT NULL,
+            "offset"      bigint NOT NULL,
+            source_epoch  integer NOT NULL,
+            source_offset bigint NOT NULL,
+            PRIMARY KEY (topic_id, partition))
+        """,
+        $"""
+        CREATE TABLE link_reports (
+            topic_id      {d.UuidType} NOT NULL,
+            partition     integer NOT NULL,
+            link          text NOT NULL,
+            lease_epoch   bigint NOT NULL,
+            state         text NOT NULL,
+            "offset"      bigint NOT NULL,
+            source_offset bigint NOT NULL,
+            complete_at   bigint NOT NULL,
+            reported_at   bigint NOT NULL,
+            problem       text,
+            PRIMARY KEY (topic_id, partition, link)){d.HotTable}
+        """,
+        $"""
+        CREATE TABLE tombstone_fences (
+            topic_id     {d.UuidType} NOT NULL,
+            partition    integer NOT NULL,
+            "offset"     bigint NOT NULL,
+            candidate    bigint NOT NULL,
+            candidate_at bigint NOT NULL,
+            PRIMARY KEY (topic_id, partition))
+        """,
     ];
 }

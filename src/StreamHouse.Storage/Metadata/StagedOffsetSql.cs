@@ -46,7 +46,7 @@ internal static class StagedOffsetSql
               FROM topics t WHERE t.id = @topic AND t.deleted_at IS NULL AND t.partitions > @partition
             ON CONFLICT (group_id, topic_id, partition, producer_id) DO UPDATE SET
               "offset" = excluded."offset", leader_epoch = excluded.leader_epoch, metadata = excluded.metadata, staged_at = excluded.staged_at,
-              turn = excluded.turn
+              turn = excluded.turn, copied = 0
             """,
             offsets, ["@producer", "@group", "@topic", "@partition", "@offset", "@epoch", "@metadata", "@stagedAt"],
             (offset, values) =>

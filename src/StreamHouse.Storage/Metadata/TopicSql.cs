@@ -38,6 +38,10 @@ internal static class TopicSql
     /// <summary>Adds the rows of a topic and of its leases.</summary>
     public static bool Insert(SqlSession session, TopicDescription topic, long version)
     {
+        if (topic.Config.IsSealed || topic.Config.Merge != MergeKind.None)
+        {
+            MirrorSql.RequireKnown(session);
+        }
         session.Execute(
             """
             INSERT INTO topics (id, name, partitions, durability, config, created_at, agent_group, changed)
@@ -82,6 +86,10 @@ internal static class TopicSql
             .SingleOrDefault() ?? throw Unknown(topic);
         Dictionary<string, string> stored = SqlJson.Read(text);
         TopicConfig config = change(ReadConfig(stored));
+        if (config.IsSealed && !ReadConfig(stored).IsSealed)
+        {
+            MirrorSql.RequireKnown(session);
+        }
         session.Execute(
             "UPDATE topics SET config = @config, agent_group = @group, changed = @version WHERE id = @id",
             ("@config", SqlJson.Write(config.Overrides.Concat(stored.Where(IsOfNewerVersion)))), ("@group", config.AgentGroup),
@@ -89,7 +97,21 @@ internal static class TopicSql
         return config;
     }
 
+    public static TopicConfig? FindConfig(SqlSession session, TopicId topic) => session.Query(
+        "SELECT config FROM topics WHERE id = @id AND deleted_at IS NULL", row => ReadConfig(SqlJson.Read(row.Text(0))), ("@id", topic.Value))
+        .SingleOrDefault();
+
     public static bool AddPartitions(SqlSession session, TopicId topic, int partitions)
+    {
+        Grow(session, topic, partitions);
+        string? obstacle = MirrorSql.IsCopying(session, topic) ? "is a mirror. Add the partitions at its source"
+            : FindConfig(session, topic)!.IsSealed ? "is sealed, so it gets no new partitions"
+            : null;
+        return obstacle is null ? true : throw new BrokerException(BrokerErrorCode.TopicReadOnly, $"The topic {obstacle}.");
+    }
+
+    /// <summary>Adds partitions to any topic. Returns the number that it had before.</summary>
+    public static int Grow(SqlSession session, TopicId topic, int partitions)
     {
         long version = ClusterVersion.Raise(session);
         (string name, int current) = session.Query(
@@ -103,7 +125,7 @@ internal static class TopicSql
         session.Execute("UPDATE topics SET partitions = @new, changed = @version WHERE id = @id",
             ("@new", partitions), ("@version", version), ("@id", topic.Value));
         AddLeases(session, topic, name, current, partitions, version);
-        return true;
+        return current;
     }
 
     public static bool Delete(SqlSession session, TopicId topic)

@@ -90,7 +90,7 @@ internal static class RestoredTables
             int count = topic.Max(found => found.Partition.Partition) + 1;
             if (known.Contains(topic.Key))
             {
-                TopicSql.AddPartitions(session, topic.Key, count);
+                _ = MirrorSql.Grow(session, topic.Key, count, replicas: null) || TopicSql.Grow(session, topic.Key, count) > 0;
                 continue;
             }
 
@@ -118,7 +118,7 @@ internal static class RestoredTables
     {
         string ofTopics = $"WHERE topic_id IN (SELECT id FROM topics WHERE {topics})";
         List<Guid> objects = session.Query($"SELECT DISTINCT object_id FROM segments {ofTopics}", static row => row.Guid(0));
-        foreach ((string table, _) in BranchSql.Copied)
+        foreach (string table in BranchSql.Copied.Select(copied => copied.Table).Concat(MirrorSql.Tables))
         {
             session.Execute($"DELETE FROM {table} {ofTopics}");
         }

@@ -22,7 +22,7 @@ internal static class EnginePatches
         // Appends
         new(AcknowledgeUnsequenced, "AppendSequencer", "«»switch (services.Admission.Admit(",
             "if (request.Acks == Acks.Leader) { answer = Task.FromResult(Acknowledge(log.End, view.RecordCount, -1)); return true; }"),
-        new(ServeAboveHighWatermark, "AppendSequencer", "«»CountSequenced(count, stored.Length);", "log.Show(log.End, stored.Length);"),
+        new(ServeAboveHighWatermark, "AppendSequencer", "«»CountSequenced(new RecordBatchView(", "log.Show(log.End, stored.Length);"),
         new(AdvanceSequenceBeforeDurability, "AppendSequencer", "pending.BaseOffset == originalOffset", "false"),
         new(AnswerDuplicateWithNewOffset, "AppendSequencer", "AnswerDuplicate(original, count, request.Acks)",
             "Task.FromResult(Acknowledge(log.End, count, -1))"),

@@ -1,0 +1,90 @@
+using StreamHouse.Broker.Async;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Following;
+
+/// <summary>This process's copy of the <see cref="LinkRows"/>, and the changes of single rows. The copy never goes back. Thread-safe.</summary>
+internal sealed class LinkBook
+{
+    private readonly IMirrorStore _store;
+    private readonly SharedCalls<bool, bool> _reads;
+    private volatile Copy _copy = new(LinkRows.None);
+
+    public LinkBook(IMirrorStore store)
+    {
+        _store = store;
+        _reads = new SharedCalls<bool, bool>(async requests =>
+        {
+            _copy = new Copy(await store.ReadLinksAsync(CancellationToken.None));
+            return requests;
+        });
+    }
+
+    /// <summary>This process has changed a row. Handlers must be short.</summary>
+    public event Action? Changed;
+
+    public LinkRows Rows => _copy.Rows;
+
+    public StoredMirror? FindMirror(TopicId topic) => _copy.Mirrors.GetValueOrDefault(topic);
+
+    public StoredRegion? FindRegion(TopicId topic) => _copy.Regions.GetValueOrDefault(topic);
+
+    /// <summary>Reads all changes that were made before the call.</summary>
+    public async Task ReadAsync(CancellationToken ct)
+    {
+        Task read = _reads.AddAsync(true);
+        await read.EndsAsync(ct);
+        ct.ThrowIfCancellationRequested();
+        await read;
+    }
+
+    /// <summary>Reads a change that this process has just made, and lets it take effect.</summary>
+    public async Task NoteChangeAsync(CancellationToken ct)
+    {
+        await ReadAsync(ct);
+        Changed?.Invoke();
+    }
+
+    /// <summary>Changes a mirror. <paramref name="change"/> runs again if another process was faster.</summary>
+    /// <param name="offsets">Group offsets that are stored with the change.</param>
+    public async Task ChangeMirrorAsync(
+        TopicId topic, Func<StoredMirror, StoredMirror> change, CancellationToken ct, IReadOnlyList<CopiedOffset>? offsets = null)
+    {
+        while (FindMirror(topic) is { } present && change(present) is var changed && changed != present)
+        {
+            bool isStored = await _store.TryChangeMirrorAsync(changed, offsets ?? [], ct);
+            await NoteChangeAsync(ct);
+            if (isStored)
+            {
+                return;
+            }
+        }
+    }
+
+    /// <summary>Does the same for an active-active topic, whose row may be missing. Returns the newest row.</summary>
+    public async Task<StoredRegion> ChangeRegionAsync(TopicId topic, Func<StoredRegion, StoredRegion> change, CancellationToken ct)
+    {
+        for (bool isFirst = true; ; isFirst = false)
+        {
+            StoredRegion present = FindRegion(topic) ?? (isFirst ? StoredRegion.First(topic, default) : throw new IOException("The topic is deleted."));
+            if (change(present) is var changed && changed == present)
+            {
+                return present;
+            }
+            bool isStored = await _store.TryChangeRegionAsync(changed, ct);
+            await NoteChangeAsync(ct);
+            if (isStored)
+            {
+                return FindRegion(topic) ?? changed;
+            }
+        }
+    }
+
+    private sealed record Copy(LinkRows Rows)
+    {
+        public Dictionary<TopicId, StoredMirror> Mirrors { get; } = Rows.Mirrors.ToDictionary(m => m.Topic);
+
+        public Dictionary<TopicId, StoredRegion> Regions { get; } = Rows.Regions.ToDictionary(r => r.Topic);
+    }
+}

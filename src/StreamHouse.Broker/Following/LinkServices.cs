@@ -1,0 +1,45 @@
+using Microsoft.Extensions.Logging;
+using StreamHouse.Broker.Async;
+using StreamHouse.Broker.Links;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Topics;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Diagnostics;
+
+namespace StreamHouse.Broker.Following;
+
+/// <summary>What the mirrors and the active-active topics of a process share.</summary>
+/// <param name="AgentGroup">Empty for the default group, and for a unified server.</param>
+internal sealed record LinkServices(
+    BrokerPorts Ports, RegionOptions Options, TopicCatalog Catalog, BufferPool Buffers, BackgroundLoops Loops, string AgentGroup, ILogger Logger)
+{
+    public IMetadataStore Metadata => Ports.Metadata;
+
+    public TimeProvider Clock => Ports.Clock;
+
+    public LinkBook Book { get; } = new(Ports.Metadata);
+
+    /// <summary>All background work. The keeper waits for it at the stop.</summary>
+    public RunningTasks Tasks { get; } = new();
+
+    /// <summary>Says that this server lacks a link.</summary>
+    public static string ExplainMissing(string link) => $"This server has no link '{link}'. Add the setting Links:{link}:Address, and restart it.";
+
+    /// <summary>Finds a link that a request names.</summary>
+    /// <exception cref="BrokerException">There is none.</exception>
+    public (string Name, IRemoteLog Remote) RequireLink(string link) => Ports.Links.FirstOrDefault(
+        l => l.Key.Equals(link, StringComparison.OrdinalIgnoreCase)) is { Key: not null } found
+        ? (found.Key, found.Value)
+        : throw new BrokerException(
+            BrokerErrorCode.UnknownMirror,
+            ExplainMissing(link) + (Ports.Links.Count > 0 ? $" Its links are: {string.Join(", ", Ports.Links.Keys.Order(StringComparer.Ordinal))}." : ""));
+
+    /// <summary>Runs work in the background. After an exception it starts again.</summary>
+    public Task Start(Func<CancellationToken, Task> work, CancellationToken ct)
+    {
+        Task running = Loops.RunAsync(BackgroundLoop.Links, work, ct);
+        Tasks.Add(running);
+        return running;
+    }
+}

@@ -1,0 +1,38 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Mirrors;
+
+/// <summary>Decides which settings of a source a mirror takes. Those about the source's own servers stay local.</summary>
+internal static class FollowedSettings
+{
+    /// <summary>Returns the changes that give a topic the source's values. It leaves out values that this server does not accept.</summary>
+    public static List<TopicConfigChange> Compare(TopicConfig local, IReadOnlyDictionary<string, string>? source)
+    {
+        List<TopicConfigChange> changes = [];
+        foreach (TopicSetting setting in TopicSettings.All.Where(Follows))
+        {
+            if (source?.GetValueOrDefault(setting.Name) is { } text && TryParse(setting, text) is { } value && value != local[setting.Name])
+            {
+                changes.Add(new TopicConfigChange(setting.Name, value == setting.Default ? TopicConfigOperation.Reset : TopicConfigOperation.Set, value));
+            }
+        }
+        return changes;
+    }
+
+    private static bool Follows(TopicSetting setting) => setting.Name == TopicConfig.PartitionerName
+        || !(setting.Name.StartsWith("streamhouse.", StringComparison.Ordinal) || setting.Name == "min.insync.replicas"
+            || setting.Kind == TopicSettingKind.Replicas);
+
+    private static string? TryParse(TopicSetting setting, string text)
+    {
+        try
+        {
+            return text.Length > 100 ? null : setting.Parse(text);
+        }
+        catch (BrokerException)
+        {
+            return null;
+        }
+    }
+}

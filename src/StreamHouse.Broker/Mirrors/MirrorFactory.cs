@@ -1,0 +1,71 @@
+using StreamHouse.Broker.Following;
+using StreamHouse.Broker.Links;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Topics;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Mirrors;
+
+/// <summary>A topic of a source, with its settings and facts. These are null if the source lacks the API.</summary>
+internal sealed record MirrorSource(string ClusterId, RemoteTopic Topic, IReadOnlyDictionary<string, string>? Settings)
+{
+    /// <summary>Whether the source is a StreamHouse that can seal a topic.</summary>
+    public bool CanSeal => Settings?.ContainsKey(TopicConfig.SealedName) == true;
+
+    /// <summary>See <see cref="StoredMirror.Generation"/>. 0 if the topic has never been a mirror.</summary>
+    public long Generation => FactText.ReadNumber(Settings, LinkFacts.Generation) ?? 0;
+
+    /// <summary>Whether the topic is or was a mirror of a topic here.</summary>
+    public bool IsMirrorOf(TopicId topic) => Settings?.GetValueOrDefault(LinkFacts.MirrorOf) == topic.ToString();
+
+    /// <exception cref="BrokerException">The source has no such topic.</exception>
+    public static async Task<MirrorSource> ReadAsync(IRemoteLog remote, string name, CancellationToken ct)
+    {
+        RemoteCluster cluster = await remote.DescribeAsync([name], ct);
+        RemoteTopic topic = cluster.Topics.FirstOrDefault(t => t.Name == name) ?? throw new LinkException($"The source does not describe '{name}'.");
+        return topic.IsMissing ? throw new BrokerException(BrokerErrorCode.UnknownTopic, $"The source has no topic '{name}'.")
+            : topic.Problem is { } problem ? throw new LinkException(problem)
+            : new MirrorSource(cluster.ClusterId, topic, await remote.ReadSettingsAsync(name, ct));
+    }
+}
+
+/// <summary>Creates mirrors. Thread-safe.</summary>
+internal sealed class MirrorFactory(LinkServices services, TopicAdmin topics)
+{
+    // Far enough below 2^53, so that ids stay exact in programs that read them as doubles.
+    private const long ProducerIdSpan = 1L << 52;
+
+    public long DrawProducerIdBase() => StoredMirror.ProducerIdMin + (long)(services.Ports.Random.NextDouble() * ProducerIdSpan);
+
+    public StoredMirror Plan(TopicId topic, MirrorRequest request, MirrorSource source) => new(
+        topic, request.Link, source.Topic.Name, Follower.Shorten(source.ClusterId), source.Topic.Id, request.Groups ?? NamePattern.All)
+    {
+        CopiesAcls = request.CopiesAcls, BytesPerSecond = request.BytesPerSecond, Since = services.Clock.GetUtcNow(), Generation = source.Generation + 1,
+    };
+
+    /// <summary>Checks the topic that <see cref="CreateAsync"/> would create.</summary>
+    public TopicDescription Check(string name, MirrorRequest request, MirrorSource source, TopicDescription? replaced)
+    {
+        TopicConfig config = replaced?.Config.Without(TopicConfig.SealedName).Without(TopicConfig.CleanupPausedName) ?? TopicConfig.Default;
+        return topics.CheckNew(
+            name, source.Topic.Leaders.Count, replaced?.Durability ?? request.Durability, config.Apply(FollowedSettings.Compare(config, source.Settings)),
+            replaced);
+    }
+
+    /// <summary>Creates an empty mirror. It may take the place of a sealed topic or of another mirror.</summary>
+    public async Task<TopicId> CreateAsync(string name, MirrorRequest request, MirrorSource source, TopicDescription? replaced, CancellationToken ct)
+    {
+        TopicDescription topic = Check(name, request, source, replaced) with
+        {
+            Id = new TopicId(services.Ports.Random.NextGuid()), CreatedAt = services.Clock.GetUtcNow(),
+        };
+        (StoredMirror mirror, long producerIdBase) = (Plan(topic.Id, request, source), DrawProducerIdBase());
+        await topics.AddAsync(
+            topic, replaced, factor: null,
+            placed => services.Metadata.CreateMirrorAsync(topic, placed, mirror, replaced?.Id, producerIdBase, CancellationToken.None), ct);
+        await services.Book.NoteChangeAsync(ct);
+        return topic.Id;
+    }
+}

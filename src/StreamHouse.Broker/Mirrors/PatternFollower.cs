@@ -1,0 +1,60 @@
+using StreamHouse.Broker.Following;
+using StreamHouse.Broker.Links;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Mirrors;
+
+/// <summary>Creates the mirrors that a pattern asks for. Several processes may do that at once. Thread-safe.</summary>
+internal sealed class PatternFollower(LinkServices services, MirrorFactory factory)
+{
+    /// <summary>Creates the missing mirrors, and stores what it has seen.</summary>
+    /// <param name="pattern">The stored pattern.</param>
+    /// <param name="remote">Its link.</param>
+    /// <param name="cluster">All topics of the source.</param>
+    /// <param name="ct">Cancels the call.</param>
+    /// <returns>The mirrors of the matching topics.</returns>
+    public async Task<List<TopicId>> FollowAsync(StoredPattern pattern, IRemoteLog remote, RemoteCluster cluster, CancellationToken ct)
+    {
+        Func<string, bool> matches = NamePattern.Compile(pattern.Request.Pattern!);
+        (HashSet<string> before, List<string> seen, List<TopicId> mirrors, string? problem) = ([.. pattern.Seen], [], [], null);
+        foreach (RemoteTopic topic in cluster.Topics.Where(t => !t.Name.StartsWith("__", StringComparison.Ordinal) && matches(t.Name))
+            .OrderBy(t => t.Name, StringComparer.Ordinal))
+        {
+            try
+            {
+                if (!before.Contains(topic.Name))
+                {
+                    mirrors.Add(FindMirror(topic.Name, pattern) ?? await CreateAsync(pattern, remote, cluster, topic, ct));
+                }
+                seen.Add(topic.Name);
+            }
+            catch (Exception e) when (e is BrokerException or LinkException)
+            {
+                problem ??= Follower.Shorten($"'{topic.Name}' has no mirror: {e.Message}");
+            }
+        }
+        if (problem != pattern.Problem || !seen.SequenceEqual(pattern.Seen))
+        {
+            await services.Metadata.TryChangePatternAsync(pattern with { Seen = seen, Problem = problem }, ct);
+            await services.Book.NoteChangeAsync(ct);
+        }
+        return mirrors;
+    }
+
+    private TopicId? FindMirror(string name, StoredPattern pattern) =>
+        services.Catalog.Find(name) is { } local && services.Book.FindMirror(local.Id) is { } mirror
+        && mirror.Link == pattern.Request.Link && mirror.Source == name ? local.Id : null;
+
+    private async Task<TopicId> CreateAsync(StoredPattern pattern, IRemoteLog remote, RemoteCluster cluster, RemoteTopic topic, CancellationToken ct)
+    {
+        if (topic.Problem is { } problem)
+        {
+            throw new LinkException(problem);
+        }
+        factory.Check(topic.Name, pattern.Request, new MirrorSource(cluster.ClusterId, topic, null), replaced: null);
+        MirrorSource source = new(cluster.ClusterId, topic, await remote.ReadSettingsAsync(topic.Name, ct));
+        return await factory.CreateAsync(topic.Name, pattern.Request, source, replaced: null, ct);
+    }
+}

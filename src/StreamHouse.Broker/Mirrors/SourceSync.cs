@@ -1,0 +1,161 @@
+using StreamHouse.Broker.Async;
+using StreamHouse.Broker.Following;
+using StreamHouse.Broker.Links;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Topics;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Mirrors;
+
+/// <summary>
+/// Follows all of a link but its records: new topics, settings, partitions, group offsets, and the ends of promoted topics' sources. One caller at a
+/// time.
+/// </summary>
+internal sealed class SourceSync(
+    LinkServices services, string link, IRemoteLog remote, TopicAdmin topics, PatternFollower patterns, GroupCopier groups)
+{
+    private const int TopicsAtOnce = 16;
+
+    private OffsetSnapshot? _pending;
+    private string? _groupProblem;
+
+    /// <summary>Looks at the source once.</summary>
+    public async Task SyncAsync(List<StoredMirror> mirrors, CancellationToken ct)
+    {
+        await FollowPatternsAsync(ct);
+        List<StoredMirror> watched = mirrors.FindAll(m => m.Phase == MirrorPhase.Promoted ? !m.IsRetired : m is { IsPaused: false, Divergence: null });
+        if (watched.Count == 0)
+        {
+            return;
+        }
+        RemoteCluster cluster;
+        try
+        {
+            cluster = await remote.DescribeAsync([.. watched.Select(m => m.Source).Distinct()], ct);
+        }
+        catch (LinkException)
+        {
+            // The partitions report it.
+            return;
+        }
+        await ReadGroupsAsync(mirrors, ct);
+        ILookup<string, RemoteTopic> described = cluster.Topics.ToLookup(t => t.Name);
+        foreach (StoredMirror[] some in watched.Chunk(TopicsAtOnce))
+        {
+            await TaskWaits.AllAsync(some.Select(m => FollowAsync(m, cluster.ClusterId, described[m.Source].FirstOrDefault(), ct)));
+        }
+    }
+
+    /// <summary>Stores the group offsets that were read, if the mirrors have caught up.</summary>
+    public async Task StoreGroupsAsync(CancellationToken ct)
+    {
+        if (_pending is not { } snapshot)
+        {
+            return;
+        }
+        (string Topic, bool IsUseless)? laggard = await groups.FindLaggardAsync(snapshot, ct);
+        if (laggard is null)
+        {
+            await services.Metadata.CopyOffsetsAsync(snapshot.Offsets, ct);
+        }
+        _pending = laggard is { IsUseless: false } ? snapshot : null;
+    }
+
+    private async Task ReadGroupsAsync(List<StoredMirror> mirrors, CancellationToken ct)
+    {
+        try
+        {
+            if (_pending is null)
+            {
+                OffsetSnapshot snapshot = await groups.ReadAsync(mirrors, static _ => true, ct);
+                (_pending, _groupProblem) = (snapshot.Offsets.Count > 0 ? snapshot : null, snapshot.Problem);
+            }
+        }
+        catch (LinkException e)
+        {
+            _groupProblem = Follower.Shorten($"Group offsets do not follow. {e.Message}");
+        }
+    }
+
+    private async Task FollowPatternsAsync(CancellationToken ct)
+    {
+        RemoteCluster? cluster = null;
+        foreach (StoredPattern pattern in services.Book.Rows.Patterns.Where(
+            p => p.AgentGroup == services.AgentGroup && p.Request.Link.Equals(link, StringComparison.OrdinalIgnoreCase)))
+        {
+            try
+            {
+                cluster ??= await remote.DescribeAsync(topics: null, ct);
+                await patterns.FollowAsync(pattern, remote, cluster, ct);
+            }
+            catch (LinkException e) when (Follower.Shorten(e.Message) is var problem)
+            {
+                _ = problem == pattern.Problem || await services.Metadata.TryChangePatternAsync(pattern with { Problem = problem }, ct);
+            }
+        }
+    }
+
+    private async Task<bool> FollowAsync(StoredMirror mirror, string clusterId, RemoteTopic? topic, CancellationToken ct)
+    {
+        Func<StoredMirror, StoredMirror> change;
+        try
+        {
+            change = mirror.Phase == MirrorPhase.Promoted ? await WatchAsync(mirror, clusterId, topic, ct) : await CopyAsync(mirror, clusterId, topic, ct);
+        }
+        catch (Exception e) when (e is LinkException or BrokerException)
+        {
+            change = row => row.Phase == MirrorPhase.Promoted ? row : row with { SyncProblem = Follower.Shorten($"Settings do not follow. {e.Message}") };
+        }
+        await services.Book.ChangeMirrorAsync(mirror.Topic, row => row.Generation == mirror.Generation ? change(row) : row, ct);
+        return true;
+    }
+
+    private async Task<Func<StoredMirror, StoredMirror>> CopyAsync(StoredMirror mirror, string clusterId, RemoteTopic? topic, CancellationToken ct)
+    {
+        if (topic is not { Problem: null })
+        {
+            return static row => row;
+        }
+        if (HistoryCheck.Compare(mirror, clusterId, topic.Id, out bool isFinal) is { } other)
+        {
+            return row => isFinal ? row with { Divergence = other } : row;
+        }
+        if (topic.Leaders.Count > services.Catalog.Find(mirror.Topic)?.Partitions)
+        {
+            await topics.ApplyAsync(mirror.Topic, present => GrowAsync(present, topic.Leaders.Count), ct);
+        }
+        IReadOnlyDictionary<string, string>? settings = await remote.ReadSettingsAsync(mirror.Source, ct);
+        if (services.Catalog.Find(mirror.Topic) is { } local && FollowedSettings.Compare(local.Config, settings) is [_, ..] changes
+            && services.Book.FindMirror(mirror.Topic) is { Phase: not MirrorPhase.Promoted })
+        {
+            await topics.ChangeConfigAsync(mirror.Topic, changes, ct);
+        }
+        return row => row with { SyncProblem = mirror.Groups.Length > 0 ? _groupProblem : null };
+    }
+
+    private async Task<TopicDescription> GrowAsync(TopicDescription present, int partitions) =>
+        await services.Metadata.GrowMirrorAsync(present.Id, partitions, topics.PlanAdded(present, partitions, lists: null), CancellationToken.None)
+            ? present with { Partitions = partitions }
+            : present;
+
+    private async Task<Func<StoredMirror, StoredMirror>> WatchAsync(StoredMirror mirror, string clusterId, RemoteTopic? topic, CancellationToken ct)
+    {
+        if (topic is null or { IsMissing: false, Problem: not null })
+        {
+            return static row => row;
+        }
+        if (topic.IsMissing || HistoryCheck.Compare(mirror, clusterId, topic.Id, out _) is not null)
+        {
+            return static row => row with { IsRetired = true };
+        }
+        int count = Math.Min(topic.Leaders.Count, mirror.PromotedPartitions);
+        IReadOnlyList<long> ends = await remote.ReadEndsAsync([.. Enumerable.Range(0, count).Select(p => new RemotePartition(topic.Name, p))], ct);
+
+        // The facts come second. After a failback, the source's ends grow by this topic's own records.
+        MirrorSource source = new(clusterId, topic, await remote.ReadSettingsAsync(mirror.Source, ct));
+        return row => source.IsMirrorOf(mirror.Topic) && source.Generation > mirror.Generation ? row with { IsRetired = true }
+            : row.SourceEnds?.SequenceEqual(ends) == true ? row
+            : row with { SourceEnds = ends };
+    }
+}

@@ -1,0 +1,142 @@
+using StreamHouse.Broker.Convergence;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Producers;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Records;
+
+namespace StreamHouse.Broker.Partitions;
+
+/// <content>Appends to mirrors, sealed topics and active-active topics.</content>
+internal sealed partial class AppendSequencer
+{
+    /// <summary>Sequences a batch that a link has copied, if there is space.</summary>
+    /// <exception cref="BrokerException">The batch cannot be stored.</exception>
+    public AdmissionOutcome AppendOfLink(BufferSlice batch)
+    {
+        AdmissionOutcome outcome = Admit(batch.Length, out AppendResult refusal);
+        if (outcome == AdmissionOutcome.Admitted)
+        {
+            RecordBatchView view = new(batch.Span);
+            int uncompressed = view.Codec == CompressionCodec.None ? batch.Length : 0;
+            _ = Sequence(new AppendRequest(partition.Partition, batch, Acks.All) { UncompressedBytes = uncompressed }, view.OffsetCount, stamp: null);
+        }
+        return outcome == AdmissionOutcome.Refused ? throw new BrokerException(refusal.Error, refusal.Message!) : outcome;
+    }
+
+    /// <summary>Does the same with the merged records of another region.</summary>
+    public AdmissionOutcome AppendOfLink(MergedBatch merged)
+    {
+        BufferSlice batch = services.Slabs.Copy(merged.Build(new RecordBatchOptions(), partition.Config));
+        try
+        {
+            return AppendOfLink(batch);
+        }
+        finally
+        {
+            batch.Owner.Release();
+        }
+    }
+
+    // Null if the batch may go on.
+    private Task<AppendResult>? AnswerAtGate(in RecordBatchView batch, ProducerStamp? stamp)
+    {
+        if (batch.IsControl)
+        {
+            // A transaction can name a partition that has refused its batches. A marker would move the offsets of a mirror, or pass a final offset.
+            if (log.Transactions.FindOpen(batch.ProducerId) is not null)
+            {
+                return null;
+            }
+
+            // A batch of that transaction may still wait for its check, and find the gate open again.
+            if (stamp is { } marker && producers.Check(marker, out _) is SequenceCheck.Next or SequenceCheck.Unknown)
+            {
+                producers.NotePending(marker, log.End, NowMs);
+            }
+            return AcknowledgeWhenDurableAsync();
+        }
+
+        // A producer that has lost a response must learn that its batch is stored. Otherwise its program sends the records to the next cluster too.
+        if (partition.TakesProducers || (stamp is { } known && producers.Check(known, out _) == SequenceCheck.Duplicate))
+        {
+            return null;
+        }
+        services.Metrics.BatchRefused(BrokerErrorCode.TopicReadOnly);
+        return Task.FromResult(AppendResult.Refused(BrokerErrorCode.TopicReadOnly, partition.Config.IsSealed || partition.Gate != WriteGate.Copying
+            ? $"'{partition.Topic}' is sealed, so it takes no records. Write to the cluster that has promoted its mirror, or reset streamhouse.sealed."
+            : $"'{partition.Topic}' is a mirror, so it takes no records. Write to its source, or promote it."));
+    }
+
+    // The marker may repeat one that is still in flight.
+    private async Task<AppendResult> AcknowledgeWhenDurableAsync()
+    {
+        AppendResult answer = Acknowledge(log.End, 0, -1);
+        try
+        {
+            await partition.WaitForDurableAsync();
+            return answer;
+        }
+        catch (BrokerException e)
+        {
+            return AppendResult.Refused(e.Code, e.Message);
+        }
+    }
+
+    // The batch has passed the check of its sequence. The state changes only if the batch gets its offsets.
+    private bool TryMerge(in AppendRequest request, ProducerStamp? stamp, out Task<AppendResult> answer)
+    {
+        answer = null!;
+        if (partition.Merges is not { } state)
+        {
+            return false;
+        }
+        RecordBatchView view = new(request.Batch.Span);
+        BufferSlice? built = null;
+        try
+        {
+            using MergedBatch merged = state.MergeLocal(view, partition.Config, NowMs);
+            RecordBatchOptions options = new()
+            {
+                Codec = view.Codec, ProducerId = view.ProducerId, ProducerEpoch = view.ProducerEpoch, BaseSequence = view.BaseSequence,
+            };
+            built = services.Slabs.Copy(merged.Build(options, partition.Config));
+            AdmissionOutcome outcome = Admit(built.Value.Length, out AppendResult refusal);
+            if (outcome == AdmissionOutcome.Admitted)
+            {
+                answer = Sequence(request with { Batch = built.Value, UncompressedBytes = merged.Bytes }, merged.Count, stamp);
+                state.Commit(merged, log.End);
+            }
+            else if (outcome == AdmissionOutcome.Refused)
+            {
+                throw new BrokerException(refusal.Error, refusal.Message!);
+            }
+            return outcome == AdmissionOutcome.Admitted;
+        }
+        catch (BrokerException e)
+        {
+            services.Metrics.BatchRefused(e.Code);
+            if (e.Code.IsRetriable())
+            {
+                partition.Refused.Add(request.Batch.Span, Refuse(e.Code, e.Message));
+            }
+            answer = Task.FromResult(Refuse(e.Code, e.Message));
+            return true;
+        }
+        finally
+        {
+            built?.Owner.Release();
+        }
+    }
+
+    private AdmissionOutcome Admit(int bytes, out AppendResult refusal)
+    {
+        if (services.Admission.RefuseSize(partition.Durability, bytes) is { } tooLarge)
+        {
+            refusal = tooLarge;
+            return AdmissionOutcome.Refused;
+        }
+        return services.Admission.Admit(partition.Durability, bytes, out refusal);
+    }
+}

@@ -1,0 +1,230 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Storage.Metadata;
+
+/// <summary>
+/// Transactions on <c>mirrors</c>, <c>mirror_patterns</c> and <c>region_topics</c>. Each row has a JSON document. The columns beside it have what
+/// other transactions read or change, and they win over the document.
+/// </summary>
+internal static class MirrorSql
+{
+    /// <summary>The tables with rows of a topic.</summary>
+    public static readonly string[] Tables = ["mirrors", "mirror_epochs", "mirror_promotions", "link_reports", "region_topics", "tombstone_fences"];
+
+    private const string OfLiveTopics = "topic_id IN (SELECT id FROM topics WHERE deleted_at IS NULL)";
+    private const long RefreshOffsetsMs = 3_600_000;
+
+    public static LinkRows Read(SqlSession session) => new(
+        session.Query(
+            $"SELECT document, version, promoted_partitions FROM mirrors WHERE {OfLiveTopics} ORDER BY topic_id",
+            static row => JsonSerializer.Deserialize(row.Text(0), LinkJson.Default.StoredMirror)! with
+            {
+                Version = row.Long(1), PromotedPartitions = row.Int(2),
+            }),
+        session.Query(
+            "SELECT document, version FROM mirror_patterns ORDER BY id",
+            static row => JsonSerializer.Deserialize(row.Text(0), LinkJson.Default.StoredPattern)! with { Version = row.Long(1) }),
+        session.Query(
+            $"SELECT document, version, replica FROM region_topics WHERE {OfLiveTopics} ORDER BY topic_id",
+            static row => JsonSerializer.Deserialize(row.Text(0), LinkJson.Default.StoredRegion)! with { Version = row.Long(1), Replica = row.Long(2) }));
+
+    public static bool Create(
+        SqlSession session, TopicDescription topic, IReadOnlyList<ReplicaSet>? replicas, StoredMirror mirror, TopicId? replaced, long producerIdBase)
+    {
+        ClusterVersion.Raise(session);
+        if (replaced is { } present)
+        {
+            // Otherwise it could have acknowledged records that its branch lacks.
+            _ = IsCopying(session, present) || TopicSql.FindConfig(session, present)?.IsSealed == true
+                ? TopicSql.Delete(session, present)
+                : throw new BrokerException(BrokerErrorCode.InvalidRequest, $"'{topic.Name}' has become writable or was deleted, so it was not replaced.");
+        }
+        _ = replicas is null ? TopicSql.Create(session, topic) : ReplicaSql.CreateTopic(session, topic, replicas);
+        Insert(session, mirror, producerIdBase);
+        GateSql.BeginCopying(session, topic.Id, fromPartition: 0);
+
+        // Only a higher epoch tells clients that the offsets of this name have changed their meaning.
+        session.Execute(
+            "UPDATE partition_leases SET epoch = epoch + (SELECT count(*) * 2 FROM topics WHERE id = @replaced) WHERE topic_id = @id",
+            ("@replaced", replaced?.Value ?? Guid.Empty), ("@id", topic.Id.Value));
+        return true;
+    }
+
+    public static bool TurnInto(SqlSession session, StoredMirror mirror, Dictionary<int, long> finalOffsets, long producerIdBase)
+    {
+        ClusterVersion.Raise(session);
+        (string, object?) id = ("@id", mirror.Topic.Value);
+        if (GateSql.ReadFinalOffsets(session, mirror.Topic) is not { } stored || !stored.ToHashSet().SetEquals(finalOffsets)
+            || session.Scalar("SELECT partitions FROM topics WHERE id = @id", id) != stored.Count)
+        {
+            return false;
+        }
+        long version = session.Scalar("SELECT version FROM mirrors WHERE topic_id = @id", id) ?? 0;
+        Forget(session, mirror.Topic);
+        Insert(session, mirror with { Version = version }, producerIdBase);
+        TopicSql.ChangeConfig(session, mirror.Topic, static config => config.Without(TopicConfig.SealedName));
+        session.Execute(
+            """
+            INSERT INTO mirror_epochs (topic_id, partition, epoch, from_offset)
+            SELECT topic_id, partition, -1, 0 FROM partition_leases WHERE topic_id = @id AND end_offset > 0
+            """,
+            id);
+        session.Execute("UPDATE group_offsets SET copied = 1, leader_epoch = -1 WHERE topic_id = @id", id);
+        return true;
+    }
+
+    public static bool Grow(SqlSession session, TopicId topic, int partitions, IReadOnlyList<ReplicaSet>? replicas)
+    {
+        ClusterVersion.Raise(session);
+        if (!IsCopying(session, topic))
+        {
+            return false;
+        }
+        GateSql.BeginCopying(session, topic, TopicSql.Grow(session, topic, partitions));
+        return replicas is null || ReplicaSql.Place(session, topic, partitions, replicas);
+    }
+
+    public static bool TryChange(SqlSession session, StoredMirror mirror, IReadOnlyList<CopiedOffset> offsets)
+    {
+        (string, object?) id = ("@id", mirror.Topic.Value);
+        bool promotes = mirror is { Phase: MirrorPhase.Promoted, PromotedPartitions: 0 };
+        if (promotes)
+        {
+            ClusterVersion.Raise(session);
+        }
+        if (session.Execute(
+            "UPDATE mirrors SET document = @document, version = version + 1 WHERE topic_id = @id AND version = @version",
+            ("@document", JsonSerializer.Serialize(mirror, LinkJson.Default.StoredMirror)), id, ("@version", mirror.Version)) == 0)
+        {
+            return false;
+        }
+        CopyOffsets(session, offsets);
+        if (promotes)
+        {
+            session.Execute("UPDATE mirrors SET promoted_partitions = (SELECT partitions FROM topics WHERE id = @id) WHERE topic_id = @id", id);
+        }
+        return true;
+    }
+
+    public static bool TryForget(SqlSession session, TopicId topic)
+    {
+        ClusterVersion.Raise(session);
+        return session.Scalar(
+            """
+            SELECT 1 FROM mirrors WHERE topic_id = @id
+               AND (promoted_partitions = 0 OR promoted_partitions > (SELECT count(*) FROM mirror_promotions WHERE topic_id = @id))
+            """,
+            ("@id", topic.Value)) is null && Forget(session, topic);
+    }
+
+    public static bool Forget(SqlSession session, TopicId topic)
+    {
+        foreach (string table in Tables)
+        {
+            session.Execute($"DELETE FROM {table} WHERE topic_id = @id", ("@id", topic.Value));
+        }
+        return true;
+    }
+
+    public static bool CopyOffsets(SqlSession session, IReadOnlyList<CopiedOffset> offsets)
+    {
+        // The locks keep a promotion from passing between the check and the commit.
+        HashSet<TopicId> copying =
+        [
+            .. offsets.Select(o => o.Partition.Topic).Distinct().OrderBy(t => t.Value).Where(
+                t => session.LockShared("SELECT 1 FROM mirrors WHERE topic_id = @id AND promoted_partitions = 0", ("@id", t.Value))),
+        ];
+        session.ExecuteMany(
+            $"""
+            INSERT INTO group_offsets (group_id, topic_id, partition, "offset", leader_epoch, metadata, committed_at, copied)
+            VALUES (@group, @topic, @partition, @offset, -1, @metadata, {session.Dialect.Now}, 1)
+            ON CONFLICT (group_id, topic_id, partition) DO UPDATE SET
+              "offset" = excluded."offset", metadata = excluded.metadata, committed_at = excluded.committed_at
+             WHERE group_offsets.copied = 1
+               AND (group_offsets."offset" <> excluded."offset" OR coalesce(group_offsets.metadata, '') <> coalesce(excluded.metadata, '')
+                    OR group_offsets.committed_at < excluded.committed_at - {RefreshOffsetsMs})
+            """,
+            [.. offsets.Where(o => copying.Contains(o.Partition.Topic)).OrderBy(o => o.Group, StringComparer.Ordinal)
+                .ThenBy(o => o.Partition, TopicPartition.KeyOrder)],
+            ["@group", "@topic", "@partition", "@offset", "@metadata"],
+            static (o, values) =>
+                (values[0], values[1], values[2], values[3], values[4]) = (o.Group, o.Partition.Topic.Value, o.Partition.Partition, o.Offset, o.Metadata));
+        return true;
+    }
+
+    public static bool TryChange(SqlSession session, StoredPattern pattern) => session.Execute(
+        pattern.Version == 0
+            ? "INSERT INTO mirror_patterns (id, version, document) VALUES (@id, @version + 1, @document) ON CONFLICT (id) DO NOTHING"
+            : "UPDATE mirror_patterns SET document = @document, version = version + 1 WHERE id = @id AND version = @version",
+        ("@id", pattern.Id), ("@version", pattern.Version), ("@document", JsonSerializer.Serialize(pattern, LinkJson.Default.StoredPattern))) == 1;
+
+    public static int DeletePattern(SqlSession session, Guid id) => session.Execute("DELETE FROM mirror_patterns WHERE id = @id", ("@id", id));
+
+    public static bool TryChange(SqlSession session, StoredRegion region) => session.Execute(
+        region.Version == 0
+            ? """
+              INSERT INTO region_topics (topic_id, version, replica, document) VALUES (@id, @version + 1, @replica, @document)
+              ON CONFLICT (topic_id) DO NOTHING
+              """
+            : "UPDATE region_topics SET document = @document, replica = @replica, version = version + 1 WHERE topic_id = @id AND version = @version",
+        ("@id", region.Topic.Value), ("@version", region.Version), ("@replica", region.Replica),
+        ("@document", JsonSerializer.Serialize(region, LinkJson.Default.StoredRegion))) == 1;
+
+    /// <summary>Ends the replica id of one active-active topic, or of all, because their logs may have lost records.</summary>
+    public static void EndReplicas(SqlSession session, TopicId? topic)
+    {
+        string where = $"WHERE topic_id = coalesce(CAST(@id AS {session.Dialect.UuidType}), topic_id)";
+        session.Execute($"UPDATE region_topics SET replica = 0, version = version + 1 {where}", ("@id", topic?.Value));
+        session.Execute($"DELETE FROM tombstone_fences {where}", ("@id", topic?.Value));
+    }
+
+    /// <summary>Whether a topic is a mirror that is not promoted.</summary>
+    public static bool IsCopying(SqlSession session, TopicId topic) =>
+        session.Scalar("SELECT 1 FROM mirrors WHERE topic_id = @id AND promoted_partitions = 0", ("@id", topic.Value)) is not null;
+
+    /// <summary>Refuses a change while a server would accept any append. A stopped node of a cluster counts, because it can return.</summary>
+    public static void RequireKnown(SqlSession session)
+    {
+        if (session.Query(
+            $"""
+            SELECT agent_id FROM sessions WHERE knows_regions = 0
+            UNION ALL SELECT name FROM raft_nodes WHERE schema_version < {Migrations.WithRegions} AND state <> {(int)NodeState.Left}
+            """,
+            static row => row.Text(0)) is [string older, ..])
+        {
+            throw new BrokerException(
+                BrokerErrorCode.InvalidConfig, $"Server '{older}' has a version without mirrors, seals and active-active topics. Upgrade it.");
+        }
+    }
+
+    /// <summary>Refuses the session of such a server while a topic needs them.</summary>
+    public static void RefuseOlder(SqlSession session, Session process)
+    {
+        if (!process.KnowsRegions
+            && TopicSql.List(session).Find(t => t.Config.IsSealed || t.Config.Merge != MergeKind.None || IsCopying(session, t.Id)) is { } topic)
+        {
+            throw new BrokerException(BrokerErrorCode.InvalidConfig, $"Topic '{topic.Name}' is a mirror, sealed or active-active. Upgrade this server.");
+        }
+    }
+
+    private static void Insert(SqlSession session, StoredMirror mirror, long producerIdBase)
+    {
+        RequireKnown(session);
+        session.Execute(
+            "INSERT INTO mirrors (topic_id, version, promoted_partitions, document) VALUES (@id, @version, 0, @document)",
+            ("@id", mirror.Topic.Value), ("@version", mirror.Version + 1), ("@document", JsonSerializer.Serialize(mirror, LinkJson.Default.StoredMirror)));
+        session.Execute($"UPDATE producer_ids SET next_id = @base WHERE next_id < {StoredMirror.ProducerIdMin}", ("@base", producerIdBase));
+    }
+}
+
+/// <summary>The documents of <see cref="MirrorSql"/>. Their fields and numbers are stored, so they never change.</summary>
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+[JsonSerializable(typeof(StoredMirror))]
+[JsonSerializable(typeof(StoredPattern))]
+[JsonSerializable(typeof(StoredRegion))]
+internal sealed partial class LinkJson : JsonSerializerContext;
