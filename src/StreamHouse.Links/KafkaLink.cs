@@ -90,18 +90,18 @@ internal sealed class KafkaLink : IRemoteLog, IDisposable
 
     public async Task<IReadOnlyList<string>?> ListGroupsAsync(CancellationToken ct)
     {
+        if (!await AskAnyAsync(static c => Task.FromResult(c.Versions.Find(ApiKey.ListGroups) is not null), ct))
+        {
+            return null;
+        }
         await DescribeAsync([], ct);
         SortedSet<string> groups = new(StringComparer.Ordinal);
         long chars = 0;
         foreach (int[] some in _directory.Ids.Chunk(ConnectionPool.CallsMax / 4))
         {
             SourceAddress[] addresses = [.. some.Select(_directory.AddressOf)];
-            foreach (string[]? listed in await Task.WhenAll(addresses.Select(a => _pool.CallAsync(a, c => c.ListGroupsAsync(ct), ct))))
+            foreach (string[] listed in await Task.WhenAll(addresses.Select(a => _pool.CallAsync(a, c => c.ListGroupsAsync(ct), ct))))
             {
-                if (listed is null)
-                {
-                    return null;
-                }
                 chars += listed.Where(groups.Add).Sum(static g => (long)g.Length);
                 if (groups.Count > GroupsMax || chars > GroupCharsMax)
                 {

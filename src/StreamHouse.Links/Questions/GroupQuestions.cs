@@ -17,13 +17,9 @@ internal static class GroupQuestions
             : (KafkaErrorCode.None, SourceAddress.Of(response.Host, response.Port) ?? throw connection.Channel.Nonsense("It names no valid address."));
     }
 
-    /// <summary>Lists the broker's consumer groups. A group that only stores offsets has no protocol. Null if the broker lacks the API.</summary>
-    public static async Task<string[]?> ListGroupsAsync(this SourceConnection connection, CancellationToken ct)
+    /// <summary>Lists the broker's consumer groups. A group that only stores offsets has no protocol.</summary>
+    public static async Task<string[]> ListGroupsAsync(this SourceConnection connection, CancellationToken ct)
     {
-        if (connection.Versions.Find(ApiKey.ListGroups) is null)
-        {
-            return null;
-        }
         ListGroupsResponse response = await connection.CallAsync<ListGroupsRequest, ListGroupsResponse>(new(), ct);
         return response.ErrorCode != KafkaErrorCode.None
             ? throw connection.Refusal(response.ErrorCode)
