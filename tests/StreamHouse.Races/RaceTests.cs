@@ -22,6 +22,7 @@ public sealed class RaceTests(WidenedProduct product, ITestOutputHelper output) 
     [InlineData(Workload.RaftHost)]
     [InlineData(Workload.Client)]
     [InlineData(Workload.Quorum)]
+    [InlineData(Workload.Link)]
     public async Task Workload_finds_no_race(Workload workload)
     {
         for (int round = 0; round < (IsLong ? 4 : 1); round++)

@@ -9,6 +9,7 @@ public enum Workload
     RaftHost,
     Client,
     Quorum,
+    Link,
 
     /// <summary>One forced order instead of random pauses. See <see cref="Workloads.WriterChange"/>.</summary>
     WriterChange,

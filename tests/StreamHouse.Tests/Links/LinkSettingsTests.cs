@@ -1,0 +1,93 @@
+using System.Collections;
+using StreamHouse.Hosting;
+using StreamHouse.Hosting.Settings;
+using StreamHouse.Links.Settings;
+using StreamHouse.Services.Settings;
+
+namespace StreamHouse.Tests.Links;
+
+public sealed class LinkSettingsTests : IDisposable
+{
+    private const string Password = "very-secret";
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-links-").FullName;
+
+    [Fact]
+    public void File_variables_and_command_line_complete_one_link()
+    {
+        ServerSettings settings = Read(
+            """{ "Links": { "us-East": { "Address": "a:1, [::1]:2", "User": "file", "Timeout": "2s" } } }""",
+            new() { ["STREAMHOUSE_LINKS__US_EAST__PASSWORD"] = Password, ["STREAMHOUSE_LINKS__FAR_WEST__ADDRESS"] = "kafka_1:9092" },
+            "links:US-EAST:user=mirror", "Regions:SyncInterval=1s");
+
+        settings.GetNamed<SourceOptions>().ShouldBe(
+        [
+            ("far_west", new SourceOptions { Address = "kafka_1:9092" }),
+            ("us-East", new SourceOptions { Address = "a:1, [::1]:2", User = "mirror", Password = Password, Timeout = TimeSpan.FromSeconds(2) }),
+        ]);
+        settings.Warnings.ShouldBeEmpty();
+        EngineOptions.From(settings).Regions.SyncInterval.ShouldBe(TimeSpan.FromSeconds(1));
+    }
+
+    [Fact]
+    public void A_server_without_such_settings_has_no_link() => Read("{}", []).GetNamed<SourceOptions>().ShouldBeEmpty();
+
+    [Fact]
+    public void The_listing_and_the_text_of_a_link_hide_its_login()
+    {
+        ServerSettings settings = Read("{}", [], "Links:east:Address=a:1", "Links:east:User=mirror", $"Links:east:Password={Password}");
+
+        Dictionary<string, SettingInForce> rows = settings.InForce.ToDictionary(row => row.Setting.Key);
+        rows["Links:east:Address"].Shown.ShouldBe("a:1");
+        rows["Links:east:User"].Shown.ShouldBeNull();
+        rows["Links:east:Password"].Shown.ShouldBeNull();
+        rows["Links:east:Password"].Setting.EnvironmentVariable.ShouldBe("STREAMHOUSE_LINKS__EAST__PASSWORD");
+        rows["Links:east:Password"].ToString().ShouldNotContain(Password);
+        settings.GetNamed<SourceOptions>().Single().Options.ToString().ShouldBe("a:1");
+    }
+
+    [Theory]
+    [InlineData("Links:east:Pasword: there is no such setting", $"Links:east:Pasword={Password}")]
+    [InlineData("Links:Address: there is no such setting", "Links:Address=a:1")]
+    [InlineData("Links:a.b: a name must have", "Links:a.b:Address=a:1")]
+    [InlineData("Links:: a name must have", "Links::Address=a:1")]
+    [InlineData("would share their environment variables", "Links:a-b:Address=a:1", "Links:a_b:Address=a:1")]
+    [InlineData("Links:west:Address: a link needs host:port", "Links:west:Timeout=1s")]
+    [InlineData("Links:east:Address: a link needs host:port", $"Links:east:Address=mirror:{Password}@a:1")]
+    [InlineData("Links:east:Address: a link needs host:port", "Links:east:Address=a:1,b")]
+    [InlineData("Links:east:Address: a link needs host:port", "Links:east:Address=a:65536")]
+    [InlineData("Links:east:Mechanism: it must be", $"Links:east:Mechanism={Password}")]
+    [InlineData("Links:east:User: a login needs a user", $"Links:east:Password={Password}")]
+    [InlineData("Links:east:Password: a login needs", "Links:east:User=mirror")]
+    [InlineData("Links:east:PasswordPath: The file", "Links:east:User=mirror", "Links:east:PasswordPath=missing")]
+    [InlineData("Links:east:Tls: The file", "Links:east:TlsAuthorityPath=missing")]
+    [InlineData("Links:east:Tls: it is false", "Links:east:Tls=false", "Links:east:TlsAuthorityPath=missing")]
+    [InlineData("Links:east:Timeout: 1ms is out of range", "Links:east:Timeout=1ms")]
+    public void A_wrong_setting_is_refused_without_the_password(string expected, params string[] given)
+    {
+        string message = Should.Throw<InvalidSettingsException>(() => Read("{}", [], ["Links:east:Address=a:1", .. given])).Message;
+
+        message.ShouldContain(expected);
+        message.ShouldNotContain(Password);
+    }
+
+    [Fact]
+    public void A_misspelled_variable_is_a_warning() =>
+        Read("{}", new() { ["STREAMHOUSE_LINKS__EAST__ADRESS"] = "a:1" }).Warnings.ShouldHaveSingleItem().ShouldContain("EAST__ADRESS");
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    private ServerSettings Read(string file, Hashtable environment, params string[] assignments)
+    {
+        string path = Path.Combine(_folder, "streamhouse.json");
+        File.WriteAllText(path, file);
+        SettingValues values = new(StandardFeatures.Settings);
+        values.AddFile(path);
+        values.AddEnvironment(environment);
+        foreach (string[] pair in assignments.Select(a => a.Split('=', 2)))
+        {
+            values.Add(pair[0], new SettingValue(pair[1], "--set"));
+        }
+        return values.Bind();
+    }
+}
