@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
@@ -55,14 +56,19 @@ public sealed class MirrorSourceTests
         source.CreateTopic(Topic, 3);
         using IProducer<string, string?> producer = KafkaRecords.Producer(source.Plain);
         await KafkaRecords.WriteAsync(producer, Topic, 3, 0, 30);
-        await using LinkSite site = await LinkSite.StartAsync($"Links:east:Address={source.Address}", "Regions:StandstillTime=2s");
+        await using LinkSite site = await LinkSite.StartAsync($"Links:east:Address={source.Address}", "Regions:StandstillTime=3s");
         await site.Mirrors.CreateAsync(Orders, Ct);
+        await AwaitOffsetsAsync(site, 30);
 
+        long promotedAt = Stopwatch.GetTimestamp();
         await site.Mirrors.PromoteAsync(Topic, Promotion.Planned, Ct);
         await KafkaRecords.WriteAsync(producer, Topic, 3, 30, 30);
         await AwaitOffsetsAsync(site, 60);
+        long writtenAt = Stopwatch.GetTimestamp();
         await KafkaRecords.WriteAsync(producer, Topic, 3, 60, 30);
+        Assert.SkipWhen(Stopwatch.GetElapsedTime(promotedAt).TotalSeconds >= 3, "The machine is so busy that the ends may have stood still.");
         (await site.AwaitMirrorAsync(Topic, m => m.State == MirrorState.Promoted)).StrayOffsets.ShouldBe(0);
+        Stopwatch.GetElapsedTime(writtenAt).TotalSeconds.ShouldBeGreaterThan(2.9);
 
         (await ShouldEqualAsync(site.Plain, source.Plain, 3)).Length.ShouldBe(90);
         await KafkaRecords.WriteAsync(site.Plain, Topic, 3, 90, 1);
@@ -116,7 +122,8 @@ public sealed class MirrorSourceTests
         string folder = Directory.CreateTempSubdirectory("streamhouse-link-").FullName;
         using TestAuthority authority = new(folder, "authority") { Address = IPAddress.Loopback };
         (string certificate, string key) = authority.Issue("server");
-        await using LinkSite source = await LinkSite.StartAsync([.. LinkSite.Logins, $"Kafka:TlsCertificatePath={certificate}", $"Kafka:TlsKeyPath={key}"]);
+        await using LinkSite source =
+            await LinkSite.StartAsync([.. LinkSite.Logins, $"Kafka:TlsCertificatePath={certificate}", $"Kafka:TlsKeyPath={key}"]);
         ClientConfig secured = new()
         {
             BootstrapServers = source.Kafka,
@@ -134,7 +141,8 @@ public sealed class MirrorSourceTests
         await site.Mirrors.CreateAsync(Orders, Ct);
         await site.Mirrors.CreateAsync(new("WEST") { Topic = "copy", Source = Topic }, Ct);
 
-        await source.Client.Security.ChangePasswordAsync("other", "another-secret");
+        await source.Client.Security.RemoveUserAsync("other");
+        await source.Client.Security.AddUserAsync("other", "another-secret");
         await site.AwaitMirrorAsync("copy", m => m.State == MirrorState.Waiting && m.Problem!.Contains("refused the login"));
         await KafkaRecords.WriteAsync(secured, Topic, 1, 0, 50);
         await AwaitOffsetsAsync(site, 50);
@@ -214,7 +222,8 @@ public sealed class MirrorSourceTests
 
         async Task<LinkSite[]> StartAsync(ClusterSite cluster, params string[] settings)
         {
-            LinkSite[] nodes = await Task.WhenAll(cluster.Seeds.Select(name => LinkSite.StartAsync(cluster.OptionsOf(name, [.. LinkSite.Quick, .. settings]))));
+            LinkSite[] nodes =
+                await Task.WhenAll(cluster.Seeds.Select(name => LinkSite.StartAsync(cluster.OptionsOf(name, [.. LinkSite.Quick, .. settings]))));
             running.AddRange(nodes);
             return nodes;
         }

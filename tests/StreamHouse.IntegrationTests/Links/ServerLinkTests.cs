@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using Confluent.Kafka;
 using StreamHouse.Broker.Links;
@@ -109,16 +108,17 @@ public sealed class ServerLinkTests : IDisposable
     [Fact]
     public async Task A_connection_outlives_its_session()
     {
-        await using LinkSite source = await LinkSite.StartAsync([.. LinkSite.Logins, "Security:SessionLifetime=2s"]);
+        await using LinkSite source = await LinkSite.StartAsync([.. LinkSite.Logins, "Security:SessionLifetime=3s"]);
         using KafkaLink link = source.Link(Admin);
         await source.CreateTopicAsync("orders");
         RemoteTopic topic = (await link.DescribeAsync(["orders"], Ct)).Topics[0];
         using IRemoteBroker leader = await link.ConnectAsync(topic.Leaders[0].Broker, Ct);
 
-        for (long begun = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(begun) < TimeSpan.FromSeconds(3);)
+        // The source holds the first fetch until the session has ended.
+        for (int i = 0; i < 2; i++)
         {
-            using RemoteFetch fetch =
-                await leader.FetchAsync([new(Partitions[0], topic.Id, -1, 0)], 1000, TimeSpan.FromMilliseconds(300), new BufferPool(0), Ct);
+            TimeSpan wait = TimeSpan.FromSeconds(i == 0 ? 3.1 : 0);
+            using RemoteFetch fetch = await leader.FetchAsync([new(Partitions[0], topic.Id, -1, 0)], 1000, wait, new BufferPool(0), Ct);
             fetch.Partitions[0].Error.ShouldBe(RemoteError.None);
         }
     }

@@ -55,7 +55,7 @@ internal sealed class AclTranslation(IReadOnlyList<SourceAcl> source)
 
     private IEnumerable<Acl> OfGroups(string pattern)
     {
-        Regex chosen = new($@"\A(?:{pattern})\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
+        Regex chosen = new($@"\A(?:{pattern})\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant | RegexOptions.Singleline);
         NameScope[] scopes = [.. GroupScopes.Of(pattern).Where(static s => s.IsPrefix || s.Text.Length > 0)];
 
         // The other groups that the pattern chooses are known only if an ACL names them.
