@@ -30,8 +30,8 @@ internal sealed class BrokerDirectory(IReadOnlyList<SourceAddress> seeds)
         _brokers.GetValueOrDefault(broker) ?? throw new LinkException($"The source names no valid address for its broker {broker}.");
 
     /// <summary>
-    /// Lists the addresses for a question that any broker can answer. Those of the settings come first, and those that have just failed come last. The
-    /// first one changes each minute, because a broker that is cut off from its cluster keeps naming old leaders.
+    /// Lists the addresses for a question that any broker can answer. Those of the settings come first, and those that have just failed come last.
+    /// The first one changes each minute, because a broker that is cut off from its cluster keeps naming old leaders.
     /// </summary>
     public SourceAddress[] ListCandidates()
     {

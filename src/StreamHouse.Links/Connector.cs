@@ -117,7 +117,8 @@ internal sealed class Connector(SourceOptions options) : IDisposable
             NetworkStream plain = new(socket, ownsSocket: true);
             return options.UsesTls ? await SecureAsync(plain, address, limit.Token) : plain;
         }
-        catch (Exception e) when (e is not LinkException and (SocketException or IOException or OperationCanceledException or ObjectDisposedException))
+        catch (Exception e)
+            when (e is not LinkException and (SocketException or IOException or OperationCanceledException or ObjectDisposedException))
         {
             ct.ThrowIfCancellationRequested();
             string reason = limit.IsCancellationRequested ? $"it did not respond within {Durations.Format((long)options.Timeout.TotalMilliseconds)}"
@@ -155,7 +156,8 @@ internal sealed class Connector(SourceOptions options) : IDisposable
             throw new LinkException(
                 faults switch
                 {
-                    SslPolicyErrors.None => $"The TLS handshake with {address} failed. It may not speak TLS, or may need a certificate from the link.",
+                    SslPolicyErrors.None =>
+                        $"The TLS handshake with {address} failed. It may not speak TLS, or may need a certificate from the link.",
                     SslPolicyErrors.RemoteCertificateNameMismatch => $"The certificate of {address} is for another host name.",
                     _ => $"The certificate of {address} has expired, or is not from a trusted authority (TlsAuthorityPath).",
                 },

@@ -26,7 +26,8 @@ internal sealed class KafkaBroker(SourceConnection connection, BrokerDirectory d
     public async Task<IReadOnlyList<RemoteOffset>?> FindEpochEndsAsync(IReadOnlyList<RemoteRead> partitions, CancellationToken ct) =>
         await connection.FindEpochEndsAsync(partitions, ct);
 
-    public Task<RemoteFetch> FetchAsync(IReadOnlyList<RemoteRead> partitions, int bytesMax, TimeSpan wait, BufferPool buffers, CancellationToken ct) =>
+    public Task<RemoteFetch> FetchAsync(
+        IReadOnlyList<RemoteRead> partitions, int bytesMax, TimeSpan wait, BufferPool buffers, CancellationToken ct) =>
         connection.FetchAsync(partitions, bytesMax, wait, new ResponseMemory(buffers, fetches, responseBytesMax), ct);
 
     public void Dispose() => connection.Dispose();

@@ -77,7 +77,8 @@ internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions option
             .. result.Configs,
             .. facts.Where(f => f.Value.Length <= charsMax && (asked.ConfigurationKeys is not { Length: > 0 } keys || keys.Contains(f.Key)))
                 .OrderBy(f => f.Key, StringComparer.Ordinal)
-                .Select(f => Of(new SettingInfo(f.Key, f.Value, SettingType.String, SettingSource.Default, ReadOnly: true, FactMeaning, []), request)),
+                .Select(f => Of(
+                    new SettingInfo(f.Key, f.Value, SettingType.String, SettingSource.Default, ReadOnly: true, FactMeaning, []), request)),
         ];
     }
 

@@ -102,7 +102,8 @@ internal sealed class FrameChannel(Stream stream, SourceAddress address, TimeSpa
         {
             throw _head switch
             {
-                [(byte)'H', (byte)'T', (byte)'T', (byte)'P', ..] => new LinkException($"{address} speaks HTTP. A link needs the source's Kafka port."),
+                [(byte)'H', (byte)'T', (byte)'T', (byte)'P', ..] =>
+                    new LinkException($"{address} speaks HTTP. A link needs the source's Kafka port."),
                 [0x15 or 0x16, 3, ..] => new LinkException($"{address} speaks TLS. Set the link's Tls to true."),
                 _ => Nonsense($"It announces {length} bytes, and the limit is {bytesMax}."),
             };

@@ -71,7 +71,8 @@ internal sealed class SaslLogin(SourceConnection connection, SourceOptions optio
             throw response.ErrorCode switch
             {
                 KafkaErrorCode.UnsupportedSaslMechanism =>
-                    new LinkException($"{Address} does not offer {mechanism}. It offers: {connection.Quote(string.Join(", ", response.Mechanisms))}."),
+                    new LinkException(
+                        $"{Address} does not offer {mechanism}. It offers: {connection.Quote(string.Join(", ", response.Mechanisms))}."),
                 KafkaErrorCode.IllegalSaslState => new LinkException($"{Address} expects no login. Remove the link's User, or choose another port."),
                 _ => connection.Refusal(response.ErrorCode),
             };

@@ -27,7 +27,8 @@ internal sealed class ScramClient(HashAlgorithmName hash, string user, string no
         {
             throw new FormatException("Its SCRAM challenge is malformed, or belongs to another login.");
         }
-        if (!int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out int iterations) || iterations is < IterationsMin or > IterationsMax)
+        if (!int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out int iterations)
+            || iterations is < IterationsMin or > IterationsMax)
         {
             throw new FormatException($"Its SCRAM challenge must ask for {IterationsMin} to {IterationsMax} iterations.");
         }

@@ -12,7 +12,8 @@ internal static class AdminQuestions
     private const sbyte TopicResource = 2, Any = 1, Set = 0, Reset = 1;
 
     /// <summary>See <see cref="IRemoteLog.ReadSettingsAsync"/>.</summary>
-    public static async Task<IReadOnlyDictionary<string, string>?> ReadSettingsAsync(this SourceConnection connection, string topic, CancellationToken ct)
+    public static async Task<IReadOnlyDictionary<string, string>?> ReadSettingsAsync(
+        this SourceConnection connection, string topic, CancellationToken ct)
     {
         if (connection.Versions.Find(ApiKey.DescribeConfigs) is null)
         {
@@ -23,7 +24,8 @@ internal static class AdminQuestions
         DescribeConfigsResponse.Result result = response.Results is [var only] && only.ResourceName == topic ? only : throw OtherTopic(connection);
         return result.ErrorCode != KafkaErrorCode.None
             ? throw connection.Refusal(result.ErrorCode, result.ErrorMessage)
-            : result.Configs.Where(static s => s.Value is not null).DistinctBy(static s => s.Name).ToDictionary(static s => s.Name, static s => s.Value!);
+            : result.Configs.Where(static s => s.Value is not null).DistinctBy(static s => s.Name)
+                .ToDictionary(static s => s.Name, static s => s.Value!);
     }
 
     /// <summary>See <see cref="IRemoteLog.ChangeSettingAsync"/>.</summary>

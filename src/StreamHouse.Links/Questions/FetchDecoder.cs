@@ -86,6 +86,7 @@ internal static class FetchDecoder
         error = error == KafkaErrorCode.None && highWatermark < 0 ? KafkaErrorCode.OffsetNotAvailable : error;
         return error == KafkaErrorCode.None
             ? new RemoteBatches(highWatermark, Math.Max(-1, logStart), batches, aborted)
-            : RemoteBatches.Refused(error == KafkaErrorCode.OffsetOutOfRange ? RemoteError.OutOfRange : RemoteError.Refused, SourceErrors.Explain(error));
+            : RemoteBatches.Refused(
+                error == KafkaErrorCode.OffsetOutOfRange ? RemoteError.OutOfRange : RemoteError.Refused, SourceErrors.Explain(error));
     }
 }

@@ -14,7 +14,8 @@ internal static class GroupQuestions
     {
         FindCoordinatorResponse response = await connection.CallAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new() { Key = group }, ct);
         return response.ErrorCode != KafkaErrorCode.None ? (response.ErrorCode, null)
-            : (KafkaErrorCode.None, SourceAddress.Of(response.Host, response.Port) ?? throw connection.Channel.Nonsense("It names no valid address."));
+            : (KafkaErrorCode.None, SourceAddress.Of(response.Host, response.Port)
+                ?? throw connection.Channel.Nonsense("It names no valid address."));
     }
 
     /// <summary>Lists the broker's consumer groups. A group that only stores offsets has no protocol.</summary>
@@ -50,7 +51,8 @@ internal static class GroupQuestions
         }
         OffsetFetchResponse.Partition[] found = answers.Finish();
         return (
-            found.Select(static p => p.ErrorCode).FirstOrDefault(static e => e is not (KafkaErrorCode.None or KafkaErrorCode.UnknownTopicOrPartition)),
+            found.Select(static p => p.ErrorCode)
+                .FirstOrDefault(static e => e is not (KafkaErrorCode.None or KafkaErrorCode.UnknownTopicOrPartition)),
             [.. partitions.Zip(found).Where(static p => p.Second is { ErrorCode: KafkaErrorCode.None, CommittedOffset: >= 0 })
                 .Select(static p => new RemoteCommit(p.First, p.Second.CommittedOffset, p.Second.Metadata))]);
     }

@@ -19,9 +19,9 @@ internal static class TopicQuestions
         // Before version 4, a broker may create the topics that a request names.
         string[]? names = topics is null ? null : [.. topics.Distinct()];
         bool asksAll = names is null || (names.Length > 0 && connection.Require(ApiKey.Metadata) < 4);
-        MetadataResponse response = await connection.CallAsync<MetadataRequest, MetadataResponse>(
-            new() { Topics = asksAll ? null : [.. names!.Select(static n => new MetadataRequest.Topic { Name = n })], AllowAutoTopicCreation = false },
-            ct);
+        MetadataRequest.Topic[]? asked = asksAll ? null : [.. names!.Select(static name => new MetadataRequest.Topic { Name = name })];
+        MetadataResponse response =
+            await connection.CallAsync<MetadataRequest, MetadataResponse>(new() { Topics = asked, AllowAutoTopicCreation = false }, ct);
         if (response.Brokers.Length > BrokersMax)
         {
             throw connection.Channel.Nonsense($"It names {response.Brokers.Length} brokers, and the limit is {BrokersMax}.");
@@ -36,7 +36,8 @@ internal static class TopicQuestions
             static name => name,
             name => byName.TryGetValue(name, out MetadataResponse.Topic? topic) ? Read(topic, name, connection.Channel)
                 : asksAll ? Refused(name, KafkaErrorCode.UnknownTopicOrPartition) : throw connection.Channel.Nonsense("It leaves out a topic."));
-        return (new RemoteCluster(SourceErrors.Quote(response.ClusterId ?? ""), [.. (topics ?? wanted).Select(name => found[name])]), response.Brokers);
+        RemoteCluster cluster = new(SourceErrors.Quote(response.ClusterId ?? ""), [.. (topics ?? wanted).Select(name => found[name])]);
+        return (cluster, response.Brokers);
     }
 
     private static bool IsName(string name) =>
@@ -54,7 +55,8 @@ internal static class TopicQuestions
         Answers<int, RemoteLeader> leaders = new(channel, Enumerable.Range(0, topic.Partitions.Length));
         foreach (MetadataResponse.Partition partition in topic.Partitions)
         {
-            leaders.Add(partition.PartitionIndex, partition.LeaderId < 0 ? new(-1, -1) : new(partition.LeaderId, Math.Max(-1, partition.LeaderEpoch)));
+            leaders.Add(
+                partition.PartitionIndex, partition.LeaderId < 0 ? new(-1, -1) : new(partition.LeaderId, Math.Max(-1, partition.LeaderEpoch)));
         }
         return new RemoteTopic(name, topic.TopicId, leaders.Finish());
     }

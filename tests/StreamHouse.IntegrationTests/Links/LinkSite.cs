@@ -93,7 +93,8 @@ internal sealed class LinkSite : IAsyncDisposable
         await _server.DisposeAsync();
         if (_folder is not null)
         {
-            TestContext.Current.TestOutputHelper?.WriteLine(string.Join('\n', Log.All.Where(line => !line.StartsWith("Info", StringComparison.Ordinal))));
+            TestContext.Current.TestOutputHelper?.WriteLine(
+                string.Join('\n', Log.All.Where(line => !line.StartsWith("Info", StringComparison.Ordinal))));
             Directory.Delete(_folder, recursive: true);
         }
     }

@@ -69,7 +69,8 @@ internal sealed unsafe class MockCluster : IDisposable
     {
         fixed (ErrorCode* first = errors)
         {
-            ((delegate* unmanaged<nint, short, nint, ErrorCode*, void>)Find("mock_push_request_errors_array"))(_cluster, (short)api, errors.Length, first);
+            ((delegate* unmanaged<nint, short, nint, ErrorCode*, void>)Find("mock_push_request_errors_array"))(
+                _cluster, (short)api, errors.Length, first);
         }
     }
 

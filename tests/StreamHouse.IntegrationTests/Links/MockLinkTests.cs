@@ -87,7 +87,8 @@ public sealed class MockLinkTests
         source.PushErrors(ApiKey.OffsetFetch, ErrorCode.GroupLoadInProgress);
         (await link.ReadCommitsAsync("billing", Partitions, Ct)).ShouldBeEmpty();
         source.PushErrors(ApiKey.OffsetFetch, ErrorCode.GroupAuthorizationFailed);
-        (await Should.ThrowAsync<LinkException>(link.ReadCommitsAsync("billing", Partitions, Ct))).Message.ShouldContain("lacks a right on the group");
+        (await Should.ThrowAsync<LinkException>(link.ReadCommitsAsync("billing", Partitions, Ct)))
+            .Message.ShouldContain("lacks a right on the group");
 
         source.PushErrors(ApiKey.Fetch, ErrorCode.TopicAuthorizationFailed, ErrorCode.NoError, ErrorCode.Local_Transport);
         (await FetchAsync(leader, ReadOf(topic, 0))).ShouldBe(["Refused"]);

@@ -33,7 +33,8 @@ public sealed class RecordedLinkTests
             using RemoteFetch fetch = await leader.FetchAsync([.. parts.Select(p => p.Read)], 1 << 20, TimeSpan.Zero, new BufferPool(0), Ct);
             foreach ((RemoteBatches read, JsonElement recorded) in fetch.Partitions.Zip(parts.Select(p => p.Json)))
             {
-                read.Error.ShouldBe(Number(recorded, "error_code") switch { 0 => RemoteError.None, 1 => RemoteError.OutOfRange, _ => RemoteError.Refused });
+                read.Error.ShouldBe(
+                    Number(recorded, "error_code") switch { 0 => RemoteError.None, 1 => RemoteError.OutOfRange, _ => RemoteError.Refused });
                 if (read.Error == RemoteError.None)
                 {
                     (read.HighWatermark, read.LogStart).ShouldBe((Number(recorded, "high_watermark"), Number(recorded, "log_start_offset")));
@@ -51,7 +52,7 @@ public sealed class RecordedLinkTests
     [Theory]
     [InlineData(ApiKey.ListOffsets, 1, 5, "offset")]
     [InlineData(ApiKey.OffsetForLeaderEpoch, 2, 4, "end_offset")]
-    public Task Offsets_and_the_ends_of_epochs(ApiKey api, short min, short max, string field) => PlayAsync(api, min, max, 20, async (step, _, leader) =>
+    public Task Offsets_and_epoch_ends(ApiKey api, short min, short max, string field) => PlayAsync(api, min, max, 20, async (step, _, leader) =>
     {
         if (Match(step, "topics") is not { } parts)
         {
@@ -119,10 +120,12 @@ public sealed class RecordedLinkTests
         return parts.Length > 0 && parts.DistinctBy(p => p.Read).Count() == parts.Length ? parts : null;
     }
 
-    private static async Task PlayAsync(ApiKey api, short min, short max, int leastPlayed, Func<RecordedStep, KafkaLink, IRemoteBroker, Task<bool>> play)
+    private static async Task PlayAsync(
+        ApiKey api, short min, short max, int leastPlayed, Func<RecordedStep, KafkaLink, IRemoteBroker, Task<bool>> play)
     {
         string name = api.ToString();
-        ApiSchema schema = SchemaParser.Parse(name, await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, $"Schemas/{name}.schema"), Ct));
+        ApiSchema schema =
+            SchemaParser.Parse(name, await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, $"Schemas/{name}.schema"), Ct));
         List<short> played = [];
         for (short version = min; version <= max; version++)
         {

@@ -8,8 +8,8 @@ using StreamHouse.KafkaCodec;
 namespace StreamHouse.IntegrationTests.Links;
 
 /// <summary>
-/// Turns a recorded response of Apache Kafka back into a frame. Fields are matched by their order on the wire. The recording only describes batches, so
-/// that description stands for their bytes.
+/// Turns a recorded response of Apache Kafka back into a frame. Fields are matched by their order on the wire. The recording only describes batches,
+/// so that description stands for their bytes.
 /// </summary>
 internal sealed class RecordedResponse(ApiSchema api, short version)
 {

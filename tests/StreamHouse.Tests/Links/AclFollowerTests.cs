@@ -166,7 +166,8 @@ public sealed class AclFollowerTests : IAsyncDisposable
 
     private static Acl Parse(string text) => text[1..].Split(' ') is [var user, var operation, var type, var name]
         ? new Acl(
-            Enum.Parse<ResourceType>(type), name.Replace("...", ""), name.EndsWith("...", StringComparison.Ordinal) ? PatternType.Prefixed : PatternType.Literal,
+            Enum.Parse<ResourceType>(type), name.Replace("...", ""),
+            name.EndsWith("...", StringComparison.Ordinal) ? PatternType.Prefixed : PatternType.Literal,
             $"User:{user}", "*", Enum.Parse<AclOperation>(operation), text[0] == '+' ? AclPermission.Allow : AclPermission.Deny)
         : throw new FormatException(text);
 

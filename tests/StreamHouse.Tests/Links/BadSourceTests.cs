@@ -11,7 +11,8 @@ namespace StreamHouse.Tests.Links;
 /// <summary>A source that hangs or answers nonsense ends the call with a reason, and cannot take much memory.</summary>
 public sealed class BadSourceTests : IAsyncDisposable
 {
-    private static readonly RemoteRead[] Reads = [.. Enumerable.Range(0, 2).Select(p => new RemoteRead(new(ScriptedSource.Topic, p), default, -1, 0))];
+    private static readonly RemoteRead[] Reads =
+        [.. Enumerable.Range(0, 2).Select(p => new RemoteRead(new(ScriptedSource.Topic, p), default, -1, 0))];
 
     private readonly ScriptedSource _source = new();
     private readonly BufferPool _buffers = new(0);

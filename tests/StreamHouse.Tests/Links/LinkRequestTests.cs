@@ -52,8 +52,10 @@ public sealed class LinkRequestTests : IAsyncDisposable
         ScriptedCall call = _source.Calls.Last();
         FetchRequest request = call.Read<FetchRequest>();
         call.Header.ApiVersion.ShouldBe(expected);
-        (request.IsolationLevel, request.SessionEpoch, request.ReplicaId, request.MaxWaitMs, request.MaxBytes).ShouldBe(((sbyte)1, -1, -1, 250, 1000));
-        request.Topics.SelectMany(t => t.Partitions).Select(p => (p.CurrentLeaderEpoch, p.PartitionMaxBytes)).ShouldBe([(8, 500), (3, 1000), (7, 500)]);
+        (request.IsolationLevel, request.SessionEpoch, request.ReplicaId, request.MaxWaitMs, request.MaxBytes)
+            .ShouldBe(((sbyte)1, -1, -1, 250, 1000));
+        request.Topics.SelectMany(t => t.Partitions).Select(p => (p.CurrentLeaderEpoch, p.PartitionMaxBytes))
+            .ShouldBe([(8, 500), (3, 1000), (7, 500)]);
         fetch.Partitions.Select(p => p.Batches!.Value.Span[0]).ShouldBe<byte>([11, 22, 33]);
         fetch.Partitions.Select(p => p.Batches!.Value.Owner).Distinct().Count().ShouldBe(1);
     }
@@ -160,7 +162,8 @@ public sealed class LinkRequestTests : IAsyncDisposable
         {
             Name = t.Name,
             TopicId = t.TopicId,
-            Partitions = [.. t.Partitions.Select(p => new FetchResponse.Partition { PartitionIndex = p.PartitionIndex, Records = [(byte)p.FetchOffset] })],
+            Partitions = [.. t.Partitions.Select(
+                p => new FetchResponse.Partition { PartitionIndex = p.PartitionIndex, Records = [(byte)p.FetchOffset] })],
         })],
     };
 }

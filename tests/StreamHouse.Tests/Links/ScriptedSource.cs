@@ -43,7 +43,8 @@ internal sealed class ScriptedSource : IAsyncDisposable
     /// <summary>The number of connections so far.</summary>
     public int Connections => Volatile.Read(ref _connections);
 
-    public Dictionary<ApiKey, (short Min, short Max)> Versions { get; } = SupportedApis.All.ToDictionary(a => a.Key, a => (a.VersionMin, a.VersionMax));
+    public Dictionary<ApiKey, (short Min, short Max)> Versions { get; } =
+        SupportedApis.All.ToDictionary(a => a.Key, a => (a.VersionMin, a.VersionMax));
 
     /// <summary>All requests so far.</summary>
     public ConcurrentQueue<ScriptedCall> Calls { get; } = [];
@@ -61,7 +62,7 @@ internal sealed class ScriptedSource : IAsyncDisposable
             {
                 Name = Topic,
                 TopicId = TopicId,
-                Partitions = [new() { PartitionIndex = 1, LeaderId = 1, LeaderEpoch = 8 }, new() { PartitionIndex = 0, LeaderId = 1, LeaderEpoch = 7 }],
+                Partitions = [new() { PartitionIndex = 1, LeaderId = 1, LeaderEpoch = 8 }, new() { LeaderId = 1, LeaderEpoch = 7 }],
             },
         ],
     };

@@ -8,8 +8,8 @@ using StreamHouse.Services.Security.Rules;
 namespace StreamHouse.Services.Security.Copying;
 
 /// <summary>
-/// Copies the ACLs of mirrors from their sources. A copied ACL names the mirrors that need it, and ends when the last of them no longer does. A mirror
-/// that has stopped following keeps its claim. Every server of a cluster may run this at once.
+/// Copies the ACLs of mirrors from their sources. A copied ACL names the mirrors that need it, and ends when the last of them no longer does. A
+/// mirror that has stopped following keeps its claim. Every server of a cluster may run this at once.
 /// </summary>
 internal sealed class AclFollower(IMirrors mirrors, AccessControl access, ILogger log)
 {

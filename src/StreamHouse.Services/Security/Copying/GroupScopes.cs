@@ -27,7 +27,8 @@ internal sealed partial class GroupScopes
     public static IReadOnlyList<NameScope> Of(string pattern)
     {
         GroupScopes parser = new(pattern.StartsWith('^') ? pattern[1..] : pattern);
-        return parser._tokens.Count <= TokensMax && parser.ReadAlternatives() is { } scopes && parser._tokens.Count == 0 ? [.. scopes.Distinct()] : [];
+        return parser._tokens.Count <= TokensMax && parser.ReadAlternatives() is { } scopes && parser._tokens.Count == 0
+            ? [.. scopes.Distinct()] : [];
     }
 
     [GeneratedRegex(@"\.\*|\(\?:|\$\z|\\.|.", RegexOptions.Singleline)]
