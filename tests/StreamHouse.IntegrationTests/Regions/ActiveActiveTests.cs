@@ -1,0 +1,90 @@
+using System.Net;
+using System.Text.Json;
+using StreamHouse.Client;
+using StreamHouse.Kafka;
+using StreamHouse.Tests.Clusters;
+
+namespace StreamHouse.IntegrationTests.Regions;
+
+public sealed class ActiveActiveTests
+{
+    [Fact]
+    public async Task Three_regions_converge_with_each_kind_of_merge()
+    {
+        await using RegionRig rig = await RegionRig.StartAsync(3);
+        (Region east, Region west, Region south) = (rig.East, rig.West, rig.All[2]);
+        await CreateTopicsAsync(rig);
+
+        await east.RunAsync("produce counter --key k 5");
+        await west.RunAsync("produce counter --key k -- -2");
+        await south.RunAsync("produce counter --key k 10");
+        await east.RunAsync("""produce set --key k {"add":["a","b"]}""");
+        await west.RunAsync("""produce set --key k {"add":["c"]}""");
+        await east.RunAsync("produce lww --key k first");
+        await UntilAllHaveAsync(rig, "counter", "13");
+        await UntilAllHaveAsync(rig, "set", """["a","b","c"]""");
+        await UntilAllHaveAsync(rig, "lww", "first");
+
+        await south.RunAsync("""produce set --key k {"remove":["a"]}""");
+        await west.RunAsync("produce lww --key k second");
+        await UntilAllHaveAsync(rig, "set", """["b","c"]""");
+        await UntilAllHaveAsync(rig, "lww", "second");
+
+        await Eventually.TrueAsync(async () => (await east.Client.Mirrors.ListAsync()).Regions is { Count: 6 } links
+            && links.All(link => link is { State: MirroringState.Copying, LagOffsets: 0, PartitionCount: 2 }));
+        await east.RunAsync("mirror status", 0, "ACTIVE-ACTIVE", "counter", "south");
+        await east.RunAsync("mirror status lww", 0, "south", "west", "PARTITION");
+        JsonElement regions = (await east.SendAsync("GET /v1/mirrors/set")).GetProperty("regions");
+        regions.EnumerateArray().Select(region => $"{region.GetProperty("link")} {region.GetProperty("merge")}").ShouldBe(["south set", "west set"]);
+        (await east.Client.Admin.GetTopicAsync("lww")).Topic.Config["cleanup.policy"].ShouldBe("compact");
+    }
+
+    [Fact]
+    public async Task Bad_records_and_settings_are_refused()
+    {
+        await using RegionRig rig = await RegionRig.StartAsync();
+        Region east = rig.East;
+        await CreateTopicsAsync(rig);
+        await using Producer producer = east.Client.CreateProducer();
+        int home = (await producer.SendAsync("lww", "k"u8.ToArray(), "v"u8.ToArray())).Partition;
+
+        (string Topic, string? Key, string? Value, int Partition, string? Header)[] records =
+        [
+            ("lww", "k", "v", 1 - home, null), ("lww", null, "v", home, null), ("lww", "k", "v", home, "streamhouse.merge"),
+            ("counter", "k", "five", home, null), ("counter", "k", "1.5", home, null), ("counter", "k", null, home, null),
+            ("set", "k", """["a"]""", home, null), ("set", "k", """{"put":["a"]}""", home, null), ("set", "k", null, home, null),
+        ];
+        foreach ((string topic, string? key, string? value, int partition, string? header) in records)
+        {
+            (await east.ProduceOverKafkaAsync(topic, key, value, partition, header)).ShouldBe(KafkaErrorCode.InvalidRecord, $"{topic} {key} {value}");
+        }
+        (await east.ProduceOverKafkaAsync("lww", "k", null, home)).ShouldBe(KafkaErrorCode.None);
+        await east.SendAsync("""POST /v1/topics/counter/records {"records":[{"key":"k","value":"five"}]}""", HttpStatusCode.BadRequest);
+        await east.RunAsync("produce counter --key k five", 1);
+        await using Producer transactional = east.Client.CreateProducer(new ProducerOptions { TransactionalId = "no" });
+        await using ProducerTransaction transaction = await transactional.BeginTransactionAsync();
+        (await Should.ThrowAsync<StreamHouseException>(transactional.SendAsync("lww", "k"u8.ToArray(), "v"u8.ToArray()).AsTask()))
+            .Code.ShouldBe(StreamHouseErrorCode.InvalidRecord);
+
+        await east.RunAsync("topic create bad --regions east,west --merge newest", 2);
+        await east.RunAsync("topic create bad --regions east,west", 2);
+        await east.RunAsync("topic create bad --regions east,north --merge lww --partitioner murmur2", 2, "north");
+        await east.RunAsync("topic create bad --regions east,west --merge lww --config streamhouse.merge=set", 2, "contradict");
+        await east.RunAsync("topic alter lww --partitions 3", 2);
+        await east.RunAsync("mirror promote lww", 3);
+    }
+
+    private static async Task CreateTopicsAsync(RegionRig rig)
+    {
+        string regions = string.Join(',', rig.All.Select(region => region.Name));
+        foreach ((Region region, string merge) in rig.All.SelectMany(_ => new[] { "lww", "counter", "set" }, (region, merge) => (region, merge)))
+        {
+            await region.RunAsync($"topic create {merge} --partitions 2 --regions {regions} --merge {merge} --partitioner murmur2");
+        }
+    }
+
+    // The topics have one key, so its newest record is the last one.
+    private static Task UntilAllHaveAsync(RegionRig rig, string topic, string value) => Task.WhenAll(rig.All.Select(region => Eventually.TrueAsync(
+        async () => (await region.ReadAsync(topic)).Concat(await region.ReadAsync(topic, partition: 1)).LastOrDefault() == value,
+        $"{topic} at {region.Name} is {value}")));
+}

@@ -1,0 +1,129 @@
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using StreamHouse.Client;
+using StreamHouse.IntegrationTests.Cli;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Kafka;
+using StreamHouse.Records;
+using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.KafkaListening;
+
+namespace StreamHouse.IntegrationTests.Regions;
+
+/// <summary>A cluster of one server in this process. It keeps its folder and its Kafka port when it starts again.</summary>
+internal sealed class Region(string name) : IAsyncDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-region-").FullName;
+    private readonly int _port = FreePorts.Next();
+    private string[] _settings = [];
+    private EmbeddedServer? _server;
+    private StreamHouseClient? _client;
+
+    public string Name => name;
+
+    /// <summary>The setting by which another server links to this one.</summary>
+    public string Link => $"Links:{name}:Address=127.0.0.1:{_port}";
+
+    public StreamHouseClient Client => _client!;
+
+    public Uri Http => _server!.Http;
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    /// <param name="settings">More settings. Without any, those of the last start.</param>
+    public async Task StartAsync(params string[] settings)
+    {
+        _settings = settings.Length > 0 ? settings : _settings;
+        _server = await EmbeddedServer.StartAsync(
+            _folder, [$"KafkaPort={_port}", $"Regions:Name={name}", "Regions:SyncInterval=100ms", "NodeLog:FileBytes=4194304", .. _settings]);
+        _client = new StreamHouseClient(_server.Grpc.ToString());
+    }
+
+    public async Task StopAsync()
+    {
+        await (_client?.DisposeAsync() ?? ValueTask.CompletedTask);
+        await (_server?.DisposeAsync() ?? ValueTask.CompletedTask);
+        if (TestContext.Current.TestState?.Result != TestResult.Passed && _server is not null)
+        {
+            TestContext.Current.TestOutputHelper?.WriteLine($"The log of {name}:\n{_server.Log}");
+        }
+        (_client, _server) = (null, null);
+    }
+
+    /// <summary>Runs a line of streamctl, and checks its exit code and what it prints.</summary>
+    public async Task<CliRun> RunAsync(string line, int exitCode = 0, params string[] phrases)
+    {
+        CliRun run = await CliRun.RunAsync(_server!.Grpc, line.Split(' '));
+        string all = $"{run.Output}{run.Error}";
+        TestContext.Current.TestOutputHelper?.WriteLine($"{name}$ {line}\n{all}");
+        run.ExitCode.ShouldBe(exitCode, $"{line}: {all}");
+        phrases.Where(phrase => !all.Contains(phrase, StringComparison.Ordinal)).ShouldBeEmpty($"{line}: {all}");
+        return run;
+    }
+
+    /// <summary>Sends a request of the form <c>METHOD PATH [BODY]</c>, checks its status, and returns its JSON.</summary>
+    public async Task<JsonElement> SendAsync(string request, HttpStatusCode status = HttpStatusCode.OK, string? origin = null)
+    {
+        string[] parts = request.Split(' ', 3);
+        using HttpClient http = new() { BaseAddress = Http };
+        using HttpRequestMessage message = new(new HttpMethod(parts[0]), parts[1]);
+        message.Content = parts.Length > 2 ? new StringContent(parts[2], Encoding.UTF8, "application/json") : null;
+        if (origin is not null)
+        {
+            message.Headers.Add("Origin", origin);
+        }
+        using HttpResponseMessage response = await http.SendAsync(message, Ct);
+        string body = await response.Content.ReadAsStringAsync(Ct);
+        response.StatusCode.ShouldBe(status, $"{request}: {body}");
+        return JsonElement.Parse(body.Length > 0 ? body : "null");
+    }
+
+    /// <summary>Sends one record over Kafka's protocol, and returns the error.</summary>
+    public async Task<KafkaErrorCode> ProduceOverKafkaAsync(string topic, string? key, string? value, int partition = 0, string? header = null)
+    {
+        using RawClient kafka = await RawClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, _port));
+        return (await kafka.ProduceAsync(topic, BatchOf(key, value, header), partition: partition)).ErrorCode;
+    }
+
+    /// <summary>Creates a topic with one partition, and writes values to it.</summary>
+    public async Task CreateAsync(string topic, params string[] values)
+    {
+        await Client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, Ct);
+        await (values.Length > 0 ? RunAsync($"produce {topic} {string.Join(' ', values)}") : Task.CompletedTask);
+    }
+
+    /// <summary>Returns the values of a partition, in order.</summary>
+    public async Task<string[]> ReadAsync(string topic, int partition = 0) =>
+        (await CliRun.RunAsync(_server!.Grpc, "consume", topic, "--partition", $"{partition}", "-o", "raw")).Lines;
+
+    /// <summary>Waits until the first partition has exactly these values.</summary>
+    public Task UntilItHasAsync(string topic, params string[] values) =>
+        Eventually.TrueAsync(async () => (await ReadAsync(topic)).SequenceEqual(values), $"{topic} at {name} has {string.Join(' ', values)}");
+
+    public async Task<MirrorInfo> UntilAsync(string topic, Func<MirrorInfo, bool> condition)
+    {
+        MirrorInfo mirror = null!;
+        await Eventually.TrueAsync(async () => condition(mirror = await Client.Mirrors.GetAsync(topic, Ct)), $"a state of {topic} at {name}");
+        return mirror;
+    }
+
+    public async Task<long?> ReadOffsetAsync(string group, string topic) =>
+        (await Client.Admin.FetchGroupOffsetsAsync(group, ct: Ct)).Where(o => o.Topic == topic).Select(o => (long?)o.Offset).SingleOrDefault();
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    private static byte[] BatchOf(string? key, string? value, string? header)
+    {
+        using RecordBatchBuilder batch = new();
+        RecordHeader[] headers = header is null ? [] : [new(header, new byte[1])];
+        batch.Add(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), BytesOf(key), BytesOf(value), headers);
+        return batch.Build(new RecordBatchOptions()).ToArray();
+
+        static OptionalBytes BytesOf(string? text) => text is null ? default(OptionalBytes) : Encoding.UTF8.GetBytes(text);
+    }
+}

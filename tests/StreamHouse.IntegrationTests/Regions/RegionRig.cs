@@ -1,0 +1,52 @@
+namespace StreamHouse.IntegrationTests.Regions;
+
+/// <summary>Two or three clusters, each with a link to all others.</summary>
+internal sealed class RegionRig : IAsyncDisposable
+{
+    private static readonly string[] Names = ["east", "west", "south"];
+
+    private RegionRig(int count) => All = [.. Names.Take(count).Select(name => new Region(name))];
+
+    public Region[] All { get; }
+
+    public Region East => All[0];
+
+    public Region West => All[1];
+
+    public static async Task<RegionRig> StartAsync(int count = 2, params string[] settings)
+    {
+        RegionRig rig = new(count);
+        try
+        {
+            await Task.WhenAll(rig.All.Select(region => region.StartAsync([.. rig.All.Except([region]).Select(other => other.Link), .. settings])));
+            return rig;
+        }
+        catch
+        {
+            await rig.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Starts two clusters. West has a mirror of east's topic "orders", with the values a, b and c.</summary>
+    public static async Task<RegionRig> StartMirroredAsync()
+    {
+        RegionRig rig = await StartAsync();
+        try
+        {
+            await rig.East.CreateAsync("orders", "a", "b", "c");
+            await rig.West.RunAsync("mirror create orders --link east", 0, "Created mirror orders of orders at east, with 1 partition.");
+            await rig.West.UntilItHasAsync("orders", "a", "b", "c");
+            return rig;
+        }
+        catch
+        {
+            await rig.DisposeAsync();
+            throw;
+        }
+    }
+
+    public void Deconstruct(out Region east, out Region west) => (east, west) = (East, West);
+
+    public async ValueTask DisposeAsync() => await Task.WhenAll(All.Select(region => region.DisposeAsync().AsTask()));
+}

@@ -1,0 +1,55 @@
+using System.Text;
+using StreamHouse.Cli.Mirrors;
+using StreamHouse.Cli.Shell;
+using StreamHouse.Client;
+using StreamHouse.Client.Administration;
+using StreamHouse.Contracts.Mirrors;
+using StreamHouse.FrontEnds.Grpc.Mirrors;
+using StreamHouse.Rpc.V1;
+
+namespace StreamHouse.Tests.Cli;
+
+public sealed class MirrorOutputTests
+{
+    [Fact]
+    public void States_and_modes_have_the_same_numbers_in_the_broker_the_protocol_and_the_client()
+    {
+        Numbered<CopyState>().ShouldBe(Numbered<MirrorState>());
+        Numbered<MirroringState>().ShouldBe(Numbered<MirrorState>());
+        Numbered<PromotionMode>().ShouldBe(Numbered<Promotion>());
+
+        static string[] Numbered<T>() where T : struct, Enum => [.. Enum.GetValues<T>().Select(value => $"{value:D} {value}")];
+    }
+
+    [Fact]
+    public void Loss_of_a_partition_that_has_never_seen_its_source_is_unknown()
+    {
+        MirrorPartition[] partitions = [new(0, MirrorState.Promoted, 3, 10, 0, null), new(1, MirrorState.Promoted, 0, -1, 0, null)];
+        MirrorsInfo found = Receive(new([], [new("orders", "east", "orders", MirrorState.Promoted, null, partitions)], [], []));
+
+        found.Mirrors[0].Partitions.Select(partition => MirrorOutput.IfKnown(partition, partition.StrayOffsets)).ShouldBe(["7", "unknown"]);
+        MirrorJson.Of(found.Mirrors[0])["partitions"]![1]!["sourceOffset"].ShouldBeNull();
+    }
+
+    [Fact]
+    public void Texts_of_a_source_cannot_steer_the_terminal()
+    {
+        const string Foreign = "[red]\e[2J\nforged";
+        MirrorPartition[] partitions = [new(0, MirrorState.Waiting, 0, -1, 1.5, Foreign)];
+        MirrorsInfo found = Receive(new(
+            [new("east", "a:1")], [new("orders", "east", Foreign, MirrorState.Waiting, Foreign, partitions)], [new("east", ".*", Foreign)],
+            [new("carts", "east", "lww", MirrorState.Waiting, Foreign, partitions)]));
+        using MemoryStream output = new();
+        Terminal terminal = new() { Input = Stream.Null, Output = output, Error = TextWriter.Null };
+
+        MirrorOutput.WriteList(terminal, found);
+        MirrorOutput.WriteDetails(terminal, found);
+
+        string text = Encoding.UTF8.GetString(output.ToArray());
+        text.ShouldContain("[red]");
+        text.ShouldNotContain('\e');
+        text.ShouldNotContain("\nforged");
+    }
+
+    private static MirrorsInfo Receive(MirrorOverview overview) => MirrorConversions.ToInfo(MirrorMessages.Of(overview, withPartitions: true));
+}
