@@ -39,7 +39,7 @@ public sealed class MirrorAdmin
     }
 
     /// <summary>Mirrors each topic of the source whose whole name matches a regular expression, also those that are created later.</summary>
-    /// <returns>The first mirrors. Names that exist in this cluster are left out.</returns>
+    /// <returns>The mirrors of the topics that match now. A name that another topic has in this cluster gets none.</returns>
     public async Task<IReadOnlyList<MirrorInfo>> CreatePatternAsync(
         string pattern, string link, MirrorOptions? options = null, CancellationToken ct = default)
     {
@@ -77,7 +77,9 @@ public sealed class MirrorAdmin
     /// <summary>Waits until producers can write to a mirror that is being promoted.</summary>
     /// <param name="waiting">Gets the mirror whenever its <see cref="MirrorInfo.Problem"/> names something new that the promotion waits for.</param>
     /// <param name="ct">Ends the wait, which has no other limit. The promotion goes on.</param>
-    /// <exception cref="StreamHouseException"><see cref="StreamHouseErrorCode.InvalidRequest"/> if no promotion runs, as after a cancel.</exception>
+    /// <exception cref="StreamHouseException">
+    /// <see cref="StreamHouseErrorCode.InvalidRequest"/> if no promotion runs, as after a cancel, or if the mirror has stopped.
+    /// </exception>
     public async Task<MirrorInfo> WaitForPromotionAsync(string topic, Action<MirrorInfo>? waiting = null, CancellationToken ct = default)
     {
         for (string? reported = null; ; await Task.Delay(PollInterval, _clock, ct))
@@ -89,8 +91,9 @@ public sealed class MirrorAdmin
             }
             if (mirror.State != MirroringState.Promoting)
             {
-                throw new StreamHouseException(
-                    StreamHouseErrorCode.InvalidRequest, $"Mirror '{topic}' is not being promoted. The promotion may have been cancelled.");
+                throw new StreamHouseException(StreamHouseErrorCode.InvalidRequest, mirror.HasStopped
+                    ? $"Mirror '{topic}' has stopped, so only a forced promotion can finish. {mirror.Problem}".TrimEnd()
+                    : $"Mirror '{topic}' is not being promoted. The promotion may have been cancelled.");
             }
             if (mirror.Problem is { } problem && problem != reported)
             {

@@ -85,6 +85,9 @@ public sealed record MirrorInfo(string Topic, string Link, string Source, Mirror
 
     /// <summary>In order. Empty in a list of topics.</summary>
     public IReadOnlyList<MirrorPartitionInfo> Partitions { get; init; } = [];
+
+    /// <summary>Whether a partition has stopped. That state hides a planned promotion, which may have sealed the source.</summary>
+    internal bool HasStopped => State is MirroringState.Failed or MirroringState.Behind or MirroringState.Diverged;
 }
 
 /// <summary>How an active-active topic follows one other region.</summary>

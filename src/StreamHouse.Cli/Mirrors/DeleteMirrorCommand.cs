@@ -32,7 +32,7 @@ internal sealed class DeleteMirrorCommand(GlobalOptions globals, Terminal termin
             await _confirmation.AskAsync(parse, await DescribeLossAsync(client, mirrors, ct), ct);
             MirrorResults results = new(terminal, "delete", parse.GetValue(_output), selection.PatternOf(parse) is not null);
 
-            // The pattern goes first. Otherwise it would create the mirrors again.
+            // The pattern goes first, so that it adds no mirror meanwhile.
             foreach (MirrorPatternInfo pattern in patterns)
             {
                 await client.Mirrors.DeletePatternAsync(pattern.Pattern, pattern.Link, ct);

@@ -76,5 +76,5 @@ internal sealed class MirrorSelection
         }
     }
 
-    private bool IsChosenLink(string link, ParseResult parse) => (parse.GetValue(_link) ?? link) == link;
+    private bool IsChosenLink(string link, ParseResult parse) => link.Equals(parse.GetValue(_link) ?? link, StringComparison.OrdinalIgnoreCase);
 }

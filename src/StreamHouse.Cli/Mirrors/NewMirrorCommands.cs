@@ -63,12 +63,14 @@ internal sealed class NewMirrorCommands(GlobalOptions globals, Terminal terminal
                 : await client.Mirrors.CreatePatternAsync(text, link, options, ct);
             foreach (MirrorInfo mirror in created)
             {
+                // A pattern also returns the matching mirrors that existed before.
+                string subject = text is null ? $"Created mirror {mirror.Topic} of" : $"Mirror {mirror.Topic} follows";
                 results.Add(MirrorResult.Of(
-                    mirror, $"Created mirror {mirror.Topic} of {mirror.Source} at {link}, with {Plural.Of(mirror.PartitionCount, "partition")}."));
+                    mirror, $"{subject} {mirror.Source} at {mirror.Link}, with {Plural.Of(mirror.PartitionCount, "partition")}."));
             }
             if (text is not null)
             {
-                terminal.Error.WriteLine($"The pattern has created {Plural.Of(created.Count, "mirror")}. Later topics that match it follow.");
+                terminal.Error.WriteLine($"The pattern has {Plural.Of(created.Count, "mirror")}. Later topics that match it follow.");
             }
             return results.Finish();
         });

@@ -31,7 +31,8 @@ internal sealed class PromoteCommand(GlobalOptions globals, Terminal terminal)
             bool cancels = parse.GetValue(_cancel);
             MirrorResults results = new(
                 terminal, cancels ? "cancel the promotion of" : "promote", parse.GetValue(_output), selection.PatternOf(parse) is not null);
-            List<string> topics = await selection.FindAsync(client, parse, mirror => !cancels || mirror.State == MirroringState.Promoting, ct);
+            List<string> topics = await selection.FindAsync(
+                client, parse, mirror => !cancels || mirror.State == MirroringState.Promoting || mirror.HasStopped, ct);
             await (cancels ? CancelAsync(client.Mirrors, topics, results, ct) : PromoteAsync(client.Mirrors, topics, results, parse, ct));
             return results.Finish();
         });
@@ -42,8 +43,9 @@ internal sealed class PromoteCommand(GlobalOptions globals, Terminal terminal)
     {
         foreach (string topic in topics)
         {
-            await results.TryAsync(topic, async () =>
-                results.Add(MirrorResult.Of(await mirrors.CancelPromotionAsync(topic, ct), $"Cancelled the promotion of {topic}.")));
+            await results.TryAsync(topic, async () => results.Add(MirrorResult.Of(
+                await mirrors.CancelPromotionAsync(topic, ct),
+                $"Cancelled the promotion of {topic}. The servers remove its seal as soon as they reach the source.")));
         }
     }
 
@@ -112,7 +114,7 @@ internal sealed class PromoteCommand(GlobalOptions globals, Terminal terminal)
         }
         catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.InvalidRequest)
         {
-            throw new CommandException(ExitCode.Failure, e.Message, $"See 'streamctl mirror status {topic}'.");
+            throw new CommandException(ExitCode.Failure, e.Message, $"If the source is still sealed: streamctl mirror promote {topic} --cancel");
         }
     }
 

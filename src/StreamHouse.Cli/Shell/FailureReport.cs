@@ -67,7 +67,8 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
             : $"List the available offsets with 'streamctl offsets {failure.Topic ?? "NAME"}'.",
         StreamHouseErrorCode.NotEnoughReplicas => "Find the missing replicas with 'streamctl partition replicas --under-replicated'.",
         StreamHouseErrorCode.TopicReadOnly => "Write to the cluster where the topic is writable, or see 'streamctl mirror promote --help'.",
-        StreamHouseErrorCode.UnknownMirror => "List the links and the mirrors with 'streamctl mirror status'.",
+        StreamHouseErrorCode.UnknownMirror when !failure.Message.Contains("mirror status", StringComparison.Ordinal) =>
+            "List the links and the mirrors with 'streamctl mirror status'.",
         StreamHouseErrorCode.LinkFailed => "Check the other cluster, and this server's settings Links:NAME. Then try again.",
         StreamHouseErrorCode.GroupNotFound => "List the groups with 'streamctl group list'.",
         StreamHouseErrorCode.GroupNotEmpty => "Stop the group's members first.",

@@ -18,8 +18,8 @@ public sealed class MirrorTests
         await west.RunAsync("mirror status orders", 0, "orders at east", "PARTITION");
         JsonElement shown = (await west.RunAsync("mirror status orders -o json")).Json.GetProperty("mirrors")[0];
         (shown.GetProperty("lagOffsets").GetInt64(), shown.GetProperty("partitions")[0].GetProperty("offset").GetInt64()).ShouldBe((0, 3));
-        (await west.RunAsync("__complete -- mirror pause o")).Lines.ShouldBe(["orders"]);
-        (await west.RunAsync("__complete -- mirror create orders --link e")).Lines.ShouldBe(["east"]);
+        (await west.RunAsync("complete -- mirror pause o")).Output.Trim().ShouldBe("orders");
+        (await west.RunAsync("complete -- mirror create orders --link e")).Output.Trim().ShouldBe("east");
 
         await west.RunAsync("mirror pause orders", 0, "Paused mirror orders.");
         await west.RunAsync("mirror status", 0, "paused");
@@ -71,18 +71,20 @@ public sealed class MirrorTests
         (Region east, Region west) = rig;
         await east.CreateAsync("shop.a", "a");
         await east.CreateAsync("old.shop.a");
-        await west.RunAsync("mirror create --pattern shop[.].* --link east", 0, "Created mirror shop.a");
+        await west.RunAsync("mirror create --pattern shop[.].* --groups  --link east", 0, "Mirror shop.a follows shop.a at east");
 
         await east.CreateAsync("shop.b", "b");
         await west.UntilItHasAsync("shop.b", "b");
 
-        (await west.Client.Mirrors.ListAsync()).Mirrors.Select(mirror => mirror.Topic).ShouldBe(["shop.a", "shop.b"]);
+        (await west.Client.Mirrors.ListAsync()).Mirrors.Select(mirror => (mirror.Topic, mirror.Groups)).ShouldBe([("shop.a", ""), ("shop.b", "")]);
         await west.RunAsync("mirror status", 0, "PATTERN", "shop[.].*");
         await west.RunAsync("mirror pause --pattern shop", 3, "No mirror matches 'shop'.");
         await west.RunAsync("mirror pause --pattern .* --link south", 3);
         CliRun paused = await west.RunAsync("mirror pause --pattern shop.* -o json");
         paused.Json.EnumerateArray().Select(mirror => mirror.GetProperty("state").GetString()).ShouldBe(["paused", "paused"]);
-        await west.RunAsync("mirror resume --pattern .* --link east", 0, "Resumed mirror shop.a.", "Resumed mirror shop.b.");
+        await west.RunAsync("mirror resume --pattern .* --link EAST", 0, "Resumed mirror shop.a.", "Resumed mirror shop.b.");
+        await west.RunAsync("mirror create --pattern shop[.]b --link east", 0, "The pattern has 1 mirror.");
+        await west.RunAsync("mirror delete --pattern shop[.]b --keep-mirrors", 0, "Deleted pattern shop[.]b of east.");
         await west.RunAsync("mirror promote --pattern .*[.]a", 0, "Promoted shop.a without loss.");
         await west.RunAsync(
             "mirror delete --pattern shop[.].*", 0, "Deleted pattern shop[.].* of east.", "Topic shop.a stays",
@@ -154,7 +156,7 @@ public sealed class MirrorTests
         }
 
         await east.StopAsync();
-        await west.RunAsync("mirror create orders --link east --as second", 1, "east");
+        await west.RunAsync("mirror create orders --link east --as second", 1, "cannot be reached", "Links:NAME");
         Text(await west.SendAsync("""POST /v1/mirrors {"link":"east","topic":"x"}""", HttpStatusCode.ServiceUnavailable), "code")
             .ShouldBe("LinkFailed");
         await west.UntilAsync("orders", mirror => mirror is { State: MirroringState.Waiting, Problem: not null } && mirror.Lag > TimeSpan.Zero);

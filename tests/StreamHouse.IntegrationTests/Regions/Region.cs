@@ -44,9 +44,9 @@ internal sealed class Region(string name) : IAsyncDisposable
     {
         await (_client?.DisposeAsync() ?? ValueTask.CompletedTask);
         await (_server?.DisposeAsync() ?? ValueTask.CompletedTask);
-        if (TestContext.Current.TestState?.Result != TestResult.Passed && _server is not null)
+        if (_server is { Log: [_, ..] log })
         {
-            TestContext.Current.TestOutputHelper?.WriteLine($"The log of {name}:\n{_server.Log}");
+            TestContext.Current.TestOutputHelper?.WriteLine($"The log of {name}:\n{log}");
         }
         (_client, _server) = (null, null);
     }
