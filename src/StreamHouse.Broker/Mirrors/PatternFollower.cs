@@ -19,6 +19,7 @@ internal sealed class PatternFollower(LinkServices services, MirrorFactory facto
     {
         Func<string, bool> matches = NamePattern.Compile(pattern.Request.Pattern!);
         (HashSet<string> before, List<string> seen, List<TopicId> mirrors, string? problem) = ([.. pattern.Seen], [], [], null);
+        List<(string Name, string Why)> failed = [];
         foreach (RemoteTopic topic in cluster.Topics.Where(t => !t.Name.StartsWith("__", StringComparison.Ordinal) && matches(t.Name))
             .OrderBy(t => t.Name, StringComparer.Ordinal))
         {
@@ -32,9 +33,25 @@ internal sealed class PatternFollower(LinkServices services, MirrorFactory facto
             }
             catch (Exception e) when (e is BrokerException or LinkException)
             {
-                problem ??= Follower.Shorten($"'{topic.Name}' has no mirror: {e.Message}");
+                failed.Add((topic.Name, e.Message));
             }
         }
+
+        // A request and the link's steward can create the same mirror at once. The slower one finds the name taken.
+        await (failed.Count > 0 ? services.Book.ReadAsync(ct) : Task.CompletedTask);
+        foreach ((string name, string why) in failed)
+        {
+            if (FindMirror(name, pattern) is { } created)
+            {
+                mirrors.Add(created);
+                seen.Add(name);
+            }
+            else
+            {
+                problem ??= Follower.Shorten($"'{name}' has no mirror: {why}");
+            }
+        }
+        seen.Sort(StringComparer.Ordinal);
         if (problem != pattern.Problem || !seen.SequenceEqual(pattern.Seen))
         {
             await services.Metadata.TryChangePatternAsync(pattern with { Seen = seen, Problem = problem }, ct);
