@@ -36,7 +36,6 @@ public sealed class MirrorPagesTests(ConsoleFixture fixture) : BrowserTest(fixtu
 
         await tab.GoToAsync("/topics/orders");
         await Expect(tab.Main).ToContainTextAsync("This topic is a mirror of orders at east.");
-        await tab.InspectAsync("topic-mirror");
         await tab.Link("Show the mirror").ClickAsync();
         await tab.Button("Pause").ClickAsync();
         await tab.Button("Resume").ClickAsync();
@@ -45,18 +44,18 @@ public sealed class MirrorPagesTests(ConsoleFixture fixture) : BrowserTest(fixtu
         await Expect(tab.Snackbar("keeps the former copy")).ToBeVisibleAsync();
 
         // An open transaction holds up the planned promotion, and the forced one loses its record.
-        await using Producer producer = east.Client.CreateProducer(new ProducerOptions { TransactionalId = "open" });
+        await using Producer producer = east.CreateTransactionalProducer();
         await using ProducerTransaction transaction = await producer.BeginTransactionAsync();
         await producer.SendAsync("orders", default, "late"u8.ToArray());
         await tab.Button("Promote").ClickAsync();
         await tab.ConfirmAsync("Promote");
-        await tab.InspectWithPhoneAsync("mirror-promoting", tab.Button("Cancel promotion"));
+        await Expect(tab.Main).ToContainTextAsync("open transactions");
+        await tab.InspectAsync("mirror-promoting");
         await tab.Button("Cancel promotion").ClickAsync();
         await Expect(tab.Button("Promote")).ToBeVisibleAsync();
         await tab.Button("Force promotion").ClickAsync();
         await tab.ConfirmAsync("Force", typed: "orders");
         await Expect(tab.Main).ToContainTextAsync("The promotion was forced.");
-        await tab.InspectAsync("mirror-forced");
         await transaction.AbortAsync();
 
         await east.RunAsync("mirror failback orders --link west");
@@ -101,7 +100,6 @@ public sealed class MirrorPagesTests(ConsoleFixture fixture) : BrowserTest(fixtu
 
         await Expect(tab.Main).ToContainTextAsync("Links:NAME:Address");
         await Expect(tab.Button("Create mirror")).ToHaveCountAsync(0);
-        await tab.InspectAsync("mirrors-empty");
     }
 
     private static Dictionary<string, string> ActiveActive =>

@@ -61,7 +61,7 @@ public sealed class ActiveActiveTests
         (await east.ProduceOverKafkaAsync("lww", "k", null, home)).ShouldBe(KafkaErrorCode.None);
         await east.SendAsync("""POST /v1/topics/counter/records {"records":[{"key":"k","value":"five"}]}""", HttpStatusCode.BadRequest);
         await east.RunAsync("produce counter --key k five", 1);
-        await using Producer transactional = east.Client.CreateProducer(new ProducerOptions { TransactionalId = "no" });
+        await using Producer transactional = east.CreateTransactionalProducer();
         await using ProducerTransaction transaction = await transactional.BeginTransactionAsync();
         (await Should.ThrowAsync<StreamHouseException>(transactional.SendAsync("lww", "k"u8.ToArray(), "v"u8.ToArray()).AsTask()))
             .Code.ShouldBe(StreamHouseErrorCode.InvalidRecord);

@@ -44,7 +44,7 @@ public sealed class PromotionTests
         (Region east, Region west) = rig;
         await east.CreateAsync("payments", "p");
         await west.RunAsync("mirror create payments --link east");
-        await using Producer producer = east.Client.CreateProducer(new ProducerOptions { TransactionalId = "slow" });
+        await using Producer producer = east.CreateTransactionalProducer();
         await using ProducerTransaction transaction = await producer.BeginTransactionAsync();
         await producer.SendAsync("orders", default, "open"u8.ToArray());
 
@@ -72,7 +72,7 @@ public sealed class PromotionTests
         await using RegionRig rig = await RegionRig.StartMirroredAsync();
         (Region east, Region west) = rig;
         await east.Client.Records.SetMasksAsync("orders", new RecordMasks { Paths = ["$.card"] });
-        await using Producer producer = east.Client.CreateProducer(new ProducerOptions { TransactionalId = "late" });
+        await using Producer producer = east.CreateTransactionalProducer();
         await using ProducerTransaction transaction = await producer.BeginTransactionAsync();
         await producer.SendAsync("orders", default, "x"u8.ToArray());
         await producer.SendAsync("orders", default, "y"u8.ToArray());

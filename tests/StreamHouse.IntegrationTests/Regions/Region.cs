@@ -86,6 +86,10 @@ internal sealed class Region(string name) : IAsyncDisposable
         return (await kafka.ProduceAsync(topic, BatchOf(key, value, header), partition: partition)).ErrorCode;
     }
 
+    /// <summary>Its transactions stay open for as long as a test runs, even on a busy machine.</summary>
+    public Producer CreateTransactionalProducer() =>
+        Client.CreateProducer(new ProducerOptions { TransactionalId = "test", TransactionTimeout = TimeSpan.FromMinutes(10) });
+
     /// <summary>Creates a topic with one partition, and writes values to it.</summary>
     public async Task CreateAsync(string topic, params string[] values)
     {
