@@ -46,7 +46,7 @@ internal static class StagedOffsetSql
               FROM topics t WHERE t.id = @topic AND t.deleted_at IS NULL AND t.partitions > @partition
             ON CONFLICT (group_id, topic_id, partition, producer_id) DO UPDATE SET
               "offset" = excluded."offset", leader_epoch = excluded.leader_epoch, metadata = excluded.metadata, staged_at = excluded.staged_at,
-              turn = excluded.turn, copied = 0
+              turn = excluded.turn
             """,
             offsets, ["@producer", "@group", "@topic", "@partition", "@offset", "@epoch", "@metadata", "@stagedAt"],
             (offset, values) =>
@@ -95,7 +95,7 @@ internal static class StagedOffsetSql
              WHERE s.producer_id = @producer ORDER BY s.group_id, s.topic_id, s.partition
             ON CONFLICT (group_id, topic_id, partition) DO UPDATE SET
               "offset" = excluded."offset", leader_epoch = excluded.leader_epoch, metadata = excluded.metadata, committed_at = excluded.committed_at,
-              turn = excluded.turn
+              turn = excluded.turn, copied = 0
              WHERE excluded.turn = 0 OR excluded.turn > group_offsets.turn
             """,
             ("@producer", producerId), ("@now", now.ToUnixTimeMilliseconds()));
