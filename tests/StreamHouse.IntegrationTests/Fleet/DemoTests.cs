@@ -13,6 +13,7 @@ public sealed class DemoTests(ITestOutputHelper output)
     [InlineData("complete")]
     [InlineData("distributed")]
     [InlineData("recovery")]
+    [InlineData("regions")]
     public async Task Demo_succeeds(string name)
     {
         ToolRun demo = await Tool.RunAsync(Path.Combine(GuidePages.Root, "demo.sh"), [name], "", patience: TimeSpan.FromMinutes(4));
