@@ -434,3 +434,105 @@ tests:
             exp_annotations:
               summary: The newest backup is older than 26 hours.
               runbook: docs/operate/monitoring.md#streamhousebackupold
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_mirror_lag_seconds{job="j",instance="a",topic="bad",link="east"}', values: 0x4 60+60x35 }
+      - { series: 'streamhouse_mirror_lag_seconds{job="j",instance="b",topic="bad",link="east"}', values: 0x40 }
+      - { series: 'streamhouse_mirror_lag_seconds{job="j",instance="a",topic="good",link="east"}', values: 0x4 60 2x35 }
+      - { series: 'streamhouse_mirror_lag_seconds{job="j",instance="a",topic="paused",link="east"}', values: 0x4 60+60x35 }
+      - { series: 'streamhouse_mirror_partitions{job="j",instance="a",topic="paused",link="east",state="paused"}', values: 3x40 }
+      - { series: 'streamhouse_mirror_partitions{job="j",instance="a",topic="bad",link="east",state="waiting"}', values: 3x40 }
+    alert_rule_test:
+      - { alertname: StreamHouseMirrorLagging, eval_time: 9m, exp_alerts: [] }
+      - alertname: StreamHouseMirrorLagging
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j, topic: bad, link: east }
+            exp_annotations:
+              summary: The mirror bad is more than ten seconds behind east.
+              runbook: docs/operate/monitoring.md#streamhousemirrorlagging
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_mirror_partitions{job="j",instance="a",topic="bad",link="east",state="failed"}', values: _x5 1x35 }
+      - { series: 'streamhouse_mirror_partitions{job="j",instance="a",topic="bad",link="east",state="behind"}', values: _x5 1x35 }
+      - { series: 'streamhouse_mirror_partitions{job="j",instance="a",topic="bad",link="east",state="diverged"}', values: _x5 1x35 }
+      - { series: 'streamhouse_mirror_partitions{job="j",instance="a",topic="good",link="east",state="copying"}', values: 1x40 }
+      - { series: 'streamhouse_mirror_partitions{job="j",instance="a",topic="good",link="east",state="waiting"}', values: 1x40 }
+      - { series: 'streamhouse_mirror_partitions{job="j",instance="a",topic="good",link="east",state="paused"}', values: 1x40 }
+    alert_rule_test:
+      - { alertname: StreamHouseMirrorStopped, eval_time: 5m, exp_alerts: [] }
+      - alertname: StreamHouseMirrorStopped
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: j, topic: bad, link: east, state: failed }
+            exp_annotations:
+              summary: The mirror bad has stopped in the state failed.
+              runbook: docs/operate/monitoring.md#streamhousemirrorstopped
+          - exp_labels: { severity: critical, job: j, topic: bad, link: east, state: behind }
+            exp_annotations:
+              summary: The mirror bad has stopped in the state behind.
+              runbook: docs/operate/monitoring.md#streamhousemirrorstopped
+          - exp_labels: { severity: critical, job: j, topic: bad, link: east, state: diverged }
+            exp_annotations:
+              summary: The mirror bad has stopped in the state diverged.
+              runbook: docs/operate/monitoring.md#streamhousemirrorstopped
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_mirror_stray_offsets{job="j",instance="a",topic="bad",link="east"}', values: 0x4 7x35 }
+      - { series: 'streamhouse_mirror_stray_offsets{job="j",instance="a",topic="good",link="east"}', values: 0x40 }
+    alert_rule_test:
+      - { alertname: StreamHouseStrayOffsets, eval_time: 5m, exp_alerts: [] }
+      - alertname: StreamHouseStrayOffsets
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j, topic: bad, link: east }
+            exp_annotations:
+              summary: east has 7 offsets that the promoted topic bad lacks.
+              runbook: docs/operate/monitoring.md#streamhousestrayoffsets
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_region_lag_seconds{job="j",instance="a",topic="bad",link="east"}', values: 0x4 60+60x35 }
+      - { series: 'streamhouse_region_lag_seconds{job="j",instance="a",topic="good",link="east"}', values: 0x4 60 2x35 }
+    alert_rule_test:
+      - { alertname: StreamHouseRegionLagging, eval_time: 9m, exp_alerts: [] }
+      - alertname: StreamHouseRegionLagging
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j, topic: bad, link: east }
+            exp_annotations:
+              summary: The topic bad is more than ten seconds behind the region east.
+              runbook: docs/operate/monitoring.md#streamhouseregionlagging
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_region_partitions{job="j",instance="a",topic="bad",link="east",state="failed"}', values: _x5 1x35 }
+      - { series: 'streamhouse_region_partitions{job="j",instance="a",topic="good",link="east",state="waiting"}', values: 1x40 }
+    alert_rule_test:
+      - { alertname: StreamHouseRegionStopped, eval_time: 5m, exp_alerts: [] }
+      - alertname: StreamHouseRegionStopped
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: j, topic: bad, link: east }
+            exp_annotations:
+              summary: The topic bad no longer merges the records of east.
+              runbook: docs/operate/monitoring.md#streamhouseregionstopped
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_region_state_bytes{instance="bad"}', values: 10x4 90x35 }
+      - { series: 'streamhouse_region_state_bytes{instance="good"}', values: 70x40 }
+      - { series: 'streamhouse_region_state_limit_bytes{instance="bad"}', values: 100x40 }
+      - { series: 'streamhouse_region_state_limit_bytes{instance="good"}', values: 100x40 }
+    alert_rule_test:
+      - { alertname: StreamHouseRegionStateFull, eval_time: 9m, exp_alerts: [] }
+      - alertname: StreamHouseRegionStateFull
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: bad }
+            exp_annotations:
+              summary: The keys of active-active topics take over 80 % of their memory on bad.
+              runbook: docs/operate/monitoring.md#streamhouseregionstatefull

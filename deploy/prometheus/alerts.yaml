@@ -235,3 +235,53 @@ groups:
         annotations:
           summary: "The newest backup is older than 26 hours."
           runbook: docs/operate/monitoring.md#streamhousebackupold
+
+      - alert: StreamHouseMirrorLagging
+        expr: >-
+          max by (job, topic, link) (streamhouse_mirror_lag_seconds) > 10
+          unless on (job, topic, link) streamhouse_mirror_partitions{state="paused"}
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The mirror {{ $labels.topic }} is more than ten seconds behind {{ $labels.link }}."
+          runbook: docs/operate/monitoring.md#streamhousemirrorlagging
+
+      - alert: StreamHouseMirrorStopped
+        expr: sum by (job, topic, link, state) (streamhouse_mirror_partitions{state=~"failed|behind|diverged"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The mirror {{ $labels.topic }} has stopped in the state {{ $labels.state }}."
+          runbook: docs/operate/monitoring.md#streamhousemirrorstopped
+
+      - alert: StreamHouseStrayOffsets
+        expr: max by (job, topic, link) (streamhouse_mirror_stray_offsets) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.link }} has {{ $value }} offsets that the promoted topic {{ $labels.topic }} lacks."
+          runbook: docs/operate/monitoring.md#streamhousestrayoffsets
+
+      - alert: StreamHouseRegionLagging
+        expr: max by (job, topic, link) (streamhouse_region_lag_seconds) > 10
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The topic {{ $labels.topic }} is more than ten seconds behind the region {{ $labels.link }}."
+          runbook: docs/operate/monitoring.md#streamhouseregionlagging
+
+      - alert: StreamHouseRegionStopped
+        expr: sum by (job, topic, link) (streamhouse_region_partitions{state=~"failed|behind|diverged"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The topic {{ $labels.topic }} no longer merges the records of {{ $labels.link }}."
+          runbook: docs/operate/monitoring.md#streamhouseregionstopped
+
+      - alert: StreamHouseRegionStateFull
+        expr: streamhouse_region_state_bytes / streamhouse_region_state_limit_bytes > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The keys of active-active topics take over 80 % of their memory on {{ $labels.instance }}."
+          runbook: docs/operate/monitoring.md#streamhouseregionstatefull

@@ -8,11 +8,12 @@ namespace StreamHouse.IntegrationTests.Monitoring;
 internal static class Dashboards
 {
     /// <summary>Checks the layout, and returns the queries of all variables and panels. Each has a result only if it has the labels in use.</summary>
-    /// <param name="ofReplicas">Whether to read the dashboard that needs quorum topics, or all others.</param>
-    public static List<string> ReadQueries(bool ofReplicas = false) =>
+    /// <param name="only">A dashboard that needs quorum topics or links. Null for all others.</param>
+    public static List<string> ReadQueries(string? only = null) =>
     [
         .. Directory.GetFiles(Path.Combine(GuidePages.Root, "deploy/grafana"), "*.json")
-            .Where(file => Path.GetFileName(file) == "replicas.json" == ofReplicas).SelectMany(Read),
+            .Where(file => Path.GetFileName(file) is var name && (only is null ? name is not ("replicas.json" or "regions.json") : name == only))
+            .SelectMany(Read),
     ];
 
     private static IEnumerable<string> Read(string file)

@@ -173,8 +173,8 @@ public sealed class ReplicaApiTests(ReplicaCluster cluster) : IClassFixture<Repl
         await cluster.CreateAsync("d", "a", "b", "c");
         await using PrometheusServer prometheus = new([cluster["a"].Http]);
 
-        Dashboards.ReadQueries(ofReplicas: true).ShouldNotBeEmpty();
-        foreach (string query in Dashboards.ReadQueries(ofReplicas: true))
+        Dashboards.ReadQueries("replicas.json").ShouldNotBeEmpty();
+        foreach (string query in Dashboards.ReadQueries("replicas.json"))
         {
             await prometheus.UntilAsync(query);
         }
