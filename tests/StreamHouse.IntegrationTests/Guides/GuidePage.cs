@@ -11,6 +11,9 @@ internal static class GuidePage
     {
         ["README.md"] = ["hello", "world", "\"name\":\"orders\""],
         ["docs/operate/cost.md"] = ["USD TOTAL", "\"puts\": 1"],
+        ["docs/operate/lose-a-region.md"] = ["Promoted orders by force", "with 1 stray offset", "\tstray", "first\nsecond\nthird\n"],
+        ["docs/operate/move-from-kafka.md"] = ["Promoted shop.orders without loss", "billing continues with: second", "third"],
+        ["docs/use/active-active.md"] = ["tea:3", "alice:[\"milk\",\"tea\"]"],
         ["docs/use/http-api.md"] = ["data: {\"partition\":2,\"offset\":0,\"timestamp\":1767225600000", "streamhouse_produce_requests_total"],
         ["docs/use/kafka.md"] =
             ["customer-7: first order", "customer-8: another", "b'customer-", "fourth order", "b'fifth order'", "topic \"orders\""],
