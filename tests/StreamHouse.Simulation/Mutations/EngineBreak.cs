@@ -401,4 +401,64 @@ internal enum EngineBreak
 
     /// <summary>The program lets a branch remember the producers of its original.</summary>
     InheritProducers,
+
+    /// <summary>The program stores the batches of transactions as they are.</summary>
+    MirrorOpensTransactions,
+
+    /// <summary>The program goes on copying after its source was restored.</summary>
+    SkipEpochCheck,
+
+    /// <summary>The program goes on copying after the source has dropped tombstones.</summary>
+    MissTombstones,
+
+    /// <summary>The program stores group offsets before the other mirrors have caught up.</summary>
+    OffsetsAheadOfOutput,
+
+    /// <summary>The program replaces a local commit by a copied one.</summary>
+    OverwriteLocalCommit,
+
+    /// <summary>The program gives out the producer ids of the source.</summary>
+    SharedProducerIds,
+
+    /// <summary>The program takes the ends of a sealed source for final.</summary>
+    PromoteBeforeSeal,
+
+    /// <summary>The program goes on copying after a promotion.</summary>
+    CopyAfterPromotion,
+
+    /// <summary>The program makes a topic with stray records a mirror in place, without a branch.</summary>
+    FailBackByTruncation,
+
+    /// <summary>The program keeps the group offsets from before a promotion after the failback.</summary>
+    KeepStaleCommits,
+
+    /// <summary>The program takes a key in any partition.</summary>
+    AcceptAnyPartition,
+
+    /// <summary>The program merges a batch before it checks the sequence.</summary>
+    MergeRetries,
+
+    /// <summary>The program stamps writes with the wall clock alone.</summary>
+    StampByWallClock,
+
+    /// <summary>The program appends merges that change nothing.</summary>
+    EchoUnchanged,
+
+    /// <summary>The program takes from a region only its own writes.</summary>
+    ForwardOnlyOwn,
+
+    /// <summary>The program commits a position before the merged records are durable.</summary>
+    CommitPositionEarly,
+
+    /// <summary>The program accepts appends before it has read the tail.</summary>
+    MergeBeforeLoad,
+
+    /// <summary>The program lets tombstones expire that another region lacks.</summary>
+    ExpireUnseenTombstone,
+
+    /// <summary>The program keeps the replica id after a restore.</summary>
+    ReuseReplicaId,
+
+    /// <summary>The program lets a removed or long restored region join with its old keys.</summary>
+    RejoinWithOldState,
 }

@@ -1,6 +1,7 @@
 using StreamHouse.Simulation.Clusters.Runs;
 using StreamHouse.Simulation.Quorums;
 using StreamHouse.Simulation.Recovery;
+using StreamHouse.Simulation.Regions;
 using StreamHouse.Simulation.Scenarios.Owners;
 
 namespace StreamHouse.Simulation.Scenarios;
@@ -15,7 +16,7 @@ internal static class AllScenarios
         new SingleNode(), new SharedCluster(), new ManyProducers(), new Moves(), new AbsentMetadata(), new ApiServers(), new ZoneReaders(),
         new Forwarding(), new References(), new Transactions(isLocal: false), new Transactions(isLocal: true),
         new GroupProtocols(), new LostStores(), new RaftNodes(), new RaftEngines(), new QuorumTopics(), new PlannedQuorum(), new LongWrites(),
-        new RecoveryScenario(),
+        new RecoveryScenario(), new MirrorScenario(), new ActiveScenario(),
     ];
 
     /// <summary>Finds a scenario by name, including those that run only in tests or on request.</summary>
@@ -25,7 +26,7 @@ internal static class AllScenarios
             new UnnoticedMoves(), new FormerCoordinators(), new RestoredMetadata(isFleet: true), new RestoredMetadata(isFleet: false),
             .. OwnerScenarios.All,
             new RecoveredCluster(), .. NodeIncident.All, .. QuorumIncident.All, QuorumScale.Small, QuorumScale.Large,
-            .. RecoveryIncident.All,
+            .. RecoveryIncident.All, .. MirrorScenario.Incidents, .. ActiveScenario.Incidents,
         ])
         .FirstOrDefault(s => s.Name == name);
 }

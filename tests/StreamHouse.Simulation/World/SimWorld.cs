@@ -75,10 +75,18 @@ internal sealed class SimWorld : IAsyncDisposable
     {
         SimWorld other = new(Kernel, await SimDatabase.OpenAsync(Kernel, Kernel.Random.Fork()), Bucket)
         {
-            Name = $"copy{_others.Count}.",
+            Name = $"{Name}copy{_others.Count}.",
         };
         _others.Add(other);
         return other;
+    }
+
+    /// <summary>Creates a world that shares only the kernel with this one.</summary>
+    public async Task<SimWorld> AddRegionAsync(string name)
+    {
+        SimBucket bucket = new(Kernel, Kernel.Random.Fork());
+        _others.Add(new SimWorld(Kernel, await SimDatabase.OpenAsync(Kernel, Kernel.Random.Fork()), bucket) { Name = $"{name}." });
+        return _others[^1];
     }
 
     /// <param name="options">The engine's limits.</param>
