@@ -40,7 +40,7 @@ internal sealed partial class AppendSequencer
     }
 
     // Null if the batch may go on.
-    private Task<AppendResult>? AnswerAtGate(in RecordBatchView batch, ProducerStamp? stamp)
+    private Task<AppendResult>? AnswerAtGate(in AppendRequest request, in RecordBatchView batch, ProducerStamp? stamp)
     {
         if (batch.IsControl)
         {
@@ -62,6 +62,11 @@ internal sealed partial class AppendSequencer
         if (partition.TakesProducers || (stamp is { } known && producers.Check(known, out _) == SequenceCheck.Duplicate))
         {
             return null;
+        }
+        if (partition.IsGateChanging && !partition.Config.IsSealed)
+        {
+            // The operator may have seen the end of the promotion before this leader has. A producer would give up after the other error.
+            return partition.RefuseForNow(request, AppendResult.Refused(BrokerErrorCode.Overloaded, $"{partition.Name} is becoming writable. Retry."));
         }
         services.Metrics.BatchRefused(BrokerErrorCode.TopicReadOnly);
         return Task.FromResult(AppendResult.Refused(BrokerErrorCode.TopicReadOnly, partition.Config.IsSealed || partition.Gate != WriteGate.Copying

@@ -53,7 +53,7 @@ internal sealed partial class AppendSequencer(PartitionWriter partition, Partiti
         {
             return false;
         }
-        if (!partition.IsPlain && AnswerAtGate(view, idempotent ? stamp : null) is { } stopped)
+        if (!partition.IsPlain && AnswerAtGate(request, view, idempotent ? stamp : null) is { } stopped)
         {
             answer = stopped;
             return true;

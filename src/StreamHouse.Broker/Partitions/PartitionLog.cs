@@ -166,7 +166,9 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, F
             BufferSlice slice = Tail[i].Slice;
             if (fetch.Bytes == 0 && new RecordBatchView(slice.Span).RecordCount == 0)
             {
-                // Some clients make no progress with a response that has only the empty batches of a gap.
+                // Some clients make no progress with a response that has only the empty batches of a gap. The count must include them,
+                // because the search for aborted transactions ends where the count does.
+                fetch.Count(Tail[i].EndOffset - Math.Max(Tail[i].BaseOffset, offset));
                 continue;
             }
             bool fits = fetch.Bytes + (long)slice.Length <= bytesMax && (fetch.Hold is null || fetch.Hold.MayEnter(slice.Owner));

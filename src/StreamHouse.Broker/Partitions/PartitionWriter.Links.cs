@@ -20,6 +20,9 @@ internal sealed partial class PartitionWriter
     /// <summary>The gate as it was last stored.</summary>
     public WriteGate Gate => _gate;
 
+    /// <summary>Whether the metadata may have another gate already.</summary>
+    public bool IsGateChanging => _isGateChanging;
+
     /// <summary>Whether producers may append.</summary>
     public bool TakesProducers => !_isGateChanging && _gate == WriteGate.Open && !Config.IsSealed;
 

@@ -19,6 +19,9 @@ internal sealed class History
     /// <summary>The group's last acknowledged position.</summary>
     public long? Position { get; set; }
 
+    /// <summary>The input's log start. A mirror may lack the records below it before its own log start has moved.</summary>
+    public long Trimmed { get; set; }
+
     public void Add(NamedPartition partition, long offset, IEnumerable<Entry> entries)
     {
         foreach (Entry entry in entries)
@@ -30,6 +33,7 @@ internal sealed class History
     /// <summary>The history up to some ends.</summary>
     public History Before(Func<NamedPartition, long> endOf) => new()
     {
+        Trimmed = Trimmed,
         Logs = Logs.ToDictionary(log => log.Key, log => new SortedDictionary<long, Entry>(log.Value.Where(r => r.Key < endOf(log.Key)).ToDictionary())),
     };
 
@@ -48,7 +52,7 @@ internal sealed class History
         }
         if (partition.Topic != Compacted)
         {
-            return written.Keys.Where(offset => offset >= log.Start && !log.Records.ContainsKey(offset))
+            return written.Keys.Where(offset => offset >= Math.Max(log.Start, partition == Input ? Trimmed : 0) && !log.Records.ContainsKey(offset))
                 .Select(offset => $"{name} lacks offset {offset} of {partition}.").FirstOrDefault();
         }
         (string found, string wanted) = (ReadLog.Table(log.Records.Values), ReadLog.Table(written.Values));

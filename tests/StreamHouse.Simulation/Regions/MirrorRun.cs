@@ -139,7 +139,7 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
             ReadLog log = await new RegionClient(Mirror).ReadAsync(partition);
             Demand(log.End == end, $"{partition} was promoted at {end}, but ends at {log.End}.");
             Demand(kept.Compare("The promoted mirror", partition, log, checksKeys: false) is null, $"{partition} has a gap below its promotion.");
-            kept.Logs[partition] = partition.Topic == History.Compacted ? log.Records : kept.Logs[partition];
+            kept.Logs[partition] = kept.Compare("", partition, log) is null ? kept.Logs[partition] : log.Records;
             await all.UntilAsync(async () =>
                 (await StatusAsync(partition.Topic)).Partitions[partition.Number].StrayOffsets is var stray
                 && (await Active.Client.ReadAsync(partition)).End - end == stray ? null : $"{partition} does not have {stray} stray offsets.");

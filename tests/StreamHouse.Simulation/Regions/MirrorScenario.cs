@@ -47,7 +47,7 @@ internal sealed class MirrorScenario(MirrorStory? only = null, string name = "mi
         await mirror.Active.WorkAsync(run.Random.Next(5));
         if (run.Random.Chance(0.3))
         {
-            long start = await mirror.Active.AppendAsync(History.Input) + run.Random.Next(2);
+            long start = mirror.Active.History.Trimmed = await mirror.Active.AppendAsync(History.Input) + run.Random.Next(2);
             await mirror.Source.CallAsync(b => b.Partitions.DeleteRecordsAsync(History.Input.In(b), start, default));
         }
         await mirror.CreateMirrorsAsync();

@@ -37,6 +37,7 @@ internal sealed class Pipeline(SimRegion region, History history, SimRandom rand
     {
         Entry[] entries = entry is null ? Make(partition) : [entry];
         long offset = await Client.AppendAsync(partition, entries);
+        region.World.Kernel.Trace.Add(_id, $"has written offset {offset} of {partition}");
         history.Add(partition, offset, entries);
         return offset + entries.Length - 1;
     }
@@ -75,6 +76,7 @@ internal sealed class Pipeline(SimRegion region, History history, SimRandom rand
         }
         finally
         {
+            region.World.Kernel.Trace.Add(_id, $"{(commits ? "commits" : "aborts")} the offsets {string.Join(", ", written.Select(w => w.Offset))}");
             written.Where(_ => commits).ToList().ForEach(w => history.Add(w.Partition, w.Offset, w.Entries));
             _transactional = await region.CallAsync(b => b.Transactions.EndAsync(_id, producer, commits, bumpsEpoch: true, default));
         }

@@ -133,3 +133,11 @@ public sealed class RaftHoldTests(SharedNodes nodes) : HoldStoreContract
 
     protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
 }
+
+[Collection(nameof(SharedNodes))]
+public sealed class RaftMirrorTests(SharedNodes nodes) : MirrorStoreContract
+{
+    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
+
+    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+}

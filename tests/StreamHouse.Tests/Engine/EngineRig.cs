@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Lifecycle;
+using StreamHouse.Broker.Links;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Uploads;
@@ -51,6 +52,9 @@ internal sealed class EngineRig : IAsyncDisposable
 
     /// <summary>What exports the metadata after the next start. Without it there are no checkpoints.</summary>
     public ITableExports? NextExports { get; set; }
+
+    /// <summary>The links for the next start.</summary>
+    public Dictionary<string, IRemoteLog> NextLinks { get; set; } = [];
 
     public LocalBroker Broker { get; private set; } = null!;
 
@@ -219,7 +223,7 @@ internal sealed class EngineRig : IAsyncDisposable
         Broker = await LocalBroker.StartAsync(
             new BrokerPorts((IMetadataStore)(object)Metadata, Objects, Log, _clock, new SystemRandom(), _metrics, _loggers)
             {
-                Exports = NextExports, Tracer = NextTracer,
+                Exports = NextExports, Tracer = NextTracer, Links = NextLinks,
             },
             NextOptions, CancellationToken.None);
     }

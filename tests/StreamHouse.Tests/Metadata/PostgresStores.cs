@@ -91,3 +91,8 @@ public sealed class PostgresHoldTests : HoldStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
+
+public sealed class PostgresMirrorTests : MirrorStoreContract
+{
+    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
+}

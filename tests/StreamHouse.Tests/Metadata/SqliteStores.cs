@@ -163,3 +163,8 @@ public sealed class SqliteMemoryHoldTests : HoldStoreContract
 {
     protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
 }
+
+public sealed class SqliteMemoryMirrorTests : MirrorStoreContract
+{
+    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
+}

@@ -1,0 +1,196 @@
+using System.Buffers;
+using System.Text;
+using StreamHouse.Broker.Links;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
+using StreamHouse.Tests.Engine;
+
+namespace StreamHouse.Tests.Regions;
+
+public sealed class CopierTests : IAsyncLifetime
+{
+    private readonly ScriptedSource _source = new();
+    private EngineRig _rig = null!;
+
+    private TopicDescription Topic => _rig.Broker.Topics.Find("t")!;
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        _rig = await EngineRig.StartAsync(EngineRig.Options with { Regions = new() { SyncInterval = TimeSpan.FromMilliseconds(50) } });
+        _rig.NextLinks = new Dictionary<string, IRemoteLog> { ["east"] = _source };
+        await _rig.RestartAsync();
+    }
+
+    public ValueTask DisposeAsync() => _rig.DisposeAsync();
+
+    [Theory]
+    [InlineData(Durability.Local)]
+    [InlineData(Durability.Object)]
+    public async Task Gaps_of_more_than_32_bits_keep_their_offsets_in_memory_after_a_crash_and_in_objects(Durability durability)
+    {
+        const long Far = 10_000_000_000;
+        _source.Show(0, Far + 1, At(0, "a"), At(5, "b"), At(Far, "c"));
+        await CreateAsync(durability, Far + 1);
+        string[] expected = ["0:a", "5:b", $"{Far}:c"];
+
+        (await ReadAsync()).ShouldBe(expected);
+        await _rig.CrashAsync();
+        (await ReadAsync()).ShouldBe(expected);
+        await _rig.TierAsync(Topic);
+        await _rig.RestartAsync();
+        (await ReadAsync()).ShouldBe(expected);
+    }
+
+    [Fact]
+    public async Task Empty_mirror_begins_at_a_log_start_inside_a_batch()
+    {
+        _source.Show(5_000_000_001, 5_000_000_003, At(5_000_000_000, "gone", "a", "b"));
+        await CreateAsync(Durability.Local, 5_000_000_003);
+
+        await EngineRig.UntilAsync(() => _rig.Status(Topic).LogStartOffset == 5_000_000_001);
+        (await ReadAsync()).ShouldBe(["5000000001:a", "5000000002:b"]);
+    }
+
+    [Fact]
+    public async Task Readers_reach_the_end_after_an_aborted_batch_whose_marker_is_still_hidden()
+    {
+        _source.Aborted = [new RemoteAbort(7, 2)];
+        _source.Show(0, 9, Transactional(0, 7, "kept"), Marker(1, 7), Transactional(2, 7, "aborted"), Transactional(3, 7, "aborted"));
+        await CreateAsync(Durability.Local, 4);
+        await _rig.CrashAsync();
+
+        (await ReadAsync()).ShouldBe(["0:kept"]);
+        (_rig.Status(Topic).LastStableOffset, (await _rig.Broker.Partitions.ListProducersAsync(new(Topic.Id, 0), Ct)).Count).ShouldBe((4, 0));
+        await EngineRig.UntilAsync(async () => (await StatusAsync()).LagOffsets == 5);
+    }
+
+    [Theory]
+    [InlineData(RecordBatchLayout.Records + 3, "corrupt")]
+    [InlineData(RecordBatchLayout.Magic, "before Kafka 0.11")]
+    [InlineData(1, "offsets jump")]
+    public async Task Bad_batch_stops_the_partition_after_the_sound_ones_until_a_resume(int position, string reason)
+    {
+        byte[] bad = At(1, "b");
+        bad[position] ^= 3;
+        _source.Show(0, 2, At(0, "a"), bad);
+        await CreateAsync(Durability.Local, 1);
+
+        (await StoppedAsync(MirrorState.Failed)).ShouldContain(reason);
+        _source.Show(0, 2, At(0, "a"), At(1, "b"));
+        await _rig.Broker.Mirrors.ResumeAsync("t", Ct);
+        await EngineRig.UntilAsync(() => _rig.Status(Topic).HighWatermark == 2);
+    }
+
+    [Theory]
+    [InlineData(5, 6, MirrorState.Behind, "deleted the offsets 2 to 4")]
+    [InlineData(0, 1, MirrorState.Diverged, "ends at offset 1, but the mirror at 2")]
+    public async Task Mirror_outside_its_source_stays_stopped_after_a_restart_and_can_only_be_forced(long start, long end, MirrorState state, string reason)
+    {
+        _source.Show(0, 2, At(0, "a", "b"));
+        await CreateAsync(Durability.Local, 2);
+        _source.Show(start, end);
+        (await StoppedAsync(state)).ShouldContain(reason);
+        await EngineRig.UntilAsync(async () => (await _rig.Store.ReadLinkProgressAsync(null, Ct)).Reports.Any(r => r.State == state));
+        await _rig.RestartAsync(() => Task.Run(() => _source.Show(0, 3, At(2, "other"))));
+
+        await _rig.Broker.Mirrors.ResumeAsync("t", Ct);
+        (await Should.ThrowAsync<BrokerException>(() => _rig.Broker.Mirrors.PromoteAsync("t", Promotion.Planned, Ct))).Message.ShouldContain(reason);
+        await _rig.Broker.Mirrors.PromoteAsync("t", Promotion.Forced, Ct);
+        await EngineRig.UntilAsync(() => _rig.Broker.Engine.Led.All.Single().TakesProducers);
+        (await _rig.AppendAsync(Topic, "local")).ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task Mirror_takes_no_record_marker_partition_or_trim_also_without_its_link()
+    {
+        _source.Show(0, 1, At(0, "a"));
+        await CreateAsync(Durability.Local, 1);
+        _rig.NextLinks = new Dictionary<string, IRemoteLog>();
+        await _rig.RestartAsync();
+
+        (await _rig.Append(Topic, EngineRig.Batch(["x"]))).Error.ShouldBe(BrokerErrorCode.TopicReadOnly);
+        await _rig.Broker.Partitions.WriteMarkerAsync(new(Topic.Id, 0), new TransactionMarker(7, 0, false, 1), Ct);
+        (await Should.ThrowAsync<BrokerException>(() => _rig.Broker.TopicAdmin.AddPartitionsAsync(Topic.Id, 2, Ct))).Code.ShouldBe(BrokerErrorCode.TopicReadOnly);
+        (await Should.ThrowAsync<BrokerException>(() => _rig.Broker.Partitions.DeleteRecordsAsync(new(Topic.Id, 0), 1, Ct))).Code
+            .ShouldBe(BrokerErrorCode.TopicReadOnly);
+        (await StoppedAsync(MirrorState.Waiting)).ShouldContain("Links:east:Address");
+        (_rig.Status(Topic).LogEndOffset, Topic.Partitions).ShouldBe((1, 1));
+    }
+
+    [Fact]
+    public async Task Sealed_topic_acknowledges_the_retry_of_a_stored_batch_and_opens_again()
+    {
+        TopicDescription topic = await _rig.CreateTopicAsync();
+        byte[] batch = EngineRig.Batch(["a"], producer: 3, sequence: 0);
+        await _rig.Append(topic, batch);
+        await _rig.Broker.TopicAdmin.SetConfigAsync(topic.Id, topic.Config.With(TopicConfig.SealedName, "true"), Ct);
+        await EngineRig.UntilAsync(async () => (await _rig.Broker.Mirrors.ReadFactsAsync(Topic, Ct))[LinkFacts.FinalOffsets] == "0:1");
+        await _rig.RestartAsync();
+
+        (await _rig.Append(topic, batch)).BaseOffset.ShouldBe(0);
+        (await _rig.Append(topic, EngineRig.Batch(["b"], producer: 3, sequence: 1))).Error.ShouldBe(BrokerErrorCode.TopicReadOnly);
+        await _rig.Broker.TopicAdmin.SetConfigAsync(topic.Id, topic.Config, Ct);
+        await EngineRig.UntilAsync(async () => (await _rig.Append(topic, EngineRig.Batch(["b"], producer: 3, sequence: 1))) is var result
+            && (result.BaseOffset == 1 || (result.Error.IsRetriable() ? false : throw new InvalidOperationException(result.Message))));
+    }
+
+    private static byte[] At(long offset, params string[] values)
+    {
+        byte[] batch = EngineRig.Batch(values, producer: 5, sequence: 0);
+        RecordBatchStamp.SetOffset(batch, offset, 0);
+        return batch;
+    }
+
+    private static byte[] Transactional(long offset, long producer, string value)
+    {
+        using RecordBatchBuilder builder = new();
+        builder.Add(1000, default, Encoding.UTF8.GetBytes(value));
+        return builder.Build(new() { BaseOffset = offset, ProducerId = producer, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true }).ToArray();
+    }
+
+    private static byte[] Marker(long offset, long producer)
+    {
+        ArrayBufferWriter<byte> bytes = new();
+        new ControlRecord(ControlRecordType.Commit, 0).WriteBatch(bytes, 1000, producer, 0);
+        byte[] marker = bytes.WrittenSpan.ToArray();
+        RecordBatchStamp.SetBaseOffset(marker, offset);
+        return marker;
+    }
+
+    private async Task CreateAsync(Durability durability, long end)
+    {
+        await _rig.Broker.Mirrors.CreateAsync(new MirrorRequest("east") { Topic = "t", Durability = durability }, Ct);
+        await EngineRig.UntilAsync(() => _rig.Status(Topic).HighWatermark == end);
+    }
+
+    private async Task<MirrorStatus> StatusAsync() => (await _rig.Broker.Mirrors.DescribeAsync("t", Ct)).Mirrors[0];
+
+    private async Task<string> StoppedAsync(MirrorState state)
+    {
+        await EngineRig.UntilAsync(async () => (await StatusAsync()).State == state);
+        return (await StatusAsync()).Problem!;
+    }
+
+    // Each fetch returns one batch. It must have a record or a marker, because some clients make no progress otherwise.
+    private async Task<List<string>> ReadAsync()
+    {
+        List<string> read = [];
+        for (long next = _rig.Status(Topic).LogStartOffset; next < _rig.Status(Topic).HighWatermark;)
+        {
+            using FetchResult result = await _rig.Broker.Partitions.FetchAsync(new([new(new(Topic.Id, 0), next, 1)], 1, 1, TimeSpan.Zero), Ct);
+            RecordBatchView batch = new(result.Partitions[0].Slices.SelectMany(slice => slice.Span.ToArray()).ToArray());
+            (batch.RecordCount > 0, batch.Crc, batch.IsControl || !batch.HasProducerId).ShouldBe((true, batch.ComputeCrc(), true));
+            for (RecordReader records = new(batch, batch.Payload); !batch.IsControl && records.MoveNext();)
+            {
+                read.AddRange(records.Current.Offset < next ? [] : [$"{records.Current.Offset}:{Encoding.UTF8.GetString(records.Current.Value.Span)}"]);
+            }
+            next = batch.NextOffset;
+        }
+        return read;
+    }
+}

@@ -1,0 +1,111 @@
+using System.Text;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
+using StreamHouse.Tests.Engine;
+
+namespace StreamHouse.Tests.Regions;
+
+public sealed class LocalWriteTests
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("counter", "5", null)]
+    [InlineData("counter", "5", "")]
+    [InlineData("counter", "5", "1.5")]
+    [InlineData("counter", "5", "1\0")]
+    [InlineData("counter", "5", "9223372036854775807")]
+    [InlineData("set", """{"add":["a"]}""", null)]
+    [InlineData("set", """{"add":["a"]}""", "{}")]
+    [InlineData("set", """{"add":["a"]}""", """{"add":[1]}""")]
+    [InlineData("set", """{"add":["a"]}""", """{"add":"b"}""")]
+    [InlineData("set", """{"add":["a"]}""", """{"add":["\ud800"]}""")]
+    [InlineData("set", """{"add":["a"]}""", """{"ad":["b"]}""")]
+    [InlineData("set", """{"add":["a"]}""", """{"add":["b"]} x""")]
+    [InlineData("set", """{"add":["a"]}""", """{"add":["b"]""")]
+    public async Task Bad_operation_refuses_its_whole_batch(string kind, string sound, string? bad)
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        TopicDescription topic = await CreateAsync(rig, kind);
+
+        AppendResult refused = await rig.Append(topic, Batch(("k", sound), ("k", bad)));
+
+        (refused.Error, refused.Message![..21]).ShouldBe((BrokerErrorCode.InvalidRecord, "Record 1 of the batch"));
+        await rig.Append(topic, Batch(("k", sound)));
+        (await rig.ReadAllAsync(topic)).ShouldBe([kind == "set" ? """0:["a"]""" : "0:5"]);
+    }
+
+    [Fact]
+    public async Task Counter_continues_from_objects_and_tail_after_a_crash()
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        TopicDescription topic = await CreateAsync(rig, "counter");
+        await rig.Append(topic, Batch(("a", "5"), ("b", "+1")));
+        await rig.TierAsync(topic);
+        await rig.Append(topic, Batch(("a", " -2\n")));
+        await rig.CrashAsync();
+
+        await rig.Append(topic, Batch(("a", "10"), ("b", "10")));
+
+        (await rig.ReadAllAsync(topic)).ShouldBe(["0:5", "1:1", "2:3", "3:13", "4:11"]);
+    }
+
+    [Fact]
+    public async Task Full_state_refuses_new_keys_but_takes_changes_and_deletions_until_a_topic_is_deleted()
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { Regions = new() { StateBytesMax = 100 } });
+        (TopicDescription topic, TopicDescription other) = (await CreateAsync(rig, "lww"), await CreateAsync(rig, "lww", "other"));
+        await rig.Append(topic, Batch(("a", "1")));
+
+        (await rig.Append(other, Batch(("b", "1")))).Message!.ShouldContain("Regions:StateBytesMax");
+        (await rig.Append(topic, Batch(("a", "2"), ("a", null)))).BaseOffset.ShouldBe(1);
+        await rig.Broker.TopicAdmin.DeleteAsync(topic.Id, Ct);
+        await EngineRig.UntilAsync(async () => (await rig.Append(other, Batch(("b", "1")))).BaseOffset == 0);
+    }
+
+    [Fact]
+    public async Task Set_cannot_outgrow_the_largest_message_but_can_shrink()
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        TopicDescription topic = await CreateAsync(rig, "set");
+        await rig.Append(topic, Batch(("k", $$"""{"add":["{{new string('a', 300)}}","b"]}""")));
+        await rig.Broker.TopicAdmin.SetConfigAsync(topic.Id, topic.Config.With("max.message.bytes", "500"), Ct);
+
+        (await rig.Append(topic, Batch(("k", """{"add":["c"]}""")))).Error.ShouldBe(BrokerErrorCode.BatchTooLarge);
+        (await rig.Append(topic, Batch(("k", """{"remove":["b"]}""")))).BaseOffset.ShouldBe(1);
+    }
+
+    [Theory]
+    [InlineData("streamhouse.merge", "set", "cannot be changed")]
+    [InlineData("streamhouse.partitioner", "crc32", "keeps its partitioner")]
+    [InlineData("cleanup.policy", "compact,delete", "Retention would lose keys")]
+    [InlineData("streamhouse.sealed", "true", "cannot be sealed")]
+    [InlineData("streamhouse.regions", "", "needs both")]
+    [InlineData("streamhouse.regions", "east,EAST", "different names")]
+    [InlineData("streamhouse.regions", "east,west", "no link for east or west")]
+    public async Task Setting_that_would_keep_regions_from_converging_is_refused(string name, string value, string reason)
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        TopicDescription topic = await CreateAsync(rig, "lww");
+
+        BrokerException refused = await Should.ThrowAsync<BrokerException>(
+            () => rig.Broker.TopicAdmin.ChangeConfigAsync(topic.Id, [new(name, TopicConfigOperation.Set, value)], Ct));
+
+        refused.Message.ShouldContain(reason);
+    }
+
+    private static Task<TopicDescription> CreateAsync(EngineRig rig, string kind, string name = "t") =>
+        rig.CreateTopicAsync(name, config: [(TopicConfig.MergeName, kind), (TopicConfig.RegionsName, "east")]);
+
+    private static byte[] Batch(params (string Key, string? Value)[] records)
+    {
+        using RecordBatchBuilder builder = new();
+        foreach ((string key, string? value) in records)
+        {
+            builder.Add(1000, Encoding.UTF8.GetBytes(key), value is null ? null : Encoding.UTF8.GetBytes(value));
+        }
+        return builder.Build(new() { Codec = CompressionCodec.Lz4, CompressAlways = true }).ToArray();
+    }
+}
