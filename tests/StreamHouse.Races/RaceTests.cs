@@ -23,6 +23,7 @@ public sealed class RaceTests(WidenedProduct product, ITestOutputHelper output) 
     [InlineData(Workload.Client)]
     [InlineData(Workload.Quorum)]
     [InlineData(Workload.Link)]
+    [InlineData(Workload.Regions)]
     public async Task Workload_finds_no_race(Workload workload)
     {
         for (int round = 0; round < (IsLong ? 4 : 1); round++)

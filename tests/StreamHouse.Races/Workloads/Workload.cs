@@ -10,6 +10,7 @@ public enum Workload
     Client,
     Quorum,
     Link,
+    Regions,
 
     /// <summary>One forced order instead of random pauses. See <see cref="Workloads.WriterChange"/>.</summary>
     WriterChange,

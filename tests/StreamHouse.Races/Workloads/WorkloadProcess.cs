@@ -25,6 +25,7 @@ internal static class WorkloadProcess
                 Workload.Client => HostedServer.RunAsync(folder, server => new ClientWorkload(server.Client, load).RunAsync()),
                 Workload.Quorum => QuorumWorkload.RunAsync(folder, load),
                 Workload.Link => HostedServer.RunAsync(folder, server => LinkWorkload.RunAsync(server, load)),
+                Workload.Regions => RegionsWorkload.RunAsync(folder, load),
                 Workload.NodeLog => NodeLogWorkload.RunAsync(folder, load),
                 Workload.RaftHost => new RaftWorkload(folder, load).RunAsync(),
                 Workload.WriterChange => HostedServer.RunAsync(folder, WriterChange.RunAsync),

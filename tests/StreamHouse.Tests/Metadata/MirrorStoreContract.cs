@@ -19,7 +19,7 @@ public abstract class MirrorStoreContract : MetadataStoreContract
         (StoredMirror mirror, Lease lease) = await CreateMirrorAsync();
         HeldLease held = new(lease.Partition, lease.Epoch);
         await Store.StoreSourceEpochAsync(Me, held, 4, 0, Ct);
-        await Store.CommitObjectAsync(Commit(Me, Slice(lease.Partition, lease.Epoch, 0, 10)), Ct);
+        await Store.CommitAsync(Commit(Me, Slice(lease.Partition, lease.Epoch, 0, 10)), Ct);
         await Store.StoreSourceEpochAsync(Me, held, 6, 10, Ct);
         (await Store.SettleGateAsync(new(held, Me, 1, 10, 12), Ct)).ShouldBe(WriteGate.Copying);
 
