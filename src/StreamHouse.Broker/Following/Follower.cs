@@ -62,10 +62,13 @@ internal abstract class Follower(PartitionWriter writer, string sourceTopic, Lin
         {
             lock (_lock)
             {
-                return _report;
+                return _report.Problem is null && Warning is { } warning ? _report with { Problem = warning } : _report;
             }
         }
     }
+
+    /// <summary>A problem that does not stop the reading.</summary>
+    protected virtual string? Warning => null;
 
     protected TimeProvider Clock => clock;
 

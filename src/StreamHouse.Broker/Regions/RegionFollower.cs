@@ -36,6 +36,8 @@ internal sealed class RegionFollower(PartitionWriter writer, LinkReport first, R
 
     public override long Position => _reached.Offset;
 
+    protected override string? Warning => peer.CommitProblem;
+
     public override void OnOutOfRange(long logStart, long highWatermark) => _reached = _reached with { Offset = logStart };
 
     public override async Task<bool> TakeAsync(RemoteBatches fetched, long receivedAt, CancellationToken ct)

@@ -19,10 +19,6 @@ internal sealed class RegionTopics(LinkServices services, RegionRules rules, Sta
 
     public bool IsEmpty => _topics.Count == 0;
 
-    /// <summary>The report of a follower, with the trouble of its commits.</summary>
-    public static LinkReport ReportOf(RegionFollower follower) =>
-        follower.Report is { Problem: null } report ? report with { Problem = follower.Peer.CommitProblem } : follower.Report;
-
     /// <param name="writers">The open writers of active-active topics, in order.</param>
     /// <param name="ct">Ends all work.</param>
     public void Follow(List<PartitionWriter> writers, CancellationToken ct)
@@ -51,7 +47,7 @@ internal sealed class RegionTopics(LinkServices services, RegionRules rules, Sta
         IReadOnlyList<LinkReport> stored = (await services.Metadata.ReadLinkProgressAsync(topics is [{ } only] ? only.Id : null, ct)).Reports;
         DateTimeOffset now = services.Clock.GetUtcNow();
         ILookup<(TopicPartition, string), LinkReport> reports =
-            _all.Where(f => !f.IsEnded).Select(f => ReportOf(f) with { ReportedAt = now }).Concat(stored).ToLookup(r => (r.Lease.Partition, r.Link));
+            _all.Where(f => !f.IsEnded).Select(f => f.Report with { ReportedAt = now }).Concat(stored).ToLookup(r => (r.Lease.Partition, r.Link));
         return [.. topics.SelectMany(topic => topic.Config.Regions.Where(r => r != rules.FindOwn(topic.Config)), Describe)];
 
         RegionStatus Describe(TopicDescription topic, string link)

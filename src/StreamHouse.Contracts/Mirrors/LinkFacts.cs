@@ -1,7 +1,7 @@
 namespace StreamHouse.Contracts.Mirrors;
 
 /// <summary>
-/// The names of what a cluster tells the links of others about a topic. They are no settings: nobody can change them, and each read asks the metadata.
+/// The names of what a cluster tells the links of others about a topic. They are no settings: nobody can change them.
 /// </summary>
 public static class LinkFacts
 {

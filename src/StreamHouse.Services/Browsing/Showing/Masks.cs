@@ -55,7 +55,9 @@ internal sealed class Masks
                 return Mask;
             }
         }
-        return MaskText(value);
+
+        // This header of an active-active topic repeats the members of a set, and the parts of a counter.
+        return AppliesToValues && name.SequenceEqual("streamhouse.merge"u8) ? Mask : MaskText(value);
     }
 
     /// <summary>Masks the matches of the patterns.</summary>
