@@ -22,7 +22,8 @@ public sealed class MaskTests(BrowsingRig rig)
         string topic = await rig.NewTopicAsync();
         await rig.AppendAsync(topic, 0,
         [
-            new(Utf8(Json), "secret", 1, new RecordHeader("authorization", Utf8("secret")), new RecordHeader("trace", Utf8("abc"))),
+            new(Utf8(Json), "secret", 1, new RecordHeader("authorization", Utf8("secret")), new RecordHeader("trace", Utf8("abc")),
+                new RecordHeader("streamhouse.merge", Utf8("secret"))),
             new(MessagePackSerializer.ConvertFromJson("""{"email":"secret"}""")), new(Utf8("""{"email":"secret", broken""")),
             new(Utf8("""{"a":1} {"email":"secret"}""")), new(Utf8("email=secret")), new([0xff, .. "secret"u8]), new([0xa6, .. "secret"u8]),
         ]);
@@ -36,7 +37,7 @@ public sealed class MaskTests(BrowsingRig rig)
                 .ShouldBe(
                     ["""{"id":1,"user":{"em\u0061il":"***","email":"***"},"cards":["***","***"]}""", """{"email":"***"}""", "", "", "", "", ""]);
             shown.ShouldAllBe(r => r.IsMasked && !r.ToJson().Contains("secret"));
-            shown[0].Headers.Select(h => Text(h.Value)).Prepend(Text(shown[0].Key)).ShouldBe(["***", "***", "abc"]);
+            shown[0].Headers.Select(h => Text(h.Value)).Prepend(Text(shown[0].Key)).ShouldBe(["***", "***", "abc", "***"]);
             (await rig.Records.LookupAsync(topic, shown.Select(r => r.Position), decoding).Select(r => r.ToJson()).ToListAsync())
                 .ShouldBe(shown.Select(r => r.ToJson()));
 
