@@ -10,7 +10,9 @@ using StreamHouse.Contracts.Recovery;
 
 namespace StreamHouse.Broker.Composition;
 
-/// <summary>The parts of mirrors, seals and active-active topics. Every role has them, but an API server leads nothing that they could work on.</summary>
+/// <summary>
+/// The parts of mirrors, seals and active-active topics. Every role has them, but an API server leads nothing that they could work on.
+/// </summary>
 internal sealed class LinkParts
 {
     public LinkParts(CoreParts core, RoleParts parts, IRecovery? recovery)
@@ -29,7 +31,8 @@ internal sealed class LinkParts
         Keeper = new LinkKeeper(
             services, parts.Writes.Led, wake, copiers, new GateKeeper(services, parts.Writes.Uploads, copiers, wake.Set), regions, stewards,
             () => ((StoredPartitions)parts.Partitions).SkipProducerIdsBelow(StoredMirror.ProducerIdMin));
-        Admin = new MirrorAdmin(services, parts.Topics, factory, patterns, new MirrorRestarts(services, parts.Topics, factory, recovery), views, regions);
+        Admin = new MirrorAdmin(
+            services, parts.Topics, factory, patterns, new MirrorRestarts(services, parts.Topics, factory, recovery), views, regions);
         LinkGauges.Observe(services, parts.Writes.Led, copiers, regions, stewards, memory);
 
         // The healthy agent with the lowest number.

@@ -23,7 +23,8 @@ internal sealed class KeyState(VectorEntry[] vector, SetMember[] members)
     public static KeyState Empty { get; } = new([], []);
 
     public static Comparer<SetMember> MemberOrder { get; } = Comparer<SetMember>.Create(static (a, b) =>
-        string.CompareOrdinal(a.Text, b.Text) is not 0 and int order ? order : (a.Added.Replica, a.Added.Clock).CompareTo((b.Added.Replica, b.Added.Clock)));
+        string.CompareOrdinal(a.Text, b.Text) is not 0 and int order ? order
+            : (a.Added.Replica, a.Added.Clock).CompareTo((b.Added.Replica, b.Added.Clock)));
 
     public ReadOnlySpan<VectorEntry> Vector => vector;
 

@@ -81,7 +81,8 @@ internal static class MergeHeader
         seenClock = BinaryPrimitives.ReadInt64BigEndian(bytes[2..]);
         (int replicas, int count) = (BinaryPrimitives.ReadUInt16BigEndian(bytes[10..]), BinaryPrimitives.ReadInt32BigEndian(bytes[12..]));
         ReadOnlySpan<byte> rest = bytes[HeadBytes..];
-        if (seenClock > ClockMax || replicas is 0 or > ReplicasMax || count < 0 || (replicas * EntryBytes) + ((long)count * MemberBytes) > rest.Length)
+        if (seenClock > ClockMax || replicas is 0 or > ReplicasMax || count < 0
+            || (replicas * EntryBytes) + ((long)count * MemberBytes) > rest.Length)
         {
             return null;
         }

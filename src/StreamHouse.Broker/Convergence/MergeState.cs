@@ -58,7 +58,8 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
         if (IsOutdated)
         {
             throw new BrokerException(
-                BrokerErrorCode.TopicReadOnly, $"'{topic.Name}' was restored from an old copy. Delete it and create it again, and the other regions fill it.");
+                BrokerErrorCode.TopicReadOnly,
+                $"'{topic.Name}' was restored from an old copy. Delete it and create it again, and the other regions fill it.");
         }
         using RecordBatchReader reader = new(decompressedBytesMax);
         RecordReader records = reader.Open(batch.Bytes);
@@ -72,7 +73,8 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
                 if (merged.Add(records.Current, _kind, state) > config.MaxMessageBytes && Grows(records.Current.Key.Span, merged))
                 {
                     throw new BrokerException(
-                        BrokerErrorCode.BatchTooLarge, $"With this write, a key's state exceeds the topic's max.message.bytes of {config.MaxMessageBytes}.");
+                        BrokerErrorCode.BatchTooLarge,
+                        $"With this write, a key's state exceeds the topic's max.message.bytes of {config.MaxMessageBytes}.");
                 }
             }
             return memory.Bytes < memory.BytesMax || GrowthOf(merged) <= 0 ? merged : throw new BrokerException(
@@ -207,7 +209,8 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
         seenClock = 0;
         return MergeHeader.TryFind(record, out header) && !record.IsKeyNull && MergeHeader.Decode(header, _kind, out seenClock) is { } state
             ? state
-            : throw new BrokerException(BrokerErrorCode.InvalidRecord, $"The record at offset {record.Offset} has no valid header '{MergeHeader.Name}'.");
+            : throw new BrokerException(
+                BrokerErrorCode.InvalidRecord, $"The record at offset {record.Offset} has no valid header '{MergeHeader.Name}'.");
     }
 
     private KeyState Find(ReadOnlySpan<byte> key, MergedBatch merged)

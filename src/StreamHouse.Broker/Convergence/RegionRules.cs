@@ -65,7 +65,8 @@ internal sealed class RegionRules(string ownName, Func<string, bool> hasLink)
         Require(own is not null || ownName.Length == 0, $"The regions must include this one, which Regions:Name calls '{ownName}'.");
         string[] unlinked = [.. config.Regions.Where(r => r != own && !hasLink(r))];
         Require(
-            unlinked.Length == 0, $"This server has no link for {string.Join(" or ", unlinked)}. Each other region needs a setting Links:NAME:Address.");
+            unlinked.Length == 0,
+            $"This server has no link for {string.Join(" or ", unlinked)}. Each other region needs a setting Links:NAME:Address.");
         Require(own is not null, "The regions must include this one. Add its name, or set Regions:Name if this server has a link to itself.");
     }
 }

@@ -1,6 +1,8 @@
 namespace StreamHouse.Broker.Following;
 
-/// <summary>Limits the bytes per second of some partitions together. A response may overdraw it, and the next fetch then waits. Thread-safe.</summary>
+/// <summary>
+/// Limits the bytes per second of some partitions together. A response may overdraw it, and the next fetch then waits. Thread-safe.
+/// </summary>
 internal sealed class ByteRate(double bytesPerSecond, int partitions, TimeProvider clock)
 {
     private static readonly TimeSpan Burst = TimeSpan.FromSeconds(0.5);

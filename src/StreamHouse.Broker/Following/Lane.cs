@@ -26,7 +26,8 @@ internal sealed class Lane<T>(LinkReader<T> reader, IRemoteLog remote, int broke
     {
         RemoteTopic? topic = topics[partition.Topic].FirstOrDefault();
         problem = topic is null ? $"The source does not describe '{partition.Topic}'."
-            : topic.Problem ?? (partition.Partition >= topic.Leaders.Count ? $"'{topic.Name}' has only {topic.Leaders.Count} partitions at the source."
+            : topic.Problem
+                ?? (partition.Partition >= topic.Leaders.Count ? $"'{topic.Name}' has only {topic.Leaders.Count} partitions at the source."
                 : topic.Leaders[partition.Partition].Broker < 0 ? "The partition has no leader at the source."
                 : null);
         return problem is null ? topic!.Leaders[partition.Partition] : null;

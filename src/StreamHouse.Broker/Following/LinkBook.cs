@@ -67,7 +67,8 @@ internal sealed class LinkBook
     {
         for (bool isFirst = true; ; isFirst = false)
         {
-            StoredRegion present = FindRegion(topic) ?? (isFirst ? StoredRegion.First(topic, default) : throw new IOException("The topic is deleted."));
+            StoredRegion present =
+                FindRegion(topic) ?? (isFirst ? StoredRegion.First(topic, default) : throw new IOException("The topic is deleted."));
             if (change(present) is var changed && changed == present)
             {
                 return present;

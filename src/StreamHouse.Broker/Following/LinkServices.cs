@@ -33,7 +33,8 @@ internal sealed record LinkServices(
         ? (found.Key, found.Value)
         : throw new BrokerException(
             BrokerErrorCode.UnknownMirror,
-            ExplainMissing(link) + (Ports.Links.Count > 0 ? $" Its links are: {string.Join(", ", Ports.Links.Keys.Order(StringComparer.Ordinal))}." : ""));
+            ExplainMissing(link)
+            + (Ports.Links.Count > 0 ? $" Its links are: {string.Join(", ", Ports.Links.Keys.Order(StringComparer.Ordinal))}." : ""));
 
     /// <summary>Runs work in the background. After an exception it starts again.</summary>
     public Task Start(Func<CancellationToken, Task> work, CancellationToken ct)

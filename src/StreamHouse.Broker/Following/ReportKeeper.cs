@@ -3,7 +3,9 @@ using StreamHouse.Contracts.Mirrors;
 
 namespace StreamHouse.Broker.Following;
 
-/// <summary>Stores the reports of this process's followers, so that every server can show them, and logs their troubles. For the keeper only.</summary>
+/// <summary>
+/// Stores the reports of this process's followers, so that every server can show them, and logs their troubles. For the keeper only.
+/// </summary>
 internal sealed class ReportKeeper(LinkServices services)
 {
     // Leaders move all the time. Only a longer wait is worth a line in the log.
@@ -34,7 +36,8 @@ internal sealed class ReportKeeper(LinkServices services)
     private void LogTroubles(List<(Follower Follower, LinkReport Report)> reports)
     {
         Dictionary<(string, string), (long, MirrorState?)> troubles = [];
-        foreach (IGrouping<(string Topic, string Link), LinkReport> link in reports.GroupBy(r => (r.Follower.Writer.Topic, r.Report.Link), r => r.Report))
+        foreach (IGrouping<(string Topic, string Link), LinkReport> link in reports.GroupBy(
+            r => (r.Follower.Writer.Topic, r.Report.Link), r => r.Report))
         {
             LinkReport worst = link.MaxBy(r => r.State)!;
             (long since, MirrorState? logged) = _troubles.GetValueOrDefault(link.Key, (services.Clock.GetTimestamp(), null));
@@ -46,7 +49,8 @@ internal sealed class ReportKeeper(LinkServices services)
                 }
                 continue;
             }
-            if (worst.Problem is not null && logged != worst.State && (Follower.IsStop(worst.State) || services.Clock.GetElapsedTime(since) >= WaitLogged))
+            if (worst.Problem is not null && logged != worst.State
+                && (Follower.IsStop(worst.State) || services.Clock.GetElapsedTime(since) >= WaitLogged))
             {
                 logged = worst.State;
                 Log.Stalled(services.Logger, link.Key.Topic, link.Key.Link, worst.State, worst.Problem);

@@ -18,7 +18,8 @@ internal static class LinkGauges
         ObserveLag(ObservedMetric.MirrorLagOffsets, ObservedMetric.MirrorLagSeconds, ObservedMetric.MirrorPartitions, () => copiers.All);
         ObserveLag(ObservedMetric.RegionLagOffsets, ObservedMetric.RegionLagSeconds, ObservedMetric.RegionPartitions, () => regions.All);
         metrics.Observe(
-            ObservedMetric.MirrorStrayOffsets, () => stewards.Promoted.Select(m => MetricSample.Of(m.StrayOffsets, ("topic", m.Topic), ("link", m.Link))));
+            ObservedMetric.MirrorStrayOffsets, () =>
+                stewards.Promoted.Select(m => MetricSample.Of(m.StrayOffsets, ("topic", m.Topic), ("link", m.Link))));
         metrics.Observe(ObservedMetric.RegionConflicts, () => led.Visible.Where(w => w.Merges is not null).GroupBy(w => w.Topic)
             .Select(topic => MetricSample.Of(topic.Sum(w => w.Merges!.Conflicts), ("topic", topic.Key))));
         metrics.Observe(ObservedMetric.RegionStateBytes, () => memory.Bytes > 0 ? [MetricSample.Of(memory.Bytes)] : []);
@@ -31,7 +32,8 @@ internal static class LinkGauges
             metrics.Observe(offsets, () => Show(followers()).Select(link => Sample(link.Key, link.Sum(p => p.LagOffsets))));
             metrics.Observe(seconds, () => Show(followers()).Select(link => Sample(link.Key, link.Max(p => p.LagSeconds))));
             metrics.Observe(states, () => Show(followers()).SelectMany(link => link.CountBy(p => p.State).Select(
-                state => MetricSample.Of(state.Value, ("topic", link.Key.Topic), ("link", link.Key.Link), ("state", state.Key.ToString().ToLowerInvariant())))));
+                state => MetricSample.Of(
+                    state.Value, ("topic", link.Key.Topic), ("link", link.Key.Link), ("state", state.Key.ToString().ToLowerInvariant())))));
         }
 
         IEnumerable<IGrouping<(string Topic, string Link), MirrorPartition>> Show(IEnumerable<Follower> followers)

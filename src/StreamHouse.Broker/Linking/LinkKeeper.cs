@@ -48,7 +48,8 @@ internal sealed class LinkKeeper(
             await (isIdle ? Task.CompletedTask : FollowAsync(writers, ct));
             bool isPromoting = copiers.All.Any(c => c.Mirror.Phase == MirrorPhase.Sealing);
             TimeSpan interval = isPromoting ? PromotingInterval : Interval;
-            await wake.WaitAsync(isIdle ? Timeout.InfiniteTimeSpan : services.Options.SyncInterval < interval ? services.Options.SyncInterval : interval);
+            await wake.WaitAsync(
+                isIdle ? Timeout.InfiniteTimeSpan : services.Options.SyncInterval < interval ? services.Options.SyncInterval : interval);
         }
     }
 

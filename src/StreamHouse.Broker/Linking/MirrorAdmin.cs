@@ -41,7 +41,8 @@ internal sealed class MirrorAdmin(
         async () =>
         {
             (request, IRemoteLog remote) = Check(request);
-            List<TopicId> created = request.Topic is { } name ? [await CreateOneAsync(name, request, remote, ct)] : await AddPatternAsync(request, remote, ct);
+            List<TopicId> created =
+                request.Topic is { } name ? [await CreateOneAsync(name, request, remote, ct)] : await AddPatternAsync(request, remote, ct);
             return await views.DescribeAsync([.. created.Select(_book.FindMirror).OfType<StoredMirror>()], ct);
         },
         ct);
@@ -59,7 +60,10 @@ internal sealed class MirrorAdmin(
     {
         if (promotion == Promotion.Planned && (await DescribeAsync(topic, ct)).Mirrors is [{ } status])
         {
-            _ = status.State is MirrorState.Promoting or MirrorState.Promoted || services.RequireLink(status.Link).Remote is not null;
+            if (status.State is not (MirrorState.Promoting or MirrorState.Promoted))
+            {
+                services.RequireLink(status.Link);
+            }
             if (Follower.IsStop(status.State))
             {
                 throw Invalid($"'{topic}' has stopped, so only a forced promotion is possible. {status.Problem}");
@@ -133,7 +137,8 @@ internal sealed class MirrorAdmin(
     private static bool Is(StoredPattern stored, string link, string pattern) =>
         stored.Request.Link.Equals(link, StringComparison.OrdinalIgnoreCase) && stored.Request.Pattern == pattern;
 
-    private static long CheckRate(long bytesPerSecond) => bytesPerSecond >= 0 ? bytesPerSecond : throw Invalid("The bytes per second must not be negative.");
+    private static long CheckRate(long bytesPerSecond) =>
+        bytesPerSecond >= 0 ? bytesPerSecond : throw Invalid("The bytes per second must not be negative.");
 
     private static StoredMirror RequireUnpromoted(string topic, StoredMirror mirror) =>
         mirror.Phase != MirrorPhase.Promoted ? mirror : throw Invalid($"'{topic}' is promoted, so it copies nothing any more.");
@@ -144,11 +149,14 @@ internal sealed class MirrorAdmin(
 
     private StoredMirror Promote(string topic, StoredMirror mirror, Promotion promotion) => (promotion, mirror.Phase) switch
     {
-        (Promotion.Cancel, MirrorPhase.Promoted) => throw Invalid($"'{topic}' is promoted, which cannot be cancelled. Fail back in the other region."),
-        (Promotion.Cancel, MirrorPhase.Sealing) => mirror with { Phase = mirror.OwnsSeal ? MirrorPhase.Unsealing : MirrorPhase.Following, Waiting = null },
+        (Promotion.Cancel, MirrorPhase.Promoted) =>
+            throw Invalid($"'{topic}' is promoted, which cannot be cancelled. Fail back in the other region."),
+        (Promotion.Cancel, MirrorPhase.Sealing) =>
+            mirror with { Phase = mirror.OwnsSeal ? MirrorPhase.Unsealing : MirrorPhase.Following, Waiting = null },
         (Promotion.Cancel, _) or (_, MirrorPhase.Promoted) or (Promotion.Planned, MirrorPhase.Sealing) => mirror,
         (Promotion.Planned, _) => mirror with { Phase = MirrorPhase.Sealing, IsPaused = false, Attempt = mirror.Attempt + 1, Waiting = null },
-        (Promotion.Forced, _) => mirror with { Phase = MirrorPhase.Promoted, IsForced = true, PromotedAt = services.Clock.GetUtcNow(), Waiting = null },
+        (Promotion.Forced, _) =>
+            mirror with { Phase = MirrorPhase.Promoted, IsForced = true, PromotedAt = services.Clock.GetUtcNow(), Waiting = null },
         _ => throw Invalid("A promotion is planned, forced or cancelled."),
     };
 
@@ -183,7 +191,8 @@ internal sealed class MirrorAdmin(
         }
         topics.CheckNew($"m{services.Ports.Random.NextGuid():N}", 1, request.Durability, TopicConfig.Default);
         RemoteCluster cluster = await remote.DescribeAsync(topics: null, ct);
-        StoredPattern pattern = new(present?.Id ?? services.Ports.Random.NextGuid(), services.AgentGroup, request, []) { Version = present?.Version ?? 0 };
+        Guid id = present?.Id ?? services.Ports.Random.NextGuid();
+        StoredPattern pattern = new(id, services.AgentGroup, request, []) { Version = present?.Version ?? 0 };
 
         // The pattern is stored first, so that the servers go on if the caller does not wait.
         if (!await services.Metadata.TryChangePatternAsync(pattern, ct))

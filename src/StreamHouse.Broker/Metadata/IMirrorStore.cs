@@ -27,7 +27,8 @@ public interface IMirrorStore
     /// <param name="ct">Cancels the call.</param>
     /// <exception cref="BrokerException">The name is taken, or a server has an older version.</exception>
     Task CreateMirrorAsync(
-        TopicDescription topic, IReadOnlyList<ReplicaSet>? replicas, StoredMirror mirror, TopicId? replaced, long producerIdBase, CancellationToken ct);
+        TopicDescription topic, IReadOnlyList<ReplicaSet>? replicas, StoredMirror mirror, TopicId? replaced, long producerIdBase,
+        CancellationToken ct);
 
     /// <summary>Makes a sealed topic a mirror, removes the seal, and marks its group offsets as copied.</summary>
     /// <returns>False if it does not have these final offsets.</returns>

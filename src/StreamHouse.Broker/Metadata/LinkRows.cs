@@ -50,7 +50,9 @@ public sealed record StoredMirror(TopicId Topic, string Link, string Source, str
     /// <summary>When the topic began to follow. After a failback in place, when the source was promoted.</summary>
     public DateTimeOffset Since { get; init; }
 
-    /// <summary>One more than that of the source, if that has been a mirror. Of two topics that were promoted from each other, it tells the newer.</summary>
+    /// <summary>
+    /// One more than that of the source, if that has been a mirror. Of two topics that were promoted from each other, it tells the newer.
+    /// </summary>
     public long Generation { get; init; }
 
     /// <summary>Whether an operator has paused it.</summary>

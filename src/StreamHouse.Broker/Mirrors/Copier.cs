@@ -21,8 +21,9 @@ namespace StreamHouse.Broker.Mirrors;
 internal sealed class Copier(PartitionWriter writer, StoredMirror mirror, LinkReport first, List<SourceEpoch> epochs, LinkServices services)
     : Follower(writer, mirror.Source, first, services.Clock)
 {
+    public const string ResetAdvice = "'streamctl mirror reset' copies the topic again.";
+
     private const int GapBatchOffsets = 1 << 30;
-    private const string ResetAdvice = "'streamctl mirror reset' copies the topic again.";
 
     private volatile StoredMirror _mirror = mirror;
     private volatile ByteRate? _rate;
@@ -124,7 +125,8 @@ internal sealed class Copier(PartitionWriter writer, StoredMirror mirror, LinkRe
 
     private async ValueTask<bool> AppendAsync(CopyStep step, long end, long receivedAt, CancellationToken ct)
     {
-        if (EpochBelow(end) is var last && !(step.Epoch <= last) && !await StoreEpochAsync(step.Epoch, last is null ? step.BaseOffset : end, last, ct))
+        if (EpochBelow(end) is var last && !(step.Epoch <= last)
+            && !await StoreEpochAsync(step.Epoch, last is null ? step.BaseOffset : end, last, ct))
         {
             return false;
         }

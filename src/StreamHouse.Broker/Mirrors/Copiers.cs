@@ -10,7 +10,9 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Mirrors;
 
-/// <summary>Gives each led partition of a mirror its <see cref="Copier"/>, and moves its log start. The keeper calls it. Any thread may read it.</summary>
+/// <summary>
+/// Gives each led partition of a mirror its <see cref="Copier"/>, and moves its log start. The keeper calls it. Any thread may read it.
+/// </summary>
 internal sealed class Copiers(LinkServices services, Uploaders uploads)
 {
     private readonly LogStarts _logStarts = new(services.Metadata);
@@ -44,8 +46,8 @@ internal sealed class Copiers(LinkServices services, Uploaders uploads)
 
         // A mirror that has just begun above offset 0 does not wait for the interval.
         bool isDue = services.Clock.GetElapsedTime(_trimmedAt) >= services.Options.SyncInterval;
-        if (_trimming.IsCompleted
-            && Array.FindAll(_all, c => c.Writer.Describe().LogStartOffset is var start && start < c.SourceStart && (isDue || start == 0)) is [_, ..] late)
+        Copier[] late = Array.FindAll(_all, c => c.Writer.Describe().LogStartOffset is var start && start < c.SourceStart && (isDue || start == 0));
+        if (_trimming.IsCompleted && late.Length > 0)
         {
             (_trimmedAt, _trimming) = (services.Clock.GetTimestamp(), services.Start(stop => TrimAsync(late, stop), ct));
         }
@@ -68,8 +70,8 @@ internal sealed class Copiers(LinkServices services, Uploaders uploads)
                 LinkReport? last = reports[writer.Partition].FirstOrDefault();
                 bool stays = last?.State is MirrorState.Behind or MirrorState.Diverged;
                 LinkReport first = new(
-                    new HeldLease(writer.Partition, writer.Epoch), mirror.Link, stays ? last!.State : MirrorState.Starting, writer.Describe().LogEndOffset,
-                    last?.SourceOffset ?? -1, last?.CompleteAt ?? mirror.Since, default, stays ? last!.Problem : null);
+                    new HeldLease(writer.Partition, writer.Epoch), mirror.Link, stays ? last!.State : MirrorState.Starting,
+                    writer.Describe().LogEndOffset, last?.SourceOffset ?? -1, last?.CompleteAt ?? mirror.Since, default, stays ? last!.Problem : null);
                 created.Add(new Copier(writer, mirror, first, [.. epochs[writer.Partition]], services));
             }
         }

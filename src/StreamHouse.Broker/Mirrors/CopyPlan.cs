@@ -96,7 +96,8 @@ internal sealed class CopyPlan
         RecordBatchView batch = new(slice.Span);
         if (batch.HasProducerId || batch.IsTransactional)
         {
-            BinaryPrimitives.WriteInt16BigEndian(slice.Span[RecordBatchLayout.Attributes..], (short)(batch.Attributes & ~RecordBatchLayout.TransactionalFlag));
+            BinaryPrimitives.WriteInt16BigEndian(
+                slice.Span[RecordBatchLayout.Attributes..], (short)(batch.Attributes & ~RecordBatchLayout.TransactionalFlag));
             RecordBatchStamp.SetProducer(slice.Span, -1, -1, -1);
         }
         return slice;

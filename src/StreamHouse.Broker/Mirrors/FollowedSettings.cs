@@ -14,7 +14,8 @@ internal static class FollowedSettings
         {
             if (source?.GetValueOrDefault(setting.Name) is { } text && TryParse(setting, text) is { } value && value != local[setting.Name])
             {
-                changes.Add(new TopicConfigChange(setting.Name, value == setting.Default ? TopicConfigOperation.Reset : TopicConfigOperation.Set, value));
+                changes.Add(
+                    new TopicConfigChange(setting.Name, value == setting.Default ? TopicConfigOperation.Reset : TopicConfigOperation.Set, value));
             }
         }
         return changes;

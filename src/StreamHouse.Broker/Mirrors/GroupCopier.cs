@@ -37,7 +37,8 @@ internal sealed class GroupCopier(LinkServices services, IRemoteLog remote, Mirr
         (List<CopiedOffset> offsets, string? problem) = await ReadCommitsAsync(running.FindAll(m => m.Groups.Length > 0 && isTarget(m)), ct);
         Dictionary<TopicPartition, long> ends = offsets.Count == 0 ? [] : await ReadEndsAsync(running, ct);
         return new OffsetSnapshot(
-            [.. offsets.Where(o => ends.ContainsKey(o.Partition)).Select(o => o with { Offset = Math.Min(o.Offset, ends[o.Partition]) })], ends, problem);
+            [.. offsets.Where(o => ends.ContainsKey(o.Partition)).Select(o => o with { Offset = Math.Min(o.Offset, ends[o.Partition]) })], ends,
+            problem);
     }
 
     /// <summary>Names a mirror that lacks records of the snapshot. Null if the offsets may be stored.</summary>
@@ -84,7 +85,8 @@ internal sealed class GroupCopier(LinkServices services, IRemoteLog remote, Mirr
         foreach (string[] groups in (listed ?? [.. patterns.Keys.SelectMany(p => NamePattern.ListNames(p) ?? [])])
             .Where(IsStorable).Distinct().Order(StringComparer.Ordinal).Chunk(GroupsAtOnce))
         {
-            List<CopiedOffset>[] read = await TaskWaits.AllAsync(groups.Select(g => ReadGroupAsync(g, targets.FindAll(m => patterns[m.Groups](g)), ct)));
+            List<CopiedOffset>[] read =
+                await TaskWaits.AllAsync(groups.Select(g => ReadGroupAsync(g, targets.FindAll(m => patterns[m.Groups](g)), ct)));
             offsets.AddRange(read.SelectMany(group => group));
             if (offsets.Count > OffsetsMax)
             {
@@ -118,11 +120,13 @@ internal sealed class GroupCopier(LinkServices services, IRemoteLog remote, Mirr
         List<(RemotePartition Remote, TopicPartition Local)> asked = [];
         foreach (StoredMirror mirror in running)
         {
-            if (topics[mirror.Source].FirstOrDefault() is { IsMissing: false } topic && HistoryCheck.Compare(mirror, cluster.ClusterId, topic.Id, out _) is null)
+            if (topics[mirror.Source].FirstOrDefault() is { IsMissing: false } topic
+                && HistoryCheck.Compare(mirror, cluster.ClusterId, topic.Id, out _) is null)
             {
                 asked.AddRange(topic.Problem is { } problem
                     ? throw new LinkException(problem)
-                    : Enumerable.Range(0, topic.Leaders.Count).Select(p => (new RemotePartition(topic.Name, p), new TopicPartition(mirror.Topic, p))));
+                    : Enumerable.Range(0, topic.Leaders.Count).Select(
+                        p => (new RemotePartition(topic.Name, p), new TopicPartition(mirror.Topic, p))));
             }
         }
         List<RemotePartition> distinct = [.. asked.Select(p => p.Remote).Distinct()];

@@ -28,7 +28,7 @@ internal static class HistoryCheck
         {
             if (Compare(copier.Mirror, cluster.ClusterId, copier.Target.TopicId, out bool isFinal) is { } other)
             {
-                (isFinal ? copier.Diverge : (Action<string>)(problem => copier.Stall(MirrorState.Waiting, problem)))(other);
+                copier.Stall(isFinal ? MirrorState.Diverged : MirrorState.Waiting, isFinal ? $"{other} {Copier.ResetAdvice}" : other);
             }
             else if (copier.Target.LeaderEpoch >= 0 && copier.Target.LeaderEpoch < copier.LastEpoch)
             {
@@ -56,12 +56,14 @@ internal static class HistoryCheck
     {
         if (end.Problem is not null || end.Offset < 0)
         {
-            copier.Stall(MirrorState.Waiting, end.Problem ?? "The source does not know the epoch of the copied records. If that lasts, reset the mirror.");
+            copier.Stall(
+                MirrorState.Waiting, end.Problem ?? "The source does not know the epoch of the copied records. If that lasts, reset the mirror.");
             return false;
         }
         if (end.Offset < copier.LogEnd || (end.Epoch >= 0 && end.Epoch != copier.LastEpoch))
         {
-            copier.Diverge($"The source has lost records that the mirror has. Its epoch {end.Epoch} ends at offset {end.Offset}, and the mirror at {copier.LogEnd}.");
+            copier.Diverge(
+                $"The source has lost copied records. Its epoch {end.Epoch} ends at offset {end.Offset}, and the mirror at {copier.LogEnd}.");
             return false;
         }
         return true;

@@ -42,7 +42,8 @@ internal sealed class MirrorFactory(LinkServices services, TopicAdmin topics)
     public StoredMirror Plan(TopicId topic, MirrorRequest request, MirrorSource source) => new(
         topic, request.Link, source.Topic.Name, Follower.Shorten(source.ClusterId), source.Topic.Id, request.Groups ?? NamePattern.All)
     {
-        CopiesAcls = request.CopiesAcls, BytesPerSecond = request.BytesPerSecond, Since = services.Clock.GetUtcNow(), Generation = source.Generation + 1,
+        CopiesAcls = request.CopiesAcls, BytesPerSecond = request.BytesPerSecond, Since = services.Clock.GetUtcNow(), Generation =
+            source.Generation + 1,
     };
 
     /// <summary>Checks the topic that <see cref="CreateAsync"/> would create.</summary>
@@ -50,7 +51,8 @@ internal sealed class MirrorFactory(LinkServices services, TopicAdmin topics)
     {
         TopicConfig config = replaced?.Config.Without(TopicConfig.SealedName).Without(TopicConfig.CleanupPausedName) ?? TopicConfig.Default;
         return topics.CheckNew(
-            name, source.Topic.Leaders.Count, replaced?.Durability ?? request.Durability, config.Apply(FollowedSettings.Compare(config, source.Settings)),
+            name, source.Topic.Leaders.Count, replaced?.Durability ?? request.Durability,
+            config.Apply(FollowedSettings.Compare(config, source.Settings)),
             replaced);
     }
 

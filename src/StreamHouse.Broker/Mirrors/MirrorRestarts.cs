@@ -39,7 +39,8 @@ internal sealed class MirrorRestarts(LinkServices services, TopicAdmin topics, M
         Dictionary<int, long> final = await SealAsync(topic, ct);
         if (await EndsAtPromotionAsync(topic, final, promoted, ct))
         {
-            long promotedAtMs = Math.Clamp(FactText.ReadNumber(source.Settings, LinkFacts.PromotedAt) ?? 0, 0, services.Clock.GetUtcNow().ToUnixTimeMilliseconds());
+            long promotedAtMs =
+                Math.Clamp(FactText.ReadNumber(source.Settings, LinkFacts.PromotedAt) ?? 0, 0, services.Clock.GetUtcNow().ToUnixTimeMilliseconds());
             StoredMirror mirror = factory.Plan(topic.Id, request, source) with { Since = DateTimeOffset.FromUnixTimeMilliseconds(promotedAtMs) };
             await topics.ApplyAsync(topic.Id, present => TurnAsync(present, mirror, final), ct);
             await services.Book.NoteChangeAsync(ct);
@@ -80,12 +81,14 @@ internal sealed class MirrorRestarts(LinkServices services, TopicAdmin topics, M
     }
 
     // After a restore, a log can reach the same end with other records. Its last epoch tells.
-    private async Task<bool> EndsAtPromotionAsync(TopicDescription topic, Dictionary<int, long> final, Dictionary<long, long[]> promoted, CancellationToken ct)
+    private async Task<bool> EndsAtPromotionAsync(
+        TopicDescription topic, Dictionary<int, long> final, Dictionary<long, long[]> promoted, CancellationToken ct)
     {
         foreach ((int partition, long end) in final)
         {
             if (promoted.GetValueOrDefault(partition) is not [_, long offset, long epoch] || offset != end || (epoch >= 0 && epoch
-                != (await services.Metadata.ListLeaderEpochsAsync(new TopicPartition(topic.Id, partition), ct)).LastOrDefault(e => e.StartOffset < end).Epoch))
+                != (await services.Metadata.ListLeaderEpochsAsync(new TopicPartition(topic.Id, partition), ct)).LastOrDefault(
+                    e => e.StartOffset < end).Epoch))
             {
                 return false;
             }
@@ -103,13 +106,15 @@ internal sealed class MirrorRestarts(LinkServices services, TopicAdmin topics, M
     {
         factory.Check(topic.Name, request, source, topic);
         string stem = $"{topic.Name[..Math.Min(topic.Name.Length, BaseNameLengthMax)]}.diverged";
-        string name = Enumerable.Range(1, int.MaxValue - 1).Select(n => n == 1 ? stem : $"{stem}-{n}").First(free => services.Catalog.Find(free) is null);
+        string name =
+            Enumerable.Range(1, int.MaxValue - 1).Select(n => n == 1 ? stem : $"{stem}-{n}").First(free => services.Catalog.Find(free) is null);
         BranchResult branch = await (recovery ?? throw new BrokerException(BrokerErrorCode.InvalidRequest, "This server cannot make branches."))
             .BranchAsync(new BranchRequest(BranchKind.Branch, topic.Name, name) { Prepare = prepare }, ct);
         if (branch.Incomplete.Count > 0)
         {
             throw new BrokerException(
-                BrokerErrorCode.TimedOut, $"The branch '{name}' lacks the newest records, so '{topic.Name}' stays as it is. Delete the branch, and retry.");
+                BrokerErrorCode.TimedOut,
+                $"The branch '{name}' lacks the newest records, so '{topic.Name}' stays as it is. Delete the branch, and retry.");
         }
         await factory.CreateAsync(topic.Name, request, source, services.Catalog.Find(topic.Id) ?? topic, ct);
         return name;

@@ -28,11 +28,13 @@ internal static class NamePattern
         catch (Exception e) when (e is ArgumentException or NotSupportedException)
         {
             throw new BrokerException(
-                BrokerErrorCode.InvalidRequest, $"A pattern is a regular expression for whole names, such as 'orders.*'. {Following.Follower.Shorten(e.Message)}");
+                BrokerErrorCode.InvalidRequest,
+                $"A pattern is a regular expression for whole names, such as 'orders.*'. {Following.Follower.Shorten(e.Message)}");
         }
     }
 
     /// <summary>Returns the names in a pattern such as <c>billing|audit</c>. Null if it is more than a list.</summary>
     public static string[]? ListNames(string pattern) =>
-        pattern.Split('|') is var names && names.All(n => n.Length > 0 && n.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.')) ? names : null;
+        pattern.Split('|') is var names && names.All(n => n.Length > 0 && n.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.')) ? names
+            : null;
 }

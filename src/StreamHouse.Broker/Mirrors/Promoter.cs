@@ -41,10 +41,12 @@ internal sealed class Promoter(LinkServices services, IRemoteLog remote, GroupCo
         }
     }
 
-    private static bool IsSame(StoredMirror row, StoredMirror began) => (row.Topic, row.Phase, row.Attempt) == (began.Topic, began.Phase, began.Attempt);
+    private static bool IsSame(StoredMirror row, StoredMirror began) =>
+        (row.Topic, row.Phase, row.Attempt) == (began.Topic, began.Phase, began.Attempt);
 
     private static string Name(List<int> partitions) => (partitions.Count == 1 ? "partition " : "partitions ")
-        + string.Join(", ", partitions.Take(NamedPartitionsMax)) + (partitions.Count > NamedPartitionsMax ? $" and {partitions.Count - NamedPartitionsMax} more" : "");
+        + string.Join(", ", partitions.Take(
+            NamedPartitionsMax)) + (partitions.Count > NamedPartitionsMax ? $" and {partitions.Count - NamedPartitionsMax} more" : "");
 
     private Task<bool> NoteAsync(StoredMirror mirror, string? waiting, CancellationToken ct) =>
         ChangeAsync(mirror, row => row with { Waiting = waiting is null ? null : Follower.Shorten(waiting) }, ct);
@@ -88,7 +90,8 @@ internal sealed class Promoter(LinkServices services, IRemoteLog remote, GroupCo
         {
             return other;
         }
-        (IReadOnlyList<long>? ends, string? obstacle) = source.CanSeal ? await SealAsync(mirror, source, ct) : await AwaitStandstillAsync(mirror, source, ct);
+        (IReadOnlyList<long>? ends, string? obstacle) =
+            source.CanSeal ? await SealAsync(mirror, source, ct) : await AwaitStandstillAsync(mirror, source, ct);
         if (ends is null)
         {
             return obstacle;
@@ -121,7 +124,8 @@ internal sealed class Promoter(LinkServices services, IRemoteLog remote, GroupCo
 
         // The seal stops new partitions. So their number is final only if it is read after the seal.
         Dictionary<long, long[]> final = FactText.ReadRows(facts, LinkFacts.FinalOffsets, columns: 2);
-        int count = (int)Math.Clamp(FactText.ReadNumber(facts, LinkFacts.FinalPartitions) ?? 0, source.Topic.Leaders.Count, final.Count + 1000L + source.Topic.Leaders.Count);
+        int count = (int)Math.Clamp(
+            FactText.ReadNumber(facts, LinkFacts.FinalPartitions) ?? 0, source.Topic.Leaders.Count, final.Count + 1000L + source.Topic.Leaders.Count);
         List<int> open = [.. Enumerable.Range(0, count).Where(p => !final.ContainsKey(p))];
         return open.Count > 0
             ? (null, $"The source has no final offset for {Name(open)}. A leader there waits for open transactions and for its uploads.")
@@ -134,14 +138,16 @@ internal sealed class Promoter(LinkServices services, IRemoteLog remote, GroupCo
             await remote.ReadEndsAsync([.. Enumerable.Range(0, source.Topic.Leaders.Count).Select(p => new RemotePartition(mirror.Source, p))], ct);
         lock (_lock)
         {
-            if (!_standing.TryGetValue((mirror.Topic, mirror.Attempt), out (IReadOnlyList<long> Ends, long Since) seen) || !seen.Ends.SequenceEqual(ends))
+            if (!_standing.TryGetValue((mirror.Topic, mirror.Attempt), out (IReadOnlyList<long> Ends, long Since) seen)
+                || !seen.Ends.SequenceEqual(ends))
             {
                 _standing.Remove((mirror.Topic, mirror.Attempt - 1));
                 _standing[(mirror.Topic, mirror.Attempt)] = seen = (ends, services.Clock.GetTimestamp());
             }
-            return services.Clock.GetElapsedTime(seen.Since) >= services.Options.StandstillTime
+            TimeSpan needed = services.Options.StandstillTime;
+            return services.Clock.GetElapsedTime(seen.Since) >= needed
                 ? (ends, null)
-                : (null, $"The source has no seal, so its ends must stand still for {services.Options.StandstillTime.TotalSeconds:0.#} s. Deny writes there.");
+                : (null, $"The source has no seal, so its ends must stand still for {needed.TotalSeconds:0.#} s. Deny writes there.");
         }
     }
 

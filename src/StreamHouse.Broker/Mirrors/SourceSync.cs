@@ -24,7 +24,8 @@ internal sealed class SourceSync(
     public async Task SyncAsync(List<StoredMirror> mirrors, CancellationToken ct)
     {
         await FollowPatternsAsync(ct);
-        List<StoredMirror> watched = mirrors.FindAll(m => m.Phase == MirrorPhase.Promoted ? !m.IsRetired : m is { IsPaused: false, Divergence: null });
+        List<StoredMirror> watched =
+            mirrors.FindAll(m => m.Phase == MirrorPhase.Promoted ? !m.IsRetired : m is { IsPaused: false, Divergence: null });
         if (watched.Count == 0)
         {
             return;
@@ -101,11 +102,13 @@ internal sealed class SourceSync(
         Func<StoredMirror, StoredMirror> change;
         try
         {
-            change = mirror.Phase == MirrorPhase.Promoted ? await WatchAsync(mirror, clusterId, topic, ct) : await CopyAsync(mirror, clusterId, topic, ct);
+            change = mirror.Phase == MirrorPhase.Promoted ? await WatchAsync(mirror, clusterId, topic, ct)
+                : await CopyAsync(mirror, clusterId, topic, ct);
         }
         catch (Exception e) when (e is LinkException or BrokerException)
         {
-            change = row => row.Phase == MirrorPhase.Promoted ? row : row with { SyncProblem = Follower.Shorten($"Settings do not follow. {e.Message}") };
+            change = row =>
+                row.Phase == MirrorPhase.Promoted ? row : row with { SyncProblem = Follower.Shorten($"Settings do not follow. {e.Message}") };
         }
         await services.Book.ChangeMirrorAsync(mirror.Topic, row => row.Generation == mirror.Generation ? change(row) : row, ct);
         return true;

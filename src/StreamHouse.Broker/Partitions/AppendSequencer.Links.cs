@@ -66,7 +66,8 @@ internal sealed partial class AppendSequencer
         if (partition.IsGateChanging && !partition.Config.IsSealed)
         {
             // The operator may have seen the end of the promotion before this leader has. A producer would give up after the other error.
-            return partition.RefuseForNow(request, AppendResult.Refused(BrokerErrorCode.Overloaded, $"{partition.Name} is becoming writable. Retry."));
+            return partition.RefuseForNow(
+                request, AppendResult.Refused(BrokerErrorCode.Overloaded, $"{partition.Name} is becoming writable. Retry."));
         }
         services.Metrics.BatchRefused(BrokerErrorCode.TopicReadOnly);
         return Task.FromResult(AppendResult.Refused(BrokerErrorCode.TopicReadOnly, partition.Config.IsSealed || partition.Gate != WriteGate.Copying

@@ -19,13 +19,16 @@ internal sealed record PeerFacts(MirrorState State, string? Problem, long Replic
     /// <param name="own">This region's name.</param>
     /// <param name="remote">The other region's topic.</param>
     /// <param name="settings">Its settings and facts.</param>
-    public static PeerFacts Judge(TopicDescription topic, StoredRegion row, string own, RemoteTopic remote, IReadOnlyDictionary<string, string> settings)
+    public static PeerFacts Judge(
+        TopicDescription topic, StoredRegion row, string own, RemoteTopic remote, IReadOnlyDictionary<string, string> settings)
     {
-        string[] regions = [.. TopicSetting.Items(settings.GetValueOrDefault(TopicConfig.RegionsName, "").ToLowerInvariant()).Order(StringComparer.Ordinal)];
+        string[] regions =
+            [.. TopicSetting.Items(settings.GetValueOrDefault(TopicConfig.RegionsName, "").ToLowerInvariant()).Order(StringComparer.Ordinal)];
         const string Rejoin = "Delete the topic there and create it again, and the other regions fill it.";
         string? problem = Differs(TopicConfig.MergeName) ?? Differs(TopicConfig.PartitionerName)
             ?? (remote.Id == topic.Id.Value ? "The link leads to this cluster, or to a copy of it. Each region needs a topic of its own."
-                : remote.Leaders.Count != topic.Partitions ? $"The other region's topic has {remote.Leaders.Count} partitions, but this one {topic.Partitions}."
+                : remote.Leaders.Count != topic.Partitions
+                    ? $"The other region's topic has {remote.Leaders.Count} partitions, but this one {topic.Partitions}."
                 : !regions.Contains(own) ? $"The other region's {TopicConfig.RegionsName} does not name '{own}'."
                 : row.IsOutdated ? "This region was restored from a copy older than delete.retention.ms. Delete the topic and create it again."
                 : settings.GetValueOrDefault(LinkFacts.Replica) == LinkFacts.Outdated ? $"The other region was restored from an old copy. {Rejoin}"

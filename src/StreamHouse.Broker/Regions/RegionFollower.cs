@@ -44,7 +44,8 @@ internal sealed class RegionFollower(PartitionWriter writer, LinkReport first, R
     {
         NoteSource(fetched.HighWatermark);
         AdmissionOutcome outcome = AdmissionOutcome.Admitted;
-        while (fetched.Batches is { Length: > 0 } batches && (outcome = Merge(batches)) == AdmissionOutcome.Wait && await AwaitSpaceAsync(receivedAt, ct))
+        while (fetched.Batches is { Length: > 0 } batches && (outcome = Merge(batches)) == AdmissionOutcome.Wait
+            && await AwaitSpaceAsync(receivedAt, ct))
         {
             // Try again. The position skips what is merged.
         }
@@ -91,7 +92,8 @@ internal sealed class RegionFollower(PartitionWriter writer, LinkReport first, R
         if (error != RecordBatchError.None)
         {
             throw new BrokerException(
-                BrokerErrorCode.CorruptBatch, $"The batch at offset {offset} of the other region is corrupt. {RecordFormatException.Describe(error)}");
+                BrokerErrorCode.CorruptBatch,
+                $"The batch at offset {offset} of the other region is corrupt. {RecordFormatException.Describe(error)}");
         }
     }
 }

@@ -50,22 +50,26 @@ internal sealed class RegionPeer(TopicId topic, string name, string own, LinkSer
     /// <summary>Asks the other region about its copy now.</summary>
     public async Task<PeerFacts> ReadFactsAsync(RemoteCluster? described, CancellationToken ct)
     {
-        if (Remote is not { } remote || services.Catalog.Find(topic) is not { } local || services.Book.FindRegion(topic) is not { Replica: not 0 } row)
+        if (Remote is not { } remote || services.Catalog.Find(topic) is not { } local
+            || services.Book.FindRegion(topic) is not { Replica: not 0 } row)
         {
-            return new PeerFacts(MirrorState.Waiting, Remote is null ? LinkServices.ExplainMissing(name) : "This region has not opened the topic yet.");
+            return new PeerFacts(
+                MirrorState.Waiting, Remote is null ? LinkServices.ExplainMissing(name) : "This region has not opened the topic yet.");
         }
         described ??= await remote.DescribeAsync([local.Name], ct);
         if (described.Topics.FirstOrDefault(t => t.Name == local.Name) is not { Problem: null } theirs)
         {
             return new PeerFacts(MirrorState.Waiting, $"The other region does not show '{local.Name}'. Create it there with the same settings.");
         }
-        PeerFacts facts = PeerFacts.Judge(local, row, own, theirs, await remote.ReadSettingsAsync(local.Name, ct) ?? new Dictionary<string, string>());
+        PeerFacts facts =
+            PeerFacts.Judge(local, row, own, theirs, await remote.ReadSettingsAsync(local.Name, ct) ?? new Dictionary<string, string>());
         string id = theirs.Id.ToString("D");
         if (facts.Problem is null)
         {
             // The row must know a region before its records are merged. Otherwise its removal would leave no trace.
             await services.Book.ChangeRegionAsync(
-                topic, r => r.Peers.GetValueOrDefault(name) == id ? r : r with { Peers = new Dictionary<string, string>(r.Peers) { [name] = id } }, ct);
+                topic, r =>
+                    r.Peers.GetValueOrDefault(name) == id ? r : r with { Peers = new Dictionary<string, string>(r.Peers) { [name] = id } }, ct);
         }
         return facts;
     }

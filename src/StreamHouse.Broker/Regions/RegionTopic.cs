@@ -11,7 +11,8 @@ namespace StreamHouse.Broker.Regions;
 /// The led partitions of one active-active topic. It loads their states, connects them to the other regions, and keeps the topic's row. For the
 /// keeper only. Its background work uses only what it was given at the start.
 /// </summary>
-internal sealed class RegionTopic(TopicId id, LinkServices services, RegionRules rules, StateLoader loader, LinkReaders<RegionFollower> readers, Action loaded)
+internal sealed class RegionTopic(
+    TopicId id, LinkServices services, RegionRules rules, StateLoader loader, LinkReaders<RegionFollower> readers, Action loaded)
 {
     private static readonly TimeSpan AliveIntervalMax = TimeSpan.FromMinutes(1);
 
@@ -78,7 +79,7 @@ internal sealed class RegionTopic(TopicId id, LinkServices services, RegionRules
             {
                 if (own is null)
                 {
-                    follower.Stall(MirrorState.Waiting, "This server cannot tell which of the topic's regions it is in. Add the missing links, or set Regions:Name.");
+                    follower.Stall(MirrorState.Waiting, "This server cannot tell its region. Add the missing links, or set Regions:Name.");
                     continue;
                 }
                 readers.Add(follower, ct);
@@ -87,7 +88,8 @@ internal sealed class RegionTopic(TopicId id, LinkServices services, RegionRules
     }
 
     private RegionFollower Create(PartitionWriter writer, RegionPeer peer) => new(
-        writer, new LinkReport(new HeldLease(writer.Partition, writer.Epoch), peer.Name, MirrorState.Starting, 0, -1, services.Clock.GetUtcNow(), default, null),
+        writer, new LinkReport(
+            new HeldLease(writer.Partition, writer.Epoch), peer.Name, MirrorState.Starting, 0, -1, services.Clock.GetUtcNow(), default, null),
         peer, loader.DecompressedBytesMax, services.Clock);
 
     private async Task LoadAsync(PartitionWriter writer, TopicDescription topic, CancellationToken ct)
@@ -100,7 +102,8 @@ internal sealed class RegionTopic(TopicId id, LinkServices services, RegionRules
         // The row must be newer than the lease, because a repair before it may have ended the replica id.
         await services.Book.ReadAsync(ct);
         StoredRegion row = await services.Book.ChangeRegionAsync(id, present => Renew(present, writer.Config), ct);
-        MergeState state = await loader.LoadAsync(writer, topic, row.Replica != 0 ? row.Replica : throw new IOException("The replica id has ended."), ct);
+        MergeState state =
+            await loader.LoadAsync(writer, topic, row.Replica != 0 ? row.Replica : throw new IOException("The replica id has ended."), ct);
         state.IsOutdated = row.IsOutdated;
         writer.BeginMerging(state);
         loaded();
@@ -131,7 +134,11 @@ internal sealed class RegionTopic(TopicId id, LinkServices services, RegionRules
         }
         if (row.Peers.Where(peer => !config.Regions.Contains(peer.Key)).ToList() is [_, ..] removed)
         {
-            row = row with { Peers = row.Peers.Except(removed).ToDictionary(), Removed = [.. row.Removed, .. removed.Where(_ => forgets).Select(p => p.Value)] };
+            row = row with
+            {
+                Peers = row.Peers.Except(removed).ToDictionary(),
+                Removed = [.. row.Removed, .. removed.Where(_ => forgets).Select(p => p.Value)],
+            };
         }
 
         // A region that is alone has nobody to differ from.

@@ -59,7 +59,8 @@ internal sealed class RegionTopics(LinkServices services, RegionRules rules, Sta
                     : new MirrorPartition(p, MirrorState.Starting, 0, -1, 0, null)),
             ];
             return new RegionStatus(
-                topic.Name, link, topic.Config[TopicConfig.MergeName], ReportViews.Worst(partitions).State, ReportViews.ProblemOf(partitions), partitions);
+                topic.Name, link, topic.Config[TopicConfig.MergeName], ReportViews.Worst(partitions).State, ReportViews.ProblemOf(partitions),
+                partitions);
         }
     }
 }

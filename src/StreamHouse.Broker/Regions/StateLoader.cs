@@ -9,7 +9,9 @@ using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Regions;
 
-/// <summary>Reads a whole active-active partition, with its tail, into a <see cref="MergeState"/>. Nothing is appended meanwhile. Thread-safe.</summary>
+/// <summary>
+/// Reads a whole active-active partition, with its tail, into a <see cref="MergeState"/>. Nothing is appended meanwhile. Thread-safe.
+/// </summary>
 internal sealed class StateLoader(TieredReader tiered, MergeMemory memory, int decompressedBytesMax, TimeProvider clock)
 {
     private const int ReadBytes = 2 << 20;

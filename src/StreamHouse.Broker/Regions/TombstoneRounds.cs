@@ -50,7 +50,8 @@ internal sealed class TombstoneRounds(TopicId topic, LinkServices services)
         _fences.Keys.Except(writers).ToList().ForEach(gone => _fences.Remove(gone));
         if (writers.Except(_fences.Keys).ToList() is [_, ..] added)
         {
-            ILookup<TopicPartition, TombstoneFence> stored = (await services.Metadata.ReadLinkProgressAsync(topic, ct)).Fences.ToLookup(f => f.Lease.Partition);
+            ILookup<TopicPartition, TombstoneFence> stored =
+                (await services.Metadata.ReadLinkProgressAsync(topic, ct)).Fences.ToLookup(f => f.Lease.Partition);
             foreach (PartitionWriter writer in added)
             {
                 HeldLease lease = new(writer.Partition, writer.Epoch);

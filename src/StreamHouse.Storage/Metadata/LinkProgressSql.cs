@@ -4,7 +4,9 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Storage.Metadata;
 
-/// <summary>Transactions on <c>link_reports</c>, <c>mirror_epochs</c> and <c>tombstone_fences</c>. Only the holder of a lease writes its rows.</summary>
+/// <summary>
+/// Transactions on <c>link_reports</c>, <c>mirror_epochs</c> and <c>tombstone_fences</c>. Only the holder of a lease writes its rows.
+/// </summary>
 internal static class LinkProgressSql
 {
     private const string OnePartition = "topic_id = @topic AND partition = @partition";

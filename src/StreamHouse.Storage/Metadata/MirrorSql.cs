@@ -31,7 +31,8 @@ internal static class MirrorSql
             static row => JsonSerializer.Deserialize(row.Text(0), LinkJson.Default.StoredPattern)! with { Version = row.Long(1) }),
         session.Query(
             $"SELECT document, version, replica FROM region_topics WHERE {OfLiveTopics} ORDER BY topic_id",
-            static row => JsonSerializer.Deserialize(row.Text(0), LinkJson.Default.StoredRegion)! with { Version = row.Long(1), Replica = row.Long(2) }));
+            static row =>
+                JsonSerializer.Deserialize(row.Text(0), LinkJson.Default.StoredRegion)! with { Version = row.Long(1), Replica = row.Long(2) }));
 
     public static bool Create(
         SqlSession session, TopicDescription topic, IReadOnlyList<ReplicaSet>? replicas, StoredMirror mirror, TopicId? replaced, long producerIdBase)
@@ -42,7 +43,8 @@ internal static class MirrorSql
             // Otherwise it could have acknowledged records that its branch lacks.
             _ = IsCopying(session, present) || TopicSql.FindConfig(session, present)?.IsSealed == true
                 ? TopicSql.Delete(session, present)
-                : throw new BrokerException(BrokerErrorCode.InvalidRequest, $"'{topic.Name}' has become writable or was deleted, so it was not replaced.");
+                : throw new BrokerException(
+                    BrokerErrorCode.InvalidRequest, $"'{topic.Name}' has become writable or was deleted, so it was not replaced.");
         }
         _ = replicas is null ? TopicSql.Create(session, topic) : ReplicaSql.CreateTopic(session, topic, replicas);
         Insert(session, mirror, producerIdBase);
@@ -153,7 +155,8 @@ internal static class MirrorSql
                 .ThenBy(o => o.Partition, TopicPartition.KeyOrder)],
             ["@group", "@topic", "@partition", "@offset", "@metadata"],
             static (o, values) =>
-                (values[0], values[1], values[2], values[3], values[4]) = (o.Group, o.Partition.Topic.Value, o.Partition.Partition, o.Offset, o.Metadata));
+                (values[0], values[1], values[2], values[3], values[4]) =
+                    (o.Group, o.Partition.Topic.Value, o.Partition.Partition, o.Offset, o.Metadata));
         return true;
     }
 
@@ -208,7 +211,8 @@ internal static class MirrorSql
         if (!process.KnowsRegions
             && TopicSql.List(session).Find(t => t.Config.IsSealed || t.Config.Merge != MergeKind.None || IsCopying(session, t.Id)) is { } topic)
         {
-            throw new BrokerException(BrokerErrorCode.InvalidConfig, $"Topic '{topic.Name}' is a mirror, sealed or active-active. Upgrade this server.");
+            throw new BrokerException(
+                BrokerErrorCode.InvalidConfig, $"Topic '{topic.Name}' is a mirror, sealed or active-active. Upgrade this server.");
         }
     }
 
@@ -217,7 +221,8 @@ internal static class MirrorSql
         RequireKnown(session);
         session.Execute(
             "INSERT INTO mirrors (topic_id, version, promoted_partitions, document) VALUES (@id, @version, 0, @document)",
-            ("@id", mirror.Topic.Value), ("@version", mirror.Version + 1), ("@document", JsonSerializer.Serialize(mirror, LinkJson.Default.StoredMirror)));
+            ("@id", mirror.Topic.Value), ("@version", mirror.Version + 1),
+            ("@document", JsonSerializer.Serialize(mirror, LinkJson.Default.StoredMirror)));
         session.Execute($"UPDATE producer_ids SET next_id = @base WHERE next_id < {StoredMirror.ProducerIdMin}", ("@base", producerIdBase));
     }
 }

@@ -7,7 +7,9 @@ using StreamHouse.IntegrationTests.Support;
 
 namespace StreamHouse.Races.Workloads;
 
-/// <summary>Two servers with links to each other. Counters are written in both, and mirrors are promoted while their sources are written to.</summary>
+/// <summary>
+/// Two servers with links to each other. Counters are written in both, and mirrors are promoted while their sources are written to.
+/// </summary>
 internal sealed class RegionsWorkload(StreamHouseClient[] regions)
 {
     private static readonly string[] Names = ["east", "west"];
@@ -47,7 +49,8 @@ internal sealed class RegionsWorkload(StreamHouseClient[] regions)
         await Task.WhenAll(regions.Select(async region =>
         {
             await using Producer producer = region.CreateProducer(new() { Linger = TimeSpan.Zero });
-            RecordMetadata[] written = await Task.WhenAll(Enumerable.Range(0, Writes).Select(_ => producer.SendAsync("counts", key, "1"u8.ToArray()).AsTask()));
+            RecordMetadata[] written =
+                await Task.WhenAll(Enumerable.Range(0, Writes).Select(_ => producer.SendAsync("counts", key, "1"u8.ToArray()).AsTask()));
             await using Consumer consumer = region.CreateConsumer();
             consumer.Assign("counts", ConsumerStart.At(written[0].Offset), [0]);
             ConsumedRecord last = await consumer.FirstAsync(record => record.Key!.Value.Span.SequenceEqual(key) && SumOf(record) >= 2 * Writes);

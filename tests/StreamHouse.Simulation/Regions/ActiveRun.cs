@@ -32,12 +32,14 @@ internal sealed class ActiveRun(SimRun run, SimRegions all, MergeKind kind, int 
         foreach (SimRegion region in regions)
         {
             await region.CallAsync(async b => await b.TopicAdmin.ChangeConfigAsync(
-                SimRemoteLog.Require(b, Topic).Id, [new TopicConfigChange(TopicConfig.RegionsName, TopicConfigOperation.Set, NamesOf(regions))], default));
+                SimRemoteLog.Require(b, Topic).Id, [new TopicConfigChange(TopicConfig.RegionsName, TopicConfigOperation.Set, NamesOf(regions))],
+                default));
         }
     }
 
     /// <summary>Lets some regions write the same keys at the same time.</summary>
-    public Task WriteAsync(IEnumerable<SimRegion> regions, int steps) => TaskWaits.AllAsync(regions.Select(r => WriteAsync(r, steps, run.Random.Fork())));
+    public Task WriteAsync(IEnumerable<SimRegion> regions, int steps) =>
+        TaskWaits.AllAsync(regions.Select(r => WriteAsync(r, steps, run.Random.Fork())));
 
     /// <summary>Gives the key "doomed" a value, or deletes it. Another key follows, because the last record of a log never expires.</summary>
     public async Task WriteDoomedAsync(SimRegion region, string? value)
@@ -55,7 +57,8 @@ internal sealed class ActiveRun(SimRun run, SimRegions all, MergeKind kind, int 
     public async Task RejoinAsync(SimRegion region)
     {
         await all.UntilAsync(async () =>
-            (await region.CallAsync(b => b.Mirrors.DescribeAsync(Topic, default))).Regions.Any(r => r.State == MirrorState.Failed && r.Problem!.Contains("create it again"))
+            (await region.CallAsync(b => b.Mirrors.DescribeAsync(Topic, default))).Regions.Any(
+                r => r.State == MirrorState.Failed && r.Problem!.Contains("create it again"))
                 ? null
                 : $"{region.Name} has joined with its old keys.");
         await region.DoAsync(b => b.Topics.Find(Topic) is { } topic ? b.TopicAdmin.DeleteAsync(topic.Id, default) : Task.CompletedTask);
@@ -67,7 +70,8 @@ internal sealed class ActiveRun(SimRun run, SimRegions all, MergeKind kind, int 
     public Task AuditAsync(List<SimRegion> regions) => all.UntilAsync(async () =>
     {
         List<(Dictionary<string, string?> Values, long Ends)> before = await ReadAsync(regions);
-        string? fault = regions.Zip(before).SelectMany(_ => Keys, (read, key) => (Region: read.First, Key: key, Value: read.Second.Values.GetValueOrDefault(key)))
+        string? fault =
+            regions.Zip(before).SelectMany(_ => Keys, (read, key) => (Region: read.First, Key: key, Value: read.Second.Values.GetValueOrDefault(key)))
             .Select(r => r.Value != before[0].Values.GetValueOrDefault(r.Key)
                 ? $"'{r.Key}' is {r.Value} in {r.Region.Name}, but {before[0].Values.GetValueOrDefault(r.Key)} in {regions[0].Name}."
                 : _model.Check(r.Key, r.Value))
@@ -107,7 +111,8 @@ internal sealed class ActiveRun(SimRun run, SimRegions all, MergeKind kind, int 
                 : (await client.ReadAsync(HomeOf(key))).Records.Values.LastOrDefault(r => r.Key == key)?.Value;
             Entry[] entries = [.. Enumerable.Range(0, random.Between(1, 2)).Select(_ => _model.Write(region.Name, key, seen))];
             await client.AppendAsync(HomeOf(key), entries, times: random.Chance(0.2) ? 2 : 1);
-            await (_partitions == 2 && random.Chance(0.1) ? MisplaceAsync(region, entries[0]) : all.WaitAsync(random.NextDouble() * random.NextDouble()));
+            await (_partitions == 2 && random.Chance(0.1) ? MisplaceAsync(region, entries[0])
+                : all.WaitAsync(random.NextDouble() * random.NextDouble()));
         }
         return true;
     }

@@ -28,7 +28,8 @@ internal sealed class ActiveScenario(ActiveStory? only = null, MergeKind? onlyKi
     [
         new ActiveScenario(ActiveStory.Nothing, MergeKind.Counter, "counters"), new ActiveScenario(ActiveStory.WrongClocks, name: "wrong clocks"),
         new ActiveScenario(ActiveStory.DeadRegion, name: "dead region"), new ActiveScenario(ActiveStory.LostMerges, name: "lost merges"),
-        new ActiveScenario(ActiveStory.LongCut, name: "long cut"), new ActiveScenario(ActiveStory.RestoredRegion, MergeKind.Counter, "restored region"),
+        new ActiveScenario(ActiveStory.LongCut, name: "long cut"),
+        new ActiveScenario(ActiveStory.RestoredRegion, MergeKind.Counter, "restored region"),
         new ActiveScenario(ActiveStory.OldCopy, name: "old copy"), new ActiveScenario(ActiveStory.RemovedRegion, name: "removed region"),
     ];
 
@@ -47,7 +48,8 @@ internal sealed class ActiveScenario(ActiveStory? only = null, MergeKind? onlyKi
         bool needsFleet = story is ActiveStory.LostMerges or ActiveStory.RestoredRegion or ActiveStory.OldCopy;
         using SimRegions all = await StartAsync(
             run, [.. Enumerable.Range(0, count).Select(i => needsFleet && i == count - 1 ? Durability.Object : Choose(run))], hasCheckpoints: false,
-            region => region.World.Clocks = process => process.Clock.Skew = TimeSpan.FromMinutes(story == ActiveStory.WrongClocks ? run.Random.Next(9) : 0));
+            region => region.World.Clocks = process => process.Clock.Skew =
+                TimeSpan.FromMinutes(story == ActiveStory.WrongClocks ? run.Random.Next(9) : 0));
         ActiveRun topic = new(run, all, kind, expires ? ShortRetentionSeconds : 3600);
         foreach (SimRegion region in all.Regions)
         {

@@ -34,7 +34,8 @@ internal sealed class History
     public History Before(Func<NamedPartition, long> endOf) => new()
     {
         Trimmed = Trimmed,
-        Logs = Logs.ToDictionary(log => log.Key, log => new SortedDictionary<long, Entry>(log.Value.Where(r => r.Key < endOf(log.Key)).ToDictionary())),
+        Logs = Logs.ToDictionary(
+            log => log.Key, log => new SortedDictionary<long, Entry>(log.Value.Where(r => r.Key < endOf(log.Key)).ToDictionary())),
     };
 
     /// <summary>Throws if a log has a record that this history lacks. Says what the log lacks, or returns null.</summary>
@@ -48,7 +49,8 @@ internal sealed class History
         foreach ((long offset, Entry entry) in log.Records)
         {
             SimRegions.Demand(
-                written.GetValueOrDefault(offset) == entry, $"{name} has {entry} at offset {offset} of {partition}, not {written.GetValueOrDefault(offset)}.");
+                written.GetValueOrDefault(offset) == entry,
+                $"{name} has {entry} at offset {offset} of {partition}, not {written.GetValueOrDefault(offset)}.");
         }
         if (partition.Topic != Compacted)
         {

@@ -35,7 +35,8 @@ internal sealed class MergeModel(MergeKind kind, SimRandom random)
                 HashSet<string> members = _members[key] = _members.GetValueOrDefault(key, []);
                 members.Add(added);
                 members.ExceptWith(removed);
-                return new Entry(key, JsonSerializer.Serialize(new { add = random.Chance(0.3) ? new[] { added, Contested } : [added], remove = removed }));
+                return new Entry(
+                    key, JsonSerializer.Serialize(new { add = random.Chance(0.3) ? new[] { added, Contested } : [added], remove = removed }));
             default:
                 return Overwrite(region, key, seen, random.Chance(0.25) ? null : $"{region}{_values++}");
         }
@@ -44,7 +45,8 @@ internal sealed class MergeModel(MergeKind kind, SimRandom random)
     /// <summary>Makes a write of the last writer's kind with a certain value.</summary>
     public Entry Overwrite(string region, string key, string? seen, string? value)
     {
-        _candidates.Where(c => c.Key.Key == key && seen is not null && c.Value == seen).Select(c => c.Key).ToList().ForEach(c => _candidates.Remove(c));
+        _candidates.Where(c => c.Key.Key == key && seen is not null && c.Value == seen).Select(c => c.Key).ToList().ForEach(
+            c => _candidates.Remove(c));
         return new Entry(key, _candidates[(key, region)] = value);
     }
 

@@ -45,7 +45,8 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
         {
             await Mirror.CreateAsync(b => b.Mirrors.CreateAsync(one, default));
         }
-        await all.UntilAsync(async () => (await Mirror.CallAsync(b => b.Mirrors.DescribeAsync(null, default))).Mirrors.Count == 2 ? null : "A mirror is missing.");
+        await all.UntilAsync(
+            async () => (await Mirror.CallAsync(b => b.Mirrors.DescribeAsync(null, default))).Mirrors.Count == 2 ? null : "A mirror is missing.");
         await DemandReadOnlyAsync(Mirror);
     }
 
@@ -60,7 +61,8 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
         Demand(await Active.WorkAsync(steps), "The source has refused a record.");
         if (run.Random.Chance(0.25) && Active.History.Logs.TryAdd(new NamedPartition(History.Plain, 1), []))
         {
-            await Source.DoAsync(async b => await (SimRemoteLog.Require(b, History.Plain) is { Partitions: 1 } topic ? AddAsync(b, topic) : Task.CompletedTask));
+            await Source.DoAsync(
+                async b => await (SimRemoteLog.Require(b, History.Plain) is { Partitions: 1 } topic ? AddAsync(b, topic) : Task.CompletedTask));
             await Active.AppendAsync(new NamedPartition(History.Plain, 1));
         }
         await all.WaitAsync(isSlow ? 3 : 0);
@@ -88,7 +90,8 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
         {
             (ReadLog source, ReadLog copy) = (await Active.Client.ReadAsync(partition), await reader.ReadAsync(partition));
             if ((Active.History.Compare("The source", partition, source) ?? Active.History.Compare("The mirror", partition, copy)
-                ?? ((copy.Start, copy.End) == (source.Start, source.End) ? null : $"{partition} has {copy.Start} to {copy.End}, not {source.Start} to {source.End}."))
+                ?? ((copy.Start, copy.End) == (source.Start, source.End) ? null
+                    : $"{partition} has {copy.Start} to {copy.End}, not {source.Start} to {source.End}."))
                 is { } fault)
             {
                 return $"{fault} {await StatusAsync(partition.Topic)}";
@@ -153,7 +156,8 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
     {
         foreach (string topic in Topics)
         {
-            await Mirror.CallAsync(b => b.Mirrors.FailBackAsync(new MirrorRequest(Source.Name) { Topic = topic }, static _ => Task.CompletedTask, default), 60);
+            await Mirror.CallAsync(
+                b => b.Mirrors.FailBackAsync(new MirrorRequest(Source.Name) { Topic = topic }, static _ => Task.CompletedTask, default), 60);
             foreach (NamedPartition partition in former.Logs.Keys.Where(p => p.Topic == topic))
             {
                 if (former.Logs[partition].Any(r => r.Key >= _promotedEnds.GetValueOrDefault(partition)))
@@ -161,7 +165,8 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
                     string branch = (await Mirror.World.Database.Store.ListTopicsAsync(default)).Select(t => t.Name)
                         .LastOrDefault(name => name.StartsWith($"{topic}.diverged", StringComparison.Ordinal)) ?? "";
                     Demand(branch.Length > 0, $"No branch keeps the stray records of {partition}.");
-                    string? fault = former.Compare("The branch", partition, await new RegionClient(Mirror).ReadAsync(partition with { Topic = branch }));
+                    string? fault =
+                        former.Compare("The branch", partition, await new RegionClient(Mirror).ReadAsync(partition with { Topic = branch }));
                     Demand(fault is null, $"{fault}");
                 }
             }
@@ -176,7 +181,8 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
     /// <summary>Waits until a mirror has stopped in this state, and copies it again.</summary>
     public async Task ResetAsync(string topic, MirrorState state)
     {
-        await all.UntilAsync(async () => await StatusAsync(topic) is var status && status.State == state ? null : $"The mirror is not {state}: {status}");
+        await all.UntilAsync(
+            async () => await StatusAsync(topic) is var status && status.State == state ? null : $"The mirror is not {state}: {status}");
         await Mirror.CallAsync(b => b.Mirrors.ResetAsync(topic, static _ => Task.CompletedTask, default), 60);
         await all.WaitAsync(2);
     }
@@ -192,7 +198,8 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
         _promotedEnds.Clear();
         foreach (string topic in Topics)
         {
-            await all.UntilAsync(async () => await StatusAsync(topic) is { State: not MirrorState.Promoted } status ? $"No promotion: {status}" : null);
+            await all.UntilAsync(
+                async () => await StatusAsync(topic) is { State: not MirrorState.Promoted } status ? $"No promotion: {status}" : null);
             (await StatusAsync(topic)).Partitions.ToList().ForEach(p => _promotedEnds[new NamedPartition(topic, p.Partition)] = p.Offset);
         }
     }
@@ -206,7 +213,8 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
     }
 
     private async Task DemandReadOnlyAsync(SimRegion region) =>
-        Demand(!await new Pipeline(region, new History(), run.Random.Fork()).WorkAsync(1), $"{region.Name} has taken a record, although it is read-only.");
+        Demand(!await new Pipeline(region, new History(), run.Random.Fork()).WorkAsync(
+            1), $"{region.Name} has taken a record, although it is read-only.");
 
     // A group that fails over must find the output of all input below its position.
     private void CheckOffsets(SimRegion region, SimTransaction transaction)

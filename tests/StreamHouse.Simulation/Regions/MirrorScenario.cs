@@ -37,11 +37,13 @@ internal sealed class MirrorScenario(MirrorStory? only = null, string name = "mi
     {
         MirrorStory story = only ?? run.Random.Next(100) switch
         {
-            < 50 => MirrorStory.PlannedFailover, < 82 => MirrorStory.ForcedFailover, < 88 => MirrorStory.SlowSource, < 93 => MirrorStory.RestoredSource,
+            < 50 => MirrorStory.PlannedFailover, < 82 => MirrorStory.ForcedFailover, < 88 => MirrorStory.SlowSource, < 93 =>
+                MirrorStory.RestoredSource,
             _ => MirrorStory.LateMirror,
         };
         Durability first = story is MirrorStory.SlowSource or MirrorStory.RestoredSource ? Durability.Object : Choose(run);
-        using SimRegions all = await StartAsync(run, [first, Choose(run)], hasCheckpoints: story is not (MirrorStory.PlannedFailover or MirrorStory.SlowSource));
+        using SimRegions all =
+            await StartAsync(run, [first, Choose(run)], hasCheckpoints: story is not (MirrorStory.PlannedFailover or MirrorStory.SlowSource));
         MirrorRun mirror = new(run, all);
         await mirror.CreateTopicsAsync(story == MirrorStory.LateMirror ? ShortRetentionSeconds : 3600);
         await mirror.Active.WorkAsync(run.Random.Next(5));
@@ -122,7 +124,8 @@ internal sealed class MirrorScenario(MirrorStory? only = null, string name = "mi
         await all.WaitAsync(1);
         long tombstone = await mirror.Active.AppendAsync(History.Output, new Entry("doomed", null));
         await mirror.Active.ProcessAsync();
-        await all.UntilAsync(async () => (await mirror.Active.Client.ReadAsync(History.Output)).Records.ContainsKey(tombstone) ? "The tombstone stays." : null);
+        await all.UntilAsync(
+            async () => (await mirror.Active.Client.ReadAsync(History.Output)).Records.ContainsKey(tombstone) ? "The tombstone stays." : null);
         all.Reconnect();
         await mirror.ResetAsync(History.Compacted, MirrorState.Behind);
     }

@@ -59,7 +59,8 @@ internal sealed class Pipeline(SimRegion region, History history, SimRandom rand
 
     private async Task TransactAsync()
     {
-        ProducerIdentity producer = _transactional ??= await region.CallAsync(b => b.Transactions.InitAsync(_id, TimeSpan.FromMinutes(15), null, default));
+        ProducerIdentity producer =
+            _transactional ??= await region.CallAsync(b => b.Transactions.InitAsync(_id, TimeSpan.FromMinutes(15), null, default));
         NamedPartition[] partitions = [History.Input, History.Output];
         await region.DoAsync(b => b.Transactions.AddPartitionsAsync(_id, producer, Array.ConvertAll(partitions, p => p.In(b)), default));
         List<(NamedPartition Partition, long Offset, Entry[] Entries)> written = [];

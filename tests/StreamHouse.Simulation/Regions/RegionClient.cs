@@ -26,10 +26,13 @@ internal sealed record ReadLog(long Start, long End, SortedDictionary<long, Entr
 {
     /// <summary>The newest value of each key that is not deleted.</summary>
     public static string Table(IEnumerable<Entry> records) => string.Join(
-        ' ', records.GroupBy(r => r.Key).Select(key => key.Last()).Where(r => r.Value is not null).Select(r => $"{r.Key}={r.Value}").Order(StringComparer.Ordinal));
+        ' ', records.GroupBy(r => r.Key).Select(key => key.Last()).Where(r => r.Value is not null).Select(r => $"{r.Key}={r.Value}").Order(
+            StringComparer.Ordinal));
 }
 
-/// <summary>An idempotent producer and a reader in one region. It repeats each call until it is answered, so its caller knows every outcome.</summary>
+/// <summary>
+/// An idempotent producer and a reader in one region. It repeats each call until it is answered, so its caller knows every outcome.
+/// </summary>
 internal sealed class RegionClient(SimRegion region)
 {
     private readonly Dictionary<NamedPartition, int> _sequences = [];
@@ -56,7 +59,8 @@ internal sealed class RegionClient(SimRegion region)
         return offset;
     }
 
-    public Task<long> AppendAsync(NamedPartition partition, IReadOnlyList<Entry> entries, ProducerIdentity producer, int sequence, string? transaction)
+    public Task<long> AppendAsync(
+        NamedPartition partition, IReadOnlyList<Entry> entries, ProducerIdentity producer, int sequence, string? transaction)
     {
         using RecordBatchBuilder builder = new();
         foreach (Entry entry in entries)
@@ -71,7 +75,8 @@ internal sealed class RegionClient(SimRegion region)
         }).ToArray();
         TransactionClaim? claim = transaction is null ? null : new TransactionClaim(transaction, false);
         return region.CallAsync(async b =>
-            await Requests.AppendAsync(b, partition.In(b), batch, Acks.All, claim) is var result && Require(result.Error, result.Message) ? result.BaseOffset : -1);
+            await Requests.AppendAsync(b, partition.In(b), batch, Acks.All, claim) is var result
+                && Require(result.Error, result.Message) ? result.BaseOffset : -1);
     }
 
     public Task CommitAsync(string group, NamedPartition partition, long offset) => region.CallAsync(async b =>
@@ -110,7 +115,8 @@ internal sealed class RegionClient(SimRegion region)
                 if (reader.Current.Offset >= next)
                 {
                     records[reader.Current.Offset] = new Entry(
-                        Encoding.UTF8.GetString(reader.Current.Key.Span), reader.Current.IsValueNull ? null : Encoding.UTF8.GetString(reader.Current.Value.Span));
+                        Encoding.UTF8.GetString(reader.Current.Key.Span), reader.Current.IsValueNull ? null
+                            : Encoding.UTF8.GetString(reader.Current.Value.Span));
                 }
             }
             next = batch.NextOffset;
@@ -118,5 +124,6 @@ internal sealed class RegionClient(SimRegion region)
         return next;
     }
 
-    private static bool Require(BrokerErrorCode error, string? message) => error == BrokerErrorCode.None ? true : throw new BrokerException(error, $"{message}");
+    private static bool Require(BrokerErrorCode error, string? message) =>
+        error == BrokerErrorCode.None ? true : throw new BrokerException(error, $"{message}");
 }

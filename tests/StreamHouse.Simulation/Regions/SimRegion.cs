@@ -90,7 +90,8 @@ internal sealed class SimRegion : IDisposable
                 return await new World.Network.SimConnection(World.Network, Kernel.World, World.Nodes[server % World.Nodes.Count])
                     .CallAsync(call, TimeSpan.FromSeconds(seconds));
             }
-            catch (Exception e) when (ClientLink.IsFailure(e) || e is BrokerException { Code: BrokerErrorCode.UnknownTopic or BrokerErrorCode.UnknownPartition })
+            catch (Exception e) when (ClientLink.IsFailure(e)
+                || e is BrokerException { Code: BrokerErrorCode.UnknownTopic or BrokerErrorCode.UnknownPartition })
             {
                 _lastServer = server + 1;
                 SimRegions.Demand(Kernel.Now < until, $"No progress in {Name} within five minutes: {e.Message}");
@@ -125,7 +126,8 @@ internal sealed class SimRegion : IDisposable
     {
         for (int i = Durability switch { Durability.Local => 1, Durability.Object => 2, _ => 3 }; i > 0; i--)
         {
-            Add(World.AddNode(options, Durability == Durability.Local ? null : name => new ClusterMembership { AgentId = name }), _machines?.Add($"zone{i}"));
+            Add(World.AddNode(options, Durability == Durability.Local ? null : name => new ClusterMembership { AgentId = name }), _machines?.Add(
+                $"zone{i}"));
         }
     }
 
@@ -134,7 +136,8 @@ internal sealed class SimRegion : IDisposable
         SimDatabase database = World.Database;
         node.AddPorts = ports => ports with
         {
-            Links = _all.Regions.Where(other => other != this).ToDictionary(o => o.Name, IRemoteLog (o) => new SimRemoteLog(_all.Network, node.Process, o)),
+            Links = _all.Regions.Where(other => other != this).ToDictionary(
+                o => o.Name, IRemoteLog (o) => new SimRemoteLog(_all.Network, node.Process, o)),
             Replicas = machine?.CreateReplicaHost(TimeSpan.FromMilliseconds(200)),
             Exports = !HasCheckpoints ? null : new TableExports(
                 (work, ct) => WorldCall.RunAsync(

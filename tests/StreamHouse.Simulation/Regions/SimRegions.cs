@@ -20,7 +20,8 @@ internal sealed class SimRegions : IDisposable
     private SimRegions(SimRun run)
     {
         _run = run;
-        Network = new SimNetwork(run.Kernel, run.Random.Fork()) { Faults = Distance, IsCut = (from, to) => _cuts.Contains((RegionOf(from), RegionOf(to))) };
+        Network =
+            new SimNetwork(run.Kernel, run.Random.Fork()) { Faults = Distance, IsCut = (from, to) => _cuts.Contains((RegionOf(from), RegionOf(to))) };
     }
 
     public List<SimRegion> Regions { get; } = [];
@@ -36,9 +37,11 @@ internal sealed class SimRegions : IDisposable
     }
 
     /// <summary>Most regions are one server, because a run then costs little.</summary>
-    public static Durability Choose(SimRun run) => run.Random.Next(100) switch { < 72 => Durability.Local, < 98 => Durability.Object, _ => Durability.Quorum };
+    public static Durability Choose(SimRun run) =>
+        run.Random.Next(100) switch { < 72 => Durability.Local, < 98 => Durability.Object, _ => Durability.Quorum };
 
-    public static async Task<SimRegions> StartAsync(SimRun run, IReadOnlyList<Durability> durabilities, bool hasCheckpoints, Action<SimRegion>? prepare = null)
+    public static async Task<SimRegions> StartAsync(
+        SimRun run, IReadOnlyList<Durability> durabilities, bool hasCheckpoints, Action<SimRegion>? prepare = null)
     {
         SimRegions all = new(run);
         foreach ((string name, Durability durability) in Names.Zip(durabilities))

@@ -38,13 +38,16 @@ internal sealed class SimRemoteBroker(SimConnection connection, SimWorld source)
                 partition, isEarliest ? OffsetQuery.Earliest : OffsetQuery.Latest, 0, ReadConsistency.Strong, new OffsetPatience(), default)).Offset),
             ct);
 
-    public async Task<IReadOnlyList<RemoteOffset>?> FindEpochEndsAsync(IReadOnlyList<RemoteRead> partitions, CancellationToken ct) => await AskEachAsync(
+    public async Task<IReadOnlyList<RemoteOffset>?> FindEpochEndsAsync(IReadOnlyList<RemoteRead> partitions, CancellationToken ct) =>
+        await AskEachAsync(
         partitions,
         async (b, partition, read) =>
-            await b.Partitions.FindEpochEndAsync(partition, read.Offset, default) is var end ? new RemoteOffset(end.EndOffset, (int)end.Epoch) : default,
+            await b.Partitions.FindEpochEndAsync(partition, read.Offset, default) is var end ? new RemoteOffset(end.EndOffset, (int)end.Epoch)
+                : default,
         ct);
 
-    public async Task<RemoteFetch> FetchAsync(IReadOnlyList<RemoteRead> partitions, int bytesMax, TimeSpan wait, BufferPool buffers, CancellationToken ct)
+    public async Task<RemoteFetch> FetchAsync(
+        IReadOnlyList<RemoteRead> partitions, int bytesMax, TimeSpan wait, BufferPool buffers, CancellationToken ct)
     {
         List<(RemoteBatches Marks, byte[] Bytes)> read = await CallAsync(
             async b =>
@@ -76,15 +79,18 @@ internal sealed class SimRemoteBroker(SimConnection connection, SimWorld source)
 
     private static RemoteBatches MarksOf(PartitionFetch fetch) => fetch.Error != BrokerErrorCode.None
         ? RemoteBatches.Refused(fetch.Error == BrokerErrorCode.OffsetOutOfRange ? RemoteError.OutOfRange : RemoteError.Refused, $"{fetch.Message}")
-        : new RemoteBatches(fetch.HighWatermark, fetch.LogStartOffset, null, [.. fetch.Aborted.Select(a => new RemoteAbort(a.ProducerId, a.FirstOffset))]);
+        : new RemoteBatches(
+            fetch.HighWatermark, fetch.LogStartOffset, null, [.. fetch.Aborted.Select(a => new RemoteAbort(a.ProducerId, a.FirstOffset))]);
 
     private RemoteTopic Describe(LocalBroker broker, string name) => broker.Topics.Find(name) is { } topic
-        ? new RemoteTopic(name, topic.Id.Value, [.. Enumerable.Range(0, topic.Partitions).Select(p => LeaderOf(broker, new TopicPartition(topic.Id, p)))])
+        ? new RemoteTopic(
+            name, topic.Id.Value, [.. Enumerable.Range(0, topic.Partitions).Select(p => LeaderOf(broker, new TopicPartition(topic.Id, p)))])
         : new RemoteTopic(name, default, [], "The source has no such topic.") { IsMissing = true };
 
     private RemoteLeader LeaderOf(LocalBroker broker, TopicPartition partition) => broker.Engine.Parts.Follower?.View is not { } view
         ? new RemoteLeader(0, (int)broker.Partitions.Describe(partition).LeaderEpoch)
-        : new RemoteLeader(source.Nodes.ToList().FindIndex(n => n.Name == view.LeaderOf(partition).Node?.AgentId), (int)(view.FindLease(partition)?.Epoch ?? -1));
+        : new RemoteLeader(
+            source.Nodes.ToList().FindIndex(n => n.Name == view.LeaderOf(partition).Node?.AgentId), (int)(view.FindLease(partition)?.Epoch ?? -1));
 
     private Task<List<RemoteOffset>> AskEachAsync(
         IReadOnlyList<RemoteRead> reads, Func<LocalBroker, TopicPartition, RemoteRead, Task<RemoteOffset>> ask, CancellationToken ct) => CallAsync(

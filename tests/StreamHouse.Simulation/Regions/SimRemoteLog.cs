@@ -41,12 +41,14 @@ internal sealed class SimRemoteLog(SimNetwork network, SimProcess process, SimRe
 
     public Task<IReadOnlyDictionary<string, string>?> ReadSettingsAsync(string topic, CancellationToken ct) =>
         Any().CallAsync<IReadOnlyDictionary<string, string>?>(
-            async b => Require(b, topic) is var found ? found.Config.Effective().Concat(await b.Mirrors.ReadFactsAsync(found, default)).ToDictionary() : null,
+            async b => Require(b, topic) is var found ? found.Config.Effective().Concat(await b.Mirrors.ReadFactsAsync(found, default)).ToDictionary()
+                : null,
             ct);
 
     public Task ChangeSettingAsync(string topic, string name, string? value, CancellationToken ct) => Any().CallAsync(
         async b => await b.TopicAdmin.ChangeConfigAsync(
-            Require(b, topic).Id, [new TopicConfigChange(name, value is null ? TopicConfigOperation.Reset : TopicConfigOperation.Set, value ?? "")], default),
+            Require(b, topic).Id, [new TopicConfigChange(name, value is null ? TopicConfigOperation.Reset : TopicConfigOperation.Set, value ?? "")],
+            default),
         ct);
 
     public Task<IReadOnlyList<string>?> ListGroupsAsync(CancellationToken ct) =>
@@ -57,7 +59,8 @@ internal sealed class SimRemoteLog(SimNetwork network, SimProcess process, SimRe
             async b =>
             [
                 .. (await b.Engine.Parts.GroupStore.FetchOffsetsAsync(group, default))
-                    .Select(o => new RemoteCommit(new RemotePartition(b.Topics.Find(o.Partition.Topic)?.Name ?? "", o.Partition.Partition), o.Offset, o.Metadata))
+                    .Select(o => new RemoteCommit(
+                        new RemotePartition(b.Topics.Find(o.Partition.Topic)?.Name ?? "", o.Partition.Partition), o.Offset, o.Metadata))
                     .Where(c => partitions.Contains(c.Partition)),
             ],
             ct);
@@ -67,7 +70,8 @@ internal sealed class SimRemoteLog(SimNetwork network, SimProcess process, SimRe
             group,
             [
                 .. commits.Select(c => new GroupOffset(
-                    new TopicPartition(Require(b, c.Partition.Topic).Id, c.Partition.Partition), c.Offset, -1, c.Metadata, process.Clock.GetUtcNow())),
+                    new TopicPartition(Require(b, c.Partition.Topic).Id, c.Partition.Partition), c.Offset, -1, c.Metadata,
+                    process.Clock.GetUtcNow())),
             ],
             default),
         ct);

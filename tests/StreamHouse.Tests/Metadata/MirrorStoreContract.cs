@@ -101,7 +101,8 @@ public abstract class MirrorStoreContract : MetadataStoreContract
         }
 
         LinkRows rows = await Store.ReadLinksAsync(Ct);
-        (rows.Patterns[0].Request, rows.Patterns[0].Seen[0], rows.Regions[0].Peers["west"], rows.Regions[0].Replica).ShouldBe((pattern.Request, "ab", "x", 5));
+        (rows.Patterns[0].Request, rows.Patterns[0].Seen[0], rows.Regions[0].Peers["west"], rows.Regions[0].Replica).ShouldBe(
+            (pattern.Request, "ab", "x", 5));
         await Store.DeletePatternAsync(pattern.Id, Ct);
         await Store.DeleteTopicAsync(id, Ct);
         (await Store.ReadLinksAsync(Ct) is { Patterns: [], Regions: [] }).ShouldBeTrue();

@@ -89,7 +89,8 @@ public sealed class CopierTests : IAsyncLifetime
     [Theory]
     [InlineData(5, 6, MirrorState.Behind, "deleted the offsets 2 to 4")]
     [InlineData(0, 1, MirrorState.Diverged, "ends at offset 1, but the mirror at 2")]
-    public async Task Mirror_outside_its_source_stays_stopped_after_a_restart_and_can_only_be_forced(long start, long end, MirrorState state, string reason)
+    public async Task Mirror_outside_its_source_stays_stopped_after_a_restart_and_can_only_be_forced(
+        long start, long end, MirrorState state, string reason)
     {
         _source.Show(0, 2, At(0, "a", "b"));
         await CreateAsync(Durability.Local, 2);
@@ -115,7 +116,8 @@ public sealed class CopierTests : IAsyncLifetime
 
         (await _rig.Append(Topic, EngineRig.Batch(["x"]))).Error.ShouldBe(BrokerErrorCode.TopicReadOnly);
         await _rig.Broker.Partitions.WriteMarkerAsync(new(Topic.Id, 0), new TransactionMarker(7, 0, false, 1), Ct);
-        (await Should.ThrowAsync<BrokerException>(() => _rig.Broker.TopicAdmin.AddPartitionsAsync(Topic.Id, 2, Ct))).Code.ShouldBe(BrokerErrorCode.TopicReadOnly);
+        (await Should.ThrowAsync<BrokerException>(() => _rig.Broker.TopicAdmin.AddPartitionsAsync(Topic.Id, 2, Ct))).Code.ShouldBe(
+            BrokerErrorCode.TopicReadOnly);
         (await Should.ThrowAsync<BrokerException>(() => _rig.Broker.Partitions.DeleteRecordsAsync(new(Topic.Id, 0), 1, Ct))).Code
             .ShouldBe(BrokerErrorCode.TopicReadOnly);
         (await StoppedAsync(MirrorState.Waiting)).ShouldContain("Links:east:Address");
@@ -150,7 +152,8 @@ public sealed class CopierTests : IAsyncLifetime
     {
         using RecordBatchBuilder builder = new();
         builder.Add(1000, default, Encoding.UTF8.GetBytes(value));
-        return builder.Build(new() { BaseOffset = offset, ProducerId = producer, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true }).ToArray();
+        return builder.Build(
+            new() { BaseOffset = offset, ProducerId = producer, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true }).ToArray();
     }
 
     private static byte[] Marker(long offset, long producer)
@@ -187,7 +190,8 @@ public sealed class CopierTests : IAsyncLifetime
             (batch.RecordCount > 0, batch.Crc, batch.IsControl || !batch.HasProducerId).ShouldBe((true, batch.ComputeCrc(), true));
             for (RecordReader records = new(batch, batch.Payload); !batch.IsControl && records.MoveNext();)
             {
-                read.AddRange(records.Current.Offset < next ? [] : [$"{records.Current.Offset}:{Encoding.UTF8.GetString(records.Current.Value.Span)}"]);
+                read.AddRange(
+                    records.Current.Offset < next ? [] : [$"{records.Current.Offset}:{Encoding.UTF8.GetString(records.Current.Value.Span)}"]);
             }
             next = batch.NextOffset;
         }

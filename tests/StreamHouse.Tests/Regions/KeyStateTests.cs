@@ -16,7 +16,8 @@ public sealed class KeyStateTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void Merge_is_associative(MergeKind kind) => ForAll(kind, (a, b, c) => Text(kind, a.Join(b).Join(c)).ShouldBe(Text(kind, a.Join(b.Join(c)))));
+    public void Merge_is_associative(MergeKind kind) =>
+        ForAll(kind, (a, b, c) => Text(kind, a.Join(b).Join(c)).ShouldBe(Text(kind, a.Join(b.Join(c)))));
 
     [Theory]
     [MemberData(nameof(Kinds))]
