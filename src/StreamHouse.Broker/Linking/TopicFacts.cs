@@ -1,5 +1,4 @@
 using StreamHouse.Broker.Following;
-using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 

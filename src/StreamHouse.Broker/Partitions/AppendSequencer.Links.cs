@@ -63,14 +63,14 @@ internal sealed partial class AppendSequencer
         {
             return null;
         }
-        if (partition.IsGateChanging && !partition.Config.IsSealed)
+        if ((partition.IsGateChanging || partition.Gate == WriteGate.Sealed) && !partition.Config.IsSealed)
         {
-            // The operator may have seen the end of the promotion before this leader has. A producer would give up after the other error.
+            // The operator may have seen the end of the promotion or the seal before this leader. The other error would stop producers.
             return partition.RefuseForNow(
                 request, AppendResult.Refused(BrokerErrorCode.Overloaded, $"{partition.Name} is becoming writable. Retry."));
         }
         services.Metrics.BatchRefused(BrokerErrorCode.TopicReadOnly);
-        return Task.FromResult(AppendResult.Refused(BrokerErrorCode.TopicReadOnly, partition.Config.IsSealed || partition.Gate != WriteGate.Copying
+        return Task.FromResult(AppendResult.Refused(BrokerErrorCode.TopicReadOnly, partition.Config.IsSealed
             ? $"'{partition.Topic}' is sealed, so it takes no records. Write to the cluster that has promoted its mirror, or reset streamhouse.sealed."
             : $"'{partition.Topic}' is a mirror, so it takes no records. Write to its source, or promote it."));
     }

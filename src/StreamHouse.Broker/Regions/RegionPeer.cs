@@ -1,7 +1,6 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Following;
 using StreamHouse.Broker.Links;
-using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;

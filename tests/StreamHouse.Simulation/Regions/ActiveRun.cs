@@ -27,7 +27,7 @@ internal sealed class ActiveRun(SimRun run, SimRegions all, MergeKind kind, int 
         default));
 
     /// <summary>Gives the topic these regions, in each of them.</summary>
-    public async Task SetRegionsAsync(List<SimRegion> regions)
+    public static async Task SetRegionsAsync(List<SimRegion> regions)
     {
         foreach (SimRegion region in regions)
         {

@@ -122,11 +122,11 @@ internal sealed class ActiveScenario(ActiveStory? only = null, MergeKind? onlyKi
             all.Reconnect();
             await topic.AuditAsync(all.Regions);
         }
-        await (story == ActiveStory.RemovedRegion ? topic.SetRegionsAsync(all.Regions[..^1]) : Task.CompletedTask);
+        await (story == ActiveStory.RemovedRegion ? ActiveRun.SetRegionsAsync(all.Regions[..^1]) : Task.CompletedTask);
         await all.UntilAsync(async () => await topic.HasDoomedAsync(first) ? "The tombstone never expires." : null);
         if (story != ActiveStory.LongCut)
         {
-            await (restore?.Invoke() ?? topic.SetRegionsAsync(all.Regions));
+            await (restore?.Invoke() ?? ActiveRun.SetRegionsAsync(all.Regions));
             all.Reconnect();
             await topic.RejoinAsync(last);
         }

@@ -127,6 +127,20 @@ public abstract class TransactionStoreContract : MetadataStoreContract
     }
 
     [Fact]
+    public async Task Published_offset_is_no_longer_a_copy_that_a_link_may_replace()
+    {
+        TopicPartition partition = new((await CreateTopicAsync()).Id, 0);
+        await Store.CommitOffsetsAsync("g", [Offset(partition, 1)], Ct);
+        await Sql.WriteAsync(s => s.Execute("UPDATE group_offsets SET copied = 1"), Ct);
+        StoredTransaction open = await AddAsync(Row("a", 1, TransactionState.Ongoing));
+        await StageAsync(open, Offset(partition, 4));
+
+        await TryEndAsync(open, publishes: true);
+
+        (await Sql.ReadAsync(s => s.Scalar("SELECT copied FROM group_offsets"), Ct)).ShouldBe(0);
+    }
+
+    [Fact]
     public async Task Staged_offsets_appear_with_the_change_that_publishes_them()
     {
         TopicPartition partition = new((await CreateTopicAsync()).Id, 0);
