@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# Needs Debian's nats-server, libnats-dev, librdkafka-dev and gcc, and 8 GB of disk. BENCH_ROWS chooses among: large small lag promotion convergence
+# Needs Debian's nats-server, libnats-dev and gcc, and 8 GB of disk. BENCH_ROWS chooses among: large small lag promotion convergence
 # Mirrors and active-active topics beside a consume-and-produce loop with librdkafka, and a JetStream mirror. Sourced by bench.sh.
 . bench/recovery/lib.sh
 
@@ -19,7 +19,11 @@ prepare_regions() {
   local program row
   eng/test-tools.sh
   hash nats-server gcc || { sed -n '2s/^# //p' bench/regions.sh >&2; exit 1; }
-  for program in loop probe; do gcc -O2 "bench/regions/$program.c" -o "$work/$program" -lrdkafka -lpthread; done
+  # Only the headers are unpacked. With the package installed, .NET programs would load Debian's librdkafka in place of their own.
+  (cd "$work" && apt-get -qq download librdkafka-dev && dpkg -x librdkafka-dev_*.deb headers)
+  for program in loop probe; do
+    gcc -O2 -I "$work/headers/usr/include" "bench/regions/$program.c" -o "$work/$program" -l:librdkafka.so.1 -lpthread
+  done
   unset pids
   . demo/servers.sh
   . demo/wan.sh
