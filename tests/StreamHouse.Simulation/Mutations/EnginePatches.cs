@@ -149,7 +149,7 @@ internal static class EnginePatches
         new(AcceptSnapshotWithoutFile, "MetadataMachine", "tables.Applied >= IndexOf(snapshot)", "true"),
         new(AcknowledgeFirstCopy, "CopyWrite", "stored >= shape.CopiesMin", "stored >= 1"),
         new(ForgetRowBeforeFile, "CopyHolder", "Marked })\n        {\n            «await Files.DeleteAsync(key, ct);»", ""),
-        new(DropCopyWithoutCounting, "CopyPlan", "«live.Length == wanted» ?", "false"),
+        new(DropCopyWithoutCounting, "Copies/CopyPlan", "«live.Length == wanted» ?", "false"),
         new(DropCopyWithoutCounting, "CopySql", "live.Contains(row.Node)) >= «wanted»", "0"),
         new(DeleteUnknownFiles, "CopySql", "_ => «!isMarked»,", "known is not null"),
         new(TakeSilenceForDamage, "CopyReader", "e is not ObjectNotFoundException", "false"),
@@ -159,7 +159,7 @@ internal static class EnginePatches
         new(FillTheReserve, "CopyHolder", "folder.FreeBytes - bytes >= book.Options.ReservedBytes", "true"),
         new(LeaveWithOnlyCopies, "Steward", "if («mayLeave» &&", "true"),
         new(LeaveWithOnlyCopies, "Steward", "CopySql.IsNeeded(session, id, roster.ShapeOfFolders().Copies, givesUp)", "false"),
-        new(LeaveWithOnlyCopies, "CopyPlan", "sound.Any(n => n.IsLive)", "sound.Any(n => n.IsReady)"),
+        new(LeaveWithOnlyCopies, "Copies/CopyPlan", "sound.Any(n => n.IsLive)", "sound.Any(n => n.IsReady)"),
         new(EnterBeforeRaft, "NodeStart", "if («_book.Id != 0»)", "false"),
         new(RestartAfterLostLog, "MetadataReplica", "_book.Condemn(Explain(cause), _book.DamageAdvice);", "_tasks.Fail(cause);"),
         new(ReuseNodeId, "NodeDesk", "RosterSql.NextId(session)", "asked?.Id ?? RosterSql.NextId(session)"),
@@ -215,7 +215,7 @@ internal static class EnginePatches
         new(InheritProducers, "StoredProducers", "row.BaseOffset < state.OwnFrom", "false"),
 
         // Mirrors and active-active topics
-        new(MirrorOpensTransactions, "CopyPlan", "batch.HasProducerId || batch.IsTransactional", "false"),
+        new(MirrorOpensTransactions, "Mirrors/CopyPlan", "batch.HasProducerId || batch.IsTransactional", "false"),
         new(SkipEpochCheck, "HistoryCheck", "ends is null || Continues(asked[i], ends[i])", "true"),
         new(MissTombstones, "Copier", "&& «MayMissTombstones()»)", "false"),
         new(OffsetsAheadOfOutput, "GroupCopier", "lacking.Count == 0", "true"),
