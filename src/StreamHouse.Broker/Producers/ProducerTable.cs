@@ -40,7 +40,7 @@ internal readonly record struct ProducerStamp(long ProducerId, short Epoch, int 
         {
             MarkerNumber = batch.IsControl ? ControlRecord.Read(batch).CoordinatorEpoch : null,
         };
-        return batch.HasProducerId && batch.ProducerId != ProducerIds.OfCopiedMarkers;
+        return batch.HasProducerId && !(batch.IsControl && batch.ProducerId == ProducerIds.OfCopiedMarkers);
     }
 }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using StreamHouse.Broker.Links;
+using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
@@ -104,6 +105,17 @@ public sealed class CopierTests : IAsyncLifetime
         await _rig.Broker.Mirrors.PromoteAsync("t", Promotion.Forced, Ct);
         await EngineRig.UntilAsync(() => _rig.Broker.Engine.Led.All.Single().TakesProducers);
         (await _rig.AppendAsync(Topic, "local")).ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task Producer_with_the_id_of_copied_markers_opens_no_transaction_without_a_coordinator()
+    {
+        TopicDescription topic = await _rig.CreateTopicAsync();
+
+        (await _rig.Append(topic, Transactional(0, ProducerIds.OfCopiedMarkers, "x"))).Error.ShouldNotBe(BrokerErrorCode.None);
+
+        await _rig.AppendAsync(topic, "a");
+        _rig.Status(topic).LastStableOffset.ShouldBe(1);
     }
 
     [Fact]
