@@ -26,6 +26,9 @@ internal sealed class LinkBook
 
     public LinkRows Rows => _copy.Rows;
 
+    /// <summary>False until the first read. A process without links reads only on demand.</summary>
+    public bool IsRead => !ReferenceEquals(Rows, LinkRows.None);
+
     public StoredMirror? FindMirror(TopicId topic) => _copy.Mirrors.GetValueOrDefault(topic);
 
     public StoredRegion? FindRegion(TopicId topic) => _copy.Regions.GetValueOrDefault(topic);

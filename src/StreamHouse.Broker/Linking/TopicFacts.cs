@@ -4,7 +4,7 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Linking;
 
-/// <summary>Reads the <see cref="LinkFacts"/> of a topic. An ordinary topic costs no query.</summary>
+/// <summary>Reads the <see cref="LinkFacts"/> of a topic. Once the book is read, an ordinary topic costs no query.</summary>
 internal static class TopicFacts
 {
     public static async Task<IReadOnlyDictionary<string, string>> ReadAsync(LinkServices services, TopicDescription topic, CancellationToken ct)
@@ -15,7 +15,7 @@ internal static class TopicFacts
             facts[LinkFacts.FinalOffsets] = FactText.Of(final.OrderBy(end => end.Key).Select(long[] (end) => [end.Key, end.Value]));
             facts[LinkFacts.FinalPartitions] = FactText.Of(topic.Partitions);
         }
-        if (topic.Config.Merge == MergeKind.None && services.Book.FindMirror(topic.Id) is null)
+        if (topic.Config.Merge == MergeKind.None && services.Book.IsRead && services.Book.FindMirror(topic.Id) is null)
         {
             return facts;
         }

@@ -108,6 +108,19 @@ public sealed class CopierTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Promoted_mirror_tells_its_offsets_for_a_failback_after_its_link_was_removed()
+    {
+        _source.Show(0, 1, At(0, "a"));
+        await CreateAsync(Durability.Local, 1);
+        await _rig.Broker.Mirrors.PromoteAsync("t", Promotion.Forced, Ct);
+        await EngineRig.UntilAsync(() => _rig.Broker.Engine.Led.All.Single().TakesProducers);
+        _rig.NextLinks = [];
+        await _rig.RestartAsync();
+
+        (await _rig.Broker.Mirrors.ReadFactsAsync(Topic, Ct)).GetValueOrDefault(LinkFacts.PromotedOffsets).ShouldBe("0:1:0");
+    }
+
+    [Fact]
     public async Task Producer_with_the_id_of_copied_markers_opens_no_transaction_without_a_coordinator()
     {
         TopicDescription topic = await _rig.CreateTopicAsync();
