@@ -17,8 +17,10 @@ namespace StreamHouse.Broker.Mirrors;
 /// <param name="mirror">Its mirror.</param>
 /// <param name="first">The report to begin with.</param>
 /// <param name="epochs">The stored epochs of the source. The copier keeps the list.</param>
+/// <param name="cleanup">How the source treats tombstones.</param>
 /// <param name="services">What all links share.</param>
-internal sealed class Copier(PartitionWriter writer, StoredMirror mirror, LinkReport first, List<SourceEpoch> epochs, LinkServices services)
+internal sealed class Copier(
+    PartitionWriter writer, StoredMirror mirror, LinkReport first, List<SourceEpoch> epochs, SourceCleanup cleanup, LinkServices services)
     : Follower(writer, mirror.Source, first, services.Clock)
 {
     public const string ResetAdvice = "'streamctl mirror reset' copies the topic again.";
@@ -87,7 +89,7 @@ internal sealed class Copier(PartitionWriter writer, StoredMirror mirror, LinkRe
         long end = LogEnd;
         NoteSource(fetched.HighWatermark, isFresh: EpochBelow(end) is null);
         CopyPlan plan = new(fetched, Math.Max(end, _firstOffset), end);
-        if (plan.LacksRecords && EpochBelow(end) is not null && MayMissTombstones())
+        if (plan.LacksRecords && EpochBelow(end) is not null && MayMissTombstones(await cleanup.ReadAsync(Writer.Config, ct)))
         {
             Stall(MirrorState.Behind, $"The source was compacted, and the mirror has not caught up for delete.retention.ms. {ResetAdvice}");
             return false;
@@ -110,8 +112,8 @@ internal sealed class Copier(PartitionWriter writer, StoredMirror mirror, LinkRe
     }
 
     // A tombstone that was written after the mirror last had everything may be gone by now. Its key would survive here.
-    private bool MayMissTombstones() => Writer.Config.CleanupPolicy.HasFlag(CleanupPolicy.Compact)
-        && (Clock.GetUtcNow() - Report.CompleteAt).TotalMilliseconds > Writer.Config.DeleteRetentionMs;
+    private bool MayMissTombstones(TopicConfig source) => source.CleanupPolicy.HasFlag(CleanupPolicy.Compact)
+        && (Clock.GetUtcNow() - Report.CompleteAt).TotalMilliseconds > source.DeleteRetentionMs;
 
     private int? EpochBelow(long end)
     {

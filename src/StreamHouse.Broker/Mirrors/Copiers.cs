@@ -65,6 +65,7 @@ internal sealed class Copiers(LinkServices services, Uploaders uploads)
             LinkProgress stored = await services.Metadata.ReadLinkProgressAsync(topic.Key, ct);
             ILookup<TopicPartition, SourceEpoch> epochs = stored.Epochs.ToLookup(e => e.Partition);
             ILookup<TopicPartition, LinkReport> reports = stored.Reports.ToLookup(r => r.Lease.Partition);
+            SourceCleanup cleanup = new(mirror, services);
             foreach (PartitionWriter writer in topic)
             {
                 LinkReport? last = reports[writer.Partition].FirstOrDefault();
@@ -72,7 +73,7 @@ internal sealed class Copiers(LinkServices services, Uploaders uploads)
                 LinkReport first = new(
                     new HeldLease(writer.Partition, writer.Epoch), mirror.Link, stays ? last!.State : MirrorState.Starting,
                     writer.Describe().LogEndOffset, last?.SourceOffset ?? -1, last?.CompleteAt ?? mirror.Since, default, stays ? last!.Problem : null);
-                created.Add(new Copier(writer, mirror, first, [.. epochs[writer.Partition]], services));
+                created.Add(new Copier(writer, mirror, first, [.. epochs[writer.Partition]], cleanup, services));
             }
         }
         return created;

@@ -217,7 +217,7 @@ internal static class EnginePatches
         // Mirrors and active-active topics
         new(MirrorOpensTransactions, "Mirrors/CopyPlan", "batch.HasProducerId || batch.IsTransactional", "false"),
         new(SkipEpochCheck, "HistoryCheck", "ends is null || Continues(asked[i], ends[i])", "true"),
-        new(MissTombstones, "Copier", "&& «MayMissTombstones()»)", "false"),
+        new(MissTombstones, "Copier", "&& «MayMissTombstones(await cleanup.ReadAsync(Writer.Config, ct))»)", "false"),
         new(OffsetsAheadOfOutput, "GroupCopier", "lacking.Count == 0", "true"),
         new(OverwriteLocalCommit, "MirrorSql", "«»session.ExecuteMany(", "session.Execute(\"UPDATE group_offsets SET copied = 1\");"),
         new(SharedProducerIds, "MirrorSql", "(\"@base\", «producerIdBase»)", "1L"),

@@ -107,6 +107,28 @@ public sealed class CopierTests : IAsyncLifetime
         (await _rig.AppendAsync(Topic, "local")).ShouldBe(2);
     }
 
+    [Theory]
+    [InlineData("86400000", "1", MirrorState.Behind, 1)]
+    [InlineData("1", "86400000", MirrorState.Copying, 6)]
+    public async Task Gap_after_a_pause_is_judged_by_the_present_settings_of_the_source(string before, string after, MirrorState state, long end)
+    {
+        // Settings do not follow within this test.
+        _rig.NextOptions = EngineRig.Options with { Regions = new() { SyncInterval = TimeSpan.FromMinutes(10) } };
+        await _rig.RestartAsync();
+        _source.Settings = new Dictionary<string, string> { ["cleanup.policy"] = "compact", ["delete.retention.ms"] = before };
+        _source.Show(0, 1, At(0, "a"));
+        await CreateAsync(Durability.Local, 1);
+        await _rig.Broker.Mirrors.PauseAsync("t", Ct);
+        await _rig.RestartAsync(() => Task.Delay(20, Ct));
+
+        _source.Settings = new Dictionary<string, string>(_source.Settings) { ["delete.retention.ms"] = after };
+        _source.Show(0, 6, At(0, "a"), At(5, "b"));
+        await _rig.Broker.Mirrors.ResumeAsync("t", Ct);
+
+        await EngineRig.UntilAsync(async () => (await StatusAsync()).State is MirrorState.Behind or MirrorState.Copying);
+        ((await StatusAsync()).State, _rig.Status(Topic).LogEndOffset).ShouldBe((state, end));
+    }
+
     [Fact]
     public async Task Promoted_mirror_tells_its_offsets_for_a_failback_after_its_link_was_removed()
     {

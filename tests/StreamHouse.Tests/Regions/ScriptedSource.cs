@@ -14,6 +14,8 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
 
     public IReadOnlyList<RemoteAbort> Aborted { get; set; } = [];
 
+    public IReadOnlyDictionary<string, string>? Settings { get; set; }
+
     /// <summary>Replaces the log.</summary>
     public void Show(long start, long end, params byte[][] batches) => _log = new Log(start, end, batches);
 
@@ -25,8 +27,7 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
     public Task<IReadOnlyList<long>> ReadEndsAsync(IReadOnlyList<RemotePartition> partitions, CancellationToken ct) =>
         Task.FromResult<IReadOnlyList<long>>([_log.End]);
 
-    public Task<IReadOnlyDictionary<string, string>?> ReadSettingsAsync(string topic, CancellationToken ct) =>
-        Task.FromResult<IReadOnlyDictionary<string, string>?>(null);
+    public Task<IReadOnlyDictionary<string, string>?> ReadSettingsAsync(string topic, CancellationToken ct) => Task.FromResult(Settings);
 
     public Task ChangeSettingAsync(string topic, string name, string? value, CancellationToken ct) => throw new LinkException("It has no settings.");
 
