@@ -10,14 +10,12 @@ namespace StreamHouse.Broker.Convergence;
 internal static class MergeHeader
 {
     public const string Name = TopicConfig.MergeName;
+    public const int ReplicasMax = 1024;
 
     private const byte Version = 1;
     private const int HeadBytes = 2 + 8 + 2 + 4;
     private const int EntryBytes = 3 * 8;
     private const int MemberBytes = 8 + 8 + 4;
-    private const int ReplicasMax = 1024;
-
-    // A clock from another region must leave room for all later writes.
     private const long ClockMax = 1L << 62;
 
     /// <summary>Finds the header's value among a record's headers.</summary>

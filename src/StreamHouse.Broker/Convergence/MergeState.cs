@@ -21,6 +21,10 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
     private const int RemoteBatchBytes = 256 << 10;
     private const int TicksPerMsShift = 16;
 
+    // A state from another region must leave room for all later writes, or the next leader could not read their headers.
+    private const long RemoteAheadMsMax = 100 * 365 * TimeSpan.MillisecondsPerDay;
+    private const int RemoteReplicasMax = MergeHeader.ReplicasMax / 2;
+
     private readonly MergeKind _kind = topic.Config.Merge;
     private readonly Dictionary<byte[], KeyEntry> _keys = new(KeyComparer.Instance);
     private long _seenClock;
@@ -63,7 +67,7 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
         }
         using RecordBatchReader reader = new(decompressedBytesMax);
         RecordReader records = reader.Open(batch.Bytes);
-        MergedBatch merged = new(_seenClock);
+        MergedBatch merged = new(_seenClock, decompressedBytesMax);
         try
         {
             while (records.MoveNext())
@@ -90,12 +94,12 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
 
     /// <summary>Joins records of another region with their keys' states, until the result is large enough for a batch.</summary>
     /// <exception cref="BrokerException">A record is no merged state.</exception>
-    public MergedBatch MergeRemote(scoped ref RecordReader records, ref long position, out bool hasMore)
+    public MergedBatch MergeRemote(scoped ref RecordReader records, ref long position, long nowMs, out bool hasMore)
     {
-        MergedBatch merged = new(_seenClock);
+        MergedBatch merged = new(_seenClock, decompressedBytesMax);
         try
         {
-            while ((hasMore = records.Read()) && Join(records.Current, merged, ref position))
+            while ((hasMore = records.Read()) && Join(records.Current, merged, ref position, nowMs))
             {
                 // Join has done the work.
             }
@@ -179,7 +183,7 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
     }
 
     // Returns whether the batch has room for more.
-    private bool Join(scoped in Record record, MergedBatch merged, ref long position)
+    private bool Join(scoped in Record record, MergedBatch merged, ref long position, long nowMs)
     {
         if (record.Offset < position)
         {
@@ -195,6 +199,12 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
         merged.Conflicts += theirs.Covers(mine) ? 0 : 1;
         merged.SeenClock = Math.Max(merged.SeenClock, theirs.Last.Clock);
         KeyState joined = mine.Join(theirs);
+        if ((theirs.Last.Clock >> TicksPerMsShift) - nowMs > RemoteAheadMsMax || joined.Vector.Length > RemoteReplicasMax)
+        {
+            throw new BrokerException(
+                BrokerErrorCode.InvalidRecord,
+                $"The record at offset {record.Offset} is over 100 years ahead, or gives its key more than {RemoteReplicasMax} replicas.");
+        }
         if (_kind == MergeKind.Lww && joined.Last == mine.Last)
         {
             merged.Unwritten[record.Key.Span.ToArray()] = MergeHeader.Encode(_kind, merged.SeenClock, joined);

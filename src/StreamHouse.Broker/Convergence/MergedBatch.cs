@@ -11,11 +11,12 @@ namespace StreamHouse.Broker.Convergence;
 internal readonly record struct KeyEntry(byte[] Header, long TombstoneAt);
 
 /// <summary>Merged records that have no offsets yet, and the states that they will leave. Not thread-safe.</summary>
-internal sealed class MergedBatch(long seenClock) : IDisposable
+/// <param name="seenClock">The highest clock that the partition has seen.</param>
+/// <param name="decompressedBytesMax">The most that the next leader, compaction and other regions can read of a batch.</param>
+internal sealed class MergedBatch(long seenClock, int decompressedBytesMax) : IDisposable
 {
-    /// <summary>Each record carries its key's whole state, so a batch can grow far beyond what its producer has sent.</summary>
-    public const int BytesMax = 32 << 20;
-
+    // Each record carries its key's whole state, so a batch can grow far beyond what its producer has sent.
+    private readonly int _bytesMax = Math.Min(32 << 20, decompressedBytesMax);
     private readonly RecordBatchBuilder _builder = new();
     private readonly List<RecordHeader> _headers = [];
 
@@ -56,10 +57,10 @@ internal sealed class MergedBatch(long seenClock) : IDisposable
         Changes.GetAlternateLookup<ReadOnlySpan<byte>>()[cause.Key.Span] = new KeyEntry(header, value.IsNull ? Count : -1);
         Unwritten.GetAlternateLookup<ReadOnlySpan<byte>>().Remove(cause.Key.Span);
         int before = Bytes;
-        return _builder.TryAdd(cause.Timestamp, cause.Key, value, CollectionsMarshal.AsSpan(_headers), BytesMax)
+        return _builder.TryAdd(cause.Timestamp, cause.Key, value, CollectionsMarshal.AsSpan(_headers), _bytesMax)
             ? Bytes - before
             : throw new BrokerException(
-                BrokerErrorCode.BatchTooLarge, $"With the states of its keys, the batch has more than {BytesMax} bytes. Send smaller batches.");
+                BrokerErrorCode.BatchTooLarge, $"With the states of its keys, the batch has more than {_bytesMax} bytes. Send smaller batches.");
     }
 
     /// <summary>Finishes the batch, with the topic's codec if it sets one. The result is valid until <see cref="Dispose"/>.</summary>

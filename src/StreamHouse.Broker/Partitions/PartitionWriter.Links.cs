@@ -92,7 +92,7 @@ internal sealed partial class PartitionWriter
             }
             RecordReader rest = records;
             long next = position;
-            using MergedBatch merged = _merges!.MergeRemote(ref rest, ref next, out hasMore);
+            using MergedBatch merged = _merges!.MergeRemote(ref rest, ref next, NowMs, out hasMore);
             if (merged.Count > 0 && _sequencer.AppendOfLink(merged) is not AdmissionOutcome.Admitted and var outcome)
             {
                 return outcome;

@@ -1,4 +1,5 @@
 using System.Text;
+using StreamHouse.Broker.Convergence;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -77,6 +78,37 @@ public sealed class LocalWriteTests
         (await rig.Append(topic, Batch(("k", """{"remove":["b"]}""")))).BaseOffset.ShouldBe(1);
     }
 
+    [Fact]
+    public async Task Batch_cannot_outgrow_what_the_next_leader_may_decompress()
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { DecompressedBatchBytesMax = 1 << 20 });
+        TopicDescription topic = await CreateAsync(rig, "set");
+        await rig.Append(topic, Batch(("k", $$"""{"add":["{{new string('a', 100_000)}}"]}""")));
+
+        AppendResult large = await rig.Append(topic, Batch([.. Enumerable.Repeat<(string, string?)>(("k", """{"add":["b"]}"""), 10)]));
+        await rig.RestartAsync();
+
+        (await rig.Append(topic, Batch(("other", """{"add":["c"]}""")))).Message.ShouldBeNull();
+        large.Error.ShouldBe(BrokerErrorCode.BatchTooLarge);
+    }
+
+    [Theory]
+    [InlineData(1L << 62, 1)]
+    [InlineData(1, 1024)]
+    public async Task State_of_another_region_at_a_limit_leaves_the_partition_usable(long clock, int replicas)
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        TopicDescription topic = await CreateAsync(rig, "counter");
+        await rig.Append(topic, Batch(("k", "1")));
+
+        Exception? refusal = Xunit.Record.Exception(() => MergeRemote(rig, clock, replicas));
+        await rig.Append(topic, Batch(("other", "1")));
+        await rig.RestartAsync();
+
+        (await rig.Append(topic, Batch(("k", "1")))).Message.ShouldBeNull();
+        refusal.ShouldBeOfType<BrokerException>().Code.ShouldBe(BrokerErrorCode.InvalidRecord);
+    }
+
     [Theory]
     [InlineData("streamhouse.merge", "set", "cannot be changed")]
     [InlineData("streamhouse.partitioner", "crc32", "keeps its partitioner")]
@@ -98,6 +130,17 @@ public sealed class LocalWriteTests
 
     private static Task<TopicDescription> CreateAsync(EngineRig rig, string kind, string name = "t") =>
         rig.CreateTopicAsync(name, config: [(TopicConfig.MergeName, kind), (TopicConfig.RegionsName, "east")]);
+
+    private static void MergeRemote(EngineRig rig, long clock, int replicas)
+    {
+        KeyState state = new([.. Enumerable.Range(1, replicas).Select(replica => new VectorEntry(replica, clock, 0))], []);
+        using RecordBatchBuilder builder = new();
+        builder.Add(1000, "k"u8.ToArray(), "0"u8.ToArray(), [new(MergeHeader.Name, MergeHeader.Encode(MergeKind.Counter, clock, state))]);
+        RecordBatchView batch = new(builder.Build(new()).Span);
+        RecordReader records = new(batch, batch.Payload);
+        long position = 0;
+        rig.Broker.Engine.Led.All.Single().AppendMerged(ref records, ref position, out _);
+    }
 
     private static byte[] Batch(params (string Key, string? Value)[] records)
     {
