@@ -86,7 +86,7 @@ internal sealed class BranchMaker(
                 await CopyAsync(topic, rows, groups, ct);
                 if (topic.Config.Merge != MergeKind.None)
                 {
-                    await _metadata.TryChangeRegionAsync(StoredRegion.First(id, checkpoint.Entry.TakenAt), ct);
+                    await AddRegionAsync(StoredRegion.First(id, checkpoint.Entry.TakenAt), rows.Topic.Id, ct);
                 }
                 await (replaced is null ? FinishAsync() : SaveAndDeleteAsync(replaced, FinishAsync));
 
@@ -119,6 +119,13 @@ internal sealed class BranchMaker(
         {
             await _metadata.AddToBranchAsync(topic.Id, page, ct);
         }
+    }
+
+    // The copy must keep out the same regions as its original. Otherwise one that was removed could bring deleted keys back.
+    private async Task AddRegionAsync(StoredRegion first, TopicId original, CancellationToken ct)
+    {
+        StoredRegion known = (await _metadata.ReadLinksAsync(ct)).Regions.FirstOrDefault(row => row.Topic == original) ?? first;
+        await _metadata.TryChangeRegionAsync(first with { Peers = known.Peers, Removed = known.Removed, IsOutdated = known.IsOutdated }, ct);
     }
 
     // An upper bound. The branch aborts open transactions. If another topic had the name at that time, it may have none of the present records.

@@ -1,9 +1,13 @@
 using System.Text;
 using StreamHouse.Broker.Convergence;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
+using StreamHouse.Storage.Checkpoints;
+using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.Regions;
@@ -107,6 +111,22 @@ public sealed class LocalWriteTests
 
         (await rig.Append(topic, Batch(("k", "1")))).Message.ShouldBeNull();
         refusal.ShouldBeOfType<BrokerException>().Code.ShouldBe(BrokerErrorCode.InvalidRecord);
+    }
+
+    [Fact]
+    public async Task Restored_topic_remembers_the_regions_that_were_removed()
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        rig.NextExports = new TableExports((work, ct) => ((SqlMetadataStore)rig.Store).Executor.ReadAsync(work, ct), key: null, TimeProvider.System);
+        await rig.RestartAsync();
+        TopicDescription topic = await CreateAsync(rig, "lww");
+        await rig.Append(topic, Batch(("k", "1")));
+        await EngineRig.UntilAsync(
+            async () => await rig.Store.TryChangeRegionAsync((await rig.Store.ReadLinksAsync(Ct)).Regions[0] with { Removed = ["gone"] }, Ct));
+
+        BranchResult restored = await rig.Broker.Recovery!.BranchAsync(new BranchRequest(BranchKind.Restore, "t", "t"), Ct);
+
+        (await rig.Broker.Mirrors.ReadFactsAsync(restored.Topic, Ct))[LinkFacts.Removed].ShouldBe("gone");
     }
 
     [Theory]
