@@ -102,7 +102,7 @@ internal sealed class MirrorAdmin(
             StoredMirror mirror = RequireMirror(RequireTopic(topic));
             if (mirror.Phase != MirrorPhase.Promoted)
             {
-                await topics.DeleteAsync(mirror.Phase == MirrorPhase.Sealing ? RequireFollowing(topic, mirror).Topic : mirror.Topic, ct);
+                await topics.DeleteAsync(RequireFollowing(topic, mirror).Topic, ct);
             }
             else if (!await services.Metadata.ForgetMirrorAsync(mirror.Topic, ct))
             {
@@ -143,9 +143,13 @@ internal sealed class MirrorAdmin(
     private static StoredMirror RequireUnpromoted(string topic, StoredMirror mirror) =>
         mirror.Phase != MirrorPhase.Promoted ? mirror : throw Invalid($"'{topic}' is promoted, so it copies nothing any more.");
 
-    private static StoredMirror RequireFollowing(string topic, StoredMirror mirror) => RequireUnpromoted(topic, mirror).Phase != MirrorPhase.Sealing
-        ? mirror
-        : throw Invalid($"'{topic}' is being promoted. Cancel that first, with 'streamctl mirror promote {topic} --cancel'.");
+    // Otherwise the source could stay sealed, and nothing would say so.
+    private static StoredMirror RequireFollowing(string topic, StoredMirror mirror) => RequireUnpromoted(topic, mirror).Phase switch
+    {
+        MirrorPhase.Sealing => throw Invalid($"'{topic}' is being promoted. Cancel that first, with 'streamctl mirror promote {topic} --cancel'."),
+        MirrorPhase.Unsealing => throw Invalid($"'{topic}' still has to remove the seal of its source. Retry when the source is reachable."),
+        _ => mirror,
+    };
 
     private StoredMirror Promote(string topic, StoredMirror mirror, Promotion promotion) => (promotion, mirror.Phase) switch
     {

@@ -19,7 +19,15 @@ internal static class TopicFacts
         {
             return facts;
         }
-        await services.Book.ReadAsync(ct);
+        try
+        {
+            await services.Book.ReadAsync(ct);
+        }
+        catch (IOException) when (!services.Book.IsRead && services.Ports.Links.Count == 0)
+        {
+            // The settings of an ordinary topic must not depend on the metadata.
+            return facts;
+        }
         if (services.Book.FindRegion(topic.Id) is { } region)
         {
             facts[LinkFacts.Replica] = region.IsOutdated ? LinkFacts.Outdated : FactText.Of(region.Replica);

@@ -64,8 +64,9 @@ internal sealed class MirrorFactory(LinkServices services, TopicAdmin topics)
             Id = new TopicId(services.Ports.Random.NextGuid()), CreatedAt = services.Clock.GetUtcNow(),
         };
         (StoredMirror mirror, long producerIdBase) = (Plan(topic.Id, request, source), DrawProducerIdBase());
+        ReplicaSet? former = replaced is null ? null : (await services.Metadata.ReadLeasesAsync([new TopicPartition(replaced.Id, 0)], ct))[0].Replicas;
         await topics.AddAsync(
-            topic, replaced, factor: null,
+            topic, replaced, former is { HasDefaultFactor: false } ? former.Wanted.Count : null,
             placed => services.Metadata.CreateMirrorAsync(topic, placed, mirror, replaced?.Id, producerIdBase, CancellationToken.None), ct);
         await services.Book.NoteChangeAsync(ct);
         return topic.Id;

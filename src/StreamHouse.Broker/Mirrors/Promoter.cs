@@ -102,6 +102,8 @@ internal sealed class Promoter(LinkServices services, IRemoteLog remote, GroupCo
         MirrorStatus? status = (await views.DescribeAsync([mirror], ct)).FirstOrDefault();
         return status is null || Follower.IsStop(status.State) ? status?.Problem ?? "The mirror has stopped."
             : lacking.Count > 0 ? $"The mirror lacks the last records of {Name(lacking)}. {ReportViews.ProblemOf(status.Partitions)}".TrimEnd()
+            : status.Partitions.Any(p => p.State != MirrorState.Copying)
+                ? $"The mirror has not compared its history with the source yet. {ReportViews.ProblemOf(status.Partitions)}".TrimEnd()
             : null;
     }
 

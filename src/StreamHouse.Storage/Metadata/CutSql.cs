@@ -34,6 +34,10 @@ internal static class CutSql
         RepairSql.LockMilestone(session, milestone);
         DropTails(session, tails);
         MirrorSql.EndReplicas(session, topic: null);
+        foreach (Lease tailed in LeaseSql.List(session).Where(l => l.Replicas is not null || tails.Ends.GetValueOrDefault(l.GroupId) > l.EndOffset))
+        {
+            MirrorSql.StopRepaired(session, tailed.Partition.Topic);
+        }
         Store(
             session, LeaseSql.List(session).FindAll(
                 l => !l.TopicDeleted && (l.OpenTransactions.Count > 0 || l.Replicas is not null || tails.Ends.ContainsKey(l.GroupId))),

@@ -186,6 +186,16 @@ internal static class MirrorSql
         session.Execute($"DELETE FROM tombstone_fences {where}", ("@id", topic?.Value));
     }
 
+    /// <summary>Stops a mirror to which a repair has added records. Local producers may have written them, after a promotion that is lost.</summary>
+    public static void StopRepaired(SqlSession session, TopicId topic)
+    {
+        if (IsCopying(session, topic) && Read(session).Mirrors.FirstOrDefault(m => m.Topic == topic) is { Divergence: null } mirror)
+        {
+            const string Reason = "The mirror has records that are newer than its restored metadata. If it was promoted, promote it again by force.";
+            TryChange(session, mirror with { Divergence = Reason }, []);
+        }
+    }
+
     /// <summary>Whether a topic is a mirror that is not promoted.</summary>
     public static bool IsCopying(SqlSession session, TopicId topic) =>
         session.Scalar("SELECT 1 FROM mirrors WHERE topic_id = @id AND promoted_partitions = 0", ("@id", topic.Value)) is not null;

@@ -56,6 +56,10 @@ internal static class RepairSql
         {
             PartitionTransactionSql.InsertAborted(session, [slice]);
         }
+        if (slice.EndOffset > end)
+        {
+            MirrorSql.StopRepaired(session, slice.Partition.Topic);
+        }
 
         // An object does not say which slices complete its producer state. Without a list, the next leader reads back to a complete snapshot.
         // The slice may have been compacted less than the replaced ones, so it counts as dirty.

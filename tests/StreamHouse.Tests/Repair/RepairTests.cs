@@ -5,6 +5,7 @@ using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
@@ -56,6 +57,38 @@ public sealed class RepairTests : IAsyncLifetime
         await RestoreAsync();
 
         (await _rig.ReadAllAsync(topic)).ShouldBe(["0:logged", "1:acknowledged"]);
+    }
+
+    [Theory]
+    [InlineData(Durability.Object)]
+    [InlineData(Durability.Local)]
+    public async Task A_mirror_that_was_promoted_after_the_copy_does_not_join_two_histories(Durability durability)
+    {
+        Regions.ScriptedSource source = new();
+        _rig.NextLinks = new() { ["east"] = source };
+        await _rig.RestartAsync();
+        source.Show(0, 1, At(0, "shared"));
+        await _rig.Broker.Mirrors.CreateAsync(new("east") { Topic = "t", Durability = durability }, Ct);
+        TopicDescription topic = _rig.Broker.Topics.Find("t")!;
+        await EngineRig.UntilAsync(() => _rig.Status(topic).HighWatermark == 1);
+        await DumpAsync();
+        await _rig.Broker.Mirrors.PromoteAsync("t", Promotion.Forced, Ct);
+        await EngineRig.UntilAsync(() => _rig.Broker.Engine.Led.All.Single().TakesProducers);
+        await _rig.AppendAsync(topic, "local");
+        source.Show(0, 3, At(0, "shared"), At(1, "stray"), At(2, "stray"));
+
+        await RestoreAsync();
+
+        await EngineRig.UntilAsync(async () => (await _rig.Broker.Mirrors.DescribeAsync("t", Ct)).Mirrors[0] is var mirror
+            && (mirror.State is MirrorState.Diverged or MirrorState.Promoted || _rig.Status(topic).HighWatermark == 3));
+        (await _rig.ReadAllAsync(topic)).ShouldBe(["0:shared", "1:local"]);
+
+        static byte[] At(long offset, string value)
+        {
+            byte[] batch = EngineRig.Batch([value]);
+            RecordBatchStamp.SetOffset(batch, offset, 0);
+            return batch;
+        }
     }
 
     [Fact]
