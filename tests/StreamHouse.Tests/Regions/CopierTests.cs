@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using StreamHouse.Broker.Links;
 using StreamHouse.Broker.Producers;
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
@@ -22,7 +23,8 @@ public sealed class CopierTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _rig = await EngineRig.StartAsync(EngineRig.Options with { Regions = new() { SyncInterval = TimeSpan.FromMilliseconds(50) } });
+        _rig = await EngineRig.StartAsync(
+            EngineRig.Options with { Regions = new() { SyncInterval = TimeSpan.FromMilliseconds(50), StandstillTime = TimeSpan.Zero } });
         _rig.NextLinks = new Dictionary<string, IRemoteLog> { ["east"] = _source };
         await _rig.RestartAsync();
     }
@@ -169,6 +171,31 @@ public sealed class CopierTests : IAsyncLifetime
             .ShouldBe(BrokerErrorCode.TopicReadOnly);
         (await StoppedAsync(MirrorState.Waiting)).ShouldContain("Links:east:Address");
         (_rig.Status(Topic).LogEndOffset, Topic.Partitions).ShouldBe((1, 1));
+    }
+
+    [Fact]
+    public async Task Planned_promotion_with_equal_ends_waits_for_the_check_of_the_history()
+    {
+        _source.Show(0, 1, At(0, "a"));
+        await CreateAsync(Durability.Local, 1);
+        _source.RefusesLanes = true;
+        await _rig.RestartAsync();
+
+        await _rig.Broker.Mirrors.PromoteAsync("t", Promotion.Planned, Ct);
+
+        await EngineRig.UntilAsync(async () => (await StatusAsync()).Problem?.Contains("not compared its history") == true);
+        _source.RefusesLanes = false;
+        await EngineRig.UntilAsync(async () => (await StatusAsync()).State == MirrorState.Promoted);
+    }
+
+    [Fact]
+    public async Task Mirror_that_still_has_to_remove_a_seal_cannot_be_deleted()
+    {
+        await CreateAsync(Durability.Local, 0);
+        await EngineRig.UntilAsync(async () => await _rig.Store.TryChangeMirrorAsync(
+            (await _rig.Store.ReadLinksAsync(Ct)).Mirrors[0] with { Phase = MirrorPhase.Unsealing }, [], Ct));
+
+        (await Should.ThrowAsync<BrokerException>(() => _rig.Broker.Mirrors.DeleteAsync("t", Ct))).Message.ShouldContain("remove the seal");
     }
 
     [Fact]

@@ -16,13 +16,17 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
 
     public IReadOnlyDictionary<string, string>? Settings { get; set; }
 
+    /// <summary>Whether only the calls that need no lane work.</summary>
+    public bool RefusesLanes { get; set; }
+
     /// <summary>Replaces the log.</summary>
     public void Show(long start, long end, params byte[][] batches) => _log = new Log(start, end, batches);
 
     public Task<RemoteCluster> DescribeAsync(IReadOnlyList<string>? topics, CancellationToken ct) =>
         Task.FromResult(new RemoteCluster("", [.. (topics ?? []).Select(name => new RemoteTopic(name, default, [new RemoteLeader(1, -1)]))]));
 
-    public Task<IRemoteBroker> ConnectAsync(int broker, CancellationToken ct) => Task.FromResult<IRemoteBroker>(this);
+    public Task<IRemoteBroker> ConnectAsync(int broker, CancellationToken ct) =>
+        RefusesLanes ? throw new LinkException("It is away.") : Task.FromResult<IRemoteBroker>(this);
 
     public Task<IReadOnlyList<long>> ReadEndsAsync(IReadOnlyList<RemotePartition> partitions, CancellationToken ct) =>
         Task.FromResult<IReadOnlyList<long>>([_log.End]);
