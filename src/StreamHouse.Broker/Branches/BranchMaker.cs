@@ -45,6 +45,12 @@ internal sealed class BranchMaker(
                 $"'{request.Name}' has paused cleanup, so it may have been brought back already. To replace it anyway, name the id of the deleted topic: "
                 + "streamctl topic list --deleted shows it, and --id takes it.");
         }
+        if (replaced is not null && await topics.IsMirror(replaced.Id, ct))
+        {
+            throw new BrokerException(
+                BrokerErrorCode.InvalidRequest,
+                $"'{request.Name}' is a mirror, and would stop following its source. Make a branch with another name, or promote it first.");
+        }
         await RefuseReadersAsync(request, ct);
         (ChosenCheckpoint checkpoint, Guid? deleted) = await _sources.ChooseAsync(request, present, ct);
         TopicId id = new(services.Ports.Random.NextGuid());

@@ -33,6 +33,7 @@ internal sealed class LinkParts
             () => ((StoredPartitions)parts.Partitions).SkipProducerIdsBelow(StoredMirror.ProducerIdMin));
         Admin = new MirrorAdmin(
             services, parts.Topics, factory, patterns, new MirrorRestarts(services, parts.Topics, factory, recovery), views, regions);
+        parts.Topics.IsMirror = services.IsMirrorAsync;
         LinkGauges.Observe(services, parts.Writes.Led, copiers, regions, stewards, memory);
 
         // The healthy agent with the lowest number.

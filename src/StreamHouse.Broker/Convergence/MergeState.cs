@@ -167,7 +167,7 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
             {
                 MergeKind.Counter => MergeValues.TryReadDifference(record.Value.Span, out long difference)
                     ? state.Write(dot, difference)
-                    : throw Invalid("is no whole number, such as 5 or -2. A counter takes nothing else, and cannot be deleted."),
+                    : throw Invalid("is no whole number of 64 bits, such as 5 or -2. A counter takes nothing else, and cannot be deleted."),
                 MergeKind.Set => state.Write(
                     dot, change: MergeValues.ReadChange(record.Value.Span)
                         ?? throw Invalid("""is not {"add":[…],"remove":[…]} with strings. A set takes nothing else, and cannot be deleted.""")),

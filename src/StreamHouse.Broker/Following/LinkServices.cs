@@ -6,6 +6,7 @@ using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Following;
 
@@ -43,4 +44,11 @@ internal sealed record LinkServices(
         Tasks.Add(running);
         return running;
     }
+
+    /// <summary>Says whether a topic is a mirror that is not promoted. A cluster that has never had links reads nothing for this.</summary>
+    public Task<bool> IsMirrorAsync(TopicId topic, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
+    {
+        await (Ports.Links.Count + Book.Rows.Mirrors.Count > 0 ? Book.ReadAsync(ct) : Task.CompletedTask);
+        return Book.FindMirror(topic) is { Phase: not MirrorPhase.Promoted };
+    });
 }

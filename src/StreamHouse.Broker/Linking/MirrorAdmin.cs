@@ -223,7 +223,9 @@ internal sealed class MirrorAdmin(
         services.Catalog.Find(name) ?? throw new BrokerException(BrokerErrorCode.UnknownTopic, $"There is no topic '{Follower.Shorten(name)}'.");
 
     private StoredMirror RequireMirror(TopicDescription topic) => _book.FindMirror(topic.Id)
-        ?? throw new BrokerException(BrokerErrorCode.UnknownMirror, $"'{topic.Name}' is no mirror. 'streamctl mirror status' lists them.");
+        ?? throw new BrokerException(BrokerErrorCode.UnknownMirror, topic.Config.Merge == MergeKind.None
+            ? $"'{topic.Name}' is no mirror. 'streamctl mirror status' lists them."
+            : $"'{topic.Name}' is no mirror, but an active-active topic. Its settings name the regions that it follows.");
 
     private Task<T> RunAsync<T>(Func<Task<T>> work, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
     {

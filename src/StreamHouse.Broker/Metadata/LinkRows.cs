@@ -41,6 +41,9 @@ public sealed record StoredMirror(TopicId Topic, string Link, string Source, str
     /// <summary>Grows with each change.</summary>
     public long Version { get; init; }
 
+    /// <summary>The agent group that has created it.</summary>
+    public string AgentGroup { get; init; } = "";
+
     /// <summary>See <see cref="MirrorRequest.CopiesAcls"/>.</summary>
     public bool CopiesAcls { get; init; }
 

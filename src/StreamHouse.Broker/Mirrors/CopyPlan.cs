@@ -68,7 +68,9 @@ internal sealed class CopyPlan
             return Explain(error);
         }
         RecordBatchView batch = new(slice.Span);
-        if (batch.BaseOffset < 0 || batch.LastOffsetDelta == int.MaxValue || (!isFirst && batch.BaseOffset < _next))
+
+        // If the source compacts during a fetch, the empty batch of a gap can begin below the batch before it.
+        if (batch.BaseOffset < 0 || batch.LastOffsetDelta == int.MaxValue || (!isFirst && batch.RecordCount > 0 && batch.BaseOffset < _next))
         {
             return $"The source has sent a batch with the offsets {batch.BaseOffset} to {batch.LastOffset} after offset {_next - 1}.";
         }

@@ -12,33 +12,40 @@ namespace StreamHouse.Broker.Mirrors;
 /// <summary>Group offsets of a source, and the ends that its running mirrors must reach before the offsets are stored.</summary>
 /// <param name="Offsets">None exceeds its partition's end.</param>
 /// <param name="Ends">The source's high watermarks after the offsets were read.</param>
-/// <param name="Problem">Why some groups are missing.</param>
-internal sealed record OffsetSnapshot(List<CopiedOffset> Offsets, Dictionary<TopicPartition, long> Ends, string? Problem);
+/// <param name="Problem">Why the groups of a pattern are unknown.</param>
+/// <param name="Unread">For each mirror that lacks the offsets of a group, why.</param>
+internal sealed record OffsetSnapshot(
+    List<CopiedOffset> Offsets, Dictionary<TopicPartition, long> Ends, string? Problem, Dictionary<TopicId, string> Unread);
 
 /// <summary>
 /// Reads the group offsets of a link. A pipeline commits its input after it has written its output. So its offsets wait until all running mirrors
 /// have what the source had by then. Thread-safe.
 /// </summary>
-internal sealed class GroupCopier(LinkServices services, IRemoteLog remote, MirrorViews views, IPartitions partitions)
+internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog remote, MirrorViews views, IPartitions partitions)
 {
     private const int GroupsAtOnce = 16;
     private const int OffsetsMax = 500_000;
     private const int MetadataLengthMax = 4096;
+    private const int CatalogWaitsMax = 50;
+    private static readonly TimeSpan CatalogPause = TimeSpan.FromMilliseconds(100);
+
+    private IEnumerable<StoredMirror> Running =>
+        services.Book.Rows.Mirrors.Where(m => m.Link.Equals(link, StringComparison.OrdinalIgnoreCase) && IsRunning(m));
 
     /// <summary>Reads the offsets of some mirrors.</summary>
-    /// <param name="all">All mirrors of the link.</param>
     /// <param name="isTarget">Chooses those whose offsets are wanted.</param>
     /// <param name="ct">Cancels the call.</param>
-    public async Task<OffsetSnapshot> ReadAsync(List<StoredMirror> all, Func<StoredMirror, bool> isTarget, CancellationToken ct)
+    public async Task<OffsetSnapshot> ReadAsync(Func<StoredMirror, bool> isTarget, CancellationToken ct)
     {
-        List<StoredMirror> running = all.FindAll(IsRunning);
-        HashSet<string> stopped = [.. (await views.DescribeAsync(running, ct)).Where(m => Follower.IsStop(m.State)).Select(m => m.Topic)];
-        running.RemoveAll(m => services.Catalog.Find(m.Topic) is not { } topic || stopped.Contains(topic.Name));
-        (List<CopiedOffset> offsets, string? problem) = await ReadCommitsAsync(running.FindAll(m => m.Groups.Length > 0 && isTarget(m)), ct);
-        Dictionary<TopicPartition, long> ends = offsets.Count == 0 ? [] : await ReadEndsAsync(running, ct);
-        return new OffsetSnapshot(
-            [.. offsets.Where(o => ends.ContainsKey(o.Partition)).Select(o => o with { Offset = Math.Min(o.Offset, ends[o.Partition]) })], ends,
-            problem);
+        OffsetSnapshot read = await ReadCommitsAsync((await ListRunningAsync(ct)).FindAll(m => m.Groups.Length > 0 && isTarget(m)), ct);
+        if (read.Offsets.Count == 0)
+        {
+            return read;
+        }
+        await LearnMirrorsAsync(ct);
+        Dictionary<TopicPartition, long> ends = await ReadEndsAsync(await ListRunningAsync(ct), ct);
+        IEnumerable<CopiedOffset> known = read.Offsets.Where(o => ends.ContainsKey(o.Partition));
+        return read with { Offsets = [.. known.Select(o => o with { Offset = Math.Min(o.Offset, ends[o.Partition]) })], Ends = ends };
     }
 
     /// <summary>Names a mirror that lacks records of the snapshot. Null if the offsets may be stored.</summary>
@@ -70,11 +77,33 @@ internal sealed class GroupCopier(LinkServices services, IRemoteLog remote, Mirr
     private static bool IsStorable(string group) => GroupName.IsValid(group) && !group.Contains('\0', StringComparison.Ordinal)
         && !group.StartsWith(RegionOptions.GroupPrefix, StringComparison.Ordinal);
 
-    private async Task<(List<CopiedOffset>, string? Problem)> ReadCommitsAsync(List<StoredMirror> targets, CancellationToken ct)
+    // The output may be in a mirror that another process has just created or resumed.
+    private async Task LearnMirrorsAsync(CancellationToken ct)
+    {
+        for (int waits = 0; waits < CatalogWaitsMax; waits++)
+        {
+            await services.Book.ReadAsync(ct);
+            if (Running.All(m => m.AgentGroup != services.AgentGroup || services.Catalog.Find(m.Topic) is not null))
+            {
+                return;
+            }
+            await Task.Delay(CatalogPause, services.Clock, ct);
+        }
+        throw new LinkException("This server does not know the topic of a new mirror yet.");
+    }
+
+    private async Task<List<StoredMirror>> ListRunningAsync(CancellationToken ct)
+    {
+        List<StoredMirror> running = [.. Running];
+        HashSet<string> stopped = [.. (await views.DescribeAsync(running, ct)).Where(m => Follower.IsStop(m.State)).Select(m => m.Topic)];
+        return running.FindAll(m => services.Catalog.Find(m.Topic) is { } topic && !stopped.Contains(topic.Name));
+    }
+
+    private async Task<OffsetSnapshot> ReadCommitsAsync(List<StoredMirror> targets, CancellationToken ct)
     {
         if (targets.Count == 0)
         {
-            return ([], null);
+            return new OffsetSnapshot([], [], null, []);
         }
         IReadOnlyList<string>? listed = await remote.ListGroupsAsync(ct);
         string? problem = listed is null && targets.Exists(m => NamePattern.ListNames(m.Groups) is null)
@@ -82,18 +111,39 @@ internal sealed class GroupCopier(LinkServices services, IRemoteLog remote, Mirr
             : null;
         Dictionary<string, Func<string, bool>> patterns = targets.Select(m => m.Groups).Distinct().ToDictionary(p => p, NamePattern.Compile);
         List<CopiedOffset> offsets = [];
+        Dictionary<TopicId, string> unread = [];
+        int failures = 0;
         foreach (string[] groups in (listed ?? [.. patterns.Keys.SelectMany(p => NamePattern.ListNames(p) ?? [])])
             .Where(IsStorable).Distinct().Order(StringComparer.Ordinal).Chunk(GroupsAtOnce))
         {
-            List<CopiedOffset>[] read =
-                await TaskWaits.AllAsync(groups.Select(g => ReadGroupAsync(g, targets.FindAll(m => patterns[m.Groups](g)), ct)));
-            offsets.AddRange(read.SelectMany(group => group));
+            foreach ((List<StoredMirror> mirrors, List<CopiedOffset> read, string? failure) in await TaskWaits.AllAsync(groups.Select(TryReadAsync)))
+            {
+                offsets.AddRange(read);
+                if (failure is not null)
+                {
+                    // So many failures are the source's, and each can take a timeout.
+                    mirrors.ForEach(++failures < GroupsAtOnce ? m => unread.TryAdd(m.Topic, failure) : throw new LinkException(failure));
+                }
+            }
             if (offsets.Count > OffsetsMax)
             {
                 throw new LinkException($"The link's groups have more than {OffsetsMax} offsets. Give its mirrors a narrower pattern for groups.");
             }
         }
-        return (offsets, problem);
+        return new OffsetSnapshot(offsets, [], problem, unread);
+
+        async Task<(List<StoredMirror>, List<CopiedOffset>, string?)> TryReadAsync(string group)
+        {
+            List<StoredMirror> mirrors = targets.FindAll(m => patterns[m.Groups](group));
+            try
+            {
+                return (mirrors, await ReadGroupAsync(group, mirrors, ct), null);
+            }
+            catch (LinkException e)
+            {
+                return (mirrors, [], Follower.Shorten($"The offsets of the group '{group}' cannot be read. {e.Message}"));
+            }
+        }
     }
 
     private async Task<List<CopiedOffset>> ReadGroupAsync(string group, List<StoredMirror> mirrors, CancellationToken ct)

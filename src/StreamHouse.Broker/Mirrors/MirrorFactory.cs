@@ -42,8 +42,8 @@ internal sealed class MirrorFactory(LinkServices services, TopicAdmin topics)
     public StoredMirror Plan(TopicId topic, MirrorRequest request, MirrorSource source) => new(
         topic, request.Link, source.Topic.Name, Follower.Shorten(source.ClusterId), source.Topic.Id, request.Groups ?? NamePattern.All)
     {
-        CopiesAcls = request.CopiesAcls, BytesPerSecond = request.BytesPerSecond, Since = services.Clock.GetUtcNow(), Generation =
-            source.Generation + 1,
+        CopiesAcls = request.CopiesAcls, BytesPerSecond = request.BytesPerSecond, Since = services.Clock.GetUtcNow(),
+        Generation = source.Generation + 1, AgentGroup = services.AgentGroup,
     };
 
     /// <summary>Checks the topic that <see cref="CreateAsync"/> would create.</summary>
@@ -61,7 +61,8 @@ internal sealed class MirrorFactory(LinkServices services, TopicAdmin topics)
     {
         TopicDescription topic = Check(name, request, source, replaced) with
         {
-            Id = new TopicId(services.Ports.Random.NextGuid()), CreatedAt = services.Clock.GetUtcNow(),
+            Id = new TopicId(services.Ports.Random.NextGuid()),
+            CreatedAt = services.Clock.GetUtcNow(),
         };
         (StoredMirror mirror, long producerIdBase) = (Plan(topic.Id, request, source), DrawProducerIdBase());
         ReplicaSet? former = replaced is null ? null : (await services.Metadata.ReadLeasesAsync([new TopicPartition(replaced.Id, 0)], ct))[0].Replicas;

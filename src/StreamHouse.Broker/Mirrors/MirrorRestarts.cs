@@ -53,7 +53,8 @@ internal sealed class MirrorRestarts(LinkServices services, TopicAdmin topics, M
     private string? FindObstacle(TopicDescription topic, MirrorSource source) =>
         !source.CanSeal ? "Failback needs a StreamHouse that has promoted a mirror of this topic. Apache Kafka cannot keep the offsets."
         : !source.IsMirrorOf(topic.Id)
-            ? $"'{source.Topic.Name}' at the source was never a mirror of this topic. Run the failback in the region that had the topic first."
+            ? $"'{source.Topic.Name}' at the source is no promoted mirror of this topic, or its mirror was deleted. "
+                + "Run the failback in the region that had the topic first. Otherwise mirror it under another name, with 'mirror create --as'."
         : !source.Settings!.ContainsKey(LinkFacts.PromotedOffsets) ? $"'{source.Topic.Name}' at the source is still a mirror. Promote it there first."
         : services.Book.FindMirror(topic.Id)?.Generation > source.Generation
             ? "This topic was promoted after the source. Run the failback in the other region."
@@ -108,8 +109,16 @@ internal sealed class MirrorRestarts(LinkServices services, TopicAdmin topics, M
         string stem = $"{topic.Name[..Math.Min(topic.Name.Length, BaseNameLengthMax)]}.diverged";
         string name =
             Enumerable.Range(1, int.MaxValue - 1).Select(n => n == 1 ? stem : $"{stem}-{n}").First(free => services.Catalog.Find(free) is null);
-        BranchResult branch = await (recovery ?? throw new BrokerException(BrokerErrorCode.InvalidRequest, "This server cannot make branches."))
-            .BranchAsync(new BranchRequest(BranchKind.Branch, topic.Name, name) { Prepare = prepare }, ct);
+        BranchResult branch;
+        try
+        {
+            branch = await (recovery ?? throw new BrokerException(BrokerErrorCode.InvalidRequest, "This server cannot make branches."))
+                .BranchAsync(new BranchRequest(BranchKind.Branch, topic.Name, name) { Prepare = prepare }, ct);
+        }
+        catch (BrokerException e) when (e.Code == BrokerErrorCode.TopicAlreadyExists)
+        {
+            throw new BrokerException(BrokerErrorCode.TimedOut, $"An earlier attempt has just made the branch '{name}'. Retry.", e);
+        }
         if (branch.Incomplete.Count > 0)
         {
             throw new BrokerException(

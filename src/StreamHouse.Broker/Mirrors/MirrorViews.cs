@@ -29,6 +29,10 @@ internal sealed class MirrorViews(LinkServices services, Copiers copiers)
                 .. Enumerable.Range(0, mirror.PromotedPartitions > 0 ? mirror.PromotedPartitions : topic.Partitions)
                     .Select(p => new TopicPartition(topic.Id, p))
                     .Select(p => Show(mirror, p, reports[p].FirstOrDefault(), promoted.GetValueOrDefault(p), now)),
+
+                // All records of a partition that only the former source has are stray.
+                .. (mirror is { IsRetired: false, PromotedPartitions: > 0, SourceEnds: { } ends } ? ends : []).Index().Skip(mirror.PromotedPartitions)
+                    .Select(end => new MirrorPartition(end.Index, MirrorState.Promoted, 0, end.Item, 0, null)),
             ]);
     }
 

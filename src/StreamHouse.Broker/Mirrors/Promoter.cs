@@ -2,6 +2,7 @@ using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Following;
 using StreamHouse.Broker.Links;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
@@ -13,7 +14,8 @@ namespace StreamHouse.Broker.Mirrors;
 /// Carries out the planned promotions of a link, and their cancellations. Each step begins with the stored rows, so another process can go on after
 /// a crash. One caller at a time.
 /// </summary>
-internal sealed class Promoter(LinkServices services, IRemoteLog remote, GroupCopier groups, MirrorViews views, IPartitions partitions)
+internal sealed class Promoter(
+    LinkServices services, IRemoteLog remote, TopicAdmin topics, GroupCopier groups, MirrorViews views, IPartitions partitions)
 {
     private const int TopicsAtOnce = 16;
     private const int NamedPartitionsMax = 10;
@@ -36,8 +38,8 @@ internal sealed class Promoter(LinkServices services, IRemoteLog remote, GroupCo
         }
         if (ready.Count > 0)
         {
-            string? waiting = await FinishAsync(mirrors, ready, ct);
-            await TaskWaits.AllAsync(ready.Select(m => NoteAsync(m, waiting, ct)));
+            (string? waiting, Dictionary<TopicId, string> unread) = await FinishAsync(ready, ct);
+            await TaskWaits.AllAsync(ready.Select(m => NoteAsync(m, unread.GetValueOrDefault(m.Topic) ?? waiting, ct)));
         }
     }
 
@@ -90,6 +92,7 @@ internal sealed class Promoter(LinkServices services, IRemoteLog remote, GroupCo
         {
             return other;
         }
+        await topics.FollowConfigAsync(mirror.Topic, source.Settings, ct);
         (IReadOnlyList<long>? ends, string? obstacle) =
             source.CanSeal ? await SealAsync(mirror, source, ct) : await AwaitStandstillAsync(mirror, source, ct);
         if (ends is null)
@@ -115,8 +118,17 @@ internal sealed class Promoter(LinkServices services, IRemoteLog remote, GroupCo
         {
             return (null, "The source is a mirror itself, so it cannot be sealed. Promote it first, or force this promotion.");
         }
+        if (facts.GetValueOrDefault(TopicConfig.MergeName, "none") != "none")
+        {
+            return (null, "The source is an active-active topic, so it cannot be sealed. Force this promotion.");
+        }
         if (facts[TopicConfig.SealedName] != "true")
         {
+            // The source's producers would stop for a promotion that cannot end.
+            if (mirror.SyncProblem is { } problem)
+            {
+                return (null, $"The source is not sealed yet. {problem}");
+            }
             if (await ChangeAsync(mirror, static row => row with { OwnsSeal = true }, ct))
             {
                 await remote.ChangeSettingAsync(mirror.Source, TopicConfig.SealedName, "true", ct);
@@ -154,27 +166,27 @@ internal sealed class Promoter(LinkServices services, IRemoteLog remote, GroupCo
     }
 
     // The last group offsets are stored in the same transaction as the promotion, so no older copy can follow them.
-    private async Task<string?> FinishAsync(List<StoredMirror> mirrors, List<StoredMirror> ready, CancellationToken ct)
+    private async Task<(string? Waiting, Dictionary<TopicId, string> Unread)> FinishAsync(List<StoredMirror> ready, CancellationToken ct)
     {
         try
         {
-            _pending ??= (await groups.ReadAsync(mirrors, m => ready.Exists(r => r.Topic == m.Topic), ct), ready);
+            _pending ??= (await groups.ReadAsync(m => ready.Exists(r => r.Topic == m.Topic), ct), ready);
         }
         catch (LinkException e)
         {
-            return $"The last group offsets cannot be read. {e.Message}";
+            return ($"The last group offsets cannot be read. {e.Message}", []);
         }
         (OffsetSnapshot snapshot, List<StoredMirror> promoted) = _pending.Value;
         if (await groups.FindLaggardAsync(snapshot, ct) is { } laggard)
         {
             _pending = laggard.IsUseless ? null : _pending;
-            return $"The last group offsets wait until the mirror '{laggard.Topic}' has caught up. It may have the output of those groups.";
+            return ($"The last group offsets wait until the mirror '{laggard.Topic}' has caught up. It may have the output of those groups.", []);
         }
         ILookup<TopicId, CopiedOffset> offsets = snapshot.Offsets.ToLookup(o => o.Partition.Topic);
         DateTimeOffset now = services.Clock.GetUtcNow();
         _pending = null;
-        await TaskWaits.AllAsync(promoted.Select(
+        await TaskWaits.AllAsync(promoted.Where(m => !snapshot.Unread.ContainsKey(m.Topic)).Select(
             m => ChangeAsync(m, row => row with { Phase = MirrorPhase.Promoted, PromotedAt = now, Waiting = null }, ct, [.. offsets[m.Topic]])));
-        return null;
+        return (null, snapshot.Unread);
     }
 }

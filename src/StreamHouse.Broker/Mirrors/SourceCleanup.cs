@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Following;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Mirrors;

@@ -18,6 +18,7 @@ internal sealed class SourceSync(
     private const int TopicsAtOnce = 16;
 
     private OffsetSnapshot? _pending;
+    private Dictionary<TopicId, string> _unread = [];
     private string? _groupProblem;
 
     /// <summary>Looks at the source once.</summary>
@@ -40,7 +41,7 @@ internal sealed class SourceSync(
             // The partitions report it.
             return;
         }
-        await ReadGroupsAsync(mirrors, ct);
+        await ReadGroupsAsync(ct);
         ILookup<string, RemoteTopic> described = cluster.Topics.ToLookup(t => t.Name);
         foreach (StoredMirror[] some in watched.Chunk(TopicsAtOnce))
         {
@@ -63,14 +64,14 @@ internal sealed class SourceSync(
         _pending = laggard is { IsUseless: false } ? snapshot : null;
     }
 
-    private async Task ReadGroupsAsync(List<StoredMirror> mirrors, CancellationToken ct)
+    private async Task ReadGroupsAsync(CancellationToken ct)
     {
         try
         {
             if (_pending is null)
             {
-                OffsetSnapshot snapshot = await groups.ReadAsync(mirrors, static _ => true, ct);
-                (_pending, _groupProblem) = (snapshot.Offsets.Count > 0 ? snapshot : null, snapshot.Problem);
+                OffsetSnapshot snapshot = await groups.ReadAsync(static _ => true, ct);
+                (_pending, _groupProblem, _unread) = (snapshot.Offsets.Count > 0 ? snapshot : null, snapshot.Problem, snapshot.Unread);
             }
         }
         catch (LinkException e)
@@ -129,12 +130,12 @@ internal sealed class SourceSync(
             await topics.ApplyAsync(mirror.Topic, present => GrowAsync(present, topic.Leaders.Count), ct);
         }
         IReadOnlyDictionary<string, string>? settings = await remote.ReadSettingsAsync(mirror.Source, ct);
-        if (services.Catalog.Find(mirror.Topic) is { } local && FollowedSettings.Compare(local.Config, settings) is [_, ..] changes
-            && services.Book.FindMirror(mirror.Topic) is { Phase: not MirrorPhase.Promoted })
+        if (services.Book.FindMirror(mirror.Topic) is { Phase: not MirrorPhase.Promoted })
         {
-            await topics.ChangeConfigAsync(mirror.Topic, changes, ct);
+            await topics.FollowConfigAsync(mirror.Topic, settings, ct);
         }
-        return row => row with { SyncProblem = mirror.Groups.Length > 0 ? _groupProblem : null };
+        string? problem = mirror.Groups.Length > 0 ? _unread.GetValueOrDefault(mirror.Topic) ?? _groupProblem : null;
+        return row => row with { SyncProblem = problem };
     }
 
     private async Task<TopicDescription> GrowAsync(TopicDescription present, int partitions) =>
@@ -152,8 +153,7 @@ internal sealed class SourceSync(
         {
             return static row => row with { IsRetired = true };
         }
-        int count = Math.Min(topic.Leaders.Count, mirror.PromotedPartitions);
-        IReadOnlyList<long> ends = await remote.ReadEndsAsync([.. Enumerable.Range(0, count).Select(p => new RemotePartition(topic.Name, p))], ct);
+        IReadOnlyList<long> ends = await remote.ReadEndsAsync([.. topic.Leaders.Select((_, p) => new RemotePartition(topic.Name, p))], ct);
 
         // The facts come second. After a failback, the source's ends grow by this topic's own records.
         MirrorSource source = new(clusterId, topic, await remote.ReadSettingsAsync(mirror.Source, ct));

@@ -31,9 +31,9 @@ internal sealed class Stewards(
         foreach ((int index, (string link, AsyncSignal promotions)) in _links.Index())
         {
             IRemoteLog remote = services.Ports.Links[link];
-            GroupCopier groups = new(services, remote, views, partitions);
+            GroupCopier groups = new(services, link, remote, views, partitions);
             _ = services.Start(stop => SyncAsync(index, new SourceSync(services, link, remote, topics, patterns, groups), stop), ct);
-            _ = services.Start(stop => PromoteAsync(link, promotions, new Promoter(services, remote, groups, views, partitions), stop), ct);
+            _ = services.Start(stop => PromoteAsync(link, promotions, new Promoter(services, remote, topics, groups, views, partitions), stop), ct);
         }
     }
 

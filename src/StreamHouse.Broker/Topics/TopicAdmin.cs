@@ -39,6 +39,9 @@ internal sealed class TopicAdmin(
     /// <summary>Checks the settings of active-active topics.</summary>
     public required RegionRules Regions { get; init; }
 
+    /// <summary>Says whether a topic is a mirror that is not promoted.</summary>
+    public Func<TopicId, CancellationToken, Task<bool>> IsMirror { get; set; } = static (_, _) => Task.FromResult(false);
+
     public Durability DurabilityDefault => Replicas is null ? options.DurabilityDefault : Replicas.IsDefault ? Durability.Quorum : Durability.Object;
 
     public int FactorDefault => Replicas is { IsDefault: true } ? Replicas.DefaultFactor(cluster!.View) : 1;
@@ -161,10 +164,17 @@ internal sealed class TopicAdmin(
             AnswerAsync(ChangeAsync(() => RemoveAsync(Require(topic), () => metadata.DeleteTopicAsync(topic, CancellationToken.None))), waiting);
     }
 
-    public Task<TopicDescription> SetConfigAsync(TopicId topic, TopicConfig config, CancellationToken ct) => ChangeConfigAsync(topic, _ => config, ct);
+    public Task<TopicDescription> SetConfigAsync(TopicId topic, TopicConfig config, CancellationToken ct) =>
+        ChangeForUserAsync(topic, _ => config, ct);
 
     public Task<TopicDescription> ChangeConfigAsync(TopicId topic, IReadOnlyList<TopicConfigChange> changes, CancellationToken ct) =>
-        ChangeConfigAsync(topic, present => present.Apply(changes), ct);
+        ChangeForUserAsync(topic, present => present.Apply(changes), ct);
+
+    /// <summary>Gives a mirror the settings of its source.</summary>
+    public Task FollowConfigAsync(TopicId mirror, IReadOnlyDictionary<string, string>? source, CancellationToken ct) =>
+        catalog.Find(mirror) is { } local && FollowedSettings.Compare(local.Config, source) is [_, ..] changes
+            ? ChangeConfigAsync(mirror, present => present.Apply(changes), ct)
+            : Task.CompletedTask;
 
     public void CheckAddedPartitions(TopicId topic, int partitions) => CheckAdded(Require(topic), partitions);
 
@@ -232,6 +242,12 @@ internal sealed class TopicAdmin(
         TopicDescription changed = present with { Partitions = count };
         await _sync.OpenAsync(changed);
         return changed;
+    }
+
+    private async Task<TopicDescription> ChangeForUserAsync(TopicId id, Func<TopicConfig, TopicConfig> change, CancellationToken ct)
+    {
+        string? mirror = await IsMirror(id, ct) ? Require(id).Name : null;
+        return await ChangeConfigAsync(id, mirror is null ? change : stored => FollowedSettings.RequireSame(mirror, stored, change(stored)), ct);
     }
 
     private Task<TopicDescription> ChangeConfigAsync(TopicId id, Func<TopicConfig, TopicConfig> change, CancellationToken ct) => AnswerAsync(

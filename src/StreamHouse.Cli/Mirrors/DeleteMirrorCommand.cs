@@ -57,7 +57,8 @@ internal sealed class DeleteMirrorCommand(GlobalOptions globals, Terminal termin
 
     private static MirrorResult ResultOf(string topic, bool isTopicDeleted) => new(
         JsonOf(topic, isTopicDeleted),
-        isTopicDeleted ? $"Deleted mirror {topic} with its topic." : $"Topic {topic} stays, and no longer watches its former source.");
+        isTopicDeleted ? $"Deleted mirror {topic} with its topic."
+            : $"Topic {topic} stays, and no longer watches its former source. That one can no longer fail back to it.");
 
     private async Task<(List<MirrorPatternInfo>, List<MirrorInfo>)> FindAsync(
         StreamHouseClient client, MirrorSelection selection, ParseResult parse, CancellationToken ct)

@@ -62,7 +62,13 @@ internal static class MirrorCommands
 
     private static HelpfulCommand Resume(GlobalOptions globals, Terminal terminal) => WithChange(
         new("resume", "Ends a pause, and lets failed partitions try again", "streamctl mirror resume orders"),
-        globals, terminal, async (mirrors, topic, _, ct) => MirrorResult.Of(await mirrors.ResumeAsync(topic, ct), $"Resumed mirror {topic}."));
+        globals, terminal, async (mirrors, topic, _, ct) =>
+        {
+            MirrorInfo mirror = await mirrors.ResumeAsync(topic, ct);
+            return MirrorResult.Of(mirror, mirror.State is MirroringState.Behind or MirroringState.Diverged
+                ? $"Resumed mirror {topic}. If it stays {mirror.State.ToString().ToLowerInvariant()}, run 'streamctl mirror reset {topic}'."
+                : $"Resumed mirror {topic}.");
+        });
 
     private static HelpfulCommand Limit(GlobalOptions globals, Terminal terminal)
     {

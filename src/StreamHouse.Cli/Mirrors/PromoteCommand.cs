@@ -45,7 +45,7 @@ internal sealed class PromoteCommand(GlobalOptions globals, Terminal terminal)
         {
             await results.TryAsync(topic, async () => results.Add(MirrorResult.Of(
                 await mirrors.CancelPromotionAsync(topic, ct),
-                $"Cancelled the promotion of {topic}. The servers remove its seal as soon as they reach the source.")));
+                $"Cancelled the promotion of {topic}. If it has sealed the source, the servers remove that seal.")));
         }
     }
 

@@ -24,7 +24,8 @@ internal static class MirrorSql
             $"SELECT document, version, promoted_partitions FROM mirrors WHERE {OfLiveTopics} ORDER BY topic_id",
             static row => JsonSerializer.Deserialize(row.Text(0), LinkJson.Default.StoredMirror)! with
             {
-                Version = row.Long(1), PromotedPartitions = row.Int(2),
+                Version = row.Long(1),
+                PromotedPartitions = row.Int(2),
             }),
         session.Query(
             "SELECT document, version FROM mirror_patterns ORDER BY id",

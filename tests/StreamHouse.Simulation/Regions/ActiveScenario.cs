@@ -39,8 +39,14 @@ internal sealed class ActiveScenario(ActiveStory? only = null, MergeKind? onlyKi
     {
         ActiveStory story = only ?? run.Random.Next(100) switch
         {
-            < 55 => ActiveStory.Nothing, < 70 => ActiveStory.WrongClocks, < 82 => ActiveStory.DeadRegion, < 88 => ActiveStory.LostMerges,
-            < 93 => ActiveStory.LongCut, < 96 => ActiveStory.RestoredRegion, < 97 => ActiveStory.OldCopy, _ => ActiveStory.RemovedRegion,
+            < 55 => ActiveStory.Nothing,
+            < 70 => ActiveStory.WrongClocks,
+            < 82 => ActiveStory.DeadRegion,
+            < 88 => ActiveStory.LostMerges,
+            < 93 => ActiveStory.LongCut,
+            < 96 => ActiveStory.RestoredRegion,
+            < 97 => ActiveStory.OldCopy,
+            _ => ActiveStory.RemovedRegion,
         };
         bool expires = story is ActiveStory.LongCut or ActiveStory.OldCopy or ActiveStory.RemovedRegion;
         MergeKind kind = onlyKind ?? (expires || story == ActiveStory.WrongClocks ? MergeKind.Lww : (MergeKind)run.Random.Between(1, 3));

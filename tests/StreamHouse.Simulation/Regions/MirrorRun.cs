@@ -89,8 +89,12 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
         foreach (NamedPartition partition in Active.History.Logs.Keys)
         {
             (ReadLog source, ReadLog copy) = (await Active.Client.ReadAsync(partition), await reader.ReadAsync(partition));
+
+            // A former source keeps a trim that a forced promotion has overtaken.
+            long trimmed = partition == History.Input ? Active.History.Trimmed : 0;
+            long start = copy.Start == trimmed ? Math.Max(source.Start, trimmed) : source.Start;
             if ((Active.History.Compare("The source", partition, source) ?? Active.History.Compare("The mirror", partition, copy)
-                ?? ((copy.Start, copy.End) == (source.Start, source.End) ? null
+                ?? ((copy.Start, copy.End) == (start, source.End) ? null
                     : $"{partition} has {copy.Start} to {copy.End}, not {source.Start} to {source.End}."))
                 is { } fault)
             {
@@ -212,9 +216,14 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
         Demand(!_producerIds.Contains(Active.Client.Producer!.Value.Id), "A producer has the id of one that may reconnect from the other region.");
     }
 
-    private async Task DemandReadOnlyAsync(SimRegion region) =>
-        Demand(!await new Pipeline(region, new History(), run.Random.Fork()).WorkAsync(
-            1), $"{region.Name} has taken a record, although it is read-only.");
+    private async Task DemandReadOnlyAsync(SimRegion region)
+    {
+        Demand(!await new Pipeline(region, new History(), run.Random.Fork()).WorkAsync(1), $"{region.Name} has taken a record while read-only.");
+
+        // After a crash, the coordinator repeats the abort. Its marker would follow an early promotion.
+        await all.UntilAsync(async () =>
+            await region.World.Database.Store.ListTransactionsAsync("", onlyUnfinished: true, default) is [] ? null : "An abort is not done.");
+    }
 
     // A group that fails over must find the output of all input below its position.
     private void CheckOffsets(SimRegion region, SimTransaction transaction)
@@ -223,7 +232,11 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
         {
             return;
         }
-        long position = region.World.Database.Store.FetchOffsetsAsync(History.Group, default).Result.Select(o => o.Offset).DefaultIfEmpty().Max();
+
+        // A topic that a failback has replaced keeps its last position.
+        TopicId input = region.World.Database.Store.ListTopicsAsync(default).Result.Single(t => t.Name == History.Plain).Id;
+        long position = region.World.Database.Store.FetchOffsetsAsync(History.Group, default).Result
+            .Where(o => o.Partition.Topic == input).Select(o => o.Offset).DefaultIfEmpty().Max();
         List<PartitionStatus> outputs =
         [
             .. region.World.Nodes.Select(n => n.Broker).Where(b => b?.Topics.Find(History.Compacted) is not null)

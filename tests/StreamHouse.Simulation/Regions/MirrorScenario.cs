@@ -37,7 +37,10 @@ internal sealed class MirrorScenario(MirrorStory? only = null, string name = "mi
     {
         MirrorStory story = only ?? run.Random.Next(100) switch
         {
-            < 50 => MirrorStory.PlannedFailover, < 82 => MirrorStory.ForcedFailover, < 88 => MirrorStory.SlowSource, < 93 =>
+            < 50 => MirrorStory.PlannedFailover,
+            < 82 => MirrorStory.ForcedFailover,
+            < 88 => MirrorStory.SlowSource,
+            < 93 =>
                 MirrorStory.RestoredSource,
             _ => MirrorStory.LateMirror,
         };

@@ -8,7 +8,8 @@ namespace StreamHouse.Simulation.Regions;
 internal sealed class Pipeline(SimRegion region, History history, SimRandom random)
 {
     private readonly string _id = $"{region.Name}-{random.Next(1_000_000)}";
-    private ProducerIdentity? _transactional;
+    private (string Id, ProducerIdentity Producer)? _transactional;
+    private int _inits;
     private int _records;
 
     public RegionClient Client { get; } = new(region);
@@ -59,10 +60,14 @@ internal sealed class Pipeline(SimRegion region, History history, SimRandom rand
 
     private async Task TransactAsync()
     {
-        ProducerIdentity producer =
-            _transactional ??= await region.CallAsync(b => b.Transactions.InitAsync(_id, TimeSpan.FromMinutes(15), null, default));
+        // Each attempt has its own id, because one that arrives late would fence its successor.
+        (string id, ProducerIdentity producer) = _transactional ??= await region.CallAsync(async b =>
+        {
+            string next = $"{_id}-{_inits++}";
+            return (next, await b.Transactions.InitAsync(next, TimeSpan.FromMinutes(15), null, default));
+        });
         NamedPartition[] partitions = [History.Input, History.Output];
-        await region.DoAsync(b => b.Transactions.AddPartitionsAsync(_id, producer, Array.ConvertAll(partitions, p => p.In(b)), default));
+        await region.DoAsync(b => b.Transactions.AddPartitionsAsync(id, producer, Array.ConvertAll(partitions, p => p.In(b)), default));
         List<(NamedPartition Partition, long Offset, Entry[] Entries)> written = [];
         bool commits = false;
         try
@@ -70,7 +75,7 @@ internal sealed class Pipeline(SimRegion region, History history, SimRandom rand
             foreach (NamedPartition partition in partitions)
             {
                 Entry[] entries = Make(partition);
-                written.Add((partition, await Client.AppendAsync(partition, entries, producer, 0, _id), entries));
+                written.Add((partition, await Client.AppendAsync(partition, entries, producer, 0, id), entries));
             }
             await region.World.Kernel.DelayAsync(TimeSpan.FromMilliseconds(random.Next(random.Chance(0.7) ? 50 : 1500)));
             commits = random.Chance(0.6);
@@ -79,7 +84,7 @@ internal sealed class Pipeline(SimRegion region, History history, SimRandom rand
         {
             region.World.Kernel.Trace.Add(_id, $"{(commits ? "commits" : "aborts")} the offsets {string.Join(", ", written.Select(w => w.Offset))}");
             written.Where(_ => commits).ToList().ForEach(w => history.Add(w.Partition, w.Offset, w.Entries));
-            _transactional = await region.CallAsync(b => b.Transactions.EndAsync(_id, producer, commits, bumpsEpoch: true, default));
+            _transactional = (id, await region.CallAsync(b => b.Transactions.EndAsync(id, producer, commits, bumpsEpoch: true, default)));
         }
     }
 }

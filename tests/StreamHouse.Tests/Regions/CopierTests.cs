@@ -50,6 +50,18 @@ public sealed class CopierTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Empty_batch_may_overlap_the_batches_before_it_but_records_may_not()
+    {
+        byte[] gap = new byte[RecordBatchLayout.Records];
+        RecordBatchRewriter.WriteEmpty(gap, 0, 3, leaderEpoch: 0);
+        _source.Show(0, 6, At(0, "a", "b"), gap, At(3, "c", "d"), At(4, "x", "y"));
+        await CreateAsync(Durability.Local, 5);
+
+        (await ReadAsync()).ShouldBe(["0:a", "1:b", "3:c", "4:d"]);
+        (await StoppedAsync(MirrorState.Failed)).ShouldContain("4 to 5 after offset 4");
+    }
+
+    [Fact]
     public async Task Empty_mirror_begins_at_a_log_start_inside_a_batch()
     {
         _source.Show(5_000_000_001, 5_000_000_003, At(5_000_000_000, "gone", "a", "b"));

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using StreamHouse.Broker.Links;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Mirrors;
@@ -19,26 +20,40 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
     /// <summary>Whether only the calls that need no lane work.</summary>
     public bool RefusesLanes { get; set; }
 
+    public IReadOnlyList<string> Groups { get; set; } = [];
+
+    /// <summary>Returns a group's offset.</summary>
+    public Func<string, Task<long>> ReadCommit { get; set; } = _ => throw new LinkException("It has no groups.");
+
+    /// <summary>The partitions of each request for ends.</summary>
+    public ConcurrentQueue<IReadOnlyList<RemotePartition>> AskedEnds { get; } = [];
+
+    public int Partitions { get; set; } = 1;
+
     /// <summary>Replaces the log.</summary>
     public void Show(long start, long end, params byte[][] batches) => _log = new Log(start, end, batches);
 
     public Task<RemoteCluster> DescribeAsync(IReadOnlyList<string>? topics, CancellationToken ct) =>
-        Task.FromResult(new RemoteCluster("", [.. (topics ?? []).Select(name => new RemoteTopic(name, default, [new RemoteLeader(1, -1)]))]));
+        Task.FromResult(new RemoteCluster(
+            "", [.. (topics ?? []).Select(name => new RemoteTopic(name, default, [.. Enumerable.Repeat(new RemoteLeader(1, -1), Partitions)]))]));
 
     public Task<IRemoteBroker> ConnectAsync(int broker, CancellationToken ct) =>
         RefusesLanes ? throw new LinkException("It is away.") : Task.FromResult<IRemoteBroker>(this);
 
-    public Task<IReadOnlyList<long>> ReadEndsAsync(IReadOnlyList<RemotePartition> partitions, CancellationToken ct) =>
-        Task.FromResult<IReadOnlyList<long>>([_log.End]);
+    public Task<IReadOnlyList<long>> ReadEndsAsync(IReadOnlyList<RemotePartition> partitions, CancellationToken ct)
+    {
+        AskedEnds.Enqueue(partitions);
+        return Task.FromResult<IReadOnlyList<long>>([.. partitions.Select(_ => _log.End)]);
+    }
 
     public Task<IReadOnlyDictionary<string, string>?> ReadSettingsAsync(string topic, CancellationToken ct) => Task.FromResult(Settings);
 
     public Task ChangeSettingAsync(string topic, string name, string? value, CancellationToken ct) => throw new LinkException("It has no settings.");
 
-    public Task<IReadOnlyList<string>?> ListGroupsAsync(CancellationToken ct) => Task.FromResult<IReadOnlyList<string>?>([]);
+    public Task<IReadOnlyList<string>?> ListGroupsAsync(CancellationToken ct) => Task.FromResult<IReadOnlyList<string>?>(Groups);
 
-    public Task<IReadOnlyList<RemoteCommit>> ReadCommitsAsync(string group, IReadOnlyList<RemotePartition> partitions, CancellationToken ct) =>
-        throw new LinkException("It has no groups.");
+    public async Task<IReadOnlyList<RemoteCommit>> ReadCommitsAsync(string group, IReadOnlyList<RemotePartition> partitions, CancellationToken ct) =>
+        [new RemoteCommit(partitions[0], await ReadCommit(group), null)];
 
     public Task CommitAsync(string group, IReadOnlyList<RemoteCommit> commits, CancellationToken ct) => throw new LinkException("It has no groups.");
 

@@ -1,7 +1,7 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
 
-namespace StreamHouse.Broker.Mirrors;
+namespace StreamHouse.Broker.Topics;
 
 /// <summary>Decides which settings of a source a mirror takes. Those about the source's own servers stay local.</summary>
 internal static class FollowedSettings
@@ -20,6 +20,14 @@ internal static class FollowedSettings
         }
         return changes;
     }
+
+    /// <summary>Refuses a user's change of a setting that the source decides. It could outlive a promotion, and delete records then.</summary>
+    public static TopicConfig RequireSame(string mirror, TopicConfig present, TopicConfig changed) =>
+        TopicSettings.All.FirstOrDefault(s => Follows(s) && present[s.Name] != changed[s.Name]) is { } setting
+            ? throw new BrokerException(
+                BrokerErrorCode.InvalidConfig,
+                $"'{mirror}' is a mirror, and takes {setting.Name} from its source. Change it there, or here after a promotion.")
+            : changed;
 
     private static bool Follows(TopicSetting setting) => setting.Name == TopicConfig.PartitionerName
         || !(setting.Name.StartsWith("streamhouse.", StringComparison.Ordinal) || setting.Name == "min.insync.replicas"
