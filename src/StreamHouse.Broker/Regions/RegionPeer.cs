@@ -81,13 +81,15 @@ internal sealed class RegionPeer(TopicId topic, string name, string own, LinkSer
             PeerFacts facts = await ReadFactsAsync(described: null, ct);
             foreach (RegionFollower follower in _followers)
             {
-                if (facts.Problem is null)
-                {
-                    follower.Restart();
-                }
                 if (facts.Problem is not null || follower.Reached.Owner != OwnerOf(facts))
                 {
                     follower.IsChecked = false;
+                }
+
+                // A link that has failed must tell the present reason. Its next check stops it again.
+                if (facts.Problem is null || follower.Report.Problem != Follower.Shorten(facts.Problem))
+                {
+                    follower.Restart();
                 }
             }
             await (facts.Problem is null ? CommitAsync(OwnerOf(facts), ct) : Task.CompletedTask);

@@ -132,6 +132,12 @@ internal sealed class ActiveScenario(ActiveStory? only = null, MergeKind? onlyKi
         await all.UntilAsync(async () => await topic.HasDoomedAsync(first) ? "The tombstone never expires." : null);
         if (story != ActiveStory.LongCut)
         {
+            if (story == ActiveStory.RemovedRegion && last.World.Kernel.Random.Chance(0.5))
+            {
+                // Its links first fail for another reason.
+                all.Reconnect();
+                await all.WaitAsync(15);
+            }
             await (restore?.Invoke() ?? ActiveRun.SetRegionsAsync(all.Regions));
             all.Reconnect();
             await topic.RejoinAsync(last);
