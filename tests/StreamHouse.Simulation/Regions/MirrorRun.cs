@@ -204,7 +204,10 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
         {
             await all.UntilAsync(
                 async () => await StatusAsync(topic) is { State: not MirrorState.Promoted } status ? $"No promotion: {status}" : null);
-            (await StatusAsync(topic)).Partitions.ToList().ForEach(p => _promotedEnds[new NamedPartition(topic, p.Partition)] = p.Offset);
+
+            // The status also shows the partitions that only the former source has.
+            int count = (await Mirror.World.Database.Store.ListTopicsAsync(default)).Single(t => t.Name == topic).Partitions;
+            (await StatusAsync(topic)).Partitions.Take(count).ToList().ForEach(p => _promotedEnds[new NamedPartition(topic, p.Partition)] = p.Offset);
         }
     }
 
