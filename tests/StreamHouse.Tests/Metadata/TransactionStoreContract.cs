@@ -129,15 +129,18 @@ public abstract class TransactionStoreContract : MetadataStoreContract
     [Fact]
     public async Task Published_offset_is_no_longer_a_copy_that_a_link_may_replace()
     {
-        TopicPartition partition = new((await CreateTopicAsync()).Id, 0);
-        await Store.CommitOffsetsAsync("g", [Offset(partition, 1)], Ct);
-        await Sql.WriteAsync(s => s.Execute("UPDATE group_offsets SET copied = 1"), Ct);
+        TopicDescription topic = new(new(Id(8)), "t", 1, Durability.Object, TopicConfig.Default, Clock.GetUtcNow());
+        TopicPartition partition = new(topic.Id, 0);
+        await Store.CreateMirrorAsync(topic, null, new(topic.Id, "east", "t", "cluster", Id(7), ".*"), null, StoredMirror.ProducerIdMin, Ct);
+        await Store.CopyOffsetsAsync([new("g", partition, 1, null)], Ct);
+        (await Store.FetchOffsetsAsync("g", Ct)).Single().Offset.ShouldBe(1);
         StoredTransaction open = await AddAsync(Row("a", 1, TransactionState.Ongoing));
         await StageAsync(open, Offset(partition, 4));
 
         await TryEndAsync(open, publishes: true);
+        await Store.CopyOffsetsAsync([new("g", partition, 2, null)], Ct);
 
-        (await Sql.ReadAsync(s => s.Scalar("SELECT copied FROM group_offsets"), Ct)).ShouldBe(0);
+        (await Store.FetchOffsetsAsync("g", Ct)).Single().Offset.ShouldBe(4);
     }
 
     [Fact]
