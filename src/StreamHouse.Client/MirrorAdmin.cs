@@ -76,7 +76,7 @@ public sealed class MirrorAdmin
 
     /// <summary>Waits until producers can write to a mirror that is being promoted.</summary>
     /// <param name="waiting">Gets the mirror whenever its <see cref="MirrorInfo.Problem"/> names something new that the promotion waits for.</param>
-    /// <param name="ct">Ends the wait, which has no other limit. The promotion goes on.</param>
+    /// <param name="ct">Cancels the wait, but not the promotion. The wait has no timeout.</param>
     /// <exception cref="StreamHouseException">
     /// <see cref="StreamHouseErrorCode.InvalidRequest"/> if no promotion runs, as after a cancel, or if the mirror has stopped.
     /// </exception>

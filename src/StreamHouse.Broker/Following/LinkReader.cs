@@ -32,7 +32,7 @@ internal sealed class LinkReader<T>(IRemoteLog remote, FollowerCheck<T> check, L
     /// <summary>Looks at the idle followers, because one may be wanted now.</summary>
     public void Wake() => _wake.Set();
 
-    /// <summary>Takes a new follower, or one that a lane gives up. After a failure it pauses.</summary>
+    /// <summary>Adds a follower that is new, or that a lane has returned. A follower waits after a failure.</summary>
     public void Add(T follower, bool hasFailed = false)
     {
         follower.IsChecked = false;

@@ -72,7 +72,7 @@ public enum WriteGate
     /// <summary>Producers.</summary>
     Open = 0,
 
-    /// <summary>Nobody. The end of the manifest is the partition's final offset.</summary>
+    /// <summary>No records are accepted. The end of the manifest is the partition's final offset.</summary>
     Sealed = 1,
 
     /// <summary>The link of a mirror.</summary>

@@ -14,7 +14,7 @@ namespace StreamHouse.Broker.Regions;
 /// <param name="services">What all links share.</param>
 internal sealed class RegionPeer(TopicId topic, string name, string own, LinkServices services)
 {
-    // A group's offsets expire when nobody commits them.
+    // A group's offsets expire without new commits.
     private static readonly TimeSpan CommitAgain = TimeSpan.FromHours(1);
 
     private volatile RegionFollower[] _followers = [];

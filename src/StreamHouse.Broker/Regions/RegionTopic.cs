@@ -141,7 +141,7 @@ internal sealed class RegionTopic(
             };
         }
 
-        // A region that is alone has nobody to differ from.
+        // The only region of a topic cannot be outdated.
         return row.IsOutdated && config.Regions.Length == 1 ? row with { IsOutdated = false } : row;
     }
 }

@@ -1,7 +1,7 @@
 namespace StreamHouse.Contracts.Mirrors;
 
 /// <summary>
-/// The names of what a cluster tells the links of others about a topic. They are no settings: nobody can change them.
+/// The names of the read-only facts about a topic. The links of other clusters read them with its settings.
 /// </summary>
 public static class LinkFacts
 {

@@ -5,7 +5,7 @@ using StreamHouse.Services.Security.Rights;
 
 namespace StreamHouse.Services.Security.Copying;
 
-/// <summary>Finds the local ACLs that stand for those of one source. Allowances and denials are narrowed alike, so nobody gains a right.</summary>
+/// <summary>Translates a source's ACLs into local ones. It narrows allowances and denials alike, so no user gains a right.</summary>
 internal sealed class AclTranslation(IReadOnlyList<SourceAcl> source)
 {
     private readonly ILookup<ResourceType, Acl> _acls = source.Select(Read).OfType<Acl>().ToLookup(static acl => acl.Type);
