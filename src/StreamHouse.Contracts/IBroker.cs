@@ -1,5 +1,6 @@
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
@@ -42,6 +43,12 @@ public interface IBroker
 
     /// <summary>Mirrors, and the links of active-active topics. Null if the broker has none of either.</summary>
     IMirrors? Mirrors => null;
+
+    /// <summary>Loads, hot partitions and the balancer. Null if the broker measures none.</summary>
+    ILoads? Loads => null;
+
+    /// <summary>Splits of topics. Null if the broker cannot split.</summary>
+    ISplits? Splits => null;
 
     /// <summary>The pool for received requests.</summary>
     BufferPool Buffers { get; }

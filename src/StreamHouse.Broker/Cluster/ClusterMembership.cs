@@ -26,6 +26,9 @@ public sealed record ClusterMembership
     /// <summary>Whether an API server stores batches with acks=all itself, and sends their leaders only the headers. Agents ignore it.</summary>
     public bool AppendsByReference { get; init; }
 
+    /// <summary>See <see cref="Session.IsCold"/>.</summary>
+    internal bool IsCold { get; init; }
+
     /// <summary>The version of the program.</summary>
     public string Version { get; init; } = "";
 
@@ -94,6 +97,7 @@ public sealed record ClusterMembership
         Zone = Zone, AgentGroup = AgentGroup, Capacity = Capacity, Version = Version, IsAlone = IsAlone, KnowsQuorums = true,
         KnowsCheckpoints = true,
         KnowsRegions = true,
+        KnowsElasticity = true, IsCold = IsCold,
         SharedSettings = new Dictionary<string, string>(SharedSettings) { ["Cluster:SessionTimeToLive"] = SessionTimeToLive.ToString("c") },
     };
 }

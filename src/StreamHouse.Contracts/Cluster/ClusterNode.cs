@@ -38,6 +38,12 @@ public sealed record Session(Guid Incarnation, string AgentId, IReadOnlyDictiona
     /// <summary>Whether the process refuses appends to mirrors and sealed topics, and merges those to active-active topics.</summary>
     public bool KnowsRegions { get; init; }
 
+    /// <summary>Whether the process reports its load, follows the balancer, and knows split topics and cold servers.</summary>
+    public bool KnowsElasticity { get; init; }
+
+    /// <summary>Whether this is a cold server: an API server that takes old reads from the leaders.</summary>
+    public bool IsCold { get; init; }
+
     /// <summary>See <see cref="ReplicaHolder.Id"/>. 0 for a process that holds no replicas.</summary>
     public int Holder { get; init; }
 

@@ -13,6 +13,9 @@ public sealed record TopicDescription(
     /// <summary>The group of agents that serves the topic. Empty for the default group.</summary>
     public string AgentGroup => Config.AgentGroup;
 
+    /// <summary>The partitions that splits have added. Null if the topic was never split.</summary>
+    public TopicSplits? Splits { get; init; }
+
     /// <summary>Whether this is a <see cref="CoordinatorTopic"/>, which clients do not see.</summary>
     internal bool IsHidden => CoordinatorTopic.Is(this);
 }

@@ -14,7 +14,7 @@ internal static class Migrations
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
         DeletedObjects, Merging, SessionFaults, Usage, References, Access, PartitionTransactions,
         TransactionalIds, Compaction, OffsetTurns, Owner, Repairs, ImplicitTransactions, BrokerIds, RaftClusters, Quorums, Checkpoints,
-        Regions,
+        Regions, Splits,
     ];
 
     /// <summary>The schema version of this program.</summary>
@@ -31,6 +31,9 @@ internal static class Migrations
 
     /// <summary>The first version with mirrors, seals and active-active topics.</summary>
     public static int WithRegions => Array.IndexOf(Steps, Regions) + 1;
+
+    /// <summary>The first version with split topics, the balancer and cold servers.</summary>
+    public static int WithElasticity => Array.IndexOf(Steps, Splits) + 1;
 
     /// <summary>The tables of the current schema.</summary>
     public static string[] TableNames(SqlDialect dialect) =>
@@ -559,6 +562,24 @@ internal static class Migrations
             "offset"     bigint NOT NULL,
             candidate    bigint NOT NULL,
             candidate_at bigint NOT NULL,
+            PRIMARY KEY (topic_id, partition))
+        """,
+    ];
+
+    // See SplitSql. A row belongs to a child. "split_offset" is null until the child opens.
+    private static string[] Splits(SqlDialect d) =>
+    [
+        "ALTER TABLE sessions ADD COLUMN knows_elasticity integer NOT NULL DEFAULT 0",
+        "ALTER TABLE sessions ADD COLUMN is_cold integer NOT NULL DEFAULT 0",
+        $"""
+        CREATE TABLE splits (
+            topic_id     {d.UuidType} NOT NULL,
+            partition    integer NOT NULL,
+            parent       integer NOT NULL,
+            partitioner  text NOT NULL,
+            started_at   bigint NOT NULL,
+            split_offset bigint,
+            opened_at    bigint,
             PRIMARY KEY (topic_id, partition))
         """,
     ];

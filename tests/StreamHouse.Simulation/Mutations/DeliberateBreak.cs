@@ -183,6 +183,7 @@ internal sealed record DeliberateBreak(string Name, string Rule, string Scenario
         Engine(EngineBreak.ExpireUnseenTombstone, "lets tombstones expire that another region lacks", "long cut", 1, 30),
         Engine(EngineBreak.ReuseReplicaId, "keeps the replica id after a restore", "restored region", 1, 30),
         Engine(EngineBreak.RejoinWithOldState, "lets a removed or long restored region join with its old keys", "removed region", 1, 30),
+        .. BalanceBreaks.All, .. ColdBreaks.All, .. SplitBreaks.All,
     ];
 
     /// <summary>Whether it is applied to the <see cref="MutatedEngine"/>. The others break the metadata store under the shipped engine.</summary>
@@ -192,7 +193,7 @@ internal sealed record DeliberateBreak(string Name, string Rule, string Scenario
 
     public override string ToString() => Name;
 
-    private static DeliberateBreak Engine(EngineBreak what, string rule, string scenario, int seed, int seedsMax, Action<SimWorld>? also = null) =>
+    public static DeliberateBreak Engine(EngineBreak what, string rule, string scenario, int seed, int seedsMax, Action<SimWorld>? also = null) =>
         new(what.ToString(), rule, scenario, seed, seedsMax, world =>
         {
             MutatedEngine.Activate(what);

@@ -461,4 +461,49 @@ internal enum EngineBreak
 
     /// <summary>The program lets a removed or long restored region join with its old keys.</summary>
     RejoinWithOldState,
+
+    /// <summary>A cold server reads cached slices that the manifest no longer lists.</summary>
+    ServeCacheWithoutManifest,
+
+    /// <summary>A cold server sends readers on.</summary>
+    RedirectFromCold,
+
+    /// <summary>A cold server that cannot read objects keeps its readers.</summary>
+    StallOnColdServer,
+
+    /// <summary>The assignment reads the present loads.</summary>
+    AssignByLiveLoad,
+
+    /// <summary>The balancer moves partitions with pins, which use up the room of their agents.</summary>
+    BalanceByPins,
+
+    /// <summary>A former balancer can store moves.</summary>
+    BalanceWithoutLease,
+
+    /// <summary>The balancer plans again before the agents have reported its last moves.</summary>
+    PlanFromStaleLoad,
+
+    /// <summary>The balancer moves partitions although that helps nobody.</summary>
+    MoveWithoutGain,
+
+    /// <summary>A child takes records before its parent has refused the moved keys.</summary>
+    OpenChildEarly,
+
+    /// <summary>A closed child lets appends wait.</summary>
+    HoldChildAppends,
+
+    /// <summary>A new leader trusts its view instead of reading the splits.</summary>
+    ForgetSplit,
+
+    /// <summary>A parent checks the keys of a batch before it recognizes a retry.</summary>
+    RefuseStoredRetry,
+
+    /// <summary>Existing groups get no offsets in the children.</summary>
+    ChildWithoutOffset,
+
+    /// <summary>The coordinator assigns a child before the group has finished the parent.</summary>
+    AssignChildEarly,
+
+    /// <summary>A group must commit beyond the markers at the end of a parent.</summary>
+    WaitForMarker,
 }

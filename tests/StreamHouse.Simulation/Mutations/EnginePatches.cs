@@ -243,5 +243,6 @@ internal static class EnginePatches
         new(ReuseReplicaId, "CutSql", "MirrorSql.EndReplicas(session, topic: null);", ""),
         new(RejoinWithOldState, "RegionTopic", "bool isOld = «forgets» &&", "false"),
         new(RejoinWithOldState, "RegionTopic", "_ => «forgets»)", "false"),
+        .. BalanceBreaks.Patches, .. ColdBreaks.Patches, .. SplitBreaks.Patches,
     ];
 }

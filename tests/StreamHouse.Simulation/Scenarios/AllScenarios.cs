@@ -1,8 +1,11 @@
+using StreamHouse.Simulation.Balancing;
 using StreamHouse.Simulation.Clusters.Runs;
+using StreamHouse.Simulation.Cold;
 using StreamHouse.Simulation.Quorums;
 using StreamHouse.Simulation.Recovery;
 using StreamHouse.Simulation.Regions;
 using StreamHouse.Simulation.Scenarios.Owners;
+using StreamHouse.Simulation.Splits;
 
 namespace StreamHouse.Simulation.Scenarios;
 
@@ -17,6 +20,7 @@ internal static class AllScenarios
         new Forwarding(), new References(), new Transactions(isLocal: false), new Transactions(isLocal: true),
         new GroupProtocols(), new LostStores(), new RaftNodes(), new RaftEngines(), new QuorumTopics(), new PlannedQuorum(), new LongWrites(),
         new RecoveryScenario(), new MirrorScenario(), new ActiveScenario(),
+        .. BalanceScenarios.Every, .. ColdScenarios.Every, .. SplitScenarios.Every,
     ];
 
     /// <summary>Finds a scenario by name, including those that run only in tests or on request.</summary>
@@ -27,6 +31,7 @@ internal static class AllScenarios
             .. OwnerScenarios.All,
             new RecoveredCluster(), .. NodeIncident.All, .. QuorumIncident.All, QuorumScale.Small, QuorumScale.Large,
             .. RecoveryIncident.All, .. MirrorScenario.Incidents, .. ActiveScenario.Incidents,
+            .. BalanceScenarios.Incidents, .. ColdScenarios.Incidents, .. SplitScenarios.Incidents,
         ])
         .FirstOrDefault(s => s.Name == name);
 }

@@ -1,0 +1,33 @@
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Contracts.Elasticity;
+
+/// <summary>Splits topics. Any server can answer. <see cref="TopicDescription.Splits"/> shows the progress.</summary>
+public interface ISplits
+{
+    /// <summary>Begins to double a topic's partitions, or only checks that it can. Returns when the closed children are stored.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="partitioner">Null takes that of an earlier split, or else the one that the sampled keys follow.</param>
+    /// <param name="dryRun">Changes nothing.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidPartitions"/> with the reason, if the split is refused.</exception>
+    Task<SplitPlan> SplitAsync(TopicId topic, KeyPartitioner? partitioner, bool dryRun, CancellationToken ct);
+
+    /// <summary>Lists the children that a group may not read yet, among the topics in which it has offsets.</summary>
+    Task<IReadOnlyList<WaitingChild>> ListWaitingAsync(string group, CancellationToken ct);
+}
+
+/// <summary>A split that has passed its checks.</summary>
+/// <param name="Topic">The topic's name.</param>
+/// <param name="PartitionsBefore">The number of parents. The topic gets twice as many partitions.</param>
+/// <param name="Partitioner">The hash of its keys.</param>
+/// <param name="SampledKeys">How many recent keys were checked against the partitioner.</param>
+/// <param name="MovedKeys">How many of them move to a child.</param>
+public sealed record SplitPlan(string Topic, int PartitionsBefore, KeyPartitioner Partitioner, int SampledKeys, int MovedKeys);
+
+/// <summary>A child that a group may not read until it has finished an ancestor.</summary>
+/// <param name="Topic">The topic's name.</param>
+/// <param name="Partition">The child.</param>
+/// <param name="Parent">The ancestor for which it waits.</param>
+/// <param name="SplitOffset">The offset that the group must commit there. Null while the split is running.</param>
+public sealed record WaitingChild(string Topic, int Partition, int Parent, long? SplitOffset);

@@ -1,0 +1,87 @@
+using System.Collections.Immutable;
+
+namespace StreamHouse.Contracts.Topics;
+
+/// <summary>The hash by which a topic's producers choose the partition of a key.</summary>
+public enum KeyPartitioner
+{
+    /// <summary>The default of Kafka's Java client, and of the StreamHouse client.</summary>
+    Murmur2,
+
+    /// <summary>The default of librdkafka.</summary>
+    Crc32,
+}
+
+/// <summary>A partition that a split has added.</summary>
+/// <param name="Child">The added partition.</param>
+/// <param name="Parent">The partition from which its keys come.</param>
+/// <param name="StartedAt">When the split began.</param>
+/// <param name="SplitOffset">The parent has none of the child's keys at or after this offset. Null until the child opens.</param>
+/// <param name="OpenedAt">When the child opened.</param>
+public readonly record struct PartitionSplit(int Child, int Parent, DateTimeOffset StartedAt, long? SplitOffset, DateTimeOffset? OpenedAt)
+{
+    /// <summary>The topic's number of partitions after this split.</summary>
+    public int Partitions => 2 * (Child - Parent);
+
+    /// <summary>Whether the child takes records.</summary>
+    public bool IsOpen => SplitOffset is not null;
+}
+
+/// <summary>All splits of a topic. Immutable. See docs/internals/splits.md.</summary>
+/// <param name="Partitioner">The hash of the topic's keys.</param>
+/// <param name="Children">The added partitions in their order, without gaps. At least one.</param>
+public sealed record TopicSplits(KeyPartitioner Partitioner, ImmutableArray<PartitionSplit> Children)
+{
+    /// <summary>The number of children that are still closed.</summary>
+    public int Closed { get; } = Children.Count(static child => !child.IsOpen);
+
+    /// <summary>Whether a split is running.</summary>
+    public bool IsSplitting => Closed > 0;
+
+    /// <summary>The split that has added a partition. Null if the partition is older than the first split.</summary>
+    public PartitionSplit? Of(int partition) => partition - Children[0].Child is var at && (uint)at < (uint)Children.Length ? Children[at] : null;
+
+    /// <summary>The splits that have taken keys from a partition, oldest first.</summary>
+    public IEnumerable<PartitionSplit> From(int partition)
+    {
+        for (int count = Children[0].Child; partition + count <= Children[^1].Child; count *= 2)
+        {
+            if (partition < count)
+            {
+                yield return Of(partition + count)!.Value;
+            }
+        }
+    }
+
+    /// <summary>The splits whose offsets a reader must have passed before it reads a partition, nearest first.</summary>
+    public IEnumerable<PartitionSplit> Ancestry(int partition)
+    {
+        for (PartitionSplit? split = Of(partition); split is { } found; split = Of(found.Parent))
+        {
+            yield return found;
+        }
+    }
+
+    /// <inheritdoc/>
+    public bool Equals(TopicSplits? other) => other is not null && Partitioner == other.Partitioner && Children.SequenceEqual(other.Children);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Partitioner, Children.Length, Closed);
+}
+
+/// <summary>The names of <see cref="KeyPartitioner"/> in settings, requests and the metadata.</summary>
+public static class KeyPartitioners
+{
+    /// <summary>Returns <c>murmur2</c> or <c>crc32</c>.</summary>
+    public static string Name(this KeyPartitioner partitioner) => partitioner == KeyPartitioner.Crc32 ? "crc32" : "murmur2";
+
+    /// <summary>Reads a name.</summary>
+    /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidRequest"/>.</exception>
+    public static KeyPartitioner Parse(string name) => name?.Trim().ToUpperInvariant() switch
+    {
+        "MURMUR2" => KeyPartitioner.Murmur2,
+        "CRC32" => KeyPartitioner.Crc32,
+        _ => throw new BrokerException(
+            BrokerErrorCode.InvalidRequest, $"The partitioner must be murmur2 (Java and StreamHouse clients) or crc32 (librdkafka), not '{name}'."),
+    };
+}

@@ -1,0 +1,13 @@
+using StreamHouse.Simulation.Scenarios;
+
+namespace StreamHouse.Simulation.Balancing;
+
+/// <summary>The scenarios of the balancer.</summary>
+internal static class BalanceScenarios
+{
+    /// <summary>Those that run with each seed.</summary>
+    public static IReadOnlyList<Scenario> Every { get; } = [];
+
+    /// <summary>Those that run only in tests or on request.</summary>
+    public static IReadOnlyList<Scenario> Incidents { get; } = [];
+}
