@@ -1,4 +1,5 @@
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records.Partitioning;
 
 namespace StreamHouse.Contracts.Elasticity;
 
@@ -11,7 +12,7 @@ public interface ISplits
     /// <param name="dryRun">Changes nothing.</param>
     /// <param name="ct">Cancels the wait.</param>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidPartitions"/> with the reason, if the split is refused.</exception>
-    Task<SplitPlan> SplitAsync(TopicId topic, KeyPartitioner? partitioner, bool dryRun, CancellationToken ct);
+    Task<SplitPlan> SplitAsync(TopicId topic, KeyHash? partitioner, bool dryRun, CancellationToken ct);
 
     /// <summary>Lists the children that a group may not read yet, among the topics in which it has offsets.</summary>
     Task<IReadOnlyList<WaitingChild>> ListWaitingAsync(string group, CancellationToken ct);
@@ -23,7 +24,7 @@ public interface ISplits
 /// <param name="Partitioner">The hash of its keys.</param>
 /// <param name="SampledKeys">How many recent keys were checked against the partitioner.</param>
 /// <param name="MovedKeys">How many of them move to a child.</param>
-public sealed record SplitPlan(string Topic, int PartitionsBefore, KeyPartitioner Partitioner, int SampledKeys, int MovedKeys);
+public sealed record SplitPlan(string Topic, int PartitionsBefore, KeyHash Partitioner, int SampledKeys, int MovedKeys);
 
 /// <summary>A child that a group may not read until it has finished an ancestor.</summary>
 /// <param name="Topic">The topic's name.</param>

@@ -1,16 +1,7 @@
 using System.Collections.Immutable;
+using StreamHouse.Records.Partitioning;
 
 namespace StreamHouse.Contracts.Topics;
-
-/// <summary>The hash by which a topic's producers choose the partition of a key.</summary>
-public enum KeyPartitioner
-{
-    /// <summary>The default of Kafka's Java client, and of the StreamHouse client.</summary>
-    Murmur2,
-
-    /// <summary>The default of librdkafka.</summary>
-    Crc32,
-}
 
 /// <summary>A partition that a split has added.</summary>
 /// <param name="Child">The added partition.</param>
@@ -30,7 +21,7 @@ public readonly record struct PartitionSplit(int Child, int Parent, DateTimeOffs
 /// <summary>All splits of a topic. Immutable. See docs/internals/splits.md.</summary>
 /// <param name="Partitioner">The hash of the topic's keys.</param>
 /// <param name="Children">The added partitions in their order, without gaps. At least one.</param>
-public sealed record TopicSplits(KeyPartitioner Partitioner, ImmutableArray<PartitionSplit> Children)
+public sealed record TopicSplits(KeyHash Partitioner, ImmutableArray<PartitionSplit> Children)
 {
     /// <summary>The number of children that are still closed.</summary>
     public int Closed { get; } = Children.Count(static child => !child.IsOpen);
@@ -69,19 +60,14 @@ public sealed record TopicSplits(KeyPartitioner Partitioner, ImmutableArray<Part
     public override int GetHashCode() => HashCode.Combine(Partitioner, Children.Length, Closed);
 }
 
-/// <summary>The names of <see cref="KeyPartitioner"/> in settings, requests and the metadata.</summary>
+/// <summary>The names of <see cref="KeyHash"/> in requests and in the metadata.</summary>
 public static class KeyPartitioners
 {
     /// <summary>Returns <c>murmur2</c> or <c>crc32</c>.</summary>
-    public static string Name(this KeyPartitioner partitioner) => partitioner == KeyPartitioner.Crc32 ? "crc32" : "murmur2";
+    public static string Name(this KeyHash partitioner) => partitioner == KeyHash.Crc32 ? "crc32" : "murmur2";
 
     /// <summary>Reads a name.</summary>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidRequest"/>.</exception>
-    public static KeyPartitioner Parse(string name) => name?.Trim().ToUpperInvariant() switch
-    {
-        "MURMUR2" => KeyPartitioner.Murmur2,
-        "CRC32" => KeyPartitioner.Crc32,
-        _ => throw new BrokerException(
-            BrokerErrorCode.InvalidRequest, $"The partitioner must be murmur2 (Java and StreamHouse clients) or crc32 (librdkafka), not '{name}'."),
-    };
+    public static KeyHash Parse(string name) => KeyPartitioner.FindHash(name) ?? throw new BrokerException(
+        BrokerErrorCode.InvalidRequest, $"The partitioner must be murmur2 (Java and StreamHouse clients) or crc32 (librdkafka), not '{name}'.");
 }
