@@ -45,6 +45,9 @@ public sealed record ConsumerGroupDetails(
 {
     /// <summary>Whether the server assigns the partitions (Kafka's consumer protocol, KIP-848). Then there is no leader.</summary>
     public bool ServerAssigns { get; init; }
+
+    /// <summary>The children of splits that the group may not read yet.</summary>
+    public IReadOnlyList<WaitingPartitionInfo> Waiting { get; init; } = [];
 }
 
 /// <summary>A member of a consumer group.</summary>

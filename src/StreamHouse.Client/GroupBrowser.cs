@@ -54,7 +54,10 @@ public sealed class GroupBrowser
             [
                 .. page.Members.Select(m => new MemberSummary(
                     m.MemberId, m.HasInstanceId ? m.InstanceId : null, m.ClientId, m.ClientHost, m.PartitionCount, ToPartitions(m.Partitions))),
-            ]);
+            ])
+        {
+            Waiting = [.. page.Waiting.Select(GroupConversions.ToInfo)],
+        };
     }
 
     /// <summary>Returns a group's lag, and its history as the server has sampled it.</summary>

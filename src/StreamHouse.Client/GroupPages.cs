@@ -19,7 +19,11 @@ public sealed record GroupWithLag(string Group, ConsumerGroupState State, int Me
 /// <param name="Generation">The number of the latest rebalance.</param>
 /// <param name="Total">The number of all members.</param>
 /// <param name="Members">The page, in the order they joined.</param>
-public sealed record MemberPage(ConsumerGroupState State, string Protocol, int Generation, int Total, IReadOnlyList<MemberSummary> Members);
+public sealed record MemberPage(ConsumerGroupState State, string Protocol, int Generation, int Total, IReadOnlyList<MemberSummary> Members)
+{
+    /// <summary>The children of splits that the group may not read yet.</summary>
+    public IReadOnlyList<WaitingPartitionInfo> Waiting { get; init; } = [];
+}
 
 /// <summary>A member of a consumer group.</summary>
 /// <param name="MemberId">The id that the server gave the member.</param>

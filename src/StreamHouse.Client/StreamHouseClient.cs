@@ -59,6 +59,8 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
         Replicas = new ReplicaAdmin(caller);
         Recovery = new RecoveryAdmin(caller);
         Mirrors = new MirrorAdmin(caller, clock);
+        Loads = new LoadAdmin(caller);
+        Splits = new SplitAdmin(caller);
         Partitions = new PartitionReader(caller);
     }
 
@@ -91,6 +93,12 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
 
     /// <summary>Creates, promotes and describes mirrors of other clusters' topics.</summary>
     public MirrorAdmin Mirrors { get; }
+
+    /// <summary>Shows loads, hot partitions and the balancer's plan.</summary>
+    public LoadAdmin Loads { get; }
+
+    /// <summary>Splits topics.</summary>
+    public SplitAdmin Splits { get; }
 
     /// <summary>Reads a partition once, with a chosen consistency.</summary>
     public PartitionReader Partitions { get; }

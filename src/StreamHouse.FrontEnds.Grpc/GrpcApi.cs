@@ -7,6 +7,7 @@ using StreamHouse.FrontEnds.Grpc.Admin;
 using StreamHouse.FrontEnds.Grpc.Browsing;
 using StreamHouse.FrontEnds.Grpc.Cluster;
 using StreamHouse.FrontEnds.Grpc.Consuming;
+using StreamHouse.FrontEnds.Grpc.Elasticity;
 using StreamHouse.FrontEnds.Grpc.Errors;
 using StreamHouse.FrontEnds.Grpc.Groups;
 using StreamHouse.FrontEnds.Grpc.Health;
@@ -66,6 +67,7 @@ internal static class GrpcApi
             .AddServiceOptions<ReplicaService>(Guard)
             .AddServiceOptions<RecoveryService>(Guard)
             .AddServiceOptions<MirrorService>(Guard)
+            .AddServiceOptions<ElasticityService>(Guard)
             .AddServiceOptions<ConsumerService>(Guard)
             .AddServiceOptions<GroupService>(Guard)
             .AddServiceOptions<InsightService>(Guard)
@@ -93,6 +95,7 @@ internal static class GrpcApi
         services.AddSingleton<ReplicaService>();
         services.AddSingleton<RecoveryService>();
         services.AddSingleton<MirrorService>();
+        services.AddSingleton<ElasticityService>();
         services.AddSingleton<GroupService>();
         services.AddSingleton<InsightService>().TryAddSingleton<FleetInsight>();
         services.AddSingleton<SecurityService>();
@@ -124,6 +127,7 @@ internal static class GrpcApi
         endpoints.MapGrpcService<ReplicaService>();
         endpoints.MapGrpcService<RecoveryService>();
         endpoints.MapGrpcService<MirrorService>();
+        endpoints.MapGrpcService<ElasticityService>();
         endpoints.MapGrpcService<GroupService>();
         endpoints.MapGrpcService<InsightService>();
         endpoints.MapGrpcService<SecurityService>();

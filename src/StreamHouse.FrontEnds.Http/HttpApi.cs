@@ -7,6 +7,7 @@ using StreamHouse.FrontEnds.Http.Browsing;
 using StreamHouse.FrontEnds.Http.Cluster;
 using StreamHouse.FrontEnds.Http.Consume;
 using StreamHouse.FrontEnds.Http.Cost;
+using StreamHouse.FrontEnds.Http.Elasticity;
 using StreamHouse.FrontEnds.Http.Events;
 using StreamHouse.FrontEnds.Http.Groups;
 using StreamHouse.FrontEnds.Http.Home;
@@ -108,6 +109,8 @@ internal static class HttpApi
         api.MapCluster();
         RecoveryEndpoints.Map(api);
         MirrorEndpoints.Map(api);
+        LoadEndpoints.Map(api);
+        SplitEndpoints.Map(api);
         api.MapAudit();
         api.MapInsight();
         api.MapOffsets();

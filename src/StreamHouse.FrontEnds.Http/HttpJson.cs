@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using StreamHouse.FrontEnds.Http.Browsing;
 using StreamHouse.FrontEnds.Http.Cluster;
 using StreamHouse.FrontEnds.Http.Consume;
+using StreamHouse.FrontEnds.Http.Elasticity;
 using StreamHouse.FrontEnds.Http.Events;
 using StreamHouse.FrontEnds.Http.Groups;
 using StreamHouse.FrontEnds.Http.Home;
@@ -97,4 +98,9 @@ namespace StreamHouse.FrontEnds.Http;
 [JsonSerializable(typeof(CreatedMirrors))]
 [JsonSerializable(typeof(RestartedMirror))]
 [JsonSerializable(typeof(DeletedMirror))]
+[JsonSerializable(typeof(LoadList))]
+[JsonSerializable(typeof(BalancePlan))]
+[JsonSerializable(typeof(NewSplit))]
+[JsonSerializable(typeof(AcceptedSplit))]
+[JsonSerializable(typeof(SplitList))]
 internal sealed partial class HttpJson : JsonSerializerContext;

@@ -28,7 +28,11 @@ internal static class GroupConversions
         })])
     {
         ServerAssigns = group.ServerAssigns,
+        Waiting = [.. group.Waiting.Select(ToInfo)],
     };
+
+    public static WaitingPartitionInfo ToInfo(WaitingPartition child) =>
+        new(new TopicPartition(child.Topic, child.Partition), child.Parent, child.HasSplitOffset ? child.SplitOffset : null);
 
     public static ConsumerGroupState ToState(GroupState state) => state switch
     {

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Grpc.Elasticity;
 using StreamHouse.FrontEnds.Grpc.Errors;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Routing;
@@ -73,7 +74,7 @@ internal sealed class GroupOffsetService(IBroker broker)
         return response;
     }
 
-    public async Task<DescribeGroupResponse> DescribeAsync(DescribeGroupRequest request, CancellationToken ct)
+    public async Task<DescribeGroupResponse> DescribeAsync(DescribeGroupRequest request, Caller caller, CancellationToken ct)
     {
         GroupDescription group = await broker.Groups.DescribeAsync(request.Group, ct);
         if (group.State == State.Dead)
@@ -89,6 +90,7 @@ internal sealed class GroupOffsetService(IBroker broker)
             Generation = group.Generation,
             LeaderId = group.LeaderId,
             ServerAssigns = group.Type == GroupType.Consumer,
+            Waiting = { (await new CheckedSplits(broker, caller).ListWaitingAsync(group.Group, ct)).Select(ElasticityMessages.Of) },
         };
         foreach (StreamHouse.Contracts.Groups.GroupMember member in group.Members)
         {

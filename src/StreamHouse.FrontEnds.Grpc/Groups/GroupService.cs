@@ -128,7 +128,7 @@ internal sealed class GroupService(IBroker broker, IHostApplicationLifetime life
         _offsets.FetchAsync(request, context.Caller(), context.CancellationToken);
 
     public override Task<DescribeGroupResponse> Describe(DescribeGroupRequest request, ServerCallContext context) =>
-        _offsets.DescribeAsync(request, context.CancellationToken);
+        _offsets.DescribeAsync(request, context.Caller(), context.CancellationToken);
 
     public override Task<ListConsumerGroupsResponse> List(ListConsumerGroupsRequest request, ServerCallContext context) =>
         _offsets.ListAsync(request, context.Caller(), context.CancellationToken);

@@ -15,6 +15,7 @@ internal sealed class HealthService(ReadinessProbe probe, IHostApplicationLifeti
         "", AdminService.Descriptor.FullName, ClusterService.Descriptor.FullName, ConsumerService.Descriptor.FullName,
         ReplicaService.Descriptor.FullName, RecoveryService.Descriptor.FullName, MirrorService.Descriptor.FullName,
         GroupService.Descriptor.FullName, ProducerService.Descriptor.FullName, SecurityService.Descriptor.FullName,
+        ElasticityService.Descriptor.FullName,
     ];
 
     private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(1);

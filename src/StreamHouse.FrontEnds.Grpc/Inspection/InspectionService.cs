@@ -1,12 +1,15 @@
 using Grpc.Core;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Grpc.Elasticity;
 using StreamHouse.FrontEnds.Grpc.Groups;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Insight;
 using StreamHouse.Services.Inspection;
+using StreamHouse.Services.Security;
 using StreamHouse.Services.Settings;
 
 namespace StreamHouse.FrontEnds.Grpc.Inspection;
@@ -62,6 +65,8 @@ internal sealed class InspectionService(IBroker broker, TimeProvider clock, Flee
     {
         GroupBrowser browser = new(broker, context.Caller());
         GroupDescription group = await browser.RequireAsync(request.Group, context.CancellationToken);
+        IReadOnlyList<WaitingChild> waiting =
+            await new CheckedSplits(broker, context.Caller()).ListWaitingAsync(group.Group, context.CancellationToken);
         return new ListMembersResponse
         {
             State = GroupOffsetService.StateOf(group.State),
@@ -69,6 +74,7 @@ internal sealed class InspectionService(IBroker broker, TimeProvider clock, Flee
             Generation = group.Generation,
             Total = group.Members.Count,
             Members = { browser.ListMembers(group, PageOf(request.Page, GroupBrowser.RowsMax)).Select(InspectionMessages.Of) },
+            Waiting = { waiting.Select(ElasticityMessages.Of) },
         };
     }
 

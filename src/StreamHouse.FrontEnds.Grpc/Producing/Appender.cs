@@ -125,7 +125,7 @@ internal sealed class Appender(IBroker broker, Caller caller, TimeProvider clock
     // Keys and sequence numbers belong to one partition. A retry that went to another one would be stored twice.
     private int ChoosePartition(ProduceRequest message, TopicDescription topic) =>
         message is { HasProducerId: false, Records: { } list } && !list.Records.Any(static r => r.HasKey)
-            ? broker.ChooseKeyless(topic, (uint)Random.Shared.Next())
+            ? broker.ChooseKeyless(topic, (uint)Random.Shared.Next(), clock.GetUtcNow())
             : throw new BrokerException(
                 BrokerErrorCode.InvalidRequest, "any_partition needs `records` without keys and without producer_id. Name the partition instead.");
 

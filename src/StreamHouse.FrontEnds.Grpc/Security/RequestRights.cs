@@ -108,6 +108,10 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         CreateMirrorsRequest or PauseMirrorRequest or ResumeMirrorRequest or LimitMirrorRequest or PromoteMirrorRequest => [new(Right.AlterCluster)],
         ResetMirrorRequest or FailBackMirrorRequest or DeleteMirrorRequest or DeleteMirrorPatternRequest => [new(Right.AlterCluster)],
 
+        // CheckedLoads demands the right to describe a topic that the request names.
+        DescribeLoadsRequest or PlanBalanceRequest => [new(Right.DescribeCluster)],
+        SplitTopicRequest r => [new(Right.AddPartitions, r.Topic)],
+
         // AuditReader knows the name of the topic.
         ListAuditEventsRequest => [],
 

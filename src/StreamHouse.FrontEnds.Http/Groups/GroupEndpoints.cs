@@ -1,4 +1,5 @@
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Services.Inspection;
@@ -39,11 +40,15 @@ internal static class GroupEndpoints
     private static async Task<IResult> DescribeAsync(string group, HttpContext context, IBroker broker, CancellationToken ct)
     {
         GroupDescription found = await new GroupBrowser(broker, context.Caller()).RequireAsync(group, ct);
+        IReadOnlyList<WaitingChild> waiting = await context.Changes().Splits.ListWaitingAsync(group, ct);
         return Results.Json(
             new GroupDetails(
                 found.Group, found.State.ToString(), found.ProtocolType, found.Protocol, found.Generation, found.LeaderId,
                 found.Type == GroupType.Consumer,
-                [.. found.Members.Select(m => new MemberDetails(m.MemberId, m.InstanceId, m.ClientId, m.ClientHost, AssignmentOf(m, found.ProtocolType)))]),
+                [.. found.Members.Select(m => new MemberDetails(m.MemberId, m.InstanceId, m.ClientId, m.ClientHost, AssignmentOf(m, found.ProtocolType)))])
+            {
+                Waiting = [.. waiting.Select(child => new WaitingPartition(child.Topic, child.Partition, child.Parent, child.SplitOffset))],
+            },
             ApiJson.Context.GroupDetails);
     }
 

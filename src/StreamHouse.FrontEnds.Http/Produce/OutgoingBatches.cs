@@ -43,13 +43,14 @@ internal sealed class OutgoingBatches(TopicDescription topic) : IDisposable
     }
 
     /// <summary>Appends the batches in order. The results have the same order.</summary>
-    public Task<AppendResult>[] Append(CheckedProduce produce, Acks acks)
+    public async ValueTask<Task<AppendResult>[]> AppendAsync(HeldAppends appends)
     {
         var answers = new Task<AppendResult>[_builders.Count];
         for (int i = 0; i < answers.Length; i++)
         {
-            answers[i] = produce.AppendCopy(_partitions[i], _builders[i].Build(RecordBatchOptions.Default).Span, acks);
+            answers[i] = appends.Append(_partitions[i], _builders[i].Build(RecordBatchOptions.Default));
         }
+        await appends.Released;
         return answers;
     }
 

@@ -92,8 +92,13 @@ internal sealed class ProduceEndpoint(
             broker.Server.Zones.Received(topic.Id, ClientZone.Of(context.Request), body.Bytes.Length);
             context.Caller().Charge(QuotaKind.ProducedBytes, body.Bytes.Length);
             List<IncomingRecord> records = Arguments.Parsed("", () => parse(body.Bytes), " No record was written.");
-            int sticky = placement.NextSticky(broker, topic);
-            long nowMs = clock.GetUtcNow().ToUnixTimeMilliseconds();
+
+            // The topic may have been split while the body arrived.
+            topic = broker.Topics.Find(topic.Id) ?? topic;
+            KeyHash hash = RecordPlacement.HashOf(topic, parameters.Hash);
+            DateTimeOffset now = clock.GetUtcNow();
+            int sticky = placement.NextSticky(broker, topic, now);
+            long nowMs = now.ToUnixTimeMilliseconds();
             RecordHeader[] trace = RequestTraces.HeadersOfCaller();
             for (int i = 0; i < records.Count; i++)
             {
@@ -102,10 +107,11 @@ internal sealed class ProduceEndpoint(
                 {
                     record = record with { Headers = [.. record.Headers, .. trace] };
                 }
-                batches.Add(record, RecordPlacement.Place(topic, record, i, sticky, parameters.Hash ?? topic.Config.Partitioner), nowMs);
+                batches.Add(record, RecordPlacement.Place(topic, record, i, sticky, hash), nowMs);
             }
         }
-        return batches.Append(new CheckedProduce(broker, context.Caller()).To(topic.Name, topic).ThrowIfRefused(), parameters.Acks);
+        CheckedProduce produce = new CheckedProduce(broker, context.Caller()).To(topic.Name, topic).ThrowIfRefused();
+        return await batches.AppendAsync(new HeldAppends(produce, parameters.Acks, clock, context.RequestAborted));
     }
 
     private Func<ReadOnlyMemory<byte>, List<IncomingRecord>> ParserFor(HttpRequest request, Parameters parameters)

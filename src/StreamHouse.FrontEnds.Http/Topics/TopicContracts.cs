@@ -1,4 +1,5 @@
 using System.Text.Json;
+using StreamHouse.FrontEnds.Http.Elasticity;
 using StreamHouse.Services.Inspection;
 
 namespace StreamHouse.FrontEnds.Http.Topics;
@@ -33,7 +34,14 @@ internal sealed record AlterTopic
 }
 
 /// <summary>A topic in a list. Its bytes are missing if the metadata store does not respond.</summary>
-internal sealed record TopicSummary(string Name, Guid Id, int Partitions, string Durability, DateTimeOffset CreatedAt, long? Bytes);
+internal sealed record TopicSummary(string Name, Guid Id, int Partitions, string Durability, DateTimeOffset CreatedAt, long? Bytes)
+{
+    /// <summary><c>splitting</c> while a split is running, otherwise <c>active</c>.</summary>
+    public string State { get; init; } = "";
+
+    /// <summary>The progress of the last split. Missing if the topic was never split.</summary>
+    public SplitProgress? Split { get; init; }
+}
 
 /// <summary>A page of topics, and the number of all that match.</summary>
 internal sealed record TopicList(IReadOnlyList<TopicSummary> Topics, int Total);
@@ -58,7 +66,14 @@ internal sealed record TopicSettingList(IReadOnlyList<SettingRow> Settings);
 internal sealed record TopicDetails(
     string Name, Guid Id, int Partitions, string Durability, DateTimeOffset CreatedAt, IReadOnlyDictionary<string, string> Config,
     IReadOnlyDictionary<string, string> ConfigOverrides, IReadOnlyList<string> UnusedConfig, IReadOnlyList<PartitionState> PartitionStates,
-    int? ReplicationFactor = null);
+    int? ReplicationFactor = null)
+{
+    /// <summary><c>splitting</c> while a split is running, otherwise <c>active</c>.</summary>
+    public string State { get; init; } = "";
+
+    /// <summary>The progress of the last split. Missing if the topic was never split.</summary>
+    public SplitProgress? Split { get; init; }
+}
 
 /// <summary>
 /// State of a partition; offsets as in the architecture page: log start ≤ tiered end ≤ high watermark ≤ log end. Leader is the address of the server that

@@ -3,6 +3,7 @@ using System.Text.Json;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Http.Elasticity;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Services.Inspection;
 using StreamHouse.Services.Listening;
@@ -106,7 +107,11 @@ internal static class TopicEndpoints
     }
 
     private static TopicSummary Summarize(SizedTopic sized) => new(
-        sized.Topic.Name, sized.Topic.Id.Value, sized.Topic.Partitions, DurabilityText(sized.Topic.Durability), sized.Topic.CreatedAt, sized.Bytes);
+        sized.Topic.Name, sized.Topic.Id.Value, sized.Topic.Partitions, DurabilityText(sized.Topic.Durability), sized.Topic.CreatedAt, sized.Bytes)
+    {
+        State = SplitProgress.StateOf(sized.Topic),
+        Split = SplitProgress.Of(sized.Topic),
+    };
 
     private static async Task<TopicDetails> DescribeAsync(IBroker broker, TopicDescription topic, HttpContext context)
     {
@@ -122,7 +127,11 @@ internal static class TopicEndpoints
                     p.Partition.Partition, p.LeaderEpoch, p.LogStartOffset, p.TieredEndOffset, p.HighWatermark, p.LogEndOffset, p.TailBytes, p.Online,
                     broker.FindLeader(p.Partition, BoundListener.Http))),
             ],
-            broker.FactorOf(topic));
+            broker.FactorOf(topic))
+        {
+            State = SplitProgress.StateOf(topic),
+            Split = SplitProgress.Of(topic),
+        };
     }
 
     private static string DurabilityText(Durability durability) => durability switch

@@ -5,6 +5,7 @@ using StreamHouse.Records;
 using StreamHouse.Records.Partitioning;
 using StreamHouse.Services.Browsing.Scanning;
 using StreamHouse.Services.Budgets;
+using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Audit;
 using StreamHouse.Services.Security.Limits;
@@ -44,7 +45,8 @@ internal sealed class RecordReplayer(IBroker broker, BrowsingTurns turns, Respon
         {
             caller.Charge(QuotaKind.ProducedBytes, copies.Sum(copy => copy.Batch.Length));
             AuditEvent replay = caller.Admit(caller.Describe(AuditAction.ReplayRecords, target.Name));
-            BrokerErrorCode error = await AppendAsync(new CheckedProduce(broker, caller).To(target.Name, target), copies, outcome);
+            HeldAppends appends = new(new CheckedProduce(broker, caller).To(target.Name, target), Acks.All, clock, ct);
+            BrokerErrorCode error = await AppendAsync(appends, copies, outcome);
             await caller.RecordAsync(replay with { Details = $"{outcome.Replayed} of {copies.Count} records from {source.Name}" }, error);
         }
         return outcome;
@@ -83,7 +85,7 @@ internal sealed class RecordReplayer(IBroker broker, BrowsingTurns turns, Respon
                 RecordAddress position = new() { Partition = part.Key, Offset = record.Offset };
                 TopicPartition to = new(
                     target.Id, record.IsKeyNull ? part.Key % target.Partitions
-                        : KeyPartitioner.PartitionOf(record.Key.Span, target.Partitions, target.Config.Partitioner));
+                        : KeyPartitioner.PartitionOf(record.Key.Span, target.Partitions, SplitPlacement.PartitionerOf(target)));
                 if (!broker.Server.ForwardsAll && !broker.Partitions.Describe(to).Online)
                 {
                     elsewhere ??= to;
@@ -112,9 +114,9 @@ internal sealed class RecordReplayer(IBroker broker, BrowsingTurns turns, Respon
     }
 
     // Started appends are awaited even if the client is gone, so that the audit log has their outcome.
-    private static async Task<BrokerErrorCode> AppendAsync(CheckedProduce produce, List<Copy> copies, ReplayRecordsResponse outcome)
+    private static async Task<BrokerErrorCode> AppendAsync(HeldAppends appends, List<Copy> copies, ReplayRecordsResponse outcome)
     {
-        AppendResult[] results = await Task.WhenAll([.. copies.Select(copy => produce.AppendCopy(copy.Target.Partition, copy.Batch, Acks.All))]);
+        AppendResult[] results = await Task.WhenAll([.. copies.Select(copy => appends.Append(copy.Target.Partition, copy.Batch))]);
         foreach ((Copy copy, AppendResult result) in copies.Zip(results))
         {
             if (result.Error == BrokerErrorCode.None)

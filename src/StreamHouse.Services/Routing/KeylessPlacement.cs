@@ -9,9 +9,11 @@ internal static class KeylessPlacement
 {
     /// <summary>Chooses one of the nearest partitions: those that this server leads, else those led in its zone, else those with a leader.</summary>
     /// <param name="turn">Consecutive numbers rotate through these partitions.</param>
-    public static int ChooseKeyless(this IBroker broker, TopicDescription topic, uint turn)
+    /// <param name="now">The time. The children of a split are left out until they are surely open.</param>
+    public static int ChooseKeyless(this IBroker broker, TopicDescription topic, uint turn, DateTimeOffset now)
     {
-        if (broker.Cluster.View is not { } view)
+        IClusterView? view = broker.Cluster.View;
+        if (view is null && topic.Splits is null)
         {
             return (int)(turn % (uint)topic.Partitions);
         }
@@ -19,7 +21,11 @@ internal static class KeylessPlacement
         int shortest = int.MaxValue;
         for (int partition = 0; partition < topic.Partitions; partition++)
         {
-            int distance = DistanceTo(view.LeaderOf(new TopicPartition(topic.Id, partition)).Node, broker.Server);
+            if (SplitPlacement.MayBeClosed(topic, partition, now))
+            {
+                continue;
+            }
+            int distance = DistanceTo(view?.LeaderOf(new TopicPartition(topic.Id, partition)).Node, broker.Server);
             if (distance < shortest)
             {
                 shortest = distance;

@@ -33,6 +33,12 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
     /// <summary>Uses mirrors for the same caller.</summary>
     public CheckedMirrors Mirrors => new(broker, caller);
 
+    /// <summary>Shows loads to the same caller.</summary>
+    public CheckedLoads Loads => new(broker, caller);
+
+    /// <summary>Splits topics for the same caller.</summary>
+    public CheckedSplits Splits => new(broker, caller);
+
     public async Task<TopicDescription> CreateTopicAsync(
         string name, int? partitions, Durability? durability, TopicConfig config, CancellationToken ct) =>
         (await CreateTopicAsync(name, partitions, durability, config, default(ReplicaRequest), dryRun: false, ct)).Topic;

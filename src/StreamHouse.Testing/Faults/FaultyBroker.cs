@@ -1,6 +1,7 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
@@ -28,6 +29,10 @@ internal sealed class FaultyBroker(IBroker broker, AppendFaults faults) : IBroke
     public IRecovery? Recovery => broker.Recovery;
 
     public IMirrors? Mirrors => broker.Mirrors;
+
+    public ILoads? Loads => broker.Loads;
+
+    public ISplits? Splits => broker.Splits;
 
     public BufferPool Buffers => broker.Buffers;
 

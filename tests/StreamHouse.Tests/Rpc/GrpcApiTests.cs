@@ -80,7 +80,7 @@ public sealed class GrpcApiTests
                 "grpc.health.v1.Health", "grpc.reflection.v1.ServerReflection", "grpc.reflection.v1alpha.ServerReflection",
                 "streamhouse.v1.AdminService", "streamhouse.v1.AuditService", "streamhouse.v1.ClusterService", "streamhouse.v1.InspectionService",
                 "streamhouse.v1.ConsumerService", "streamhouse.v1.GroupService", "streamhouse.v1.InsightService", "streamhouse.v1.ProducerService",
-                "streamhouse.v1.RecordService", "streamhouse.v1.RecoveryService", "streamhouse.v1.MirrorService",
+                "streamhouse.v1.RecordService", "streamhouse.v1.RecoveryService", "streamhouse.v1.MirrorService", "streamhouse.v1.ElasticityService",
                 "streamhouse.v1.ReplicaService", "streamhouse.v1.SecurityService", "streamhouse.v1.TransactionService",
             ], ignoreOrder: true);
         FileDescriptorProto.Parser.ParseFrom(file).Service.Single().Method.Select(m => m.Name).ShouldBe(["Produce", "ProduceStream", "InitProducer"]);

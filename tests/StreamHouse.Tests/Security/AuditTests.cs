@@ -46,6 +46,7 @@ public sealed class AuditTests
         lines.ShouldContain("http admin create_mirror m failed UnknownMirror: acls=true, link=east, source=s");
         lines.ShouldContain(line => line.StartsWith("http admin promote_mirror m failed", StringComparison.Ordinal)
             && line.EndsWith(": forced", StringComparison.Ordinal));
+        lines.Single(line => line.StartsWith("http admin split_topic hot", StringComparison.Ordinal)).ShouldEndWith("from 2 to 4, partitioner=crc32");
         lines.ShouldContain("grpc admin add_acl t succeeded Allow User:carol from * to Read on Topic 't'");
         lines.ShouldContain("grpc admin change_quotas user 'carol' succeeded producer_byte_rate=5");
         rig.Audit.ShouldAllBe(
@@ -191,6 +192,8 @@ public sealed class AuditTests
             """POST /v1/mirrors {"link":"east","topic":"m","source":"s","acls":true}""", "POST /v1/mirrors/m/pause", "POST /v1/mirrors/m/resume",
             """POST /v1/mirrors/m/limit {"bytesPerSecond":5}""", """POST /v1/mirrors/m/promote {"mode":"forced"}""", "POST /v1/mirrors/m/reset",
             """POST /v1/mirrors/m/failback {"link":"east"}""", "DELETE /v1/mirrors/m", "DELETE /v1/mirrors?link=east&pattern=m.*",
+            """POST /v1/topics {"name":"hot","partitions":2}""", """POST /v1/topics/hot/splits {"partitioner":"crc32","dryRun":true}""",
+            """POST /v1/topics/hot/splits {"partitioner":"crc32"}""",
         ];
         foreach (string request in requests)
         {

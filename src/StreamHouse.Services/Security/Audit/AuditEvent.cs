@@ -57,6 +57,7 @@ internal enum AuditAction
     FailBackMirror,
     DeleteMirror,
     DeleteMirrorPattern,
+    SplitTopic,
 }
 
 /// <summary>How an action ended.</summary>

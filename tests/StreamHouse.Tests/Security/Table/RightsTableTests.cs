@@ -84,7 +84,7 @@ public sealed class RightsTableTests
             @"TopicAdmin\.\w+Async|Partitions\.DeleteRecordsAsync|Groups\.(Commit|Delete|Swap)\w+Async|Cluster\.ChangeSettingsAsync"
             + @"|Cluster\.Admin\.(Move|SetDraining|Rebalance)Async|Rules\.ChangeAsync|\.Acls\.Of\("
             + @"|Cluster\.Replicas[!?]?\.(Move|RollBack|SetFactor|ElectPreferred|Recover)Async"
-            + @"|broker\.Recovery|broker\.Mirrors[!?]?\.(?!Read)"
+            + @"|broker\.(Recovery|Loads|Splits)|broker\.Mirrors[!?]?\.(?!Read)"
             + @"|Groups\.StageOffsetsAsync|\.Transactions\.(Init|AddPartitions|CommitOffsets|End)Async"
             + @"|(\bnodes[!?]?|(Require|NodesOf)\(.*\)[!?]?)\.(Join|Leave)Async");
 

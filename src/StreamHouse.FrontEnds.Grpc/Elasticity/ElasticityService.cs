@@ -1,0 +1,34 @@
+using Grpc.Core;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Elasticity;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Grpc.Security;
+using StreamHouse.Rpc.V1;
+using StreamHouse.Services.Security;
+
+namespace StreamHouse.FrontEnds.Grpc.Elasticity;
+
+/// <summary>Serves <c>streamhouse.v1.ElasticityService</c>.</summary>
+internal sealed class ElasticityService(IBroker broker) : Rpc.V1.ElasticityService.ElasticityServiceBase
+{
+    public override async Task<DescribeLoadsResponse> DescribeLoads(DescribeLoadsRequest request, ServerCallContext context) => ElasticityMessages.Of(
+        await For(context).Loads.DescribeAsync(request.HasTopic ? request.Topic : null, request.OnlyHot, context.CancellationToken));
+
+    public override async Task<PlanBalanceResponse> PlanBalance(PlanBalanceRequest request, ServerCallContext context) =>
+        ElasticityMessages.Of(await For(context).Loads.PlanAsync(context.CancellationToken));
+
+    public override async Task<SplitTopicResponse> SplitTopic(SplitTopicRequest request, ServerCallContext context)
+    {
+        SplitPlan plan = await For(context).Splits.SplitAsync(
+            await broker.RequireAsync(request.Topic), request.HasPartitioner ? request.Partitioner : null, request.DryRun, context.CancellationToken);
+        return new SplitTopicResponse
+        {
+            PartitionsBefore = plan.PartitionsBefore,
+            Partitioner = plan.Partitioner.Name(),
+            SampledKeys = plan.SampledKeys,
+            MovedKeys = plan.MovedKeys,
+        };
+    }
+
+    private CheckedBroker For(ServerCallContext context) => new(broker, context.Caller());
+}

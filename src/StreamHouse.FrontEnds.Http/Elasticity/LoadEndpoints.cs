@@ -1,0 +1,22 @@
+using StreamHouse.FrontEnds.Http.Requests;
+using StreamHouse.Services.Security.Rights;
+
+namespace StreamHouse.FrontEnds.Http.Elasticity;
+
+/// <summary>The routes of loads and of the balancer.</summary>
+internal static class LoadEndpoints
+{
+    public static void Map(RouteGroupBuilder api)
+    {
+        api.MapGet("/cluster/loads", ListAsync).Needs(Right.DescribeCluster)
+            .WithSummary("Lists the loads of the agents and of their busiest partitions. 'hot=true' selects the hot ones.").Produces<LoadList>();
+        api.MapGet("/cluster/balance", PlanAsync).Needs(Right.DescribeCluster)
+            .WithSummary("Shows what the balancer would do now, and why it made its last moves.").Produces<BalancePlan>();
+    }
+
+    private static async Task<IResult> ListAsync(string? topic, bool? hot, HttpContext context, CancellationToken ct) =>
+        Results.Json(LoadList.Of(await context.Changes().Loads.DescribeAsync(topic, hot ?? false, ct)), ApiJson.Context.LoadList);
+
+    private static async Task<IResult> PlanAsync(HttpContext context, CancellationToken ct) =>
+        Results.Json(BalancePlan.Of(await context.Changes().Loads.PlanAsync(ct)), ApiJson.Context.BalancePlan);
+}

@@ -1,0 +1,37 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Elasticity;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Http.Requests;
+using StreamHouse.Services.Routing;
+using StreamHouse.Services.Security.Rights;
+
+namespace StreamHouse.FrontEnds.Http.Elasticity;
+
+/// <summary>The routes of splits.</summary>
+internal static class SplitEndpoints
+{
+    public static void Map(RouteGroupBuilder api)
+    {
+        api.MapGet("/topics/{topic}/splits", ListAsync).Needs(Right.DescribeTopic)
+            .WithSummary("Lists the partitions that splits have added, with their parents and split offsets.").Produces<SplitList>();
+        api.MapPost("/topics/{topic}/splits", SplitAsync).Needs(Right.AddPartitions)
+            .WithSummary("Begins to double a topic's partitions, or only checks that it can. It is done when the state is 'active' again.")
+            .Accepts<NewSplit>("application/json").Produces<AcceptedSplit>().Produces<AcceptedSplit>(StatusCodes.Status202Accepted);
+    }
+
+    private static async Task<IResult> ListAsync(string topic, IBroker broker)
+    {
+        // Another server may just have begun the split. A client that polls must not take the old state for its end.
+        await broker.ReadTopicsAsync();
+        return Results.Json(SplitList.Of(broker.RequireTopic(topic)), ApiJson.Context.SplitList);
+    }
+
+    private static async Task<IResult> SplitAsync(string topic, HttpContext context, IBroker broker, CancellationToken ct)
+    {
+        NewSplit body = await JsonBody.ReadAsync(context, ApiJson.Context.NewSplit);
+        SplitPlan plan = await context.Changes().Splits.SplitAsync(broker.RequireTopic(topic), body.Partitioner, body.DryRun, ct);
+        AcceptedSplit split = new(
+            plan.Topic, !body.DryRun, plan.PartitionsBefore, 2 * plan.PartitionsBefore, plan.Partitioner.Name(), plan.SampledKeys, plan.MovedKeys);
+        return Results.Json(split, ApiJson.Context.AcceptedSplit, statusCode: body.DryRun ? StatusCodes.Status200OK : StatusCodes.Status202Accepted);
+    }
+}
