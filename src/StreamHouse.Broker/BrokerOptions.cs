@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using StreamHouse.Broker.Balancing;
 using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Compaction;
 using StreamHouse.Broker.Groups;
@@ -105,6 +106,9 @@ public sealed record BrokerOptions
 
     /// <summary>Mirrors and active-active topics.</summary>
     public RegionOptions Regions { get; init; } = new();
+
+    /// <summary>Loads, hot partitions and the balancer.</summary>
+    public BalanceOptions Balance { get; init; } = new();
 
     /// <summary>What front ends report to clients.</summary>
     public ServerLimits Limits => new()

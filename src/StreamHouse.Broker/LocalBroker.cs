@@ -10,6 +10,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
@@ -63,6 +64,9 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
 
     /// <inheritdoc/>
     public IMirrors Mirrors => Engine.Links.Admin;
+
+    /// <inheritdoc/>
+    public ILoads Loads => Engine.Balance.Admin;
 
     /// <summary>Measures load, lag and usage.</summary>
     public EngineMonitor Monitor => Engine.Monitor;
@@ -148,6 +152,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         }
         Engine.Parts.Led.Stop();
         StopSteps steps = new(_core.Logger<LocalBroker>());
+        await steps.DisposeAsync("the balancer", Engine.Balance);
         await steps.DisposeAsync("links", Engine.Links.Keeper);
         await steps.DisposeAsync("checkpoints", Engine.Recovery?.Keeper);
         await steps.DisposeAsync("transactions", Engine.Coordinator);
@@ -216,6 +221,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         _role.Start();
         Engine.Coordinator.Start();
         Engine.Links.Keeper.Start();
+        Engine.Balance.Start();
         if (_role.Leader?.Lifecycle is { } lifecycle)
         {
             Engine.Recovery?.Keeper.Start(_core.Loops, lifecycle.TryHoldAsync);

@@ -13,6 +13,7 @@ namespace StreamHouse.Broker.Cluster;
 /// Rendezvous hashing with bounded load: each partition goes to the process with the highest score that is not full. A process is full when it has its
 /// share of all partitions of its agent group, by capacity, rounded up. Shards of consumer groups are partitions too, but are counted separately. The
 /// partitions of each topic are also spread over processes and zones, with some slack. So few partitions move when a process joins or leaves.
+/// Loads play no part, because each process would see other ones. The balancer stores its choices in the lease rows instead.
 /// </remarks>
 internal static class Assignment
 {
@@ -47,7 +48,9 @@ internal static class Assignment
             if (nodes.Count > 0)
             {
                 // If no process can reach the others, clients and stores may still reach them all.
-                Assign([.. group], reachable.Count > 0 ? reachable : nodes, partition => ignorePreferences ? null : view.FindLease(partition)?.PreferredAgent, assigned);
+                List<ClusterNode> able = reachable.Count > 0 ? reachable : nodes;
+                Assign([.. group], able, partition => ignorePreferences ? null : view.FindLease(partition)?.PreferredAgent, assigned);
+                ApplyBalancer(view, group, able, assigned);
             }
         }
         return assigned;
@@ -64,6 +67,23 @@ internal static class Assignment
         int without = view.Nodes.Count(n =>
             n != node && n.Session.AgentGroup == node.Session.AgentGroup && n.Report.Unreachable.Contains(node.Incarnation));
         return others > 1 && without * 2 > others;
+    }
+
+    // This comes last. Otherwise each choice would use up room of its agent, and displace another partition.
+    private static void ApplyBalancer(
+        ClusterView view, IEnumerable<TopicDescription> topics, List<ClusterNode> able, Dictionary<TopicPartition, ClusterNode> assigned)
+    {
+        foreach (TopicDescription topic in view.FollowsBalancer ? topics : [])
+        {
+            for (int i = 0; i < topic.Partitions; i++)
+            {
+                if (view.FindLease(new TopicPartition(topic.Id, i)) is { } row && view.BalancedAgentOf(row) is { } agent
+                    && able.Find(n => n.AgentId == agent) is { } chosen)
+                {
+                    assigned[row.Partition] = chosen;
+                }
+            }
+        }
     }
 
     private static void Assign(

@@ -107,6 +107,7 @@ internal sealed record ClusterState(ClusterView View, ImmutableDictionary<TopicP
                 ? null
                 : mark.Next?.AgentId,
             PinnedTo = lease.PreferredAgent,
+            BalancedTo = View.BalancedAgentOf(lease) is { } chosen && chosen == mark.Next?.AgentId ? chosen : null,
             Reason = mark.State switch
             {
                 AssignmentState.Offline => (mark.LastLeader is { } last ? $"Its last leader was '{last}'. " : "") + ExplainOffline(lease, mark.Next),
@@ -125,6 +126,7 @@ internal sealed record ClusterState(ClusterView View, ImmutableDictionary<TopicP
         : leader.IsDraining ? "Its leader is draining."
         : Assignment.IsCutOff(View, leader) ? "Most other servers cannot connect to its leader."
         : lease.PreferredAgent == next.AgentId ? $"An operator has pinned it to '{next.AgentId}'."
+        : View.BalancedAgentOf(lease) == next.AgentId ? $"The balancer has chosen '{next.AgentId}', to even out the load."
         : "The cluster spreads the partitions evenly.";
 
     private string ExplainOffline(Lease lease, ClusterNode? next)

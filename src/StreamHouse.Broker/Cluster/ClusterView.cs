@@ -29,6 +29,7 @@ public sealed class ClusterView : IClusterView
         Version = version;
         Nodes = nodes;
         AllReadReferences = nodes.All(static n => n.Session.ReadsReferences);
+        AllKnowElasticity = nodes.All(static n => n.Session.KnowsElasticity);
         Topics = topics;
         _leases = leases;
     }
@@ -45,6 +46,12 @@ public sealed class ClusterView : IClusterView
 
     /// <summary>Whether no process has a version that cannot read slices appended by reference.</summary>
     public bool AllReadReferences { get; }
+
+    /// <summary>Whether all processes have <see cref="Session.KnowsElasticity"/>.</summary>
+    public bool AllKnowElasticity { get; }
+
+    /// <summary>Whether <see cref="Lease.BalancedAgent"/> counts. An older process would ignore it, and disagree with the others.</summary>
+    public bool FollowsBalancer => Settings.BalancesLoad && AllKnowElasticity;
 
     /// <summary>The live topics.</summary>
     public ImmutableDictionary<TopicId, TopicDescription> Topics { get; }
@@ -84,6 +91,9 @@ public sealed class ClusterView : IClusterView
     /// <summary>Finds the lease of a partition, or null.</summary>
     public Lease? FindLease(TopicPartition partition) => _leases.GetValueOrDefault(partition);
 
+    /// <summary>The agent that the balancer wants to lead a partition. Null if there is none, or if its choice does not count.</summary>
+    internal string? BalancedAgentOf(Lease row) => FollowsBalancer && row.PreferredAgent is null ? row.BalancedAgent : null;
+
     /// <summary>Returns the view after some changes.</summary>
     public ClusterView Apply(ClusterChanges changes)
     {
@@ -95,12 +105,13 @@ public sealed class ClusterView : IClusterView
         HashSet<TopicId> deleted = [.. changes.DeletedTopics.Where(Topics.ContainsKey)];
         ImmutableDictionary<TopicPartition, Lease> leases = deleted.Count == 0
             ? _leases : _leases.RemoveRange(_leases.Keys.Where(p => deleted.Contains(p.Topic)));
+        ClusterSettings settings = changes.Settings is { } stored ? ClusterSettings.Read(stored) : Settings;
         return new ClusterView(
             changes.Version, changes.Nodes, Topics.RemoveRange(deleted).SetItems(changes.Topics.Select(t => KeyValuePair.Create(t.Id, t))),
             leases.SetItems(changes.Leases.Select(l => KeyValuePair.Create(l.Partition, l))),
-            changes.Settings is { } settings ? ClusterSettings.Read(settings) : Settings, changes.Holders ?? [])
+            settings, changes.Holders ?? [])
         {
-            Step = ChangesOnlyLeaders(changes, changes.Nodes) ? Step.Next(changes.Leases) : new(),
+            Step = settings.BalancesLoad == Settings.BalancesLoad && ChangesOnlyLeaders(changes, changes.Nodes) ? Step.Next(changes.Leases) : new(),
         };
     }
 
@@ -113,7 +124,7 @@ public sealed class ClusterView : IClusterView
 
     private bool HasSameGroupAndPin(Lease row) =>
         FindLease(row.Partition) is { } known && known.Replicas?.SalvagedGroup is null
-        && (known.GroupId, known.PreferredAgent) == (row.GroupId, row.PreferredAgent);
+        && (known.GroupId, known.PreferredAgent, known.BalancedAgent) == (row.GroupId, row.PreferredAgent, row.BalancedAgent);
 
     private bool ChangesOnlyLeaders(ClusterChanges changes, IReadOnlyList<ClusterNode> nodes) =>
         changes.Topics.Count == 0 && changes.DeletedTopics.Count == 0 && this != Unknown && AllHolders.SequenceEqual(changes.Holders ?? [])

@@ -6,7 +6,7 @@ namespace StreamHouse.Broker.Cluster;
 /// <summary>What a view of the cluster says about the replicas of a quorum partition.</summary>
 internal static class ReplicaViews
 {
-    /// <summary>Chooses the server that should lead: the pinned one, the preferred one, the present one, or any other that can.</summary>
+    /// <summary>Chooses the server that should lead: the pinned one, the balancer's, the preferred one, the present one, or any that can.</summary>
     public static ClusterNode? ChooseLeader(ClusterView view, Lease lease, bool ignorePin = false)
     {
         ClusterNode? best = null;
@@ -17,8 +17,9 @@ internal static class ReplicaViews
             if (FindAble(view, lease.Replicas, holder) is { } node)
             {
                 int rank = !ignorePin && node.AgentId == lease.PreferredAgent ? 0
-                    : holder == lease.Replicas.Preferred ? 1
-                    : node.Incarnation == lease.Holder ? 2 : 3;
+                    : node.AgentId == view.BalancedAgentOf(lease) ? 1
+                    : holder == lease.Replicas.Preferred ? 2
+                    : node.Incarnation == lease.Holder ? 3 : 4;
                 (best, bestRank) = rank < bestRank ? (node, rank) : (best, bestRank);
             }
         }

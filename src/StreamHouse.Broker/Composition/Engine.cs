@@ -29,6 +29,7 @@ internal sealed class Engine
         (Monitor, Server) = ComposeReports();
         Recovery = core.Ports.Exports is { } exports ? new RecoveryParts(core, parts, exports) : null;
         Links = new LinkParts(core, parts, Recovery?.Admin);
+        Balance = new BalanceParts(core, parts, static () => null);
     }
 
     public CoreParts Core { get; }
@@ -53,6 +54,8 @@ internal sealed class Engine
     public RecoveryParts? Recovery { get; }
 
     public LinkParts Links { get; }
+
+    public BalanceParts Balance { get; }
 
     private TransactionCoordinator ComposeTransactions()
     {

@@ -54,7 +54,7 @@ internal sealed class FleetParts
             AgentId = me.AgentId, AgentGroup = me.AgentGroup, Zones = fleet.Zones, Follower = follower, Witness = guard.Witness,
             Topics = ComposeTopics(fleet, writes.Led, settings),
             Cluster = new LocalCluster(follower, Member, admin, settings) { Replicas = Quorums.Admin },
-            Survey = Quorums.Survey,
+            Survey = Quorums.Survey, FollowedBytes = Quorums.FollowedBytes,
             Health = new HealthMonitor(
                 ports, fleet.Access.CheckAsync, core.Storage, core.Memory, core.Catalog, agents,
                 () => follower.View.Find(core.Leadership.Incarnation))

@@ -33,11 +33,15 @@ internal sealed class QuorumParts
             ReplicaPlanner planner = new(ports.Metadata, cluster, Rules, options, announce, ports.Clock, logger);
             Keeper = new QuorumKeeper(services, table, planner, fleet.Session, announce, stop);
         }
+        FollowedBytes = () => table?.FollowedBytes ?? 0;
         Survey = new ReplicaSurvey(table, ports.PeerCalls, groups => TailUploads.Start(led, uploads.Local, groups));
         Admin = new ReplicaAdmin(ports.Metadata, cluster, Rules, Survey, table, announce, ports.Clock, logger);
     }
 
     public ReplicaRules Rules { get; }
+
+    /// <inheritdoc cref="ReplicaTable.FollowedBytes"/>
+    public Func<long> FollowedBytes { get; }
 
     public ReplicaSurvey Survey { get; }
 

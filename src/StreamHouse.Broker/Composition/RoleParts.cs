@@ -56,4 +56,7 @@ internal sealed record RoleParts
 
     /// <summary>Answers the questions of other processes about replicas. Null if there are none.</summary>
     public ReplicaSurvey? Survey { get; init; }
+
+    /// <inheritdoc cref="ReplicaTable.FollowedBytes"/>
+    public Func<long> FollowedBytes { get; init; } = static () => 0;
 }

@@ -301,7 +301,8 @@ public sealed class BrokerMetrics : IMetricSource, IDisposable
     public void Observe(ObservedMetric metric, Func<IEnumerable<Measurement<double>>> read)
     {
         (string name, string? unit, string description) = MetricGauges.Describe(metric);
-        if (metric is ObservedMetric.TopicPuts or ObservedMetric.TopicGets or ObservedMetric.RegionConflicts or ObservedMetric.LinkBytes)
+        if (metric is ObservedMetric.TopicPuts or ObservedMetric.TopicGets or ObservedMetric.RegionConflicts or ObservedMetric.LinkBytes
+            or ObservedMetric.BalancerSteps)
         {
             Meter.CreateObservableCounter(name, read, unit, description);
         }

@@ -81,6 +81,13 @@ internal static class MetricGauges
         ObservedMetric.RegionStateBytesMax => (
             "streamhouse.region.state.limit", "By", "Above this much, local writes that grow the state are refused."),
         ObservedMetric.LinkBytes => ("streamhouse.link.received", "By", "Bytes of records that were fetched from a source, by link."),
+        ObservedMetric.AgentLoad => (
+            "streamhouse.agent.load", "By/s", "Bytes a second in the partitions that this server leads or follows, by kind."),
+        ObservedMetric.HotPartitions => ("streamhouse.partitions.hot", null, "Hot partitions that this server leads."),
+        ObservedMetric.HotPartitionLoad => ("streamhouse.hot_partition.load", "By/s", "Bytes a second of a hot partition, by topic and partition."),
+        ObservedMetric.LargestKeyShare => (
+            "streamhouse.hot_partition.largest_key.ratio", null, "The largest key's share of a hot partition's bytes, from 0 to 1."),
+        ObservedMetric.BalancerSteps => ("streamhouse.balancer.steps", null, "Steps that this server has made as the balancer, by action."),
         _ => throw new ArgumentOutOfRangeException(nameof(metric), metric, "Not a metric."),
     };
 }

@@ -116,4 +116,19 @@ public enum ObservedMetric
 
     /// <summary>Bytes of records that were fetched from a source, by link.</summary>
     LinkBytes,
+
+    /// <summary>Bytes a second in the partitions that this server leads, and in those that it follows.</summary>
+    AgentLoad,
+
+    /// <summary>Hot partitions that this server leads.</summary>
+    HotPartitions,
+
+    /// <summary>Bytes a second of each hot partition.</summary>
+    HotPartitionLoad,
+
+    /// <summary>The largest key's share of each hot partition's bytes.</summary>
+    LargestKeyShare,
+
+    /// <summary>Steps that this server has made as the balancer, by action.</summary>
+    BalancerSteps,
 }

@@ -39,7 +39,7 @@ public interface ILeaseStore
     Task<IReadOnlyList<TopicPartition>> ReleaseLeasesAsync(
         Guid incarnation, IReadOnlyCollection<HeldLease> held, Guid? successor, TimeSpan reservation, CancellationToken ct);
 
-    /// <summary>Sets which agent should lead a partition if it can. Null leaves it to the assignment.</summary>
+    /// <summary>Sets which agent should lead a partition if it can. Null leaves it to the assignment. Clears the balancer's choice.</summary>
     /// <returns>False if there is no such live partition.</returns>
     Task<bool> PreferAgentAsync(TopicPartition partition, string? agentId, CancellationToken ct);
 
@@ -79,6 +79,9 @@ public sealed record Lease(
 
     /// <summary>The agent that should lead the partition if it can. Null leaves it to the assignment.</summary>
     public string? PreferredAgent { get; init; }
+
+    /// <summary>The agent that the balancer has chosen to lead the partition. Null if it has chosen none, or if there is a pin.</summary>
+    public string? BalancedAgent { get; init; }
 
     /// <summary>The transactions that are open at <see cref="EndOffset"/>.</summary>
     public IReadOnlyList<OpenTransaction> OpenTransactions { get; init; } = [];

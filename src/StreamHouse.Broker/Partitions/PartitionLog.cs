@@ -30,6 +30,9 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, F
     /// <summary>See <see cref="PartitionStatus.FirstOpenOffset"/>.</summary>
     public long? FirstOpenOffset => Transactions.FirstOpenBelow(HighWatermark);
 
+    /// <summary>The end of the manifest when the lease was taken.</summary>
+    public long OpenedAtOffset => lease.EndOffset;
+
     /// <summary>First readable offset.</summary>
     public long Start { get; private set; } = lease.LogStartOffset;
 
@@ -47,6 +50,9 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, F
 
     /// <summary>End of the records whose producers did not wait until they were durable. May be above <see cref="HighWatermark"/>.</summary>
     public long AnsweredEarlyEnd { get; set; }
+
+    /// <summary>The bytes of all batches that were appended here, and have become visible.</summary>
+    public long ShownBytes { get; private set; }
 
     /// <summary>Callers that wait for <see cref="HighWatermark"/>.</summary>
     public OffsetWaiters VisibleWaiters { get; } = new();
@@ -83,6 +89,7 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, F
     {
         Invariant.Check(end >= HighWatermark, "Readers never lose records that they have seen.", latch);
         HighWatermark = end;
+        ShownBytes += bytes;
         CheckMarks();
         foreach (FetchWaiter waiter in _waiters)
         {

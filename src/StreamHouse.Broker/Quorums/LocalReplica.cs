@@ -16,6 +16,9 @@ internal sealed class LocalReplica(ReplicaLabel label, TimeProvider clock) : IRe
 
     public IReplica Raft { get; set; } = null!;
 
+    /// <summary>Called with the size of each batch that it takes from another leader. Must be short.</summary>
+    public Action<int>? Followed { get; init; }
+
     /// <summary>Wakes the replica's <see cref="ReplicaDriver"/>.</summary>
     public AsyncSignal Changed { get; } = new(clock);
 
@@ -85,6 +88,10 @@ internal sealed class LocalReplica(ReplicaLabel label, TimeProvider clock) : IRe
         else if (decoded.Kind == TailEntryKind.Open)
         {
             Changed.Set();
+        }
+        else if (decoded.Kind == TailEntryKind.Batch && isApplied)
+        {
+            Followed?.Invoke(decoded.Batch.Length);
         }
     }
 

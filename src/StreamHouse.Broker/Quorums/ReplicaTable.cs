@@ -17,9 +17,13 @@ internal sealed class ReplicaTable(QuorumServices services, IReplicaStore store)
     private readonly Dictionary<long, ReplicaLabel> _tombstones = [];
     private readonly HashSet<TopicId> _unknownTopics = [];
     private ClusterView _followed = ClusterView.Unknown;
+    private long _followedBytes;
 
     /// <summary>This server's holder. 0 before <see cref="Start"/>.</summary>
     public int Holder { get; private set; }
+
+    /// <summary>The bytes that the replicas have taken from other leaders.</summary>
+    public long FollowedBytes => Interlocked.Read(ref _followedBytes);
 
     public IEnumerable<ReplicaDriver> All => _running.Select(static r => r.Value.Driver);
 
@@ -155,7 +159,7 @@ internal sealed class ReplicaTable(QuorumServices services, IReplicaStore store)
 
     private void Run(ReplicaLabel label, IReadOnlyList<ReplicaKey> founders)
     {
-        LocalReplica replica = new(label, services.Clock);
+        LocalReplica replica = new(label, services.Clock) { Followed = bytes => Interlocked.Add(ref _followedBytes, bytes) };
         replica.Raft = services.Host.Run(label, founders, replica);
         ReplicaDriver driver = new(replica, new ReplicaKey(Holder, label.Number), services, group => Find(group)?.Replica);
         _tombstones.Remove(label.Group);

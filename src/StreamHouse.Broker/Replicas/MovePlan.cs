@@ -57,7 +57,9 @@ internal static class MovePlan
         List<Lease> rows = [.. view.Leases.Where(row => row.Replicas is not null).OrderBy(row => row.GroupId)];
         Dictionary<int, int> moves = rows.Select(row => row.Replicas!).Where(r => r.Step != MoveStep.None)
             .SelectMany(r => r.WantedHolders().Except(r.Previous).Concat(r.Leaving.Select(key => key.Holder))).CountBy(h => h).ToDictionary();
-        rows.RemoveAll(row => row.Replicas is not { IsPinned: false, Lagging: [] } || !row.Replicas.IsSettled());
+
+        // The balancer's rows stay. Otherwise the two plans would undo each other for ever.
+        rows.RemoveAll(row => row.Replicas is not { IsPinned: false, Lagging: [] } || !row.Replicas.IsSettled() || view.BalancedAgentOf(row) is not null);
         int[] active = [.. view.Holders.Where(h => h.State == HolderState.Active).Select(h => h.Id)];
         double loadMin = ShareMin * active.Sum(placement.LoadOf) / active.Length;
         List<ReplicaChange> changes = [];

@@ -10,6 +10,12 @@ namespace StreamHouse.Contracts.Cluster;
 /// </summary>
 public sealed class ClusterSettings
 {
+    /// <summary>The name of the setting <see cref="BalancesLoad"/>.</summary>
+    public const string BalanceName = "balance";
+
+    /// <summary>The value that turns the balancer on.</summary>
+    public const string BalanceByLoad = "load";
+
     private const string PartitionsName = "num.partitions";
     private const string AutoCreateName = "auto.create.topics.enable";
 
@@ -18,6 +24,7 @@ public sealed class ClusterSettings
         Values = values;
         PartitionsDefault = values.TryGetValue(PartitionsName, out string? partitions) ? int.Parse(partitions, CultureInfo.InvariantCulture) : null;
         AutoCreateTopics = values.TryGetValue(AutoCreateName, out string? isOn) ? bool.Parse(isOn) : null;
+        BalancesLoad = values.GetValueOrDefault(BalanceName) == BalanceByLoad;
     }
 
     /// <summary>No settings.</summary>
@@ -28,6 +35,7 @@ public sealed class ClusterSettings
     {
         [PartitionsName] = "Number of partitions of a new topic, if the request does not say it: 1 to 100000.",
         [AutoCreateName] = "Whether the first use of a topic by a Kafka client creates it: true or false.",
+        [BalanceName] = "Whether the balancer moves partitions away from overloaded agents: load or off.",
     };
 
     /// <summary>The values by name. Settings that are not set are missing.</summary>
@@ -38,6 +46,9 @@ public sealed class ClusterSettings
 
     /// <summary><c>auto.create.topics.enable</c>, or null.</summary>
     public bool? AutoCreateTopics { get; }
+
+    /// <summary>Whether <c>balance</c> is <c>load</c>.</summary>
+    public bool BalancesLoad { get; }
 
     /// <summary>The settings of single groups.</summary>
     public GroupSettings Groups { get; private init; } = GroupSettings.None;
@@ -102,6 +113,7 @@ public sealed class ClusterSettings
     {
         PartitionsName => int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out int number) && number is >= 1 and <= 100_000
             ? number.ToString(CultureInfo.InvariantCulture) : null,
+        BalanceName => value.ToUpperInvariant() switch { "LOAD" => BalanceByLoad, "OFF" => "off", _ => null },
         _ => bool.TryParse(value, out bool isOn) ? (isOn ? "true" : "false") : null,
     };
 }

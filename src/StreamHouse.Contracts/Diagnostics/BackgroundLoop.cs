@@ -95,4 +95,10 @@ public enum BackgroundLoop
 
     /// <summary>Follows other clusters, for mirrors and active-active topics.</summary>
     Links,
+
+    /// <summary>Measures and reports the loads of partitions.</summary>
+    LoadReports,
+
+    /// <summary>Relieves overloaded agents, and splits hot topics.</summary>
+    Balancer,
 }

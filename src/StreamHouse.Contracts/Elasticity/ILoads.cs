@@ -23,14 +23,21 @@ public sealed record LoadReport(long HotBytesPerSecond, IReadOnlyList<AgentLoad>
 /// <param name="BytesPerSecond">The total, including <paramref name="FollowedBytesPerSecond"/>.</param>
 /// <param name="FollowedBytesPerSecond">What its replicas take from other leaders.</param>
 /// <param name="ReportedAt">The end of the measured time.</param>
-public sealed record AgentLoad(string Agent, long BytesPerSecond, long FollowedBytesPerSecond, DateTimeOffset ReportedAt);
+public sealed record AgentLoad(string Agent, long BytesPerSecond, long FollowedBytesPerSecond, DateTimeOffset ReportedAt)
+{
+    /// <summary>What a followed byte counts for the balancer. The leader also sends the byte to followers and readers, and uploads it.</summary>
+    public const double FollowedWeight = 0.5;
+
+    /// <summary>The load that the balancer evens out, with <see cref="FollowedWeight"/>.</summary>
+    public long WeightedBytesPerSecond => BytesPerSecond - (long)(FollowedBytesPerSecond * (1 - FollowedWeight));
+}
 
 /// <summary>The bytes that are appended to a partition.</summary>
 /// <param name="Partition">The partition.</param>
 /// <param name="Agent">Its leader.</param>
 /// <param name="BytesPerSecond">The rate.</param>
 /// <param name="HotSince">Since when it is hot. Null if it is not.</param>
-/// <param name="LargestKeyShare">The largest key's share of the bytes, 0 to 1. Null unless the partition is hot, and keys were sampled.</param>
+/// <param name="LargestKeyShare">The largest key's share of the bytes, 0 to 1. 0 without keys. Null unless the partition is hot, and was sampled.</param>
 public sealed record PartitionLoad(NamedPartition Partition, string Agent, long BytesPerSecond, DateTimeOffset? HotSince, double? LargestKeyShare);
 
 /// <summary>What a step of the balancer changes.</summary>

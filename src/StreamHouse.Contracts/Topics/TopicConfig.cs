@@ -50,6 +50,9 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
     /// <summary>The name of the setting <see cref="Regions"/>.</summary>
     public const string RegionsName = "streamhouse.regions";
 
+    /// <summary>The name of the setting <see cref="SplitPartitionsMax"/>.</summary>
+    public const string SplitPartitionsMaxName = "streamhouse.split.max.partitions";
+
     internal const string AgentGroupName = "streamhouse.agent.group";
 
     private TopicConfig(ImmutableSortedDictionary<string, string> overrides)
@@ -62,6 +65,7 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
         Merge = Enum.Parse<MergeKind>(this[MergeName], ignoreCase: true);
         Regions = [.. TopicSetting.Items(this[RegionsName].ToLowerInvariant()).Order(StringComparer.Ordinal)];
         Partitioner = KeyPartitioner.FindHash(this[PartitionerName]) ?? KeyHash.Murmur2;
+        SplitPartitionsMax = (int)Number(SplitPartitionsMaxName);
         RetentionMs = Number("retention.ms");
         RetentionBytes = Number("retention.bytes");
         DeleteRetentionMs = Number("delete.retention.ms");
@@ -112,6 +116,9 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
 
     /// <summary><c>streamhouse.partitioner</c>: how keys map to partitions, unless the producer chooses.</summary>
     public KeyHash Partitioner { get; }
+
+    /// <summary><c>streamhouse.split.max.partitions</c>: the most partitions that automatic splits may give the topic; 0 for no such splits.</summary>
+    public int SplitPartitionsMax { get; }
 
     /// <summary><c>retention.ms</c>: age in milliseconds after which records may be deleted; -1 keeps them forever.</summary>
     public long RetentionMs { get; }

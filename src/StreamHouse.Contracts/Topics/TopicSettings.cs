@@ -128,6 +128,10 @@ public static class TopicSettings
         },
         new("streamhouse.regions", Text, "", "The regions of an active-active topic, separated by commas. Each other one needs a link."),
         new("streamhouse.sealed", Flag, "false", "Refuses all records. A planned promotion sets it at the source."),
+        new("streamhouse.split.max.partitions", Int, "0", "A topic with a hot partition is split by itself, up to this many partitions. 0 for never.")
+        {
+            Min = 0, Max = 100_000,
+        },
         NoEffect("unclean.leader.election.enable", Flag, "false", 0, "Only an operator can give up records.", "unclean.leader.election.enable"),
     ];
 

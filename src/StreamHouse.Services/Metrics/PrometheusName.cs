@@ -37,6 +37,7 @@ internal static class PrometheusName
         null or "" or "1" => "",
         "s" => "_seconds",
         "By" => "_bytes",
+        "By/s" => "_bytes_per_second",
         _ when unit[0] == '{' => "",
         _ => "_" + Clean(unit),
     };

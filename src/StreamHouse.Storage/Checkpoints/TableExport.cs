@@ -16,7 +16,10 @@ internal sealed class TableExport(SnapshotReader read, Guid hold, RecoveryKey? k
 
     // These describe running servers and their disks, or are only statistics.
     private static readonly string[] LeftOut =
-        ["sessions", "maintenance", "topic_usage", "usage_reports", "holds", "raft_cluster", "raft_nodes", "object_copies", "control_objects"];
+    [
+        "sessions", "maintenance", "topic_usage", "usage_reports", "holds", "raft_cluster", "raft_nodes", "object_copies", "control_objects",
+        "balance_steps",
+    ];
 
     private readonly PartSpool _spool = new();
 

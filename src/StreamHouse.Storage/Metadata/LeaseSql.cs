@@ -10,7 +10,7 @@ internal static class LeaseSql
 {
     private const string Columns =
         "topic_id, partition, group_id, epoch, holder, node_log, end_offset, log_start_offset, successor, preferred_agent, "
-        + "open_transactions, aborted_end_offset, verdicts, replicas, raft_term, gate, gate_turn";
+        + "open_transactions, aborted_end_offset, verdicts, replicas, raft_term, gate, gate_turn, balanced_agent";
 
     private const string LiveTopic = "topic_id IN (SELECT id FROM topics WHERE deleted_at IS NULL)";
 
@@ -35,7 +35,7 @@ internal static class LeaseSql
     private const string WithTopic =
         """
         SELECT l.topic_id, l.partition, l.group_id, l.epoch, l.holder, l.node_log, l.end_offset, l.log_start_offset, l.successor, l.preferred_agent,
-               l.open_transactions, l.aborted_end_offset, l.verdicts, l.replicas, l.raft_term, l.gate, l.gate_turn, t.deleted_at
+               l.open_transactions, l.aborted_end_offset, l.verdicts, l.replicas, l.raft_term, l.gate, l.gate_turn, l.balanced_agent, t.deleted_at
           FROM partition_leases l JOIN topics t ON t.id = l.topic_id
         """;
 
@@ -136,7 +136,10 @@ internal static class LeaseSql
 
     public static bool Prefer(SqlSession session, TopicPartition partition, string? agentId) =>
         session.Execute(
-            $"UPDATE partition_leases SET preferred_agent = @agent, changed = @version WHERE topic_id = @topic AND partition = @partition AND {LiveTopic}",
+            $"""
+            UPDATE partition_leases SET preferred_agent = @agent, balanced_agent = NULL, changed = @version
+             WHERE topic_id = @topic AND partition = @partition AND {LiveTopic}
+            """,
             ("@agent", agentId), ("@version", ClusterVersion.Raise(session)), ("@topic", partition.Topic.Value),
             ("@partition", partition.Partition)) == 1;
 
@@ -169,7 +172,7 @@ internal static class LeaseSql
         return true;
     }
 
-    private static Lease Any(SqlRow row) => Map(row, deleted: !row.IsNull(17));
+    private static Lease Any(SqlRow row) => Map(row, deleted: !row.IsNull(18));
 
     private static Lease Live(SqlRow row) => Map(row, deleted: false);
 
@@ -180,7 +183,7 @@ internal static class LeaseSql
         Successor = row.GuidOrNull(8), PreferredAgent = row.TextOrNull(9),
         OpenTransactions = PartitionTransactionSql.Parse(row.Text(10)), AbortedEndOffset = row.Long(11), Verdicts = CutSql.Parse(row.TextOrNull(12)),
         Replicas = ReplicaSql.Parse(row.TextOrNull(13)),
-        Term = row.Long(14), Gate = (WriteGate)row.Int(15), GateTurn = row.Long(16),
+        Term = row.Long(14), Gate = (WriteGate)row.Int(15), GateTurn = row.Long(16), BalancedAgent = row.TextOrNull(17),
     };
 
     // A lease is free if it has no holder or its holder's session has ended, and if it is not reserved for another process.

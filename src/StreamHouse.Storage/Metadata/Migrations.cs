@@ -14,7 +14,7 @@ internal static class Migrations
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
         DeletedObjects, Merging, SessionFaults, Usage, References, Access, PartitionTransactions,
         TransactionalIds, Compaction, OffsetTurns, Owner, Repairs, ImplicitTransactions, BrokerIds, RaftClusters, Quorums, Checkpoints,
-        Regions, Splits,
+        Regions, Splits, Balancing,
     ];
 
     /// <summary>The schema version of this program.</summary>
@@ -33,7 +33,7 @@ internal static class Migrations
     public static int WithRegions => Array.IndexOf(Steps, Regions) + 1;
 
     /// <summary>The first version with split topics, the balancer and cold servers.</summary>
-    public static int WithElasticity => Array.IndexOf(Steps, Splits) + 1;
+    public static int WithElasticity => Array.IndexOf(Steps, Balancing) + 1;
 
     /// <summary>The tables of the current schema.</summary>
     public static string[] TableNames(SqlDialect dialect) =>
@@ -581,6 +581,30 @@ internal static class Migrations
             split_offset bigint,
             opened_at    bigint,
             PRIMARY KEY (topic_id, partition))
+        """,
+    ];
+
+    // See BalanceSql. "action" is a BalanceAction.
+    private static string[] Balancing(SqlDialect d) =>
+    [
+        "ALTER TABLE sessions ADD COLUMN load_report text",
+        "ALTER TABLE sessions ADD COLUMN load_reported_at bigint",
+        "ALTER TABLE partition_leases ADD COLUMN balanced_agent text",
+        $"""
+        CREATE TABLE balance_steps (
+            agent_group      text NOT NULL,
+            number           bigint NOT NULL,
+            action           integer NOT NULL,
+            topic_id         {d.UuidType} NOT NULL,
+            partition        integer NOT NULL,
+            topic_name       text NOT NULL,
+            from_agent       text NOT NULL,
+            to_agent         text,
+            bytes_per_second bigint NOT NULL,
+            reason           text NOT NULL,
+            refusal          text,
+            made_at          bigint NOT NULL,
+            PRIMARY KEY (agent_group, number))
         """,
     ];
 }

@@ -8,7 +8,7 @@ internal static class SettingSql
 
     public static int Change(SqlSession session, IReadOnlyDictionary<string, string?> changes)
     {
-        ClusterVersion.Raise(session);
+        long version = ClusterVersion.Raise(session);
         foreach ((string name, string? value) in changes)
         {
             session.Execute("DELETE FROM cluster_settings WHERE name = @name", ("@name", name));
@@ -16,6 +16,7 @@ internal static class SettingSql
             {
                 session.Execute("INSERT INTO cluster_settings (name, value) VALUES (@name, @value)", ("@name", name), ("@value", value));
             }
+            BalanceSql.FollowSetting(session, name, value, version);
         }
         return changes.Count;
     }

@@ -150,7 +150,8 @@ public static class FleetMigration
     internal static void ForgetUnifiedServer(SqlSession fleet) => fleet.ExecuteOnce(
         """
         UPDATE topics SET durability = 'object' WHERE durability = 'local';
-        UPDATE partition_leases SET holder = NULL, node_log = NULL, successor = NULL, reserved_until = NULL, preferred_agent = NULL;
+        UPDATE partition_leases SET holder = NULL, node_log = NULL, successor = NULL, reserved_until = NULL, preferred_agent = NULL,
+               balanced_agent = NULL;
         DELETE FROM deleted_groups;
         DELETE FROM sessions;
         DELETE FROM agents;

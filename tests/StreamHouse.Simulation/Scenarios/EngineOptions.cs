@@ -1,4 +1,5 @@
 using StreamHouse.Broker;
+using StreamHouse.Broker.Balancing;
 using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Merging;
 using StreamHouse.Broker.NodeLogs;
@@ -27,6 +28,7 @@ internal static class EngineOptions
         {
             Interval = TimeSpan.FromSeconds(15), ObjectsMin = 8, ObjectsMax = 40, MergedSlicesMax = 4, MemoryBytesMax = 256 << 10,
         },
+        Balance = new BalanceOptions { ReportInterval = TimeSpan.Zero },
         Lifecycle = new LifecycleOptions
         {
             RetentionInterval = TimeSpan.FromSeconds(10),
