@@ -1,4 +1,5 @@
 using StreamHouse.Broker;
+using StreamHouse.Broker.Balancing;
 using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Compaction;
@@ -47,6 +48,7 @@ internal static class CoreSettings
         OptionSection.Of<BrokerOptions>("Broker"),
         OptionSection.Of<TopicOptions>("Topics"),
         OptionSection.Of<QuorumOptions>("Quorum"),
+        OptionSection.Of<BalanceOptions>("Balance"),
         OptionSection.Of<GroupOptions>("Groups"),
         OptionSection.Of<TransactionOptions>("Transactions"),
         OptionSection.Of<MetricsOptions>("Metrics"),

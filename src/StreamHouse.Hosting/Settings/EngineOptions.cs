@@ -1,4 +1,5 @@
 using StreamHouse.Broker;
+using StreamHouse.Broker.Balancing;
 using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Compaction;
 using StreamHouse.Broker.Groups;
@@ -32,6 +33,7 @@ internal static class EngineOptions
         Fetch = settings.Get<FetchOptions>(),
         Topics = settings.Get<TopicOptions>(),
         Quorum = settings.Get<QuorumOptions>(),
+        Balance = settings.Get<BalanceOptions>(),
         Groups = settings.Get<GroupOptions>(),
         Transactions = settings.Get<TransactionOptions>(),
         Merging = settings.Get<MergeOptions>(),
