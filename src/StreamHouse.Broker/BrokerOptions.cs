@@ -110,6 +110,9 @@ public sealed record BrokerOptions
     /// <summary>Loads, hot partitions and the balancer.</summary>
     public BalanceOptions Balance { get; init; } = new();
 
+    /// <summary>Splits of topics.</summary>
+    public SplitOptions Splits { get; init; } = new();
+
     /// <summary>What front ends report to clients.</summary>
     public ServerLimits Limits => new()
     {

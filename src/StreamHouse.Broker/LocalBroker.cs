@@ -68,6 +68,9 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
     /// <inheritdoc/>
     public ILoads Loads => Engine.Balance.Admin;
 
+    /// <inheritdoc/>
+    public ISplits Splits => Engine.Splits;
+
     /// <summary>Measures load, lag and usage.</summary>
     public EngineMonitor Monitor => Engine.Monitor;
 
@@ -154,6 +157,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         StopSteps steps = new(_core.Logger<LocalBroker>());
         await steps.DisposeAsync("the balancer", Engine.Balance);
         await steps.DisposeAsync("links", Engine.Links.Keeper);
+        await steps.DisposeAsync("splits", Engine.Splitting.Keeper);
         await steps.DisposeAsync("checkpoints", Engine.Recovery?.Keeper);
         await steps.DisposeAsync("transactions", Engine.Coordinator);
         await steps.DisposeAsync("consumer groups", (IAsyncDisposable)Groups);
@@ -222,6 +226,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         Engine.Coordinator.Start();
         Engine.Links.Keeper.Start();
         Engine.Balance.Start();
+        Engine.Splitting.Keeper.Start(_core.Loops);
         if (_role.Leader?.Lifecycle is { } lifecycle)
         {
             Engine.Recovery?.Keeper.Start(_core.Loops, lifecycle.TryHoldAsync);

@@ -200,6 +200,9 @@ public enum StreamHouseErrorCode
     /// <summary>The source of a link is away, refuses, or answers nonsense. The message says which.</summary>
     LinkFailed = 64,
 
+    /// <summary>A split has moved the record's key out of the partition that was chosen for it. Nothing was written.</summary>
+    KeyMoved = 65,
+
     /// <summary>The server is unreachable, or the connection broke. The outcome of a request in flight is unknown.</summary>
     Unavailable = 100,
 

@@ -14,7 +14,18 @@ public sealed record TopicInfo(
 {
     /// <summary>The number of replicas of the first partition. Null unless the topic has <see cref="RecordDurability.Quorum"/>.</summary>
     public int? ReplicationFactor { get; init; }
+
+    /// <summary>The partitions that splits have added, in their order. Empty if the topic was never split.</summary>
+    public IReadOnlyList<ChildPartitionInfo> Children { get; init; } = [];
 }
+
+/// <summary>A partition that a split has added. It has the newer records of keys that were in its parent.</summary>
+/// <param name="Partition">The child's number.</param>
+/// <param name="Parent">The parent's number.</param>
+/// <param name="SplitOffset">The parent has none of the child's keys at or after this offset. Null while the split is running.</param>
+/// <param name="StartedAt">When the split began.</param>
+/// <param name="OpenedAt">When the child began to take records. Null while the split is running.</param>
+public sealed record ChildPartitionInfo(int Partition, int Parent, long? SplitOffset, DateTimeOffset StartedAt, DateTimeOffset? OpenedAt);
 
 /// <summary>A topic with its effective settings and the state of its partitions.</summary>
 /// <param name="Topic">The topic.</param>

@@ -199,6 +199,9 @@ public enum BrokerErrorCode
 
     /// <summary>The source of a link is away, refuses, or answers nonsense. The message says which.</summary>
     LinkFailed,
+
+    /// <summary>A split has moved a key of the batch to another partition. Nothing was written. Kafka's 87.</summary>
+    KeyMoved,
 }
 
 /// <summary>Properties of error codes that are the same for every front end.</summary>
@@ -227,7 +230,7 @@ public static class BrokerErrorCodes
             or BrokerErrorCode.UnknownUser or BrokerErrorCode.UserAlreadyExists or BrokerErrorCode.InvalidTransactionState
             or BrokerErrorCode.InvalidReplicationFactor or BrokerErrorCode.InvalidReplicaAssignment or BrokerErrorCode.NoMoveInProgress
             or BrokerErrorCode.ElectionNotNeeded or BrokerErrorCode.PreferredLeaderUnavailable or BrokerErrorCode.NoCheckpoint
-            or BrokerErrorCode.TopicReadOnly or BrokerErrorCode.UnknownMirror => false,
+            or BrokerErrorCode.TopicReadOnly or BrokerErrorCode.UnknownMirror or BrokerErrorCode.KeyMoved => false,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),
     };
 }

@@ -68,6 +68,7 @@ internal static class KafkaErrors
         BrokerErrorCode.PreferredLeaderUnavailable => KafkaErrorCode.PreferredLeaderNotAvailable,
         BrokerErrorCode.NoCheckpoint or BrokerErrorCode.UnknownMirror => KafkaErrorCode.ResourceNotFound,
         BrokerErrorCode.TopicReadOnly => KafkaErrorCode.PolicyViolation,
+        BrokerErrorCode.KeyMoved => KafkaErrorCode.InvalidRecord,
         BrokerErrorCode.LinkFailed => KafkaErrorCode.RequestTimedOut,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),
     };

@@ -62,6 +62,7 @@ internal static class KafkaFrontEnd
         };
         return new KafkaListener(endpoints, services, access, loops)
         {
+            Notices = new SplitNotices(broker.Topics, clock),
             Dismissal = new ClientDismissal(() => broker.Cluster.HasSteppedAside, clock),
             Platform = platform,
         };

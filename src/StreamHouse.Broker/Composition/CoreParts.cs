@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Convergence;
+using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Health;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Ownership;
@@ -34,6 +35,7 @@ internal sealed class CoreParts
         Barrier = new ReadBarrier(Ports.Metadata, Ports.Clock, Options.Fetch);
         Manifest = new ManifestCache(Ports.Metadata, Options.Manifest, Ports.Clock, id => Catalog.Find(id)?.Config);
         Tiered = new TieredReader(Ports.Metadata, Manifest, Segments, Damaged, Barrier);
+        Judge = new ChildJudge(Ports.Metadata, Catalog, Options.Splits.FirstCommitWait);
         Slices = new NewSlices(Ports.Clock);
         Owner = new OwnerWatch(Start.ClusterId, Ports.Objects, Storage.Objects, Start.Guard, Start.Milestones, id => Catalog.Find(id) is not null);
         NodeLog.SpaceChanged += Memory.WakeWaiters;
@@ -56,6 +58,8 @@ internal sealed class CoreParts
     public TailMemory Memory { get; }
 
     public TopicCatalog Catalog { get; }
+
+    public ChildJudge Judge { get; }
 
     public TopicGate TopicGate { get; } = new();
 

@@ -6,6 +6,7 @@ using StreamHouse.Broker.Topics;
 using StreamHouse.Broker.Transactions;
 using StreamHouse.Broker.Uploads;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
@@ -29,7 +30,8 @@ internal sealed class Engine
         (Monitor, Server) = ComposeReports();
         Recovery = core.Ports.Exports is { } exports ? new RecoveryParts(core, parts, exports) : null;
         Links = new LinkParts(core, parts, Recovery?.Admin);
-        Balance = new BalanceParts(core, parts, static () => null);
+        Splitting = new SplitParts(core, parts);
+        Balance = new BalanceParts(core, parts, () => Splits);
     }
 
     public CoreParts Core { get; }
@@ -56,6 +58,10 @@ internal sealed class Engine
     public LinkParts Links { get; }
 
     public BalanceParts Balance { get; }
+
+    public SplitParts Splitting { get; }
+
+    public ISplits Splits => Splitting.Admin;
 
     private TransactionCoordinator ComposeTransactions()
     {

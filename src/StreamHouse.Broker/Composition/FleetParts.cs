@@ -84,6 +84,7 @@ internal sealed class FleetParts
             new GroupStore(groups, lease), space, core.Catalog, ports.Clock, ports.Random, ports.Metrics, core.Logger<GroupCoordinator>())
         {
             IsOfThisLog = reads.IsOfThisLogAsync,
+            Judge = core.Judge,
         };
     }
 
@@ -103,6 +104,7 @@ internal sealed class FleetParts
     private TopicAdmin ComposeTopics(FleetBase fleet, LedPartitions led, SettingsKeeper settings)
     {
         (CoreParts core, BrokerPorts ports) = (fleet.Core, fleet.Core.Ports);
+        TopicAnnouncer? announcer = ports.PeerCalls is { } peers ? new(peers, fleet.Follower, fleet.Membership) : null;
         return new TopicAdmin(
             ports.Metadata, core.Catalog, led, core.Options.Topics, settings, core.Leadership, fleet.Follower, ports.Random, ports.Clock,
             ports.Metrics, core.Loops, core.TopicGate, fleet.Access.CheckTakenAsync)
@@ -111,7 +113,8 @@ internal sealed class FleetParts
             Regions = core.Regions,
             AwaitLeaders = topic =>
                 DurabilityRules.Of(topic.Durability).IsReplicated ? Quorums.Admin.AwaitFoundingAsync(topic) : Member.AwaitLeadersAsync(topic),
-            Announce = ports.PeerCalls is { } peers ? new TopicAnnouncer(peers, fleet.Follower, fleet.Membership).AnnounceAsync : null,
+            Announce = announcer is null ? null : announcer.AnnounceAsync,
+            AnnounceToAll = announcer is null ? null : announcer.AnnounceToAllAsync,
         };
     }
 }

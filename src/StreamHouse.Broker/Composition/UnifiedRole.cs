@@ -98,6 +98,7 @@ internal sealed class UnifiedRole : IRole
             _core.Logger<GroupCoordinator>(), () => _settings.Current.Groups, _core.Latch)
         {
             IsOfThisLog = reads.IsOfThisLogAsync,
+            Judge = _core.Judge,
         };
         if (_core.Start.Milestones.LastSeen is { } lastSeen)
         {

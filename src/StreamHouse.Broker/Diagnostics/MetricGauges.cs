@@ -75,6 +75,8 @@ internal static class MetricGauges
             "streamhouse.region.lag", "s", "Time since an active-active topic last had everything of another region."),
         ObservedMetric.RegionPartitions => (
             "streamhouse.region.partitions", null, "Active-active partitions that this server leads, by topic, link and state."),
+        ObservedMetric.ClosedChildren => (
+            "streamhouse.split.closed_partitions", "{partition}", "Partitions that a running split has added and not opened yet."),
         ObservedMetric.RegionConflicts => (
             "streamhouse.region.conflicts", null, "Records of other regions that were concurrent with the state of their key."),
         ObservedMetric.RegionStateBytes => ("streamhouse.region.state", "By", "Memory for the keys of active-active topics."),

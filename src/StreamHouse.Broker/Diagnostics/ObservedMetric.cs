@@ -108,6 +108,9 @@ public enum ObservedMetric
     /// <summary>Records of other regions that were concurrent with the state of their key.</summary>
     RegionConflicts,
 
+    /// <summary>Partitions that a running split has added and not opened, by topic.</summary>
+    ClosedChildren,
+
     /// <summary>Memory for the keys of active-active topics.</summary>
     RegionStateBytes,
 

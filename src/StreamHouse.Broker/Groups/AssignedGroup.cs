@@ -26,6 +26,7 @@ internal sealed class AssignedGroup(string name, int epoch, int targetEpoch, Gro
     private readonly Dictionary<string, AssignedMember> _byInstance = new(StringComparer.Ordinal);
     private long _partitionBytes;
     private long _topicsVersion = -1;
+    private long _childrenVersion = -1;
     private int _starvedEpoch;
 
     public int Epoch { get; private set; } = epoch;
@@ -152,11 +153,11 @@ internal sealed class AssignedGroup(string name, int epoch, int targetEpoch, Gro
     public void UpdateTargets()
     {
         long version = services.Topics.Version;
-        if (Epoch == TargetEpoch && version == _topicsVersion)
+        if (Epoch == TargetEpoch && version == _topicsVersion && services.Children.Version == _childrenVersion)
         {
             return;
         }
-        _topicsVersion = version;
+        (_topicsVersion, _childrenVersion) = (version, services.Children.Version);
         Dictionary<string, TopicDescription> topics = TopicsWith(Subscription.None);
         if (Epoch == TargetEpoch)
         {
@@ -180,6 +181,12 @@ internal sealed class AssignedGroup(string name, int epoch, int targetEpoch, Gro
         }
         _partitionBytes = bytes;
         Assignors.Assign(_members, topics.GetValueOrDefault);
+        if (topics.Values.Any(t => t.Splits is not null))
+        {
+            Predicate<TopicPartition> isReadable = ReadableOf(topics);
+            _members.ForEach(m => m.Target = Array.FindAll(m.Target, isReadable));
+            services.Children.Expire();
+        }
         TargetEpoch = Epoch;
         HasChanged = true;
         services.Metrics.GroupRebalanced();
@@ -240,6 +247,13 @@ internal sealed class AssignedGroup(string name, int epoch, int targetEpoch, Gro
     private bool TargetsCover(Dictionary<string, TopicDescription> topics)
     {
         Dictionary<TopicId, int> targeted = _members.SelectMany(m => m.Target).CountBy(p => p.Topic).ToDictionary();
-        return targeted.Count == topics.Count && topics.Values.All(t => targeted.GetValueOrDefault(t.Id) == t.Partitions);
+        return targeted.Count == topics.Count && topics.Values.All(t => targeted.GetValueOrDefault(t.Id) == services.Children.CountReadable(t))
+            && ReadableOf(topics) is var isReadable && _members.TrueForAll(m => Array.TrueForAll(m.Target, isReadable));
+    }
+
+    private Predicate<TopicPartition> ReadableOf(Dictionary<string, TopicDescription> topics)
+    {
+        Dictionary<TopicId, TopicDescription> split = topics.Values.Where(t => t.Splits is not null).ToDictionary(t => t.Id);
+        return p => !split.TryGetValue(p.Topic, out TopicDescription? topic) || !services.Children.Waits(topic, p.Partition);
     }
 }

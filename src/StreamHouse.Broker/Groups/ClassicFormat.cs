@@ -6,6 +6,9 @@ namespace StreamHouse.Broker.Groups;
 /// <summary>Translates between the server's partitions and the bytes of classic consumers, which know topics by name.</summary>
 internal static class ClassicFormat
 {
+    /// <summary>The assignor of Kafka Streams.</summary>
+    public const string StreamsProtocol = "stream";
+
     /// <summary>Reads a member's subscription, if the server's assignor can replace the member's own assignor.</summary>
     /// <returns>Null if the bytes are not those of a consumer, or if a custom assignor exchanges data of its own (Kafka Streams).</returns>
     public static ConsumerSubscription? Read(GroupProtocol protocol, ReadOnlySpan<byte> assignment)

@@ -12,7 +12,7 @@ namespace StreamHouse.Broker.Groups;
 /// <see cref="Rebalance"/> decide what follows. If the server assigns the partitions, <see cref="ProtocolSwitch"/> has the members instead.
 /// <see cref="Administration"/> is for tools. Safe for concurrent use.
 /// </summary>
-internal sealed class ConsumerGroup
+internal sealed partial class ConsumerGroup
 {
     private readonly Lock _lock = new();
     private readonly GroupTimers _timers;
@@ -23,6 +23,8 @@ internal sealed class ConsumerGroup
     private readonly Departures _departures;
     private readonly Sessions _sessions;
     private readonly ProtocolSwitch _protocols;
+    private readonly ChildGate _children;
+    private readonly ITopicCatalog _topics;
     private long _lookAt = long.MaxValue;
     private BrokerErrorCode _closed;
 
@@ -35,10 +37,10 @@ internal sealed class ConsumerGroup
         (_, GroupOptions options, GroupTimers timers, GroupMemory memory, IRandomSource random, BrokerMetrics metrics, ILogger logger) = services;
         Name = name;
         Number = number;
-        _timers = timers;
+        (_timers, _topics) = (timers, services.Topics);
         string shown = GroupName.Shorten(name);
         _rebalance = new Rebalance(shown, timers, memory, options, metrics, logger);
-        _protocols = new ProtocolSwitch(name, _rebalance, services);
+        _protocols = new ProtocolSwitch(name, _rebalance, services with { Children = _children = new ChildGate(services.Topics, timers) });
         _existence = new GroupExistence(name, _rebalance, _protocols, records, _lock);
         Administration = new GroupAdministration(name, _lock, _rebalance, _protocols, _existence, AfterChange);
         _admission = new Admission(name, _rebalance, options, timers, memory, random);
@@ -110,6 +112,7 @@ internal sealed class ConsumerGroup
             _existence.TakeOver(stored);
             _existence.IsKnown = true;
             _rebalance.Continue(membership);
+            _children.Adopt(Members.All.SelectMany(m => ClassicFormat.Resolve(ConsumerProtocol.ReadAssignment(m.Assignment.Span) ?? [], _topics)));
             AfterChange();
         }
     }
@@ -122,6 +125,7 @@ internal sealed class ConsumerGroup
             _existence.TakeOver(stored);
             _existence.IsKnown = true;
             _protocols.Continue(stored.Generation, assignments);
+            _children.Adopt(assignments.Members.SelectMany(m => m.Target));
             AfterChange();
         }
     }
@@ -200,7 +204,8 @@ internal sealed class ConsumerGroup
                 return new(Task.FromResult(answer));
             }
             TaskCompletionSource<SyncResult> waiting = Assignments.Wait(member!);
-            Task<BrokerException?>? saved = _assignments.TryTake(member!, request.Assignments) ? _existence.SaveGeneration() : null;
+            Task<BrokerException?>? saved =
+                _assignments.TryTake(member!, _children.Filter(_rebalance, request.Assignments)) ? _existence.SaveGeneration() : null;
             AfterChange();
             return new(
                 ct.CanBeCanceled ? AbandonedCalls.UntilCancelledAsync(waiting, () => Abandon(member!, waiting), ct) : waiting.Task,
@@ -263,6 +268,7 @@ internal sealed class ConsumerGroup
             if (error == BrokerErrorCode.None)
             {
                 commit();
+                ForgetChildrenIfEmpty();
             }
             return error;
         }
@@ -346,6 +352,7 @@ internal sealed class ConsumerGroup
         {
             return;
         }
+        FollowChildren();
         _existence.AfterChange();
         long next = Math.Min(_rebalance.NextDue, _protocols.Assigned?.NextDue ?? long.MaxValue);
         if (next < _lookAt || next == long.MaxValue)

@@ -18,6 +18,8 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
     private readonly GroupOffsets _offsets;
     private readonly GroupRecords _records;
     private readonly BrokerMetrics _metrics;
+    private readonly Func<ChildJudge, ChildReviews> _composeReviews;
+    private readonly ChildReviews? _reviews;
     private Task _expiring = Task.CompletedTask;
 
     /// <summary>Coordinates all groups.</summary>
@@ -43,6 +45,7 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
         Table = new GroupTable(store, _records, space, topics, clock, random, metrics, loops, logger);
         _offsets = new GroupOffsets(store, topics.Find, space, clock, _writes);
         _metrics = metrics;
+        _composeReviews = judge => new ChildReviews(judge, _offsets, topics, loops, _stop.Token);
         Expiry = new OffsetExpiry(store, Table, _writes, topics.Find, _options, clock, random, loops, logger);
     }
 
@@ -50,6 +53,12 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
     /// Whether the leader epoch of a committed offset can be of this cluster's log. Otherwise clients get the offset without its epoch. Null trusts all.
     /// </summary>
     public Func<GroupOffset, CancellationToken, Task<bool>>? IsOfThisLog { get; init; }
+
+    /// <summary>Decides which children of split topics a group may read. Without it, they all wait.</summary>
+    public ChildJudge Judge
+    {
+        init => _reviews = _composeReviews(value);
+    }
 
     /// <summary>The groups that clients join.</summary>
     public GroupTable Table { get; }
@@ -75,6 +84,7 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
         Table.Close(reason);
         Table.Dispose();
         await _expiring;
+        await (_reviews?.SettledAsync() ?? Task.CompletedTask);
         await _writes.SettledAsync();
         _stop.Dispose();
     }
@@ -122,6 +132,10 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
         }
         try
         {
+            if (request.Assignments.Count > 0 && _reviews is not null && !await _reviews.TryPrepareAsync(group, request.Assignments))
+            {
+                return new SyncResult { Error = BrokerErrorCode.RebalanceInProgress, Message = "The coordinator lacks new partitions. Join again." };
+            }
             SyncStep step = group.Sync(request, ct);
             if (step.Saved is { } saved)
             {
@@ -137,7 +151,7 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
 
     /// <inheritdoc/>
     public ValueTask<BrokerErrorCode> HeartbeatAsync(string group, MemberIdentity member, CancellationToken ct) =>
-        new(GroupName.IsValid(group) ? With(group, BrokerErrorCode.UnknownMember, g => g.Heartbeat(member)) : BrokerErrorCode.InvalidGroupId);
+        new(GroupName.IsValid(group) ? With(group, BrokerErrorCode.UnknownMember, g => Reviewed(g).Heartbeat(member)) : BrokerErrorCode.InvalidGroupId);
 
     /// <inheritdoc/>
     public async Task<MemberHeartbeatResult> MemberHeartbeatAsync(MemberHeartbeat request, CancellationToken ct)
@@ -155,7 +169,8 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
             try
             {
                 await (joins ? Table.LoadAsync(group) : Task.CompletedTask);
-                return await group.HeartbeatAsync(request);
+                await (joins && _reviews is not null ? _reviews.ReviewAsync(group, request.Topics ?? []) : Task.CompletedTask);
+                return await (joins ? group : Reviewed(group)).HeartbeatAsync(request);
             }
             finally
             {
@@ -341,6 +356,10 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
             Task<IReadOnlyList<BrokerErrorCode>>? commit = null;
             BrokerErrorCode error = found.TryCommit(
                 member, _offsets.PartitionsOf(offsets), transaction is not null, () => commit = _offsets.CommitAsync(group, offsets, transaction));
+            if (commit is not null && transaction is null && _reviews?.MayMatter(offsets, found) == true)
+            {
+                _reviews.ReviewIfDue(found);
+            }
             return commit ?? Task.FromResult<IReadOnlyList<BrokerErrorCode>>(GroupOffsets.All(offsets.Count, error));
         }
         finally
@@ -377,6 +396,12 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
         {
             Table.Release(found);
         }
+    }
+
+    private ConsumerGroup Reviewed(ConsumerGroup group)
+    {
+        _reviews?.ReviewIfDue(group);
+        return group;
     }
 
     private T With<T>(string group, T absent, Func<ConsumerGroup, T> use)

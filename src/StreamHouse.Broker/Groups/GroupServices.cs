@@ -13,6 +13,9 @@ internal sealed record GroupServices(
     /// <summary>Returns the present settings of single groups.</summary>
     public Func<GroupSettings> Settings { get; init; } = static () => GroupSettings.None;
 
+    /// <summary>The children of split topics that the group may read. Each group has a copy of the services with its own gate.</summary>
+    public ChildGate Children { get; init; } = new(Topics, Timers);
+
     /// <summary>The latch of the engine.</summary>
     public FailureLatch Latch { get; init; } = new();
 }

@@ -78,6 +78,9 @@ internal sealed class Rebalance(string group, GroupTimers timers, GroupMemory me
         TryCompleteJoin();
     }
 
+    /// <summary>The group may read other children of split topics than it has.</summary>
+    public void OnChildrenChanged() => Begin("a partition of a split topic is released or withdrawn");
+
     /// <summary>A client got a member id and is about to join.</summary>
     public void OnPending()
     {

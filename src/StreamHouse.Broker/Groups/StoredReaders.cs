@@ -22,4 +22,18 @@ internal static class StoredReaders
             return true;
         }
     }
+
+    /// <summary>Whether the members are those of a Kafka Streams application.</summary>
+    public static bool IsStreams(StoredMembers stored)
+    {
+        try
+        {
+            return StoredAssignments.TryRead(stored.Members) is null
+                && StoredMembership.Read(stored.Group.Group, stored.Group.ProtocolType, stored.Members).Protocol == ClassicFormat.StreamsProtocol;
+        }
+        catch (InvalidDataException)
+        {
+            return false;
+        }
+    }
 }

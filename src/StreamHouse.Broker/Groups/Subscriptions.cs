@@ -15,7 +15,8 @@ internal static class Subscriptions
         // Unreadable subscriptions may be to any topic.
         : static _ => true;
 
-    private static HashSet<string>? Read(IReadOnlyList<Member> members)
+    /// <summary>The topics of all members. Null if a subscription cannot be read.</summary>
+    public static HashSet<string>? Read(IReadOnlyList<Member> members)
     {
         HashSet<string> topics = new(StringComparer.Ordinal);
         foreach (Member member in members)

@@ -140,7 +140,8 @@ internal sealed class LeaseKeeper(
             partitions.CloseDeleted(gone);
         }
         ILookup<bool, TopicDescription> changed = view.Topics.Values
-            .Where(t => Find(t.Id) is not { } known || known.Partitions < t.Partitions || !known.Config.Equals(t.Config))
+            .Where(t => Find(t.Id) is not { } known || known.Partitions < t.Partitions || !known.Config.Equals(t.Config)
+                || (!Equals(known.Splits, t.Splits) && known.Splits?.IsContinuedBy(t.Splits) != false))
             .ToLookup(t => t.IsHidden);
         foreach (TopicDescription topic in changed.SelectMany(t => t))
         {

@@ -10,6 +10,10 @@ internal static class TopicFacts
     public static async Task<IReadOnlyDictionary<string, string>> ReadAsync(LinkServices services, TopicDescription topic, CancellationToken ct)
     {
         SortedDictionary<string, string> facts = new(StringComparer.Ordinal);
+        if (topic.Splits is { } splits)
+        {
+            facts[LinkFacts.SplitOffsets] = FactText.Of(splits.Children.Select(long[] (split) => [split.Child, split.SplitOffset ?? -1]));
+        }
         if (topic.Config.IsSealed && await services.Metadata.ReadFinalOffsetsAsync(topic.Id, ct) is { } final)
         {
             facts[LinkFacts.FinalOffsets] = FactText.Of(final.OrderBy(end => end.Key).Select(long[] (end) => [end.Key, end.Value]));

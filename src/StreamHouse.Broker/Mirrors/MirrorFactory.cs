@@ -50,10 +50,12 @@ internal sealed class MirrorFactory(LinkServices services, TopicAdmin topics)
     public TopicDescription Check(string name, MirrorRequest request, MirrorSource source, TopicDescription? replaced)
     {
         TopicConfig config = replaced?.Config.Without(TopicConfig.SealedName).Without(TopicConfig.CleanupPausedName) ?? TopicConfig.Default;
-        return topics.CheckNew(
-            name, source.Topic.Leaders.Count, replaced?.Durability ?? request.Durability,
+        TopicSplits? splits = SourceSplits.Read(source.Settings, known: null, services.Clock.GetUtcNow());
+        TopicDescription topic = topics.CheckNew(
+            name, Math.Max(source.Topic.Leaders.Count, splits?.Children[^1].Child + 1 ?? 0), replaced?.Durability ?? request.Durability,
             config.Apply(FollowedSettings.Compare(config, source.Settings)),
             replaced);
+        return topic with { Splits = splits };
     }
 
     /// <summary>Creates an empty mirror. It may take the place of a sealed topic or of another mirror.</summary>

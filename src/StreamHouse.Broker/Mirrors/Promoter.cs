@@ -92,6 +92,7 @@ internal sealed class Promoter(
         {
             return other;
         }
+        await SourceSplits.FollowAsync(services, topics, mirror.Topic, source.Settings, ct);
         await topics.FollowConfigAsync(mirror.Topic, source.Settings, ct);
         (IReadOnlyList<long>? ends, string? obstacle) =
             source.CanSeal ? await SealAsync(mirror, source, ct) : await AwaitStandstillAsync(mirror, source, ct);

@@ -125,11 +125,20 @@ internal sealed class SourceSync(
         {
             return row => isFinal ? row with { Divergence = other } : row;
         }
-        if (topic.Leaders.Count > services.Catalog.Find(mirror.Topic)?.Partitions)
+        IReadOnlyDictionary<string, string>? settings;
+        try
         {
-            await topics.ApplyAsync(mirror.Topic, present => GrowAsync(present, topic.Leaders.Count), ct);
+            settings = await remote.ReadSettingsAsync(mirror.Source, ct);
         }
-        IReadOnlyDictionary<string, string>? settings = await remote.ReadSettingsAsync(mirror.Source, ct);
+        catch (LinkException)
+        {
+            await FollowPartitionsAsync(mirror, topic, ct);
+            throw;
+        }
+
+        // The splits come first. A group could read a child too early if the mirror had it as an ordinary partition.
+        await SourceSplits.FollowAsync(services, topics, mirror.Topic, settings, ct);
+        await FollowPartitionsAsync(mirror, topic, ct);
         if (services.Book.FindMirror(mirror.Topic) is { Phase: not MirrorPhase.Promoted })
         {
             await topics.FollowConfigAsync(mirror.Topic, settings, ct);
@@ -137,6 +146,11 @@ internal sealed class SourceSync(
         string? problem = mirror.Groups.Length > 0 ? _unread.GetValueOrDefault(mirror.Topic) ?? _groupProblem : null;
         return row => row with { SyncProblem = problem };
     }
+
+    private Task FollowPartitionsAsync(StoredMirror mirror, RemoteTopic topic, CancellationToken ct) =>
+        topic.Leaders.Count > services.Catalog.Find(mirror.Topic)?.Partitions
+            ? topics.ApplyAsync(mirror.Topic, present => GrowAsync(present, topic.Leaders.Count), ct)
+            : Task.CompletedTask;
 
     private async Task<TopicDescription> GrowAsync(TopicDescription present, int partitions) =>
         await services.Metadata.GrowMirrorAsync(present.Id, partitions, topics.PlanAdded(present, partitions, lists: null), CancellationToken.None)

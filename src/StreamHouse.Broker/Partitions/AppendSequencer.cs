@@ -68,6 +68,11 @@ internal sealed partial class AppendSequencer(PartitionWriter partition, Partiti
         {
             return outcome == AdmissionOutcome.Refused;
         }
+        if (partition.Splits is { } splits && !view.IsControl && AnswerForSplits(splits, request, idempotent ? stamp : null) is { } refused)
+        {
+            answer = refused;
+            return true;
+        }
         if (request.Acks == Acks.All && !view.IsControl && !partition.Durability.HasInSync(partition.Config.MinInSyncReplicas))
         {
             answer = partition.RefuseForNow(request, AppendResult.Refused(

@@ -22,8 +22,9 @@ internal sealed class BatchIntake(BatchValidator validator, BufferPool buffers, 
     /// <param name="prepared">
     /// The request to append. Its batch is the same, or a converted copy. A copy has its own buffer, on which the caller owns one reference.
     /// </param>
+    /// <param name="moved">The keys that splits move out of the partition, or null.</param>
     /// <returns>The refusal, or null if the batch is acceptable.</returns>
-    public AppendResult? Prepare(in AppendRequest request, TopicConfig config, out AppendRequest prepared)
+    public AppendResult? Prepare(in AppendRequest request, TopicConfig config, out AppendRequest prepared, MovedKeys? moved = null)
     {
         prepared = request;
         BufferSlice batch = request.Batch;
@@ -42,6 +43,8 @@ internal sealed class BatchIntake(BatchValidator validator, BufferPool buffers, 
             {
                 UncompressedBytes = RecordBatchLayout.Records + records.PayloadBytes,
                 Trace = tracer?.StartAppend(request, content.HasHeaders ? records : default),
+                KeysCheckedFor = moved?.Last ?? 0,
+                KeyMovedAt = refusal is null && moved is not null ? moved.FindSplit(records) : 0,
             };
             if (refusal is not null || config.Compression is not { } codec || codec == new RecordBatchView(batch.Span).Codec)
             {

@@ -33,6 +33,9 @@ internal sealed class LedPartitions(
     /// <summary>A writer has opened or has new settings, and <see cref="PartitionWriter.IsPlain"/> is false. Handlers must be short.</summary>
     public event Action? NeedsKeeper;
 
+    /// <summary>A writer of a split topic has opened, or the topic has changed. Handlers must be short.</summary>
+    public event Action? SplitsChanged;
+
     /// <summary>All writers, those of hidden topics too.</summary>
     public IEnumerable<PartitionWriter> All => _writers.Select(static w => w.Value);
 
@@ -101,6 +104,10 @@ internal sealed class LedPartitions(
         {
             NeedsKeeper?.Invoke();
         }
+        if (writer.Splits is not null)
+        {
+            SplitsChanged?.Invoke();
+        }
     }
 
     /// <summary>Applies the settings of a topic.</summary>
@@ -111,6 +118,7 @@ internal sealed class LedPartitions(
             if (Find(partition) is { } writer)
             {
                 writer.Config = topic.Config;
+                writer.FollowSplits(topic.Splits);
                 Announce(writer);
             }
         }

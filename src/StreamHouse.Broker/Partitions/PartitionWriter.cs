@@ -72,6 +72,7 @@ internal sealed partial class PartitionWriter : IReadablePartition
             _producers.Replay(_log.Tail, NowMs);
         }
         _sequencer = new AppendSequencer(this, _log, _producers, services);
+        TakeSplits(topic, lease);
     }
 
     /// <summary>The partition.</summary>
@@ -142,7 +143,7 @@ internal sealed partial class PartitionWriter : IReadablePartition
     public Task<AppendResult> Append(in AppendRequest request)
     {
         long arrivedAt = _services.Clock.GetTimestamp();
-        if (_services.Intake.Prepare(request, Config, out AppendRequest prepared) is { } refusal)
+        if (_services.Intake.Prepare(request, Config, out AppendRequest prepared, _splits?.Moved) is { } refusal)
         {
             prepared.Trace?.EndWith(Task.FromResult(refusal));
             return Refuse(refusal.Error is BrokerErrorCode.InvalidRecord or BrokerErrorCode.InvalidTimestamp ? WithLogStart(refusal) : refusal);

@@ -67,7 +67,9 @@ internal sealed class SharedUploader
         bool isEligible = request.Acks == Acks.All && DurabilityRules.Of(topic.Durability).WaitsForUpload
             && topic.Config.TimestampType == TimestampType.CreateTime && (topic.Config.Compression ?? codec) == codec
             && _cluster.View.AllReadReferences && !IsPaused && !batch.IsTransactional;
-        return isEligible && _intake.Prepare(request, topic.Config, out AppendRequest prepared) is null
+
+        // A reference would hide the keys from the leader of a split topic.
+        return isEligible && topic.Splits is null && _intake.Prepare(request, topic.Config, out AppendRequest prepared) is null
             ? request with { UncompressedBytes = prepared.UncompressedBytes } : null;
     }
 

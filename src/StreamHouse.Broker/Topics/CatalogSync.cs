@@ -32,6 +32,10 @@ internal sealed class CatalogSync(
             await checkTaken(leases, CancellationToken.None);
             partitions.OpenAll(topic, leases);
         }
+        if (topic.Splits is not null)
+        {
+            partitions.Configure(topic);
+        }
         catalog.Put(topic);
     }
 
@@ -68,7 +72,7 @@ internal sealed class CatalogSync(
             {
                 Configure(known with { Config = topic.Config });
             }
-            if (known?.Partitions != topic.Partitions)
+            if (known?.Partitions != topic.Partitions || !Equals(known.Splits, topic.Splits))
             {
                 await OpenAsync(topic);
             }

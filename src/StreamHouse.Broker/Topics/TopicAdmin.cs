@@ -33,6 +33,9 @@ internal sealed class TopicAdmin(
     /// <summary>Makes the API servers read a change. Null for a unified server.</summary>
     public Func<Task>? Announce { get; init; }
 
+    /// <summary>Makes the agents read a change too. Null for a unified server.</summary>
+    public Func<Task>? AnnounceToAll { get; init; }
+
     /// <summary>Places the replicas of new partitions. Null for a unified server.</summary>
     public ReplicaRules? Replicas { get; init; }
 
@@ -98,6 +101,17 @@ internal sealed class TopicAdmin(
             return changed;
         }),
         ct);
+
+    /// <summary>Changes a topic's splits with a transaction of the caller. Then it makes all servers read the topic.</summary>
+    public Task<TopicDescription> ChangeSplitsAsync(TopicId id, Func<TopicDescription, Task<TopicDescription>> change, CancellationToken ct) =>
+        StorageFaults.TranslateAsync(() => AnnouncedAsync(
+            ChangeAsync(async () =>
+            {
+                TopicDescription changed = await change(Require(id));
+                await _sync.OpenAsync(changed);
+                return changed;
+            }),
+            AnnounceToAll).WaitAsync(ct));
 
     /// <summary>Checks a new topic, lets the caller store it with its replicas, and serves it in place of <paramref name="replaced"/>.</summary>
     public Task AddAsync(
@@ -176,7 +190,7 @@ internal sealed class TopicAdmin(
             ? ChangeConfigAsync(mirror, present => present.Apply(changes), ct)
             : Task.CompletedTask;
 
-    public void CheckAddedPartitions(TopicId topic, int partitions) => CheckAdded(Require(topic), partitions);
+    public void CheckAddedPartitions(TopicId topic, int partitions) => CheckAdded(RequireUnsplit(topic), partitions);
 
     public Task<TopicDescription> AddPartitionsAsync(TopicId topic, int partitions, CancellationToken ct) =>
         AnswerAsync(LedAsync(ChangeAsync(() => StoreAddedAsync(topic, partitions, lists: null))), ct);
@@ -185,7 +199,7 @@ internal sealed class TopicAdmin(
     {
         if (dryRun)
         {
-            PlanAdded(Require(topic), partitions, lists);
+            PlanAdded(RequireUnsplit(topic), partitions, lists);
             return;
         }
         await AnswerAsync(LedAsync(ChangeAsync(() => StoreAddedAsync(topic, partitions, lists))), ct);
@@ -235,7 +249,7 @@ internal sealed class TopicAdmin(
 
     private async Task<TopicDescription> StoreAddedAsync(TopicId topic, int count, IReadOnlyList<IReadOnlyList<int>>? lists)
     {
-        TopicDescription present = Require(topic);
+        TopicDescription present = RequireUnsplit(topic);
         await (PlanAdded(present, count, lists) is { } placed
             ? metadata.AddQuorumPartitionsAsync(topic, count, placed, CancellationToken.None)
             : metadata.AddPartitionsAsync(topic, count, CancellationToken.None));
@@ -265,12 +279,13 @@ internal sealed class TopicAdmin(
         ct);
 
     // The change completes even if the caller stops waiting.
-    private Task<T> AnswerAsync<T>(Task<T> change, CancellationToken ct) => StorageFaults.TranslateAsync(() => AnnouncedAsync(change).WaitAsync(ct));
+    private Task<T> AnswerAsync<T>(Task<T> change, CancellationToken ct) =>
+        StorageFaults.TranslateAsync(() => AnnouncedAsync(change, Announce).WaitAsync(ct));
 
-    private async Task<T> AnnouncedAsync<T>(Task<T> change)
+    private static async Task<T> AnnouncedAsync<T>(Task<T> change, Func<Task>? announce)
     {
         T result = await change;
-        await (Announce?.Invoke() ?? Task.CompletedTask);
+        await (announce?.Invoke() ?? Task.CompletedTask);
         return result;
     }
 
@@ -358,6 +373,8 @@ internal sealed class TopicAdmin(
 
     private TopicDescription Require(TopicId id) =>
         catalog.Find(id) ?? throw new BrokerException(BrokerErrorCode.UnknownTopic, $"There is no topic {id}.");
+
+    private TopicDescription RequireUnsplit(TopicId id) => Require(id) is { Splits: null } topic ? topic : throw SplitRules.RefuseGrowth();
 
     private void ThrowIfTooMany(int partitionsOfTopic, int added)
     {

@@ -37,7 +37,7 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
         StreamHouseErrorCode.UnknownMirror => Shell.ExitCode.NotFound,
 
         // The code for an unreachable server would tell a script that this cluster is down, not the source.
-        StreamHouseErrorCode.LinkFailed or StreamHouseErrorCode.TopicReadOnly => Shell.ExitCode.Failure,
+        StreamHouseErrorCode.LinkFailed or StreamHouseErrorCode.TopicReadOnly or StreamHouseErrorCode.KeyMoved => Shell.ExitCode.Failure,
         StreamHouseErrorCode.Unavailable or StreamHouseErrorCode.ShuttingDown => Shell.ExitCode.Unreachable,
         StreamHouseErrorCode.CorruptBatch or StreamHouseErrorCode.DataDamaged => Shell.ExitCode.Damaged,
         StreamHouseErrorCode.TopicAlreadyExists or StreamHouseErrorCode.UserAlreadyExists => Shell.ExitCode.AlreadyExists,
@@ -69,6 +69,7 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
         StreamHouseErrorCode.TopicReadOnly => "Write to the cluster where the topic is writable, or see 'streamctl mirror promote --help'.",
         StreamHouseErrorCode.UnknownMirror when !failure.Message.Contains("mirror status", StringComparison.Ordinal) =>
             "List the links and the mirrors with 'streamctl mirror status'.",
+        StreamHouseErrorCode.KeyMoved => "The topic was split. Name neither a partition nor a partitioner, so that the key finds its partition.",
         StreamHouseErrorCode.LinkFailed => "Check the other cluster, and this server's settings Links:NAME. Then try again.",
         StreamHouseErrorCode.GroupNotFound => "List the groups with 'streamctl group list'.",
         StreamHouseErrorCode.GroupNotEmpty => "Stop the group's members first.",

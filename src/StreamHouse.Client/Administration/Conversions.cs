@@ -40,6 +40,10 @@ internal static class Conversions
         _ => ReadConsistency.Eventual,
     };
 
+    private static ChildPartitionInfo ToChild(ChildPartition child) => new(
+        child.Partition, child.Parent, child.HasSplitOffset ? child.SplitOffset : null, DateTimeOffset.FromUnixTimeMilliseconds(child.StartedMs),
+        child.HasSplitOffset ? DateTimeOffset.FromUnixTimeMilliseconds(child.OpenedMs) : null);
+
     public static TopicInfo ToTopic(Topic topic) => new(
         ToGuid(topic.Id),
         topic.Name,
@@ -54,6 +58,7 @@ internal static class Conversions
         new Dictionary<string, string>(topic.Configs),
         DateTimeOffset.FromUnixTimeMilliseconds(topic.CreatedMs))
     {
+        Children = topic.Children.Count == 0 ? Array.Empty<ChildPartitionInfo>() : [.. topic.Children.Select(ToChild)],
         ReplicationFactor = topic.HasReplicationFactor ? topic.ReplicationFactor : null,
     };
 

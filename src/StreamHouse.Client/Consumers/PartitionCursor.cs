@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using StreamHouse.Rpc.V1;
 
 namespace StreamHouse.Client.Consumers;
 
@@ -44,7 +45,13 @@ internal sealed class PartitionCursor(int partition, ConsumerStart start)
     /// <summary>Changes with every jump. Data fetched under an older version is dropped.</summary>
     public int Version { get; private set; }
 
-    public bool IsActive => !IsPaused && !IsFailed && !IsCut;
+    /// <summary>The partitions that have older records of this one's keys. Null unless a server has named some.</summary>
+    public IReadOnlyList<SplitAncestor>? Ancestors { get; set; }
+
+    /// <summary>Whether the partition waits until the consumer has fetched those records.</summary>
+    public bool IsHeld { get; set; }
+
+    public bool IsActive => !IsPaused && !IsFailed && !IsCut && !IsHeld;
 
     /// <summary>Moves to a new start.</summary>
     public void Jump(ConsumerStart start)
@@ -78,6 +85,7 @@ internal sealed class PartitionCursor(int partition, ConsumerStart start)
         Jump(ConsumerStart.At(0));
         TryBind(id);
         Committed = 0;
+        Ancestors = null;
     }
 
     /// <summary>Stops returning records.</summary>

@@ -8,7 +8,7 @@ namespace StreamHouse.Client.Consumers;
 /// The partitions of one topic that a consumer reads, and its position in each. The user's calls and the topic's reader share it under one lock.
 /// Changing what to read interrupts the reader.
 /// </summary>
-internal sealed class PartitionCursors(string topic) : IDisposable
+internal sealed partial class PartitionCursors(string topic) : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly SortedDictionary<int, PartitionCursor> _cursors = [];
@@ -246,9 +246,8 @@ internal sealed class PartitionCursors(string topic) : IDisposable
                 return null;
             }
 
-            // Read partitions that are added later from their beginning: all their records are newer than the consumer.
             bool isFirst = _partitionsKnownAt is null;
-            return new Look(_assignments, isFirst || all.Kind == ConsumerStart.StartKind.Committed ? all : ConsumerStart.Earliest, isFirst);
+            return new Look(_assignments, isFirst ? all : StartOfAdded(all), isFirst);
         }
     }
 
@@ -283,6 +282,7 @@ internal sealed class PartitionCursors(string topic) : IDisposable
     {
         lock (_gate)
         {
+            HoldChildrenLocked();
             foreach (PartitionCursor cursor in _cursors.Values)
             {
                 if (cursor.IsActive && cursor.Fetched is { } offset)
@@ -318,7 +318,7 @@ internal sealed class PartitionCursors(string topic) : IDisposable
             _newestId = id;
             foreach (PartitionCursor cursor in _cursors.Values)
             {
-                if (changes == _changes && cursor.Fetched is { } from && !cursor.TryBind(id) && cursor.IsActive)
+                if (changes == _changes && cursor.Fetched is { } from && !cursor.TryBind(id) && (cursor.IsActive || cursor.IsHeld))
                 {
                     cursor.IsFailed = !startsOver;
                     if (startsOver)
@@ -391,6 +391,7 @@ internal sealed class PartitionCursors(string topic) : IDisposable
         lock (_gate)
         {
             change();
+            HoldChildrenLocked();
             _changes++;
             interrupted = _interrupt;
             _interrupt = new CancellationTokenSource();

@@ -131,7 +131,7 @@ internal sealed class TopicReader : IAsyncDisposable
         {
             await _queue.RoomAsync(end.Token);
             Delivery delivery = await ReadOneAsync(stream, end);
-            if (!IsOfSameTopic(delivery, changes) || !Accept(delivery, changes, end))
+            if (!IsOfSameTopic(delivery, changes) || !Accept(delivery, changes, end) || IsOutdatedBySplit(delivery))
             {
                 return;
             }
@@ -243,12 +243,17 @@ internal sealed class TopicReader : IAsyncDisposable
         }
         else
         {
-            if ((delivery.Error ?? (_options.CheckCrc ? Check(delivery) : null)) is { } error)
+            if ((delivery.Error ?? FindUnknownSplit(delivery) ?? (_options.CheckCrc ? Check(delivery) : null)) is { } error)
             {
                 delivery.Dispose();
                 return Fail(delivery.Partition, changes, error, end);
             }
             Succeed(delivery.Partition);
+            if (delivery.Ancestors is { } ancestors && !_cursors.TryAdmit(delivery.Partition, ancestors))
+            {
+                delivery.Dispose();
+                return false;
+            }
             if (_cursors.TryTake(delivery.Partition, changes, delivery.NextOffset) is { } taken)
             {
                 _queue.Add(new Prefetched(_cursors, taken.Cursor, taken.Version, taken.From, delivery, null));
@@ -258,6 +263,15 @@ internal sealed class TopicReader : IAsyncDisposable
         delivery.Dispose();
         return _cursors.IsCurrent(changes);
     }
+
+    // It reads only numbers, so the message may be with the user already.
+    private bool IsOutdatedBySplit(Delivery delivery) =>
+        (delivery.SplitPartitions > 0 && _cursors.AddChildren(delivery.SplitPartitions, _clock.GetTimestamp()))
+        || _cursors.Frees(delivery.Partition, delivery.NextOffset);
+
+    private StreamHouseException? FindUnknownSplit(Delivery delivery) => delivery.Ancestors?.Any(static a => a.SplitOffset < 0) == true
+        ? new(StreamHouseErrorCode.Overloaded, $"The server does not know yet where {_topic}/{delivery.Partition} has left its parent.", isRetriable: true)
+        : null;
 
     // The records of a partition do not show that another one has recovered, but a heartbeat does.
     private void Succeed(int? partition)

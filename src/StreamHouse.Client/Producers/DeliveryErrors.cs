@@ -43,6 +43,15 @@ internal static class DeliveryErrors
         Partition = partition,
     };
 
+    public static StreamHouseException KeyMoved(string topic, int partition, ProducerBatch batch) => new(
+        StreamHouseErrorCode.KeyMoved,
+        $"{Were(batch.RecordCount)} not written to {topic}/{partition}, because a split has moved the key to another partition. "
+        + "Choose neither a partition nor a partitioner, so that the producer places the key.")
+    {
+        Topic = topic,
+        Partition = partition,
+    };
+
     public static StreamHouseException CannotCompress(string topic, int partition, RecordFormatException cause) => new(
         StreamHouseErrorCode.UnsupportedCompression, cause.Message, inner: cause)
     {

@@ -25,6 +25,7 @@ internal sealed class OpenTransaction(ProducerIdentity identity)
         cause is null ? what : $"{what} {cause.Message}",
         isRetriable: cause is null || (cause is StreamHouseException e && (e.IsRetriable || e.Code
             is StreamHouseErrorCode.InvalidProducerEpoch or StreamHouseErrorCode.UnknownProducer or StreamHouseErrorCode.InvalidTransactionState
-            or StreamHouseErrorCode.UnknownMember or StreamHouseErrorCode.IllegalGeneration or StreamHouseErrorCode.RebalanceInProgress)),
+            or StreamHouseErrorCode.UnknownMember or StreamHouseErrorCode.IllegalGeneration or StreamHouseErrorCode.RebalanceInProgress
+            or StreamHouseErrorCode.KeyMoved)),
         inner: cause);
 }

@@ -9,7 +9,7 @@ namespace StreamHouse.Client.Producers;
 /// until the batch is full, has lingered, or a response arrives. After a failure it waits until nothing is in flight, then resends the failed batches
 /// in their old order with their old sequences (see <see cref="PartitionRecovery"/>).
 /// </summary>
-internal sealed class PartitionProducer
+internal sealed partial class PartitionProducer
 {
     private readonly Lock _gate = new();
     private readonly ProducerCore _core;
@@ -37,13 +37,20 @@ internal sealed class PartitionProducer
     }
 
     /// <summary>Adds a record to the current batch, and sends the batch if possible.</summary>
-    /// <returns>Whether a batch was closed: keyless records then move to another partition.</returns>
-    public bool Append(in NewRecord record)
+    /// <param name="record">The record.</param>
+    /// <param name="routing">The <see cref="TopicProducer.Routing"/> under which this partition was chosen.</param>
+    /// <param name="closed">Whether a batch was closed: keyless records then move to another partition.</param>
+    /// <returns>False if a split has made the choice void.</returns>
+    public bool TryAppend(in NewRecord record, int routing, out bool closed)
     {
         PartitionWork work = default;
-        bool closed;
+        closed = false;
         lock (_gate)
         {
+            if (routing != _topic.Routing)
+            {
+                return false;
+            }
             if (_core.Transaction is { } transaction)
             {
                 _sequence.Follow(transaction);
@@ -54,7 +61,7 @@ internal sealed class PartitionProducer
             LingerLocked(ref work);
         }
         Do(work);
-        return closed;
+        return true;
     }
 
     /// <summary>Sends all buffered records without lingering, and lists the unfinished batches.</summary>
@@ -184,6 +191,12 @@ internal sealed class PartitionProducer
 
     private void SendLocked(ref PartitionWork work)
     {
+        if (!_isRecovering && _sent.HasMovedKeys)
+        {
+            work.AsksForRerouting = !TrySettleLocked();
+            return;
+        }
+
         // Batches that are neither in flight nor ended have failed.
         if (!_isRecovering && _sent.IsIdle && (_sent.Count > 0 || (_sequence.IsBroken && !_waiting.IsEmpty)))
         {
@@ -192,6 +205,10 @@ internal sealed class PartitionProducer
         while (!_isRecovering && !_sequence.IsBroken && _sent.HasRoom && _waiting.TryTake(mayLinger: _sent.IsIdle, out ProducerBatch? batch))
         {
             StartLocked(batch, ref work);
+        }
+        if (_settled is not null && !_isRecovering && _sent.Count == 0 && _waiting.IsEmpty)
+        {
+            TrySettleLocked();
         }
     }
 
@@ -259,6 +276,9 @@ internal sealed class PartitionProducer
     private void End(ProducerBatch batch, in ProduceOutcome outcome)
     {
         PartitionWork work = default;
+
+        // The topic learns first. A sender that hears of the outcome then sends its next record to the right partition.
+        _topic.NoteSplit(outcome.SplitPartitions, isRefused: outcome.Error?.Code == StreamHouseErrorCode.KeyMoved && _core.Transaction is not null);
         lock (_gate)
         {
             if (_sent.TryEnd(batch, outcome))
@@ -338,6 +358,10 @@ internal sealed class PartitionProducer
         if (work.StartsLinger)
         {
             _ = LingerAsync();
+        }
+        if (work.AsksForRerouting)
+        {
+            _topic.NoteSplit(partitions: 0, isRefused: true);
         }
         if (work.StartsRecovery)
         {

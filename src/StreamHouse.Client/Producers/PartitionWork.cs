@@ -12,4 +12,7 @@ internal struct PartitionWork
     public bool StartsLinger { get; set; }
 
     public bool StartsRecovery { get; set; }
+
+    /// <summary>It is no role: the topic lets one rerouting run at a time.</summary>
+    public bool AsksForRerouting { get; set; }
 }

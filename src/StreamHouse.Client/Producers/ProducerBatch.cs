@@ -16,6 +16,9 @@ internal sealed class ProducerBatch : IDisposable
     private readonly RecordBatchBuilder _builder = new(InitialBytes);
     private readonly List<Waiting> _waiting = [];
     private readonly List<(int Index, Activity Span)> _spans = [];
+
+    // The records with a key whose senders have chosen the partition.
+    private readonly List<int> _placed = [];
     private TaskCompletionSource? _ended;
 
     /// <summary>The number of records.</summary>
@@ -72,6 +75,10 @@ internal sealed class ProducerBatch : IDisposable
             return false;
         }
         ChargedBytes += record.ChargedBytes;
+        if (record.IsPlaced)
+        {
+            _placed.Add(_builder.Count - 1);
+        }
         if (record.Span is { } span)
         {
             _spans.Add((_builder.Count - 1, span));
@@ -97,6 +104,38 @@ internal sealed class ProducerBatch : IDisposable
             IsTransactional = isTransactional,
         });
         Sequence = sequence;
+    }
+
+    /// <summary>
+    /// Moves the records with their senders' tasks and spans into other batches, in order. This batch keeps their share of the budget, and
+    /// <see cref="Ended"/>.
+    /// </summary>
+    public void Scatter(RecordBatchReader reader, BatchChooser choose)
+    {
+        RecordReader records = reader.Open(_builder.Build(new RecordBatchOptions()).Span);
+        (int waiting, int spans, int placed) = (0, 0, 0);
+        for (int index = 0; records.Read(); index++)
+        {
+            bool isPlaced = placed < _placed.Count && _placed[placed] == index;
+            ProducerBatch part = choose(records.Current.Key, isPlaced);
+            (part.CreatedAt, part.FirstLine, int at) = (CreatedAt, FirstLine, part.RecordCount);
+            part._builder.Add(records.Current);
+            if (isPlaced)
+            {
+                part._placed.Add(at);
+                placed++;
+            }
+            if (waiting < _waiting.Count && _waiting[waiting].Index == index)
+            {
+                part._waiting.Add(_waiting[waiting++] with { Index = at });
+            }
+            if (spans < _spans.Count && _spans[spans].Index == index)
+            {
+                part._spans.Add((at, _spans[spans++].Span));
+            }
+        }
+        _waiting.Clear();
+        _spans.Clear();
     }
 
     /// <summary>Ends the spans of the records, and completes the tasks of the awaited ones.</summary>
@@ -125,6 +164,7 @@ internal sealed class ProducerBatch : IDisposable
         _builder.Reset();
         _waiting.Clear();
         _spans.Clear();
+        _placed.Clear();
         ChargedBytes = 0;
         IsDue = false;
         Sequence = null;
@@ -150,6 +190,11 @@ internal sealed class ProducerBatch : IDisposable
     private readonly record struct Waiting(int Index, RecordCompletion Completion);
 }
 
+/// <summary>Returns the batch for a record that leaves its own.</summary>
+/// <param name="key">The record's key.</param>
+/// <param name="isPlaced">Whether it has a key, and its sender has chosen the partition.</param>
+internal delegate ProducerBatch BatchChooser(OptionalBytes key, bool isPlaced);
+
 /// <summary>A record that is about to be added to a batch.</summary>
 internal readonly ref struct NewRecord
 {
@@ -166,6 +211,9 @@ internal readonly ref struct NewRecord
 
     /// <summary>The span that ends with the record's outcome, or null.</summary>
     public Activity? Span { get; init; }
+
+    /// <summary>Whether it has a key, and its sender has chosen the partition. A split must not reroute it.</summary>
+    public bool IsPlaced { get; init; }
 
     /// <summary>The bytes it took from the budget.</summary>
     public required int ChargedBytes { get; init; }

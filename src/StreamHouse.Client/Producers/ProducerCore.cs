@@ -130,6 +130,12 @@ internal sealed class ProducerCore : IDisposable
                 Log.CallbackThrew(Logger, topic, partition, e);
             }
         }
+        Recycle(batch);
+    }
+
+    /// <summary>Returns the budget of a batch whose records have all been reported, and reuses it.</summary>
+    public void Recycle(ProducerBatch batch)
+    {
         Budget.Release(batch.ChargedBytes);
         batch.Reset();
         lock (_gate)

@@ -23,6 +23,9 @@ internal sealed class SentBatches(PartitionSequence sequence, ProducerOptions op
     /// <summary>The oldest batch.</summary>
     public ProducerBatch? First => _batches.Count > 0 ? _batches[0] : null;
 
+    /// <summary>Whether all responses are there, and the oldest batch has moved keys. Then none of the batches is stored.</summary>
+    public bool HasMovedKeys => IsIdle && First?.LastError?.Code == StreamHouseErrorCode.KeyMoved;
+
     /// <summary>The oldest batch that awaits its response.</summary>
     public ProducerBatch? FirstInFlight => _batches.Find(static batch => batch.Answer is not null);
 
@@ -84,6 +87,9 @@ internal sealed class SentBatches(PartitionSequence sequence, ProducerOptions op
     private bool MayTryAgain(ProducerBatch batch, StreamHouseException error) => error.Code switch
     {
         StreamHouseErrorCode.OutOfOrderSequence => batch.MayHaveOvertaken || sequence.IsBroken || MayRenew(batch),
+
+        // The records go to other partitions. That takes a new identity, which a transaction gets only by its abort.
+        StreamHouseErrorCode.KeyMoved => options.TransactionalId is null,
 
         // Recovery checks whether the topic still exists.
         StreamHouseErrorCode.UnknownTopic or StreamHouseErrorCode.UnknownPartition => true,

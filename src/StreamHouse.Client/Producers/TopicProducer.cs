@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Google.Protobuf;
 using StreamHouse.Client.Async;
 using StreamHouse.Client.Retries;
 using StreamHouse.Records.Partitioning;
@@ -10,7 +11,7 @@ namespace StreamHouse.Client.Producers;
 /// Distributes the records of one topic over its partitions. Records wait in a line while topic metadata is missing or the buffer is full. Later
 /// records queue behind them, which preserves the call order.
 /// </summary>
-internal sealed class TopicProducer(ProducerCore core, string name)
+internal sealed partial class TopicProducer(ProducerCore core, string name)
 {
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(1);
 
@@ -22,6 +23,7 @@ internal sealed class TopicProducer(ProducerCore core, string name)
     private PartitionProducer[] _partitions = [];
     private volatile int _count;
     private volatile KeyHash _hash;
+    private ByteString? _id;
     private int _refreshes;
     private long _refreshedAt;
     private bool _isDraining;
@@ -37,12 +39,18 @@ internal sealed class TopicProducer(ProducerCore core, string name)
     /// <summary>Appends a record if that is possible without waiting. Its bytes are copied.</summary>
     public bool TryAppend(in NewRecord record, int? partition)
     {
-        if (!_isOpen || !TryChoose(record, partition, out int chosen, out bool isSticky) || !core.Budget.TryTake(record.ChargedBytes))
+        int routing = _routing;
+        if (!_isOpen || (routing & 1) == 1 || !TryChoose(record, partition, out int chosen, out bool isSticky)
+            || !core.Budget.TryTake(record.ChargedBytes))
         {
             return false;
         }
-        Append(record, chosen, isSticky);
-        return true;
+        if (TryAppend(record, partition, chosen, isSticky, routing))
+        {
+            return true;
+        }
+        core.Budget.Release(record.ChargedBytes);
+        return false;
     }
 
     /// <summary>Adds a copy of a record to the line.</summary>
@@ -89,10 +97,10 @@ internal sealed class TopicProducer(ProducerCore core, string name)
     /// <summary>Sends all buffered records without lingering, and lists the unfinished batches.</summary>
     public void Flush(List<Task> outstanding)
     {
-        foreach (PartitionProducer partition in Volatile.Read(ref _partitions))
-        {
-            partition.Flush(outstanding);
-        }
+        FlushPartitions(outstanding);
+
+        // This comes second. A rerouting may have taken batches from a partition before it was asked.
+        outstanding.Add(_rerouted);
     }
 
     /// <summary>Checks whether a partition that the server reported as unknown is really gone. Without retries.</summary>
@@ -124,12 +132,25 @@ internal sealed class TopicProducer(ProducerCore core, string name)
         return (uint)chosen < (uint)partitions;
     }
 
-    private void Append(in NewRecord record, int chosen, bool isSticky)
+    private bool TryAppend(in NewRecord record, int? partition, int chosen, bool isSticky, int routing)
     {
-        PartitionProducer[] partitions = Volatile.Read(ref _partitions);
-        if (partitions[chosen].Append(record))
+        PartitionProducer target = Volatile.Read(ref _partitions)[chosen];
+        bool closed;
+        bool isAppended = partition is null || record.Key.IsNull
+            ? target.TryAppend(record, routing, out closed)
+            : target.TryAppend(record with { IsPlaced = true }, routing, out closed);
+        if (closed)
         {
             OnBatchClosed(isSticky);
+        }
+        return isAppended;
+    }
+
+    private void FlushPartitions(List<Task> outstanding)
+    {
+        foreach (PartitionProducer partition in Volatile.Read(ref _partitions))
+        {
+            partition.Flush(outstanding);
         }
     }
 
@@ -192,18 +213,28 @@ internal sealed class TopicProducer(ProducerCore core, string name)
                 return e;
             }
         }
-        NewRecord content = record.Record;
-        if (!TryChoose(content, record.Partition, out int chosen, out bool isSticky))
+        for (int routing = _routing; ; routing = _routing)
         {
-            return new StreamHouseException(
-                StreamHouseErrorCode.UnknownPartition, $"{Name} has no partition {chosen}. Its partitions are 0 to {_count - 1}.")
+            if ((routing & 1) == 1)
             {
-                Topic = Name,
-                Partition = chosen,
-            };
+                await _reopened;
+                continue;
+            }
+            NewRecord content = record.Record;
+            if (!TryChoose(content, record.Partition, out int chosen, out bool isSticky))
+            {
+                return new StreamHouseException(
+                    StreamHouseErrorCode.UnknownPartition, $"{Name} has no partition {chosen}. Its partitions are 0 to {_count - 1}.")
+                {
+                    Topic = Name,
+                    Partition = chosen,
+                };
+            }
+            if (TryAppend(content, record.Partition, chosen, isSticky, routing))
+            {
+                return null;
+            }
         }
-        Append(content, chosen, isSticky);
-        return null;
     }
 
     private bool TryPeek([NotNullWhen(true)] out PendingRecord? record)
@@ -325,8 +356,10 @@ internal sealed class TopicProducer(ProducerCore core, string name)
         }
     }
 
+    /// <param name="timeout">The limit of the call.</param>
+    /// <param name="isSettled">Whether no batch is in a partition, so that the partitions of a split may be used at once.</param>
     /// <returns>The number of partitions.</returns>
-    private async Task<int> RefreshAsync(TimeSpan timeout)
+    private async Task<int> RefreshAsync(TimeSpan timeout, bool isSettled = false)
     {
         int refreshes = Volatile.Read(ref _refreshes);
         GetTopicResponse answer;
@@ -341,11 +374,19 @@ internal sealed class TopicProducer(ProducerCore core, string name)
         }
         ProducerIdentity identity = await core.FirstIdentityAsync();
         int count = answer.Topic.Partitions;
+        var layout = SplitLayout.Of(answer);
+        if (layout is not null && count > _count && _count > 0 && !isSettled)
+        {
+            NoteSplit(count, isRefused: false);
+            await (_isResolved ? Task.CompletedTask : _reopened);
+            return count;
+        }
         lock (_gate)
         {
-            if (count < _count && refreshes != _refreshes)
+            if (count < _count && (refreshes != _refreshes || (_layout is not null && answer.Topic.Id == _id)))
             {
-                // Another refresh has ended meanwhile, and its response may be the newer one.
+                // Another refresh has ended meanwhile, and its response may be the newer one. Or this server does not know the last split yet.
+                _isResolved |= answer.Topic.Id == _id;
                 return _count;
             }
             PartitionProducer[] before = _partitions;
@@ -359,6 +400,7 @@ internal sealed class TopicProducer(ProducerCore core, string name)
                 Volatile.Write(ref _partitions, after);
             }
             _hash = core.Options.Partitioner ?? KeyPartitioner.FindHash(answer.Partitioner) ?? KeyHash.Murmur2;
+            (_id, _layout) = (answer.Topic.Id, layout);
             _count = count;
             _refreshes++;
             _sticky.Learn(answer);

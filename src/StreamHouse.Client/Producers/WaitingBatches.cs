@@ -62,6 +62,13 @@ internal sealed class WaitingBatches(ProducerCore core)
         }
     }
 
+    /// <summary>Adds a complete batch behind all others.</summary>
+    public void AddClosed(ProducerBatch batch)
+    {
+        Close();
+        _closed.Enqueue(batch);
+    }
+
     /// <summary>Removes the first batch.</summary>
     /// <param name="mayLinger">Whether to take the open batch before its linger time has passed.</param>
     /// <param name="batch">The batch.</param>

@@ -52,6 +52,8 @@ internal sealed class GrpcDeliveryStream(CallInvoker server, SubscribeRequest re
                 IsHeartbeat = message.Heartbeat,
                 HighWatermark = message.HighWatermark,
                 NextOffset = message.NextOffset,
+                SplitPartitions = message.SplitPartitions,
+                Ancestors = message.Ancestors.Count > 0 ? message.Ancestors : null,
                 Error = message.Error is { } error ? ErrorMapping.ToException(error) : null,
                 Batches = encoded[batches],
             };

@@ -47,7 +47,11 @@ internal readonly record struct ProduceCall(string Topic, int Partition, Acks Ac
 /// <param name="TimestampMs">The broker's timestamp if the topic uses append time, else -1.</param>
 /// <param name="Durability">The durability reached when the server responded.</param>
 internal readonly record struct ProduceOutcome(
-    StreamHouseException? Error, long BaseOffset = -1, long TimestampMs = -1, DurabilityReached Durability = DurabilityReached.Eventual);
+    StreamHouseException? Error, long BaseOffset = -1, long TimestampMs = -1, DurabilityReached Durability = DurabilityReached.Eventual)
+{
+    /// <summary>The topic's number of partitions if it was ever split, else 0.</summary>
+    public int SplitPartitions { get; init; }
+}
 
 /// <summary>The messages of a subscription. For one reader. Disposing of it ends the subscription.</summary>
 internal interface IDeliveryStream : IAsyncDisposable
@@ -79,6 +83,12 @@ internal sealed class Delivery(IDisposable? owner) : IDisposable
 
     /// <summary>The offset after the last record of this message.</summary>
     public long NextOffset { get; init; }
+
+    /// <summary>The topic's number of partitions if it was ever split, else 0.</summary>
+    public int SplitPartitions { get; init; }
+
+    /// <summary>The partitions that have older records of this one's keys. Null unless a split has added it.</summary>
+    public IReadOnlyList<SplitAncestor>? Ancestors { get; init; }
 
     /// <summary>Why the server stopped following the partition, or null.</summary>
     public StreamHouseException? Error { get; init; }

@@ -150,7 +150,10 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
 
     private static ProduceOutcome OutcomeOf(ProduceStreamResponse reply) => reply.OutcomeCase switch
     {
-        ProduceStreamResponse.OutcomeOneofCase.Response => new(null, reply.Response.BaseOffset, reply.Response.TimestampMs, reply.Response.Durability),
+        ProduceStreamResponse.OutcomeOneofCase.Response => new(null, reply.Response.BaseOffset, reply.Response.TimestampMs, reply.Response.Durability)
+        {
+            SplitPartitions = reply.Response.SplitPartitions,
+        },
         ProduceStreamResponse.OutcomeOneofCase.Error => new(ErrorMapping.ToException(reply.Error)),
         _ => new(new StreamHouseException(StreamHouseErrorCode.Protocol, "The response contains neither a result nor an error.", true, true)),
     };

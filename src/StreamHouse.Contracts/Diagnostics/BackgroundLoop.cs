@@ -101,4 +101,7 @@ public enum BackgroundLoop
 
     /// <summary>Relieves overloaded agents, and splits hot topics.</summary>
     Balancer,
+
+    /// <summary>Ends the splits of led partitions, and decides which children consumer groups may read.</summary>
+    Splits,
 }

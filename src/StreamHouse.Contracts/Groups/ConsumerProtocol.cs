@@ -46,6 +46,19 @@ public static class ConsumerProtocol
     internal static bool HasUserData(ReadOnlySpan<byte> assignment) =>
         ReadPartitions(ref assignment, skip: VersionBytes) is not null && TryReadCount(ref assignment, skip: 0, out int bytes) && bytes > 0;
 
+    /// <summary>Removes partitions from an assignment, and keeps its version and the assignor's data. Other bytes stay as they are.</summary>
+    internal static ReadOnlyMemory<byte> Without(ReadOnlyMemory<byte> assignment, Func<string, int, bool> isRemoved)
+    {
+        ReadOnlySpan<byte> rest = assignment.Span;
+        if (ReadPartitions(ref rest, skip: VersionBytes) is not { } topics
+            || topics.Sum(topic => topic.Partitions.RemoveAll(partition => isRemoved(topic.Topic, partition))) == 0)
+        {
+            return assignment;
+        }
+        byte[] kept = WriteAssignment([.. topics.Where(t => t.Partitions.Count > 0).Select(t => new TopicAssignment(default, t.Topic, t.Partitions))]);
+        return (byte[])[.. assignment.Span[..VersionBytes], .. kept.AsSpan(VersionBytes..^sizeof(int)), .. rest];
+    }
+
     /// <summary>Writes a subscription of version 0.</summary>
     internal static byte[] WriteSubscription(IReadOnlyCollection<string> topics) => Write(topics, WriteText);
 

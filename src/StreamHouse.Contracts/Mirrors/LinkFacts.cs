@@ -26,6 +26,9 @@ public static class LinkFacts
     /// <summary>Of a promoted mirror: the time of the promotion, in ms since 1970.</summary>
     public const string PromotedAt = "streamhouse.promoted.at";
 
+    /// <summary>Of a split topic: <c>child:offset</c> for each added partition. The offset is -1 while the child is closed.</summary>
+    public const string SplitOffsets = "streamhouse.split.offsets";
+
     /// <summary>Of an active-active topic: its replica id, or <see cref="Outdated"/>.</summary>
     public const string Replica = "streamhouse.replica";
 

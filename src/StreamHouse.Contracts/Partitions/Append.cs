@@ -58,6 +58,12 @@ public readonly record struct AppendRequest(TopicPartition Partition, BufferSlic
 
     /// <summary>The size that the batch has without compression, header included. The engine measures it.</summary>
     internal int UncompressedBytes { get; init; }
+
+    /// <summary>The splits up to this number of partitions were applied to the batch's keys.</summary>
+    internal int KeysCheckedFor { get; init; }
+
+    /// <summary>The number of partitions after the first split that moves a key of the batch. 0 if none does.</summary>
+    internal int KeyMovedAt { get; init; }
 }
 
 /// <summary>The result of an append.</summary>

@@ -53,6 +53,11 @@ public sealed record TopicSplits(KeyHash Partitioner, ImmutableArray<PartitionSp
         }
     }
 
+    /// <summary>Whether other splits are these, or a later state of them.</summary>
+    public bool IsContinuedBy(TopicSplits? later) => later is not null && later.Partitioner == Partitioner
+        && later.Children[0].Child == Children[0].Child
+        && (later.Children.Length > Children.Length || (later.Children.Length == Children.Length && later.Closed <= Closed));
+
     /// <inheritdoc/>
     public bool Equals(TopicSplits? other) => other is not null && Partitioner == other.Partitioner && Children.SequenceEqual(other.Children);
 

@@ -24,6 +24,7 @@ internal static class AdminMessages
             },
             CreatedMs = topic.CreatedAt.ToUnixTimeMilliseconds(),
         };
+        message.Children.AddRange((topic.Splits?.Children ?? []).Select(ChildOf));
         if (factor is not null)
         {
             message.ReplicationFactor = factor.Value;
@@ -72,4 +73,20 @@ internal static class AdminMessages
         TopicDurability.Object => Durability.Object,
         _ => throw new BrokerException(BrokerErrorCode.InvalidRequest, $"Durability {durability} is not supported; use local, quorum or object."),
     };
+
+    private static ChildPartition ChildOf(PartitionSplit split)
+    {
+        ChildPartition child = new()
+        {
+            Partition = split.Child,
+            Parent = split.Parent,
+            StartedMs = split.StartedAt.ToUnixTimeMilliseconds(),
+            OpenedMs = split.OpenedAt?.ToUnixTimeMilliseconds() ?? 0,
+        };
+        if (split.SplitOffset is { } offset)
+        {
+            child.SplitOffset = offset;
+        }
+        return child;
+    }
 }

@@ -65,7 +65,13 @@ internal sealed class Subscription(
             bool sent = await SendAsync(result, began);
             if (!sent)
             {
-                await responses.AddAsync(new(new SubscribeResponse { Heartbeat = true, TopicId = _topicId }, CommittedBatches.None));
+                SubscribeResponse beat = new() { Heartbeat = true, TopicId = _topicId, SplitPartitions = FindSplit()?.Partitions ?? 0 };
+                await responses.AddAsync(new(beat, CommittedBatches.None));
+                FollowNewPartitions();
+            }
+            else if (_followsAll && FindSplit() is not null)
+            {
+                // A busy topic has no heartbeats, and half of its keys would be missing.
                 FollowNewPartitions();
             }
             result.ReleaseBuffers();
@@ -98,6 +104,7 @@ internal sealed class Subscription(
                     LeaderEpoch = fetched.LeaderEpoch,
                     TopicId = _topicId,
                 };
+                AddSplits(delivery);
                 await responses.AddAsync(new(delivery, batches));
                 _followed[i] = _followed[i] with { Offset = batches.NextOffset };
                 sent = true;
@@ -112,6 +119,20 @@ internal sealed class Subscription(
         }
         metrics.FetchAnswered(FrontEnd.Grpc, BrokerErrorCode.None, clock.GetElapsedTime(began));
         return await SendErrorsAsync() || sent;
+    }
+
+    private TopicDescription? FindSplit() => broker.Topics.Find(topic.Id) is { Splits: not null } split ? split : null;
+
+    private void AddSplits(SubscribeResponse delivery)
+    {
+        if (FindSplit() is { } split)
+        {
+            delivery.SplitPartitions = split.Partitions;
+            foreach (PartitionSplit ancestor in split.Splits!.Ancestry(delivery.Partition))
+            {
+                delivery.Ancestors.Add(new SplitAncestor { Partition = ancestor.Parent, SplitOffset = ancestor.SplitOffset ?? -1 });
+            }
+        }
     }
 
     private void Fail(int partition, long offset, ErrorDetail error)

@@ -35,7 +35,7 @@ internal static class BrokerErrors
         BrokerErrorCode.NoMoveInProgress or BrokerErrorCode.ElectionNotNeeded
             or BrokerErrorCode.PreferredLeaderUnavailable => StatusCode.FailedPrecondition,
         BrokerErrorCode.NotEnoughReplicas => StatusCode.Unavailable,
-        BrokerErrorCode.TopicReadOnly => StatusCode.FailedPrecondition,
+        BrokerErrorCode.TopicReadOnly or BrokerErrorCode.KeyMoved => StatusCode.FailedPrecondition,
         BrokerErrorCode.UnknownMirror => StatusCode.NotFound,
         BrokerErrorCode.LinkFailed => StatusCode.Unavailable,
         BrokerErrorCode.TopicAlreadyExists or BrokerErrorCode.UserAlreadyExists => StatusCode.AlreadyExists,

@@ -22,6 +22,9 @@ internal sealed class Appender(IBroker broker, Caller caller, TimeProvider clock
     /// <summary>Headers for the records that are encoded here and have no trace context of their own.</summary>
     public RecordHeader[] TraceContext { get; init; } = [];
 
+    /// <summary>See <see cref="ProduceResponse.SplitPartitions"/>. It is that of the last request's topic.</summary>
+    public int SplitPartitions { get; private set; }
+
     /// <summary>
     /// Passes a request to the broker before it returns, so the order of calls is the order of offsets. The caller may release the request
     /// immediately: the broker has its own references.
@@ -36,6 +39,7 @@ internal sealed class Appender(IBroker broker, Caller caller, TimeProvider clock
             ProduceRequest message = request.Message;
             CheckedProduce produce = Choose(Begin(request), message);
             TopicDescription topic = produce.Topic!;
+            SplitPartitions = topic.Splits is null ? 0 : topic.Partitions;
             if (message.AnyPartition)
             {
                 message.Partition = ChoosePartition(message, topic);
@@ -70,8 +74,9 @@ internal sealed class Appender(IBroker broker, Caller caller, TimeProvider clock
     }
 
     /// <summary>Creates the response for an acknowledged append.</summary>
-    public static ProduceResponse ResponseOf(in AppendResult result, Rpc.V1.Acks acks, int partition) => new()
+    public static ProduceResponse ResponseOf(in AppendResult result, Rpc.V1.Acks acks, int partition, int splitPartitions) => new()
     {
+        SplitPartitions = splitPartitions,
         Partition = partition,
         BaseOffset = acks == Rpc.V1.Acks.None ? -1 : result.BaseOffset,
         RecordCount = result.RecordCount,

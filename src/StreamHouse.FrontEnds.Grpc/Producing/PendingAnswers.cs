@@ -12,7 +12,11 @@ namespace StreamHouse.FrontEnds.Grpc.Producing;
 /// <param name="Partition">The partition, as named in the request.</param>
 /// <param name="Acks">When the client wanted an answer.</param>
 internal readonly record struct PendingAnswer(
-    ulong Correlation, Task<AppendResult> Append, int Bytes, long Arrived, string Topic, int Partition, Acks Acks);
+    ulong Correlation, Task<AppendResult> Append, int Bytes, long Arrived, string Topic, int Partition, Acks Acks)
+{
+    /// <summary>See <see cref="Appender.SplitPartitions"/>.</summary>
+    public int SplitPartitions { get; init; }
+}
 
 /// <summary>
 /// The unanswered requests of one stream, in order. They connect the reading loop to the answering loop. Their number and bytes are limited: the

@@ -65,7 +65,10 @@ internal sealed class ProduceStream(
             long began = clock.GetTimestamp();
             Task<AppendResult> append = appender.Append(request, out int bytes);
             caller.ChargeTime(clock.GetElapsedTime(began));
-            _pending.Add(new PendingAnswer(request.Correlation, append, bytes, arrived, message.Topic, message.Partition, message.Acks));
+            _pending.Add(new PendingAnswer(request.Correlation, append, bytes, arrived, message.Topic, message.Partition, message.Acks)
+            {
+                SplitPartitions = appender.SplitPartitions,
+            });
 
             // The gRPC library keeps the request until the next one arrives.
             message.ClearPayload();
@@ -133,7 +136,7 @@ internal sealed class ProduceStream(
         ProduceStreamResponse response = new() { Correlation = answer.Correlation };
         if (result.Error == BrokerErrorCode.None)
         {
-            response.Response = Appender.ResponseOf(result, answer.Acks, answer.Partition);
+            response.Response = Appender.ResponseOf(result, answer.Acks, answer.Partition, answer.SplitPartitions);
         }
         else
         {

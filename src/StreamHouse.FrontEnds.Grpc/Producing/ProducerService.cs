@@ -55,11 +55,13 @@ internal sealed class ProducerService(
             await learning;
         }
         Task<AppendResult> append;
+        int splitPartitions;
         using (IncomingProduce incoming = IncomingProduce.Copy(request, broker.Buffers))
         {
             string zone = ClientZone.Of(context.GetHttpContext().Request);
             using Appender appender = new(broker, context.Caller(), clock, zone) { TraceContext = RequestTraces.HeadersOfCaller() };
             append = appender.Append(incoming, out _);
+            splitPartitions = appender.SplitPartitions;
         }
 
         // The engine has its own copy of the records, and counts it.
@@ -68,7 +70,7 @@ internal sealed class ProducerService(
         result.Timing?.Answered();
         metrics.ProduceAnswered(FrontEnd.Grpc, result.Error, clock.GetElapsedTime(arrived));
         return result.Error == BrokerErrorCode.None
-            ? Appender.ResponseOf(result, request.Acks, request.Partition)
+            ? Appender.ResponseOf(result, request.Acks, request.Partition, splitPartitions)
             : throw BrokerErrors.Detail(broker, result.Error, result.Message, request.Topic, request.Partition).ToException();
     }
 

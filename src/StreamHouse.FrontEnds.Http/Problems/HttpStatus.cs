@@ -28,7 +28,7 @@ internal static class HttpStatus
         BrokerErrorCode.NoMoveInProgress or BrokerErrorCode.ElectionNotNeeded
             or BrokerErrorCode.PreferredLeaderUnavailable => StatusCodes.Status409Conflict,
         BrokerErrorCode.NotEnoughReplicas => StatusCodes.Status503ServiceUnavailable,
-        BrokerErrorCode.TopicReadOnly => StatusCodes.Status409Conflict,
+        BrokerErrorCode.TopicReadOnly or BrokerErrorCode.KeyMoved => StatusCodes.Status409Conflict,
         BrokerErrorCode.UnknownMirror => StatusCodes.Status404NotFound,
         BrokerErrorCode.LinkFailed => StatusCodes.Status503ServiceUnavailable,
         BrokerErrorCode.InvalidTopic or BrokerErrorCode.InvalidPartitions or BrokerErrorCode.InvalidConfig or BrokerErrorCode.InvalidRequest

@@ -42,6 +42,9 @@ internal sealed class KafkaClient(KafkaEndpoint listener, IPEndPoint remote, IPE
     /// <summary>The client's library, once it has named it.</summary>
     public ClientSoftware? Software { get; set; }
 
+    /// <summary>What the client knows of its topics' partitions.</summary>
+    public KnownTopics Topics { get; } = new();
+
     /// <summary>The partitions that the client seeks here in vain. Null unless it is librdkafka.</summary>
     public StrayPartitions? Strays =>
         Software?.Librdkafka is null ? null : field ?? LazyInitializer.EnsureInitialized(ref field, () => new(access.Clock));

@@ -50,6 +50,9 @@ internal sealed class KafkaListener : IAsyncDisposable
     /// <summary>Sends clients away while the server has stepped aside.</summary>
     public ClientDismissal? Dismissal { get; init; }
 
+    /// <summary>Ends the connections that must learn of a split.</summary>
+    public SplitNotices? Notices { get; init; }
+
     /// <summary>Chooses how connections use their sockets.</summary>
     public Platform Platform { get; init; }
 
@@ -302,6 +305,7 @@ internal sealed class KafkaListener : IAsyncDisposable
                 CheckTimeouts(connection, now);
             }
             Dismissal?.Sweep(_table, now);
+            Notices?.Sweep(_table, now);
         }
     }
 

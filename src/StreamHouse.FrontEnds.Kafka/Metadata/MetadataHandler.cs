@@ -45,6 +45,12 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
             }
         }
         response.Topics = [.. topics];
+
+        // librdkafka's consumers read the metadata with each rebalance. Some of its programs exit when their only connection ends.
+        foreach (MetadataResponse.Topic told in topics.Where(t => t.Partitions.Length > 0 && call.Client.Software?.Librdkafka is null))
+        {
+            call.Client.Topics.NoteMetadata(new TopicId(told.TopicId), told.Partitions.Length);
+        }
         return Complete(response, request, call, brokers.Self);
     }
 

@@ -158,6 +158,7 @@ internal sealed class ProduceApi(IBroker broker, BrokerDirectory directory, Fron
                 }
                 else
                 {
+                    frame.Client.Topics.NoteWrite(found);
                     zones.Received(found.Id, clientZone, bytes);
                     TopicPartition target = new(found.Id, partition.Index);
                     BufferSlice batch = frame.Bytes.Slice(frame.BodyAt + partition.RecordsPosition, bytes);

@@ -213,6 +213,10 @@ internal sealed class ProduceReply : PendingReply
             {
                 Client.Strays?.NoteRefusal(part.Target);
             }
+            if (!part.HasTimedOut && part.Append?.Result.Error == BrokerErrorCode.KeyMoved)
+            {
+                Client.Topics.NoteMovedKey();
+            }
             failed = true;
             first = first != BrokerErrorCode.None ? first
                 : part.HasTimedOut ? BrokerErrorCode.TimedOut

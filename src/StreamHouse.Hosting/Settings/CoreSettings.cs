@@ -63,6 +63,7 @@ internal static class CoreSettings
         OptionSection.Of<CompactionOptions>("Compaction"),
         OptionSection.Of<LifecycleOptions>("Lifecycle"),
         new("Recovery", static () => new RecoveryOptions()) { Problems = static o => RecoveryKeys.FindProblems((RecoveryOptions)o) },
+        OptionSection.Of<SplitOptions>("Splits"),
         OptionSection.Of<RegionOptions>("Regions"),
         new($"Links:{OptionSection.Placeholder}", static () => new SourceOptions()) { Problems = static o => ((SourceOptions)o).FindProblems() },
         new("SegmentCache", static () => new SegmentCacheOptions()) { Problems = static o => ((SegmentCacheOptions)o).Validate() },

@@ -42,6 +42,7 @@ internal static class EngineOptions
         Cost = settings.Get<CostOptions>(),
         Lifecycle = settings.Get<LifecycleOptions>(),
         Recovery = settings.Get<RecoveryOptions>(),
+        Splits = settings.Get<SplitOptions>(),
         Regions = settings.Get<RegionOptions>(),
     };
 }

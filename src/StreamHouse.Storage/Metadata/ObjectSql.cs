@@ -57,6 +57,7 @@ internal static class ObjectSql
             session.Execute("DELETE FROM leader_epochs WHERE topic_id = @id", ("@id", topic));
             session.Execute("DELETE FROM aborted_transactions WHERE topic_id = @id", ("@id", topic));
             session.Execute("DELETE FROM group_offsets WHERE topic_id = @id", ("@id", topic));
+            session.Execute($"DELETE FROM {SplitSql.Table} WHERE topic_id = @id", ("@id", topic));
             MirrorSql.Forget(session, new TopicId(topic));
             session.Execute(
                 $"""

@@ -69,6 +69,7 @@ internal static class SessionSql
             ("@settings", SqlJson.Write(process.SharedSettings)), ("@alone", process.IsAlone ? 1 : 0), ("@ttl", (long?)timeToLive?.TotalMilliseconds));
         BranchSql.RefuseOlder(session, process);
         MirrorSql.RefuseOlder(session, process);
+        SplitSql.RefuseOlder(session, process);
         HolderSql.Register(session, process, registered);
         BrokerIdSql.Assign(session, process, number, registered);
         return number;

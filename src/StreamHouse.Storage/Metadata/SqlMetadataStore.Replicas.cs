@@ -16,7 +16,7 @@ public sealed partial class SqlMetadataStore
 
     /// <inheritdoc/>
     public Task<IReadOnlyList<Lease>> TakeQuorumLeasesAsync(Guid incarnation, IReadOnlyList<LeaderClaim> claims, CancellationToken ct) =>
-        _sql.WriteAsync<IReadOnlyList<Lease>>(s => LeaseSql.TakeAsLeader(s, incarnation, claims), ct);
+        _sql.WriteAsync<IReadOnlyList<Lease>>(s => SplitSql.AddTo(s, LeaseSql.TakeAsLeader(s, incarnation, claims)), ct);
 
     /// <inheritdoc/>
     public Task<IReadOnlyList<bool>> ChangeReplicasAsync(IReadOnlyList<ReplicaChange> changes, CancellationToken ct) =>

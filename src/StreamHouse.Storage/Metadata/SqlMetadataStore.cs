@@ -254,15 +254,15 @@ public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAcc
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<Lease>> TakeAllLeasesAsync(Guid incarnation, Guid nodeLog, CancellationToken ct) =>
-        await _sql.WriteAsync(s => LeaseSql.TakeAll(s, incarnation, nodeLog), ct);
+        await _sql.WriteAsync(s => SplitSql.AddTo(s, LeaseSql.TakeAll(s, incarnation, nodeLog)), ct);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<Lease>> TakeTopicLeasesAsync(TopicId topic, Guid incarnation, Guid? nodeLog, CancellationToken ct) =>
-        await _sql.WriteAsync(s => LeaseSql.TakeTopic(s, topic, incarnation, nodeLog), ct);
+        await _sql.WriteAsync(s => SplitSql.AddTo(s, LeaseSql.TakeTopic(s, topic, incarnation, nodeLog)), ct);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<Lease>> TakeLeasesAsync(Guid incarnation, IReadOnlyCollection<HeldLease> observed, CancellationToken ct) =>
-        await _sql.WriteAsync(s => LeaseSql.TakeFree(s, incarnation, observed), ct);
+        await _sql.WriteAsync(s => SplitSql.AddTo(s, LeaseSql.TakeFree(s, incarnation, observed)), ct);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<TopicPartition>> ReleaseLeasesAsync(

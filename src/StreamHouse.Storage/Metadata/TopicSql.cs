@@ -51,11 +51,20 @@ internal static class TopicSql
             ("@config", SqlJson.Write(topic.Config.Overrides)), ("@createdAt", topic.CreatedAt.ToUnixTimeMilliseconds()),
             ("@group", topic.AgentGroup), ("@version", version));
         AddLeases(session, topic.Id, topic.Name, 0, topic.Partitions, version);
+        if (topic.Splits is { } splits)
+        {
+            SplitSql.Store(session, topic.Id, splits);
+        }
         return true;
     }
 
     public static List<TopicDescription> List(SqlSession session) =>
-        session.Query($"SELECT {Columns} FROM topics WHERE deleted_at IS NULL ORDER BY name", Map);
+        SplitSql.AddTo(session, session.Query($"SELECT {Columns} FROM topics WHERE deleted_at IS NULL ORDER BY name", Map));
+
+    /// <exception cref="BrokerException"><see cref="BrokerErrorCode.UnknownTopic"/>.</exception>
+    public static TopicDescription Require(SqlSession session, TopicId topic) =>
+        SplitSql.AddTo(session, session.Query($"SELECT {Columns} FROM topics WHERE id = @id AND deleted_at IS NULL", Map, ("@id", topic.Value)))
+            .SingleOrDefault() ?? throw Unknown(topic);
 
     public static bool OwnsObject(SqlSession session, string agentGroup, Guid objectId) => session.Scalar(
         """
@@ -64,8 +73,8 @@ internal static class TopicSql
         """,
         ("@group", agentGroup), ("@object", objectId)) is not null;
 
-    public static List<TopicDescription> ListChanged(SqlSession session, long since) =>
-        session.Query($"SELECT {Columns} FROM topics WHERE deleted_at IS NULL AND changed > @since ORDER BY name", Map, ("@since", since));
+    public static List<TopicDescription> ListChanged(SqlSession session, long since) => SplitSql.AddTo(
+        session, session.Query($"SELECT {Columns} FROM topics WHERE deleted_at IS NULL AND changed > @since ORDER BY name", Map, ("@since", since)));
 
     public static List<TopicId> ListDeletedSince(SqlSession session, long since) =>
         session.Query("SELECT id FROM topics WHERE deleted_at IS NOT NULL AND changed > @since", row => new TopicId(row.Guid(0)), ("@since", since));
@@ -85,7 +94,7 @@ internal static class TopicSql
         string text = session.Query("SELECT config FROM topics WHERE id = @id AND deleted_at IS NULL", row => row.Text(0), ("@id", topic.Value))
             .SingleOrDefault() ?? throw Unknown(topic);
         Dictionary<string, string> stored = SqlJson.Read(text);
-        TopicConfig config = change(ReadConfig(stored));
+        TopicConfig config = SplitSql.CheckConfig(session, topic, ReadConfig(stored), change(ReadConfig(stored)));
         if (config.IsSealed && !ReadConfig(stored).IsSealed)
         {
             MirrorSql.RequireKnown(session);
@@ -104,6 +113,10 @@ internal static class TopicSql
     public static bool AddPartitions(SqlSession session, TopicId topic, int partitions)
     {
         Grow(session, topic, partitions);
+        if (SplitSql.IsSplit(session, topic))
+        {
+            throw SplitRules.RefuseGrowth();
+        }
         string? obstacle = MirrorSql.IsCopying(session, topic) ? "is a mirror. Add the partitions at its source"
             : FindConfig(session, topic)!.IsSealed ? "is sealed, so it gets no new partitions"
             : null;

@@ -118,7 +118,7 @@ internal static class RestoredTables
     {
         string ofTopics = $"WHERE topic_id IN (SELECT id FROM topics WHERE {topics})";
         List<Guid> objects = session.Query($"SELECT DISTINCT object_id FROM segments {ofTopics}", static row => row.Guid(0));
-        foreach (string table in BranchSql.Copied.Select(copied => copied.Table).Concat(MirrorSql.Tables))
+        foreach (string table in BranchSql.Copied.Select(copied => copied.Table).Concat(MirrorSql.Tables).Append(SplitSql.Table))
         {
             session.Execute($"DELETE FROM {table} {ofTopics}");
         }

@@ -9,6 +9,7 @@ using StreamHouse.Rpc.V1;
 using StreamHouse.Simulation.Kernel;
 using StreamHouse.Simulation.World;
 using StreamHouse.Simulation.World.Network;
+using TopicDescription = StreamHouse.Contracts.Topics.TopicDescription;
 using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Simulation.Actors;
@@ -50,7 +51,7 @@ internal sealed class SimClientTransport(SimWorld world, SimProcess process) : I
         }
         (string topic, int partition, TimeSpan timeout) = (call.Topic, call.Partition, call.Timeout);
         byte[] batch = call.Batch.ToArray();
-        Task<AppendResult> append = connection.CallAsync(b => AppendAsync(b, topic, partition, batch), timeout);
+        Task<(AppendResult, int)> append = connection.CallAsync(b => AppendAsync(b, topic, partition, batch), timeout);
         Task<ProduceOutcome> outcome = OutcomeAsync(stream, stream.Last, append);
         stream.Last = outcome;
         return outcome;
@@ -64,7 +65,7 @@ internal sealed class SimClientTransport(SimWorld world, SimProcess process) : I
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    private static async Task<ProduceOutcome> OutcomeAsync(Stream stream, Task before, Task<AppendResult> append)
+    private static async Task<ProduceOutcome> OutcomeAsync(Stream stream, Task before, Task<(AppendResult, int)> append)
     {
         await before;
         if (stream.IsOver)
@@ -73,9 +74,9 @@ internal sealed class SimClientTransport(SimWorld world, SimProcess process) : I
         }
         try
         {
-            AppendResult result = await append;
+            (AppendResult result, int splitPartitions) = await append;
             return result.Error == BrokerErrorCode.None
-                ? new ProduceOutcome(null, result.BaseOffset)
+                ? new ProduceOutcome(null, result.BaseOffset) { SplitPartitions = splitPartitions }
                 : new ProduceOutcome(ErrorMapping.ToException(Detail(result.Error, result.Message)));
         }
         catch (Exception e) when (e is SimNetworkException or BrokerException)
@@ -89,15 +90,27 @@ internal sealed class SimClientTransport(SimWorld world, SimProcess process) : I
     private static async Task<IMessage> AnswerAsync(LocalBroker broker, IMessage request) => request switch
     {
         GetTopicRequest get => broker.Topics.Find(get.Topic) is { } topic
-            ? new GetTopicResponse { Topic = new Topic { Name = topic.Name, Partitions = topic.Partitions } }
+            ? Describe(topic)
             : throw new BrokerException(BrokerErrorCode.UnknownTopic, $"There is no topic {get.Topic}."),
         InitProducerRequest => new InitProducerResponse { ProducerId = await broker.Partitions.NewProducerIdAsync(CancellationToken.None) },
         _ => throw new InvalidOperationException($"{request.GetType().Name} is not answered here."),
     };
 
-    private static async Task<AppendResult> AppendAsync(LocalBroker broker, string name, int partition, byte[] batch) =>
+    private static GetTopicResponse Describe(TopicDescription topic) => new()
+    {
+        Topic = new Topic
+        {
+            Name = topic.Name,
+            Partitions = topic.Partitions,
+            Children = { (topic.Splits?.Children ?? []).Select(split => new ChildPartition { Partition = split.Child, Parent = split.Parent }) },
+        },
+        Partitioner = topic.Config.Partitioner.ToString(),
+    };
+
+    private static async Task<(AppendResult, int SplitPartitions)> AppendAsync(LocalBroker broker, string name, int partition, byte[] batch) =>
         broker.Topics.Find(name) is { } topic
-            ? await Requests.AppendAsync(broker, new TopicPartition(topic.Id, partition), batch, StreamHouse.Contracts.Partitions.Acks.All)
+            ? (await Requests.AppendAsync(broker, new TopicPartition(topic.Id, partition), batch, StreamHouse.Contracts.Partitions.Acks.All),
+                topic.Splits is null ? 0 : topic.Partitions)
             : throw new BrokerException(BrokerErrorCode.UnknownTopic, $"There is no topic {name}.");
 
     private static StreamHouseException Failure(Exception e) =>

@@ -1,11 +1,32 @@
 using StreamHouse.Simulation.Mutations.Patching;
+using static StreamHouse.Simulation.Mutations.EngineBreak;
 
 namespace StreamHouse.Simulation.Mutations;
 
 /// <summary>The deliberate breaks of splits.</summary>
 internal static class SplitBreaks
 {
-    public static IReadOnlyList<Patch> Patches { get; } = [];
+    public static IReadOnlyList<Patch> Patches { get; } =
+    [
+        new(OpenChildEarly, "PartitionSplits", "_wasOpened |= «own.IsOpen»;", "true"),
+        new(HoldChildAppends, "AppendSequencer", "«»if (partition.Splits is { } splits", "if (partition.Splits?.AwaitedParent is not null) { return false; }"),
+        new(HoldChildAppends, "PartitionWriter.Splits", "(splits, _log.End);\n            }\n«»", "SequenceWaiting();"),
+        new(ForgetSplit, "PartitionWriter.Splits", "lease.Splits is not null", "false"),
+        new(RefuseStoredRetry, "AppendSequencer", "«»if (idempotent && !view.IsControl && _transactions.Refuse(",
+            "if (partition.Splits is { } early && !view.IsControl && AnswerForSplits(early, request, null) is { } moved) { answer = moved; return true; }"),
+        new(ChildWithoutOffset, "SplitSql", "groups.Union(readers)", "groups.Take(0)"),
+        new(AssignChildEarly, "ChildJudge", "(hasOffset || waitsForFirstCommit)", "false"),
+        new(WaitForMarker, "ChildJudge", "!filter.Hides(batches.Current)", "true"),
+    ];
 
-    public static IReadOnlyList<DeliberateBreak> All { get; } = [];
+    public static IReadOnlyList<DeliberateBreak> All { get; } =
+    [
+        DeliberateBreak.Engine(OpenChildEarly, "opens a child before its parent has ended", "splits", 1, 30),
+        DeliberateBreak.Engine(HoldChildAppends, "lets the appends to a closed child wait", "calm split", 1, 10),
+        DeliberateBreak.Engine(ForgetSplit, "takes a lease without reading the splits", "split unseen", 1, 10),
+        DeliberateBreak.Engine(RefuseStoredRetry, "checks the keys before it recognizes a retry", "splits", 1, 100),
+        DeliberateBreak.Engine(ChildWithoutOffset, "gives groups no offsets in the children", "idle parent", 1, 10),
+        DeliberateBreak.Engine(AssignChildEarly, "assigns a child before the group has finished its parent", "splits", 1, 30),
+        DeliberateBreak.Engine(WaitForMarker, "waits for a commit beyond the markers of a parent", "idle parent", 1, 10),
+    ];
 }

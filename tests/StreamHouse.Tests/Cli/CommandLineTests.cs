@@ -115,6 +115,7 @@ public sealed class CommandLineTests
     [InlineData(StreamHouseErrorCode.InvalidConfig, ExitCode.Usage)]
     [InlineData(StreamHouseErrorCode.NoSpace, ExitCode.Failure)]
     [InlineData(StreamHouseErrorCode.UnknownMirror, ExitCode.NotFound)]
+    [InlineData(StreamHouseErrorCode.KeyMoved, ExitCode.Failure)]
     [InlineData(StreamHouseErrorCode.LinkFailed, ExitCode.Failure)]
     [InlineData(StreamHouseErrorCode.TopicReadOnly, ExitCode.Failure)]
     public void Errors_have_their_exit_codes(StreamHouseErrorCode error, int expected) => FailureReport.CodeOf(error).ShouldBe(expected);

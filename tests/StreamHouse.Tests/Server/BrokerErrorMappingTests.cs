@@ -44,6 +44,7 @@ public sealed class BrokerErrorMappingTests
     [InlineData(BrokerErrorCode.TopicAlreadyExists, StatusCode.AlreadyExists)]
     [InlineData(BrokerErrorCode.TopicReadOnly, StatusCode.FailedPrecondition)]
     [InlineData(BrokerErrorCode.UnknownMirror, StatusCode.NotFound)]
+    [InlineData(BrokerErrorCode.KeyMoved, StatusCode.FailedPrecondition)]
     [InlineData(BrokerErrorCode.LinkFailed, StatusCode.Unavailable)]
     public void Status_is_what_the_protocol_promises(BrokerErrorCode code, StatusCode status) => BrokerErrors.StatusOf(code).ShouldBe(status);
 

@@ -23,6 +23,9 @@ internal sealed class SimDatabase(SimKernel kernel, SqlMetadataStore store, Muta
     /// <summary>For each process name, the time until which none of its calls arrive.</summary>
     public Dictionary<string, TimeSpan> CutOff { get; } = [];
 
+    /// <summary>The names of the processes whose reads of changes find none, as if these reads were slow.</summary>
+    public HashSet<string> StuckViews { get; } = [];
+
     /// <summary>The broken links, by the name of their process.</summary>
     public Dictionary<string, BrokenLink> Links { get; } = [];
 

@@ -117,7 +117,11 @@ internal sealed partial class SimMetadataStore(SimDatabase database, SimProcess 
         CallAsync(nameof(ListNodesAsync), s => s.ListNodesAsync(ct), ct);
 
     public Task<ClusterChanges> ReadChangesAsync(long version, CancellationToken ct) =>
-        CallAsync(nameof(ReadChangesAsync), s => database.SharedChanges?.ReadAsync(s, version) ?? s.ReadChangesAsync(version, ct), ct);
+        CallAsync(
+            nameof(ReadChangesAsync),
+            s => database.StuckViews.Contains(process.Name) ? Task.FromResult(new ClusterChanges(version, HasExpiredSessions: false))
+                : database.SharedChanges?.ReadAsync(s, version) ?? s.ReadChangesAsync(version, ct),
+            ct);
 
     public Task<IReadOnlyList<Lease>> TakeAllLeasesAsync(Guid incarnation, Guid nodeLog, CancellationToken ct) =>
         CallAsync(nameof(TakeAllLeasesAsync), s => s.TakeAllLeasesAsync(incarnation, nodeLog, ct), ct);

@@ -1,0 +1,27 @@
+using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Broker.Splitting;
+
+namespace StreamHouse.Broker.Composition;
+
+/// <summary>The parts of splits. Every role has them, but an API server leads no parent.</summary>
+internal sealed class SplitParts
+{
+    public SplitParts(CoreParts core, RoleParts parts)
+    {
+        BrokerPorts ports = core.Ports;
+        core.Judge.Partitions = parts.Partitions;
+        core.Judge.ReadTopicsAsync = () => parts.Cluster.ReadAsync(isFresh: true);
+        Admin = new SplitAdmin(
+            ports.Metadata, core.Catalog, parts.Topics, parts.Partitions, core.Judge, parts.AgentGroup ?? "", core.Options.DecompressedBatchBytesMax,
+            core.Logger<SplitAdmin>());
+        Keeper = new SplitKeeper(
+            ports.Metadata, core.Catalog, parts.Topics, parts.Writes.Led, parts.Writes.Uploads, core.Options.Splits, ports.Clock,
+            core.Logger<SplitKeeper>());
+        ports.Metrics.Observe(ObservedMetric.ClosedChildren, () => core.Catalog.All.Where(t => t.Splits is not null)
+            .Select(t => MetricSample.Of(t.Splits!.Closed, ("topic", t.Name))));
+    }
+
+    public SplitAdmin Admin { get; }
+
+    public SplitKeeper Keeper { get; }
+}

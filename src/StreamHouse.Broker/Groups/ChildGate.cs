@@ -1,0 +1,124 @@
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Groups;
+
+/// <summary>A look at a group's offsets that has begun.</summary>
+/// <param name="Turn">A later look or a reset makes its result void.</param>
+/// <param name="Topics">The split topics, each with whether the group may still make its first commit there.</param>
+internal sealed record ChildReview(long Turn, List<(TopicDescription Topic, bool WaitsForFirstCommit)> Topics);
+
+/// <summary>
+/// The children of split topics that one group may read. A child waits until a review has released it. Guarded by the group's lock. See
+/// docs/internals/splits.md.
+/// </summary>
+internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers)
+{
+    private static readonly TimeSpan WaitingInterval = TimeSpan.FromMilliseconds(500);
+
+    // Only a transaction can commit a lower offset unnoticed.
+    private static readonly TimeSpan ReleasedInterval = TimeSpan.FromSeconds(30);
+
+    private HashSet<TopicPartition>? _released;
+    private Dictionary<TopicId, (int Partitions, long Due)>? _firstCommits;
+    private long _topicsVersion = -1;
+    private long _due;
+    private long _turn;
+    private long _appliedTurn;
+    private int _reviews;
+    private bool _mustCompare;
+
+    /// <summary>Rises with each change of the released children.</summary>
+    public long Version { get; private set; }
+
+    /// <summary>Whether a review would be useful now.</summary>
+    public bool IsDue => _reviews == 0 && (_topicsVersion != topics.Version || (_due != long.MaxValue && timers.Now >= _due));
+
+    public bool Waits(TopicDescription topic, int partition) =>
+        topic.Splits?.Of(partition) is not null && _released?.Contains(new TopicPartition(topic.Id, partition)) != true;
+
+    /// <summary>The number of a topic's partitions that do not wait.</summary>
+    public int CountReadable(TopicDescription topic) => topic.Partitions - (topic.Splits?.Children.Count(c => Waits(topic, c.Child)) ?? 0);
+
+    /// <summary>Trusts an earlier coordinator until the first review. Otherwise each takeover would revoke the children.</summary>
+    public void Adopt(IEnumerable<TopicPartition> assigned)
+    {
+        foreach (TopicPartition child in assigned.Where(p => topics.Find(p.Topic)?.Splits?.Of(p.Partition) is not null))
+        {
+            (_released ??= []).Add(child);
+        }
+    }
+
+    /// <summary>Forgets everything, because the group is empty, and anyone may reset its offsets.</summary>
+    public void Forget()
+    {
+        (_released, _firstCommits, _due, _appliedTurn) = (null, null, 0, ++_turn);
+        Version++;
+    }
+
+    /// <summary>Asks for a review, because the subscriptions or the offsets have changed.</summary>
+    public void Expire() => _due = 0;
+
+    /// <summary>Begins a review, which the caller must end. Null if no topic is split.</summary>
+    public ChildReview? Begin(IEnumerable<string> subscribed, TimeSpan firstCommitWait)
+    {
+        (_topicsVersion, _due) = (topics.Version, long.MaxValue);
+        List<TopicDescription> split =
+            [.. subscribed.Distinct().Order(StringComparer.Ordinal).Select(topics.Find).OfType<TopicDescription>().Where(t => t.Splits is not null)];
+        if (split.Count == 0)
+        {
+            return null;
+        }
+        _reviews++;
+        _firstCommits = split.ToDictionary(
+            t => t.Id,
+            t => _firstCommits?.GetValueOrDefault(t.Id) is { } known && known.Partitions == t.Partitions
+                ? known : (t.Partitions, timers.After(firstCommitWait)));
+        return new ChildReview(++_turn, split.ConvertAll(t => (t, timers.Now < _firstCommits[t.Id].Due)));
+    }
+
+    /// <summary>Ends a review.</summary>
+    /// <param name="review">The review.</param>
+    /// <param name="released">The children that need not wait. Null if the review has failed.</param>
+    public void End(ChildReview review, HashSet<TopicPartition>? released)
+    {
+        _reviews--;
+        bool isAll = released?.Count == review.Topics.Sum(t => t.Topic.Splits!.Children.Length);
+        _due = Math.Min(_due, timers.After(isAll ? ReleasedInterval : WaitingInterval));
+        if (released is not null && review.Turn > _appliedTurn)
+        {
+            _appliedTurn = review.Turn;
+            if (_released?.SetEquals(released) != true)
+            {
+                (_released, _mustCompare) = (released, true);
+                Version++;
+            }
+        }
+    }
+
+    /// <summary>Removes the waiting children from a classic leader's assignments.</summary>
+    public IReadOnlyList<MemberAssignment> Filter(Rebalance rebalance, IReadOnlyList<MemberAssignment> assignments) => !IsOfConsumers(rebalance)
+        ? assignments
+        : [.. assignments.Select(a => a with { Assignment = ConsumerProtocol.Without(a.Assignment, WaitsByName) })];
+
+    /// <summary>
+    /// Whether a stable classic group has other children than the released ones. It says so once for each change, because a leader with old
+    /// metadata would cause rebalances without end.
+    /// </summary>
+    public bool TakeMismatch(Rebalance rebalance)
+    {
+        if (!_mustCompare || rebalance.State != GroupState.Stable || !IsOfConsumers(rebalance))
+        {
+            return false;
+        }
+        _mustCompare = false;
+        return !rebalance.Members.All.SelectMany(m => ClassicFormat.Resolve(ConsumerProtocol.ReadAssignment(m.Assignment.Span) ?? [], topics))
+            .Where(p => topics.Find(p.Topic)?.Splits?.Of(p.Partition) is not null).ToHashSet().SetEquals(_released ?? []);
+    }
+
+    // The assignments of Kafka Streams have a list of tasks beside the partitions, which must match.
+    private static bool IsOfConsumers(Rebalance rebalance) =>
+        rebalance.ProtocolType == ConsumerProtocol.ProtocolType && rebalance.Protocol != ClassicFormat.StreamsProtocol;
+
+    private bool WaitsByName(string topic, int partition) => topics.Find(topic) is { } known && Waits(known, partition);
+}

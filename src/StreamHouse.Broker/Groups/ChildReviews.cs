@@ -1,0 +1,88 @@
+using StreamHouse.Broker.Async;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Groups;
+
+/// <summary>Compares the offsets of a coordinator's groups with the splits of their topics, and tells each <see cref="ChildGate"/>. Thread-safe.</summary>
+internal sealed class ChildReviews(ChildJudge judge, GroupOffsets offsets, ITopicCatalog topics, BackgroundLoops loops, CancellationToken stop)
+{
+    private readonly RunningTasks _running = new();
+
+    /// <summary>Completes when no review runs in the background.</summary>
+    public Task SettledAsync() => _running.WaitAsync();
+
+    /// <summary>Begins a review in the background if one is due. Members learn its result with their next heartbeats.</summary>
+    public void ReviewIfDue(ConsumerGroup group)
+    {
+        if (group.BeginReview(joining: null, judge.FirstCommitWait) is { } review)
+        {
+            _running.Add(RunAsync(group, review));
+        }
+    }
+
+    /// <summary>Whether a commit may release or withdraw a child.</summary>
+    public bool MayMatter(IReadOnlyList<OffsetCommit> commits, ConsumerGroup group)
+    {
+        foreach (OffsetCommit commit in commits)
+        {
+            if (topics.Find(commit.Partition.Topic) is { Splits: not null } topic && group.IsReviewOutdatedBy(topic, commit))
+            {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// <summary>Reviews a group before a member joins, so that its first assignment has the children.</summary>
+    public Task ReviewAsync(ConsumerGroup group, IReadOnlyList<string> joining) =>
+        group.BeginReview(joining, judge.FirstCommitWait) is { } review ? RunAsync(group, review) : Task.CompletedTask;
+
+    /// <summary>Reviews a group before its leader's assignments are filtered. The leader may know of a split before this server does.</summary>
+    /// <returns>False if the assignments have partitions that this server cannot judge yet.</returns>
+    public async Task<bool> TryPrepareAsync(ConsumerGroup group, IReadOnlyList<MemberAssignment> assignments)
+    {
+        List<TopicPartition> unknown =
+        [
+            .. assignments.SelectMany(a => ConsumerProtocol.ReadAssignment(a.Assignment.Span) ?? []).SelectMany(named => topics.Find(named.Topic) is { } known
+                ? named.Partitions.Where(p => p >= known.Partitions).Select(p => new TopicPartition(known.Id, p))
+                : []),
+        ];
+        foreach (IGrouping<TopicId, TopicPartition> topic in unknown.GroupBy(p => p.Topic))
+        {
+            if (!await judge.TryLearnAsync(topic.MaxBy(p => p.Partition), CancellationToken.None))
+            {
+                return false;
+            }
+        }
+        await ReviewAsync(group, []);
+        return true;
+    }
+
+    private async Task RunAsync(ConsumerGroup group, ChildReview review)
+    {
+        HashSet<TopicPartition>? released = null;
+        try
+        {
+            IReadOnlyList<GroupOffset> committed = await offsets.FetchAsync(group.Name, partitions: null, isOfThisLog: null, stop);
+            HashSet<TopicPartition> found = [];
+            foreach ((TopicDescription topic, bool waitsForFirstCommit) in review.Topics)
+            {
+                SortedDictionary<int, PartitionSplit> waiting = await judge.FindWaitingAsync(topic, committed, waitsForFirstCommit, stop);
+                found.UnionWith(topic.Splits!.Children.Where(c => !waiting.ContainsKey(c.Child)).Select(c => new TopicPartition(topic.Id, c.Child)));
+            }
+            released = found;
+        }
+        catch (Exception e) when (e is BrokerException or IOException or OperationCanceledException)
+        {
+            // The children stay as they are until the next review.
+        }
+        catch (Exception e)
+        {
+            loops.Report(BackgroundLoop.Splits, e);
+        }
+        group.EndReview(review, released);
+    }
+}

@@ -1,0 +1,51 @@
+using StreamHouse.Broker.Producers;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Partitions;
+
+/// <content>Appends to split topics.</content>
+internal sealed partial class AppendSequencer
+{
+    // Null if the batch may go on. It is no retry of a stored batch.
+    private Task<AppendResult>? AnswerForSplits(PartitionSplits splits, in AppendRequest request, ProducerStamp? stamp)
+    {
+        // A waiting append would block its connection, and with it the parent's last batches.
+        if (splits.AwaitedParent is { } parent)
+        {
+            return partition.RefuseForNow(request, AppendResult.Refused(
+                BrokerErrorCode.Overloaded, $"{partition.Name} is new, and opens when partition {parent} has finished its split. Retry."));
+        }
+        int movedAt = request.KeyMovedAt;
+        if (movedAt > 0 && movedAt <= splits.Settled)
+        {
+            return RefuseMovedKey(request, stamp, splits.Moved!);
+        }
+
+        // The next leader takes moved keys again unless the split offset is stored. A producer that had rerouted them could then write them twice.
+        if (request.KeysCheckedFor < splits.Refused || (movedAt > 0 && movedAt <= splits.Refused))
+        {
+            return partition.RefuseForNow(request, AppendResult.Refused(BrokerErrorCode.Overloaded, $"{partition.Name} is being split. Retry."));
+        }
+        if (movedAt > 0)
+        {
+            splits.NoteMovedKey();
+        }
+        return null;
+    }
+
+    private Task<AppendResult> RefuseMovedKey(in AppendRequest request, ProducerStamp? stamp, MovedKeys moved)
+    {
+        AppendResult refusal = Refuse(
+            BrokerErrorCode.KeyMoved,
+            $"'{partition.Topic}' was split, and a key of the batch no longer belongs in partition {moved.Partition}. Nothing was written. "
+            + $"Refresh the metadata, and place keys by {moved.Partitioner.Name()} among {moved.Last} partitions.");
+        if (stamp is { } known)
+        {
+            return RefuseOutside(request, known, refusal);
+        }
+        services.Metrics.BatchRefused(refusal.Error);
+        return Task.FromResult(refusal);
+    }
+}

@@ -1,0 +1,111 @@
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
+using StreamHouse.Records.Partitioning;
+
+namespace StreamHouse.Broker.Partitions;
+
+/// <summary>The keys that splits move out of one partition. Immutable. A split is named by the number of partitions after it.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="Partitioner">The hash of the keys.</param>
+/// <param name="First">The partition's first split.</param>
+/// <param name="Last">Its last one. Each split doubles the number.</param>
+internal sealed record MovedKeys(int Partition, KeyHash Partitioner, int First, int Last)
+{
+    /// <summary>Returns the first split that moves a key of the records. 0 if none does.</summary>
+    public int FindSplit(RecordReader records)
+    {
+        int found = 0;
+        while (found != First && records.Read())
+        {
+            // librdkafka places an empty key like none.
+            ref readonly Record record = ref records.Current;
+            if (record.IsKeyNull || (Partitioner == KeyHash.Crc32 && record.Key.Span.IsEmpty))
+            {
+                continue;
+            }
+            int home = KeyPartitioner.PartitionOf(record.Key.Span, Last, Partitioner);
+            for (int count = First; home != Partition && count <= Last && (found == 0 || count < found); count *= 2)
+            {
+                found = home % count == Partition + (count / 2) ? count : found;
+            }
+        }
+        return found;
+    }
+}
+
+/// <summary>
+/// What one writer knows of its topic's splits. As a child it is closed or open. As a parent it takes each split's moved keys at first, then refuses
+/// them for now, and at last for ever. Guarded by the partition's lock. See docs/internals/splits.md.
+/// </summary>
+internal sealed class PartitionSplits(int partition, TimeProvider clock)
+{
+    private bool _wasOpened;
+    private long _acceptingSince;
+    private long _movedKeyAt;
+
+    /// <summary>Null unless the partition is a parent. It may be read without the lock.</summary>
+    public MovedKeys? Moved { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    /// <summary>The parent of a closed child. Null for other partitions.</summary>
+    public int? AwaitedParent { get; private set; }
+
+    /// <summary>The last split whose moved keys are refused.</summary>
+    public int Refused { get; private set; }
+
+    /// <summary>The last split whose offset this lease has read or stored. No later leader takes its moved keys.</summary>
+    public int Settled { get; private set; }
+
+    /// <summary>The end of the log when <see cref="Refused"/> last rose.</summary>
+    public long RefusedFrom { get; private set; }
+
+    /// <summary>Whether the parent has yet to store a split offset.</summary>
+    public bool IsDue => Moved?.Last > Settled;
+
+    /// <summary>Applies the splits that were read with the lease.</summary>
+    public void Take(Lease lease, long logEnd)
+    {
+        Settled = Refused = (lease.Splits?.From(partition) ?? []).TakeWhile(s => s.SplitOffset <= lease.EndOffset).LastOrDefault().Partitions;
+        Follow(lease.Splits, logEnd);
+    }
+
+    /// <summary>Applies a view of the splits, which may be older than the last one.</summary>
+    public void Follow(TopicSplits? splits, long logEnd)
+    {
+        if (splits?.Of(partition) is { } own)
+        {
+            _wasOpened |= own.IsOpen;
+            AwaitedParent = _wasOpened ? null : own.Parent;
+        }
+        foreach (PartitionSplit split in splits?.From(partition) ?? [])
+        {
+            if (!(split.Partitions <= Moved?.Last))
+            {
+                Moved = new MovedKeys(partition, splits!.Partitioner, Moved?.First ?? split.Partitions, split.Partitions);
+                _acceptingSince = _movedKeyAt = clock.GetTimestamp();
+            }
+
+            // Another leader may have stored the offset. This writer may lack its last batches, so it must not refuse their retries for ever.
+            if (split.IsOpen && split.Partitions > Refused)
+            {
+                (Refused, RefusedFrom) = (split.Partitions, logEnd);
+            }
+        }
+    }
+
+    /// <summary>Notes that a producer still sends moved keys.</summary>
+    public void NoteMovedKey() => _movedKeyAt = clock.GetTimestamp();
+
+    /// <summary>Begins to refuse the moved keys of the last split, if none has come for a while or its time is over.</summary>
+    public void StopAccepting(SplitOptions options, long logEnd)
+    {
+        if (Moved?.Last > Refused
+            && (clock.GetElapsedTime(_movedKeyAt) >= options.QuietTime || clock.GetElapsedTime(_acceptingSince) >= options.AcceptTimeMax))
+        {
+            (Refused, RefusedFrom) = (Moved.Last, logEnd);
+        }
+    }
+
+    /// <summary>Notes that the metadata has the offsets of all splits up to this one.</summary>
+    public void Settle(int partitions) => Settled = Math.Max(Settled, partitions);
+}

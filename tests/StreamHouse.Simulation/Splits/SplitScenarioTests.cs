@@ -1,0 +1,18 @@
+using StreamHouse.Simulation.Runner;
+
+namespace StreamHouse.Simulation.Splits;
+
+public sealed class SplitScenarioTests
+{
+    public static TheoryData<string> Incidents => [.. SplitScenarios.Incidents.Select(incident => incident.Name)];
+
+    [Theory]
+    [MemberData(nameof(Incidents))]
+    public void Each_key_keeps_its_order(string scenario)
+    {
+        for (ulong seed = 1; seed <= 3; seed++)
+        {
+            SharedRuns.ShouldHold(scenario, seed);
+        }
+    }
+}
