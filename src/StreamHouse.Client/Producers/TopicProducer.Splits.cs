@@ -50,9 +50,13 @@ internal sealed partial class TopicProducer
         Backoff backoff = core.NewBackoff();
         do
         {
-            List<ProducerBatch>[] refused = await Task.WhenAll(Volatile.Read(ref _partitions).Select(p => p.SettleAsync()));
+            List<List<ProducerBatch>> refused = [];
+            foreach (Task<List<ProducerBatch>> settled in Array.ConvertAll(Volatile.Read(ref _partitions), static p => p.SettleAsync()))
+            {
+                refused.Add(await settled);
+            }
             await LearnAsync();
-            if (_count == refused.Length && Array.Exists(refused, batches => batches.Count > 0))
+            if (_count == refused.Count && refused.Exists(static batches => batches.Count > 0))
             {
                 // The server that described the topic may not know the split yet.
                 await Task.Delay(backoff.Next(), core.Clock, CancellationToken.None);

@@ -73,7 +73,7 @@ internal sealed class SplitRun
     {
         ProducerIdentity me = await b.Transactions.InitAsync("writer", TimeSpan.FromSeconds(10), null, CancellationToken.None);
         using RecordBatchBuilder builder = new();
-        builder.Add(0, default, new byte[1]);
+        builder.Add(0, default, BitConverter.GetBytes(_run.Kernel.Now.Ticks));
         byte[] batch = builder.Build(new RecordBatchOptions { ProducerId = me.Id, ProducerEpoch = me.Epoch, BaseSequence = 0, IsTransactional = true }).ToArray();
         Demand((await Requests.AppendAsync(b, new(Topic.Id, partition), batch, Acks.All, new TransactionClaim("writer", AddsPartition: true))).Error);
         return await b.Transactions.EndAsync("writer", me, commits, true, CancellationToken.None);
@@ -121,6 +121,8 @@ internal sealed class SplitRun
         }
     }
 
+    private static bool IsNews(BrokerErrorCode code) => code is BrokerErrorCode.UnknownTopic or BrokerErrorCode.UnknownPartition;
+
     private static bool Demand(BrokerErrorCode error) => error == BrokerErrorCode.None ? true : throw new BrokerException(error, $"It was {error}.");
 
     private async Task<TopicDescription> ReadAsync() =>
@@ -152,7 +154,7 @@ internal sealed class SplitRun
                 return await new SimConnection(_run.World.Network, _run.Kernel.World, server ?? _run.Random.Pick(_run.World.Servers))
                     .CallAsync(ask, TimeSpan.FromSeconds(20));
             }
-            catch (Exception e) when (attempt < 200 && (ClientLink.IsFailure(e) || e is BrokerException { Code: BrokerErrorCode.UnknownPartition }))
+            catch (Exception e) when (attempt < 200 && (ClientLink.IsFailure(e) || e is BrokerException { Code: var code } && IsNews(code)))
             {
                 await _run.Kernel.DelayAsync(TimeSpan.FromMilliseconds(250));
             }
