@@ -107,6 +107,7 @@ start() {
 
 launch() {
   local cluster osd step=(timeout -k 1 15) conf=(-c "$dir/ceph.conf")
+  local class=(--rgw-zonegroup default --rgw-zone default --placement-id default-placement --storage-class STANDARD_IA)
   cluster=$(cat /proc/sys/kernel/random/uuid)
   osd=$(cat /proc/sys/kernel/random/uuid)
   write_config "$cluster"
@@ -119,6 +120,8 @@ launch() {
     && "${step[@]}" ceph-osd "${conf[@]}" -i 0 --mkfs --osd-uuid "$osd" \
     && start_store "${conf[@]}" \
     && "${step[@]}" radosgw-admin "${conf[@]}" user create --uid=test --display-name=test --access-key=TESTKEY --secret-key=TESTSECRET \
+    && "${step[@]}" radosgw-admin "${conf[@]}" zonegroup placement add "${class[@]}" \
+    && "${step[@]}" radosgw-admin "${conf[@]}" zone placement add "${class[@]}" --data-pool default.rgw.buckets.data \
     && "${step[@]}" radosgw "${conf[@]}" -n client.rgw.a \
     && wait_for_port
 }

@@ -36,6 +36,9 @@ public sealed record BrokerPorts(
     /// <summary>Whether <see cref="Objects"/> keeps objects with parked keys on the servers' disks, so that they need no bucket.</summary>
     public bool CanPark { get; init; }
 
+    /// <summary>Wraps the store from which readers load blocks of segments. Null without a disk cache.</summary>
+    public Func<IObjectStore, IObjectStore>? CacheReads { get; init; }
+
     /// <summary>Makes spans. Null if traces are off.</summary>
     public ITracer? Tracer { get; init; }
 

@@ -16,6 +16,9 @@ public sealed record AgentInfo(string Id, int NodeId, AgentState State, int Part
     /// <summary>Whether it leads partitions or is an API server.</summary>
     public AgentRole Role => Capacity == 0 ? AgentRole.Api : AgentRole.Agent;
 
+    /// <summary>Whether it is a cold server: an API server that takes the readers of old records.</summary>
+    public bool IsCold { get; init; }
+
     /// <summary>Why it gets no partitions. Null if it gets some, or if it is a running API server.</summary>
     public string? Reason { get; init; }
 

@@ -58,6 +58,9 @@ public sealed record ActivityPoint(DateTimeOffset Time, TrafficInfo PerSecond, T
 public sealed record ServerOverview(
     string Id, AgentRole Role, AgentState State, int Partitions, int GroupShards, TrafficInfo? PerSecond, string? Fault)
 {
+    /// <summary>Whether it is a cold server: an API server that takes the readers of old records.</summary>
+    public bool IsCold { get; init; }
+
     /// <summary>Its failure zone. Empty if the cluster has no zones.</summary>
     public string Zone { get; init; } = "";
 

@@ -24,6 +24,7 @@ public sealed class RaceTests(WidenedProduct product, ITestOutputHelper output) 
     [InlineData(Workload.Quorum)]
     [InlineData(Workload.Link)]
     [InlineData(Workload.Regions)]
+    [InlineData(Workload.DiskCache)]
     public async Task Workload_finds_no_race(Workload workload)
     {
         for (int round = 0; round < (IsLong ? 4 : 1); round++)

@@ -27,7 +27,7 @@ public sealed record ClusterMembership
     public bool AppendsByReference { get; init; }
 
     /// <summary>See <see cref="Session.IsCold"/>.</summary>
-    internal bool IsCold { get; init; }
+    public bool IsCold { get; init; }
 
     /// <summary>The version of the program.</summary>
     public string Version { get; init; } = "";

@@ -27,7 +27,7 @@ internal sealed class ApiServerRole : IRole
         WriteParts writes = new(core, fleet.Access, core.Barrier, fleet.NoteCommit, stored: static _ => { });
         _followed = fleet.Follow(writes.Led, peers);
         _forwarder = ComposeForwarder(fleet, peers, writes.UploadServices);
-        ReadParts reads = new(core, writes.Led, _followed.Find, fleet.Follower, _followed.Tails);
+        ReadParts reads = new(core, writes.Led, _followed.Find, fleet.Follower, _followed.Tails, membership.IsCold ? () => IsLeaving(fleet) : null);
         FollowerReads followerReads = reads.Follow(_followed);
         FleetParts shared = new(fleet, writes, reads, followerReads, probe: null, new AgentCheck(peers, fleet.Follower));
         _member = shared.Member;
@@ -71,6 +71,10 @@ internal sealed class ApiServerRole : IRole
         _forwarder.DropUnused();
         _followed.DropUnused();
     }
+
+    private bool IsLeaving(FleetBase fleet) =>
+        _member.Guard is { LacksObjects: true } or { LacksMetadata: true }
+        || fleet.Follower.View.Find(fleet.Core.Leadership.Incarnation) is { IsDraining: true };
 
     private static Forwarder ComposeForwarder(FleetBase fleet, IPeerCalls peers, UploadServices uploads)
     {

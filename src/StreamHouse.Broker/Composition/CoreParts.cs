@@ -29,6 +29,9 @@ internal sealed class CoreParts
         Regions = new RegionRules(Options.Regions.Name, Ports.Links.ContainsKey);
         Leadership = new Leadership(Start.Incarnation);
         Storage = new StorageHealth(Ports.Clock, Logger<StorageHealth>());
+
+        // The disk cache lies above the watch and the metrics of the store. Otherwise its hits would hide a lost bucket.
+        reads = Ports.CacheReads?.Invoke(reads) ?? reads;
         Cache = new SegmentCache(reads, Buffers, Ports.Metrics, Options.SegmentCache);
         Damaged = new DamagedObjects(id => Catalog.Find(id)?.Name, Ports.Clock, Logger<DamagedObjects>()) { Reported = reads.ReportDamage };
         Segments = new SegmentReader(Cache, Buffers, Options.SegmentCache, Options.DecompressedBatchBytesMax);

@@ -13,13 +13,16 @@ internal sealed class ReadParts
     private readonly CoreParts _core;
     private readonly LedPartitions _led;
     private readonly AbortedFinder _aborted;
+    private readonly ColdRedirects? _cold;
 
     /// <param name="core">The parts of every role.</param>
     /// <param name="led">The partitions that this process leads.</param>
     /// <param name="find">Finds the partitions that ordinary fetches read.</param>
     /// <param name="cluster">The cluster. Null for a unified server.</param>
+    /// <param name="isLeavingCold">See <see cref="ColdRedirects.IsLeaving"/>.</param>
     public ReadParts(
-        CoreParts core, LedPartitions led, Func<TopicPartition, IReadablePartition?> find, ClusterFollower? cluster, IRemoteTails? tails = null)
+        CoreParts core, LedPartitions led, Func<TopicPartition, IReadablePartition?> find, ClusterFollower? cluster, IRemoteTails? tails = null,
+        Func<bool>? isLeavingCold = null)
     {
         BrokerPorts ports = core.Ports;
         (_core, _led, _aborted) = (core, led, new AbortedFinder(ports.Metadata, core.Barrier));
@@ -30,6 +33,7 @@ internal sealed class ReadParts
         Epochs = new EpochHistory(ports.Metadata, cluster);
         Offsets = new OffsetFinder(core.Tiered, Epochs, ports.Clock);
         Tails = new LedTails(led, core.Barrier, Offsets, Epochs);
+        _cold = cluster is null ? null : new(cluster, core.Manifest, core.Options.Fetch, ports.Metrics.Meter, ports.Clock) { IsLeaving = isLeavingCold };
         Fetches = FetchesOf(find, tails);
         Linearizable = new LinearizableReads(find, core.Barrier, Fetches, ports.Clock);
     }
@@ -59,5 +63,6 @@ internal sealed class ReadParts
         _core.Ports.Tracer)
     {
         Tails = tails,
+        Cold = _cold,
     };
 }

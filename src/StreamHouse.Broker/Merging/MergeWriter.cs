@@ -64,14 +64,16 @@ internal sealed class MergeWriter(MergeServices services)
 
     /// <summary>Stores an object, and counts its cost.</summary>
     /// <exception cref="ObjectStoreException">The store failed, or made no progress.</exception>
-    public async Task PutAsync(SegmentObject merged, CancellationToken ct)
+    public async Task PutAsync(SegmentObject merged, CancellationToken ct, bool isCold = false)
     {
         int requests = _ports.Objects.RequestsToPut(merged.Bytes);
         services.NotePuts(requests);
         using ProgressLimit limit = new(services.PutTimeout, _ports.Clock, next: null, ct);
         try
         {
-            await _ports.Objects.PutAsync(merged.Key, merged.Content, limit, limit.Token);
+            await (isCold
+                ? _ports.Objects.PutColdAsync(merged.Key, merged.Content, limit, limit.Token)
+                : _ports.Objects.PutAsync(merged.Key, merged.Content, limit, limit.Token));
             _ports.Metrics.MergeStored(merged.Bytes);
             _ports.Metrics.Usage.CountPut(merged.Slices.Select(s => (s.Partition.Topic, s.Length)), requests);
         }
@@ -105,7 +107,7 @@ internal sealed class MergeWriter(MergeServices services)
                 return null;
             }
             SegmentObject merged = Build(runs.Select(run => InputOf(run.Partition.Writer, run.Rows, [run.Batches], run.Producers)));
-            await PutAsync(merged, ct);
+            await PutAsync(merged, ct, ColdObjects.Includes(plan.Level, merged.Bytes, runs.Select(run => run.Partition.Writer.Config)));
             return new MergeCommit(
                 merged.Id, merged.Key, merged.Bytes, plan.Level,
                 [.. runs.Select((run, i) => new MergedSlice(merged.Slices[i].ToCommit() with { Compression = run.Compression }, run.Rows))]);

@@ -21,8 +21,8 @@ internal static class FleetGauges
         metrics.Observe(ObservedMetric.AgentInfo, () =>
         [
             MetricSample.Of(
-                1, ("agent", me.AgentId), ("agent_group", me.AgentGroup), ("zone", me.Zone), ("role", me.Capacity == 0 ? "api" : "agent"),
-                ("version", me.Version)),
+                1, ("agent", me.AgentId), ("agent_group", me.AgentGroup), ("zone", me.Zone),
+                ("role", me.IsCold ? "cold" : me.Capacity == 0 ? "api" : "agent"), ("version", me.Version)),
         ]);
         metrics.Observe(ObservedMetric.Sessions, () =>
         [

@@ -1,6 +1,7 @@
 using System.ComponentModel.DataAnnotations;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
@@ -23,6 +24,9 @@ internal sealed class FetchCoordinator(
 
     /// <summary>Null if all partitions that this object finds are led by this process.</summary>
     public IRemoteTails? Tails { get; init; }
+
+    /// <summary>Null for a unified server.</summary>
+    public ColdRedirects? Cold { get; init; }
 
     /// <summary>See <see cref="IPartitions.FetchAsync"/>.</summary>
     public async ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken ct)
@@ -108,6 +112,10 @@ internal sealed class FetchCoordinator(
     private async ValueTask<FetchResult> ReadAsync(
         FetchRequest request, int bytesMax, bool mayRead, bool isFirst, FetchHold? hold, CancellationToken ct)
     {
+        if (request.ColdReader is not null && Cold is { SendsBack: true })
+        {
+            return new FetchResult([.. request.Partitions.Select(static p => ColdRedirects.SendBack(p.Partition))]);
+        }
         IFetchSource?[]? remote = Tails is null ? null : await Tails.ReadAsync(request, find, mayRead ? bytesMax : null, isFirst, ct);
         PartitionFetch[] results = new PartitionFetch[request.Partitions.Count];
         try
@@ -133,6 +141,7 @@ internal sealed class FetchCoordinator(
         long total = 0;
         bool isFull = false;
         ReadLimit time = new(clock, clock.GetTimestamp(), request.BytesMin, request.WaitMax);
+        ColdServers? cold = mayRead && request.ColdReader is not null ? Cold?.FindServers() : null;
         for (int i = 0; i < results.Length; i++)
         {
             FetchPartition wanted = request.Partitions[i] with { Isolation = request.Isolation };
@@ -164,7 +173,11 @@ internal sealed class FetchCoordinator(
             }
             fetch.Source = belowTail ? ReadSource.Segment : ReadSource.Tail;
             time = time with { BytesBefore = total };
-            if (belowTail && !isFull && (limit > 0 || wholeFirst) && !time.IsReached(0))
+            if (belowTail && cold is not null && await Cold!.TryRedirectAsync(cold, request.ColdReader!, wanted.Offset, fetch, ct) is { } redirect)
+            {
+                fetch = results[i] = redirect;
+            }
+            else if (belowTail && !isFull && (limit > 0 || wholeFirst) && !time.IsReached(0))
             {
                 fetch.IsScattered = request.BytesMax < WideBytesMin
                     || !(AreNeighbours(request.Partitions, i - 1) || AreNeighbours(request.Partitions, i));
@@ -284,4 +297,8 @@ public sealed record FetchOptions
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:00.01", "00:01:00")]
     public TimeSpan BarrierTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>Readers of records that were stored this long ago go to a cold server, if one runs. 0 s to 3,650 days.</summary>
+    [Range(typeof(TimeSpan), "00:00:00", "3650.00:00:00")]
+    public TimeSpan ColdAfter { get; init; } = TimeSpan.FromMinutes(10);
 }

@@ -31,6 +31,13 @@ public interface IObjectStore
     Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct) =>
         PutAsync(key, content, ct);
 
+    /// <summary>Does the same for an object that will stay long and be read rarely. A store may keep it in a cheaper class.</summary>
+    Task PutColdAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct) =>
+        PutAsync(key, content, progress, ct);
+
+    /// <summary>Whether a read of this range will probably cost no request.</summary>
+    bool IsCached(string key, long position, int length) => false;
+
     /// <summary>Fills <paramref name="destination"/> from <paramref name="position"/> on. Returns fewer bytes only at the object's end.</summary>
     /// <exception cref="ObjectNotFoundException">The object does not exist.</exception>
     /// <exception cref="ObjectStoreException">The store failed.</exception>

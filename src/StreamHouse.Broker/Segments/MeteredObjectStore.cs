@@ -26,6 +26,10 @@ public sealed class MeteredObjectStore(IObjectStore inner, BrokerMetrics metrics
         MeasureAsync(ObjectStoreOperation.Put, inner.PutAsync(key, content, progress, ct));
 
     /// <inheritdoc/>
+    public Task PutColdAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct) =>
+        MeasureAsync(ObjectStoreOperation.Put, inner.PutColdAsync(key, content, progress, ct));
+
+    /// <inheritdoc/>
     public async Task<int> ReadAsync(string key, long position, Memory<byte> destination, CancellationToken ct)
     {
         Task<int> read = inner.ReadAsync(key, position, destination, ct);

@@ -297,8 +297,9 @@ public sealed class SegmentCache : IDisposable
             BrokerException? failure = null;
             try
             {
+                bool isFree = _store.IsCached(block.Source.Key, block.Start, block.Length);
                 int read = await _store.ReadAsync(block.Source.Key, block.Start, buffer.Memory[..block.Length], _stopping.Token);
-                if (block.Source.Payer is { } topic)
+                if (!isFree && block.Source.Payer is { } topic)
                 {
                     _metrics.Usage.CountGet(topic);
                 }

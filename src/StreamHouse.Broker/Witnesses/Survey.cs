@@ -94,7 +94,7 @@ internal sealed class Survey(IWitnessCalls? calls, ClusterFollower cluster, Clus
     public async Task<List<Abilities>?> AskRivalsAsync(CancellationToken ct)
     {
         // The only API server compares itself with the agents, which can serve clients too.
-        bool areApis = options.Capacity == 0 && Others.Any(n => n.Session.Capacity == 0 && IsInService(n));
+        bool areApis = options.Capacity == 0 && Others.Any(n => IsOfSameKind(n) && IsInService(n));
         List<Testimony> answers = await AskAsync(new WitnessQuestion(Abilities.All), t => IsRival(t.Node) && t.Answer.Has == Abilities.All, ct);
 
         // Silent rivals may have an older version, and work well. The processes of the other role then show whether the stores work.
@@ -102,7 +102,10 @@ internal sealed class Survey(IWitnessCalls? calls, ClusterFollower cluster, Clus
         return answers.Count == 0 && Others.Any()
             ? null : [.. answers.Where(t => areSilent ? IsInService(t.Node) : IsRival(t.Node)).Select(t => t.Answer.Has)];
 
-        bool IsRival(ClusterNode node) => IsInService(node) && (node.Session.Capacity == 0) == areApis;
+        bool IsRival(ClusterNode node) => IsInService(node) && (areApis ? IsOfSameKind(node) : node.Session.Capacity > 0);
+
+        // Cold servers are not behind the load balancer of the other API servers.
+        bool IsOfSameKind(ClusterNode node) => node.Session.Capacity == 0 && node.Session.IsCold == options.IsCold;
     }
 
     // False if an operator has drained the process, or if it stops.
@@ -112,7 +115,7 @@ internal sealed class Survey(IWitnessCalls? calls, ClusterFollower cluster, Clus
     {
         uint first = (uint)Interlocked.Add(ref _round, AskedOfEachRole);
         List<ClusterNode> chosen = [.. Others.Where(n => n.AgentId == _helped)];
-        foreach (ClusterNode[] role in Others.GroupBy(n => n.Session.Capacity == 0).Select(g => g.ToArray()))
+        foreach (ClusterNode[] role in Others.GroupBy(n => (n.Session.Capacity == 0, n.Session.IsCold)).Select(g => g.ToArray()))
         {
             chosen.AddRange(Enumerable.Range(0, Math.Min(AskedOfEachRole, role.Length)).Select(i => role[(first + i) % role.Length]));
         }

@@ -64,7 +64,7 @@ internal static class ClusterOutput
         }
         Output.Table(terminal, [">NODE", "AGENT", "ROLE", "STATE", "ZONE", "GROUP", ">PARTITIONS", "VERSION", "ADDRESS"], agents.Select(agent => new[]
         {
-            Text(agent.NodeId), agent.Id, NameOf(agent.Role), NameOf(agent.State), agent.Zone, agent.AgentGroup, Text(agent.Partitions),
+            Text(agent.NodeId), agent.Id, RoleOf(agent), NameOf(agent.State), agent.Zone, agent.AgentGroup, Text(agent.Partitions),
             agent.Version, agent.Addresses.GetValueOrDefault("grpc", ""),
         }));
     }
@@ -85,7 +85,7 @@ internal static class ClusterOutput
         Fields fields = new Fields()
             .Add("agent", agent.Id)
             .Add("node", Text(agent.NodeId))
-            .Add("role", NameOf(agent.Role))
+            .Add("role", RoleOf(agent))
             .Add("state", NameOf(agent.State))
             .Add("fault", agent.Fault ?? "none")
             .Add("version", agent.Version)
@@ -135,7 +135,7 @@ internal static class ClusterOutput
         if (format != OutputFormat.Json)
         {
             string state = change.Kind == ClusterEventKind.Lost ? $"was {NameOf(agent.State)}" : $"{NameOf(agent.State)}  {NoteOf(agent)}".TrimEnd();
-            Output.Text(terminal, $"{Text(change.Time)}  {NameOf(change.Kind),-7}  {agent.Id}  {NameOf(agent.Role)}  {state}\n");
+            Output.Text(terminal, $"{Text(change.Time)}  {NameOf(change.Kind),-7}  {agent.Id}  {RoleOf(agent)}  {state}\n");
             return;
         }
         using (Utf8JsonWriter json = new(terminal.Output, Output.JsonOptions))
@@ -224,7 +224,7 @@ internal static class ClusterOutput
         json.WriteString("agent", agent.Id);
         json.WriteNumber("nodeId", agent.NodeId);
         json.WriteString("incarnation", agent.Incarnation);
-        json.WriteString("role", NameOf(agent.Role));
+        json.WriteString("role", RoleOf(agent));
         json.WriteString("state", NameOf(agent.State));
         json.WriteString("reason", agent.Reason);
         json.WriteString("fault", agent.Fault);
@@ -263,6 +263,8 @@ internal static class ClusterOutput
     private static string NoteOf(AgentInfo agent) => $"{agent.Fault} {agent.Reason}".Trim();
 
     private static string Text(DateTimeOffset time) => TimeText.Format(time.ToUnixTimeMilliseconds());
+
+    private static string RoleOf(AgentInfo agent) => agent.IsCold ? "cold" : NameOf(agent.Role);
 
     private static string NameOf(Enum value) => value.ToString().ToLowerInvariant();
 

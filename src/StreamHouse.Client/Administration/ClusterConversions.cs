@@ -58,6 +58,7 @@ internal static class ClusterConversions
         Zone = agent.Zone,
         AgentGroup = agent.AgentGroup,
         Capacity = agent.Capacity,
+        IsCold = agent.Role == "cold",
         GroupShards = agent.GroupShards,
         Addresses = agent.Addresses,
         Led = [.. agent.Led.Select(ToPartition)],

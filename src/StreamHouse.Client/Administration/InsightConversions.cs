@@ -61,6 +61,6 @@ internal static class InsightConversions
         server.Agent, server.IsApi ? AgentRole.Api : AgentRole.Agent, Known((AgentState)server.State), server.Partitions, server.GroupShards,
         server.PerSecond is null ? null : ToTraffic(server.PerSecond), NullIfEmpty(server.Fault))
     {
-        Zone = server.Zone, AgentGroup = server.AgentGroup, Version = server.Version, IsAlone = server.IsAlone,
+        Zone = server.Zone, AgentGroup = server.AgentGroup, Version = server.Version, IsAlone = server.IsAlone, IsCold = server.IsCold,
     };
 }

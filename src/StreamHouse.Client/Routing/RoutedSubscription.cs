@@ -27,7 +27,7 @@ internal sealed class RoutedSubscription(RoutedTransport transport, PartitionRou
         {
             routes.Learn(new TopicPartition(request.Topic, delivery.Partition), error.Server ?? "");
         }
-        return delivery;
+        return delivery?.ColdServers is null ? delivery : FollowRedirects(delivery);
     }
 
     public async ValueTask DisposeAsync()
@@ -59,18 +59,42 @@ internal sealed class RoutedSubscription(RoutedTransport transport, PartitionRou
             }
         }
         await transport.FindZonesAsync(ct);
-        foreach (IGrouping<(string?, string), PartitionStart> server in request.Partitions.GroupBy(p => transport.Find(Of(p))))
+        foreach (IGrouping<(string? Leader, string Server, bool IsCold), PartitionStart> server in request.Partitions.GroupBy(FindServer))
         {
             SubscribeRequest part = request.Clone();
+            part.AcceptsColdServers = server.Key.IsCold || transport.Cold.AcceptsRedirects;
             part.Partitions.Clear();
             part.Partitions.Add(server);
-            _streams.Add(transport.Subscribe(server.Key.Item1, part));
+            _streams.Add(server.Key.IsCold ? transport.SubscribeCold(server.Key.Server, part) : transport.Subscribe(server.Key.Leader, part));
         }
         if (_streams.Count > 1)
         {
             _merged = Channel.CreateBounded<Delivery?>(_streams.Count);
             _reading = Task.WhenAll(_streams.Select(s => ReadAllAsync(s, _merged.Writer)));
         }
+    }
+
+    private (string? Leader, string Server, bool IsCold) FindServer(PartitionStart start)
+    {
+        if (transport.Cold.Find(Of(start)) is { } cold)
+        {
+            return (null, cold, true);
+        }
+        (string? leader, string server) = transport.Find(Of(start));
+        return (leader, server, false);
+    }
+
+    // The error makes the reader subscribe again. The leaders stay as they are, because producers share them.
+    private Delivery FollowRedirects(Delivery delivery)
+    {
+        using Delivery redirects = delivery;
+        string last = "";
+        foreach ((int partition, string server) in redirects.ColdServers!)
+        {
+            transport.Cold.Learn(new TopicPartition(request.Topic, partition), last = server);
+        }
+        StreamHouseException error = new(StreamHouseErrorCode.NotLeader, $"The cold server {last} serves old records.", isRetriable: true) { Server = last };
+        return new Delivery(null) { Partition = redirects.Partition, TopicId = redirects.TopicId, Error = error };
     }
 
     private TopicPartition Of(PartitionStart start) => new(request.Topic, start.Partition);

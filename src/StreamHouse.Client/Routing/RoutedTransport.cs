@@ -35,7 +35,11 @@ internal sealed class RoutedTransport : IClientTransport
         _routes = new PartitionRoutes(random.Next());
         _calls = new Turn(random.Next());
         _clock = clock;
+        Cold = new ColdRoutes(clock);
     }
+
+    /// <summary>The cold servers of this client's subscriptions.</summary>
+    public ColdRoutes Cold { get; }
 
     public async Task<TResponse> CallAsync<TRequest, TResponse>(
         Method<TRequest, TResponse> method, TRequest request, TimeSpan timeout, CancellationToken ct)
@@ -113,6 +117,10 @@ internal sealed class RoutedTransport : IClientTransport
     /// <param name="request">The subscription.</param>
     public ServerStream Subscribe(string? leader, SubscribeRequest request) =>
         new(this, leader, Enter(leader, TurnOf(new TopicPartition(request.Topic, request.Partitions[0].Partition))), request, _clock);
+
+    /// <summary>Opens a subscription on a cold server.</summary>
+    public ServerStream SubscribeCold(string server, SubscribeRequest request) =>
+        new(this, server, _servers.Enter(server), request, _clock) { IsCold = true };
 
     /// <summary>Finds the server for a partition.</summary>
     /// <returns>The leader's address, or null if it is not known; and the address of the server to ask.</returns>

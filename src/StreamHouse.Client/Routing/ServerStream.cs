@@ -19,16 +19,20 @@ internal sealed class ServerStream(
 
     private readonly IDeliveryStream _inner = connection.Transport.Subscribe(request);
     private readonly CancellationTokenSource _ended = new(Timeout.InfiniteTimeSpan, clock);
+    private readonly bool _beganInPause = !transport.Cold.AcceptsRedirects;
     private long _placedAt = clock.GetTimestamp();
 
     public bool IsAccepted => _inner.IsAccepted;
+
+    /// <summary>Whether another server has sent the partitions to this one.</summary>
+    public bool IsCold { get; init; }
 
     /// <summary>The first of the partitions.</summary>
     public int FirstPartition => request.Partitions[0].Partition;
 
     public async ValueTask<Delivery?> ReadAsync(CancellationToken ct)
     {
-        if (IsMisplaced())
+        if (IsMisplaced() || IsColdRouteOutdated())
         {
             return null;
         }
@@ -39,11 +43,19 @@ internal sealed class ServerStream(
             {
                 transport.Failed(leader, connection, error, TurnOf(delivery.Partition));
             }
+            if (IsCold && delivery is null or { Error.IsRetriable: true })
+            {
+                transport.Cold.Fail(connection.Server);
+            }
             return delivery;
         }
         catch (StreamHouseException e)
         {
             transport.Failed(leader, connection, e, [.. request.Partitions.SelectMany(p => TurnOf(p.Partition))]);
+            if (IsCold)
+            {
+                transport.Cold.Fail(connection.Server);
+            }
             throw;
         }
     }
@@ -65,6 +77,9 @@ internal sealed class ServerStream(
         _placedAt = clock.GetTimestamp();
         return request.Partitions.Any(p => transport.Find(new TopicPartition(request.Topic, p.Partition)).Server != connection.Server);
     }
+
+    private bool IsColdRouteOutdated() =>
+        IsCold ? clock.GetElapsedTime(_placedAt) >= ColdRoutes.Lease : _beganInPause && transport.Cold.AcceptsRedirects;
 
     private Turn[] TurnOf(int partition) => leader is null ? [transport.TurnOf(new TopicPartition(request.Topic, partition))] : [];
 

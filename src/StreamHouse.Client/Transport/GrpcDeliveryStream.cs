@@ -55,6 +55,7 @@ internal sealed class GrpcDeliveryStream(CallInvoker server, SubscribeRequest re
                 SplitPartitions = message.SplitPartitions,
                 Ancestors = message.Ancestors.Count > 0 ? message.Ancestors : null,
                 Error = message.Error is { } error ? ErrorMapping.ToException(error) : null,
+                ColdServers = message.ColdServers.Count > 0 ? message.ColdServers : null,
                 Batches = encoded[batches],
             };
         }

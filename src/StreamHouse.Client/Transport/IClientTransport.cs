@@ -93,6 +93,9 @@ internal sealed class Delivery(IDisposable? owner) : IDisposable
     /// <summary>Why the server stopped following the partition, or null.</summary>
     public StreamHouseException? Error { get; init; }
 
+    /// <summary>The partitions that the server has sent to cold servers, with their addresses. Null if there are none.</summary>
+    public IReadOnlyDictionary<int, string>? ColdServers { get; init; }
+
     /// <summary>Whole batches, back to back. The first may begin below the requested offset. Valid until the message is disposed of.</summary>
     public ReadOnlyMemory<byte> Batches { get; init; }
 

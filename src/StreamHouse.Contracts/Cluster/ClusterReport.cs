@@ -24,7 +24,7 @@ public sealed record ClusterReport(IReadOnlyList<AgentReport> Agents, int Partit
 public sealed record AgentReport(ClusterNode Node, AgentState State, IReadOnlyList<NamedPartition> Partitions, int GroupShards)
 {
     /// <summary><c>agent</c>, or <c>api</c> for an API server.</summary>
-    public string Role => Node.Session.Capacity == 0 ? "api" : "agent";
+    public string Role => Node.Session.IsCold ? "cold" : Node.Session.Capacity == 0 ? "api" : "agent";
 
     /// <summary>Why it gets no partitions. Null if it gets some, or if it is a running API server.</summary>
     public string? Reason { get; init; }

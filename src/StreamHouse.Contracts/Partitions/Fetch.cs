@@ -1,4 +1,5 @@
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Contracts.Partitions;
@@ -38,6 +39,9 @@ public sealed record FetchRequest(IReadOnlyList<FetchPartition> Partitions, int 
     /// ignore this.
     /// </summary>
     public bool ReadsAsFollower { get => field || Consistency == ReadConsistency.Eventual; init; }
+
+    /// <summary>The client, if it can follow <see cref="PartitionFetch.ColdServer"/>. Otherwise null.</summary>
+    public ColdReader? ColdReader { get; init; }
 
     /// <summary>Answers that are already known, by index in <see cref="Partitions"/>. Null if there are none.</summary>
     internal IReadOnlyList<PartitionFetch?>? Refused { get; init; }
@@ -121,6 +125,12 @@ public sealed class PartitionFetch
 
     /// <summary>Describes the error, for people.</summary>
     public string? Message { get; init; }
+
+    /// <summary>The server that the reader should ask instead, because the records are old. The answer then has none.</summary>
+    public ClusterNode? ColdServer { get; internal set; }
+
+    /// <summary>Whether the error comes from a cold server that leaves. The reader should return to the leader.</summary>
+    public bool IsSentBack { get; init; }
 
     /// <summary>Whether the error may pass while the fetch waits. Clients repeat a refused fetch at once, and would do so for the whole outage.</summary>
     internal bool MayPass { get; init; }

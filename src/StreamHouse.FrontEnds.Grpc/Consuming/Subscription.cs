@@ -6,7 +6,9 @@ using StreamHouse.FrontEnds.Grpc.Errors;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Budgets;
+using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Limits;
 using StreamHouse.Services.Security.Web;
@@ -38,12 +40,18 @@ internal sealed class Subscription(
     public async Task RunAsync(SubscribeRequest request, CancellationToken ct)
     {
         await FindStartsAsync(request, ct);
+        ColdReader? cold = request.AcceptsColdServers ? new(BoundListener.Grpc) { Zone = ClientZone.Of(call.Request) } : null;
         while (true)
         {
             if (_followed.Count == 0)
             {
                 await SendErrorsAsync();
-                throw _lastError!.ToException();
+                if (_lastError is null)
+                {
+                    // All partitions have gone to cold servers.
+                    return;
+                }
+                throw _lastError.ToException();
             }
             if (!await _caller.WaitForQuotaAsync(QuotaKind.FetchedBytes, heartbeat, ct))
             {
@@ -56,6 +64,7 @@ internal sealed class Subscription(
             FetchRequest next = new([.. _followed], BytesMin: 1, _caller.FitFetch(bytesMax), wait)
             {
                 Budget = memory,
+                ColdReader = cold,
                 Isolation = IsolationLevel.ReadCommitted,
             };
             using FetchResult result = await new CheckedFetch(broker, _caller).ReadAsync(next, ct);
@@ -83,6 +92,7 @@ internal sealed class Subscription(
     private async ValueTask<bool> SendAsync(FetchResult result, long began)
     {
         bool sent = false;
+        SubscribeResponse? redirects = null;
         for (int i = result.Partitions.Count - 1; i >= 0; i--)
         {
             PartitionFetch fetched = result.Partitions[i];
@@ -90,6 +100,12 @@ internal sealed class Subscription(
             {
                 Fail(fetched.Partition.Partition, _followed[i].Offset, ConsumerService.ErrorOf(broker, fetched, topic.Name));
                 metrics.FetchAnswered(FrontEnd.Grpc, fetched.Error, clock.GetElapsedTime(began));
+                _followed.RemoveAt(i);
+            }
+            else if (fetched.ColdServer is { } server)
+            {
+                redirects ??= new SubscribeResponse { Partition = fetched.Partition.Partition, NextOffset = _followed[i].Offset, TopicId = _topicId };
+                redirects.ColdServers.Add(fetched.Partition.Partition, server.Session.Endpoints[BoundListener.Grpc]);
                 _followed.RemoveAt(i);
             }
             else if (fetched.Bytes > 0)
@@ -109,6 +125,11 @@ internal sealed class Subscription(
                 _followed[i] = _followed[i] with { Offset = batches.NextOffset };
                 sent = true;
             }
+        }
+        if (redirects is not null)
+        {
+            // One message has them all, because a client subscribes again after it.
+            _errors.Insert(0, redirects);
         }
         if (sent && _followed.Count > 1)
         {

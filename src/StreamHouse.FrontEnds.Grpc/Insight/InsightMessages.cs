@@ -118,7 +118,8 @@ internal static class InsightMessages
     private static GetOverviewResponse.Types.Server Of(ServerOverview server) => new()
     {
         Agent = server.Agent,
-        IsApi = server.Role == "api",
+        IsApi = server.Role is "api" or "cold",
+        IsCold = server.Role == "cold",
         State = ClusterMessages.Of(server.State),
         Zone = server.Zone,
         AgentGroup = server.AgentGroup,

@@ -1,4 +1,5 @@
 using System.Net;
+using StreamHouse.Contracts.Partitions;
 using StreamHouse.FrontEnds.Kafka.Logins;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Users;
@@ -48,6 +49,9 @@ internal sealed class KafkaClient(KafkaEndpoint listener, IPEndPoint remote, IPE
     /// <summary>The partitions that the client seeks here in vain. Null unless it is librdkafka.</summary>
     public StrayPartitions? Strays =>
         Software?.Librdkafka is null ? null : field ?? LazyInitializer.EnsureInitialized(ref field, () => new(access.Clock));
+
+    /// <summary>Remembers the redirects to cold servers. Only the fetch whose turn it is uses it.</summary>
+    public ColdReader? ColdReader { get; set; }
 
     /// <summary>
     /// Cancelled when the server stops reading requests, because the client has finished or the server stops. Waiting requests then respond with what

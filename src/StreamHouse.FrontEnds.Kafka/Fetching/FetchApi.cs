@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka.Clients;
@@ -55,7 +56,11 @@ internal sealed class FetchApi(
             request.MinBytes <= 0
                 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Math.Clamp(request.MaxWaitMs, 0, options.FetchWaitMax.TotalMilliseconds)),
             request.IsReadCommitted, request.ReplicaId < 0 ? request.RackId : "",
-            IsFromReplica: request.ReplicaId >= 0);
+            IsFromReplica: request.ReplicaId >= 0)
+        {
+            // Mirrors ignore preferred read replicas.
+            FollowsRedirects = frame.Header.ApiVersion >= ColdDetours.VersionMin && request.ReplicaId < 0 && frame.Client.Id != LinkFacts.ClientId,
+        };
         _views.Add(request);
 
         // Process one fetch per connection at a time: a client that does not read its answers must not fill the server's memory.
@@ -91,7 +96,7 @@ internal sealed class FetchApi(
             await EventLoop.LeaveAsync();
             outcome = await _detours.CompareAsync(outcome, wanted, plan.Partitions, client.Closed);
         }
-        if (limits.Rack.Length > 0 && !isFromThisZone && directory.FindIn(limits.Rack, client) is { } brokers)
+        if (limits.Rack.Length > 0 && !isFromThisZone && !directory.IsCold && directory.FindIn(limits.Rack, client) is { } brokers)
         {
             outcome = _detours.Redirect(outcome, wanted, brokers, limits.Rack);
         }
@@ -104,6 +109,7 @@ internal sealed class FetchApi(
         FetchRequest request = new(wanted, Math.Min(limits.BytesMin, bytesMax), bytesMax, wait)
         {
             Budget = _services.Memory,
+            ColdReader = limits.FollowsRedirects ? ColdReaderOf(client, limits.Rack) : null,
             ReadsAsFollower = isFromThisZone,
             IsPolled = limits.Wait > TimeSpan.Zero,
             Isolation = limits.IsReadCommitted ? IsolationLevel.ReadCommitted : IsolationLevel.ReadUncommitted,
@@ -125,7 +131,12 @@ internal sealed class FetchApi(
             FetchResult result = await ReadAsync(fetch, request, client);
             EventLoop.StayNoMore();
             NoteStrays(result, client);
-            return outcome with { Result = result, Hints = NeedsHints(result) ? await TryReadHintsAsync(client) : null };
+            return outcome with
+            {
+                Result = result,
+                Hints = NeedsHints(result) ? await TryReadHintsAsync(client) : null,
+                Readers = ColdDetours.FindBrokers(result, directory, client),
+            };
         }
         catch (BrokerException e) when (e.Code is BrokerErrorCode.TopicNotAuthorized or BrokerErrorCode.ClusterNotAuthorized)
         {
@@ -133,6 +144,13 @@ internal sealed class FetchApi(
             EventLoop.StayNoMore();
             return await ReadAsync(turn, plan, limits with { Wait = TimeSpan.Zero }, client, caller);
         }
+    }
+
+    private static ColdReader ColdReaderOf(KafkaClient client, string rack)
+    {
+        ColdReader reader = client.ColdReader ??= new ColdReader(KafkaBroker.EndpointOf(client.Listener));
+        reader.Zone = rack;
+        return reader;
     }
 
     // A session outlives its connection. So it keeps only a few names of denied topics, and no name that is too long for a topic.
@@ -189,7 +207,7 @@ internal sealed class FetchApi(
     {
         for (int i = 0; i < result.Partitions.Count; i++)
         {
-            if (result.Partitions[i] is { Error: BrokerErrorCode.NotLeader } refused)
+            if (result.Partitions[i] is { Error: BrokerErrorCode.NotLeader, IsSentBack: false } refused)
             {
                 client.Strays?.NoteRefusal(refused.Partition);
             }
@@ -287,7 +305,11 @@ internal sealed class NoBytes : IFetchBudget
 /// <param name="IsReadCommitted">Whether the answer must list aborted transactions.</param>
 /// <param name="Rack">The client's zone. Empty if it has not named one.</param>
 /// <param name="IsFromReplica">Whether the client names a replica id. It then needs a right on the cluster instead of one on each topic.</param>
-internal readonly record struct FetchLimits(int BytesMin, int BytesMax, TimeSpan Wait, bool IsReadCommitted, string Rack, bool IsFromReplica);
+internal readonly record struct FetchLimits(int BytesMin, int BytesMax, TimeSpan Wait, bool IsReadCommitted, string Rack, bool IsFromReplica)
+{
+    /// <summary>Whether the client may be sent to a cold server.</summary>
+    public bool FollowsRedirects { get; init; }
+}
 
 /// <summary>The result of the read.</summary>
 /// <param name="Errors">One code for each partition of the plan.</param>
@@ -299,6 +321,9 @@ internal readonly record struct FetchOutcome(KafkaErrorCode[] Errors, FetchResul
 
     /// <summary>The leaders, if the broker has refused a quorum partition.</summary>
     public LeaderHints? Hints { get; init; }
+
+    /// <summary>The brokers, if the result sends the client to a cold server or back.</summary>
+    public BrokerList? Readers { get; init; }
 
     /// <summary>Whether <see cref="Result"/> contains a partition of the plan.</summary>
     public bool IsRead(int index) => Errors[index] == KafkaErrorCode.None && Detours?[index] is null;

@@ -160,6 +160,18 @@ internal sealed class FetchReply : PendingReply
 
     private FetchPartitionResult Describe(int partition, PartitionFetch? fetched, KafkaErrorCode error)
     {
+        if (fetched is not null && _outcome.Readers is { } brokers && ColdDetours.FindReader(fetched, brokers) is { } reader)
+        {
+            return new FetchPartitionResult
+            {
+                PartitionIndex = partition,
+                HighWatermark = fetched.HighWatermark,
+                LastStableOffset = fetched.LastStableOffset,
+                LogStartOffset = fetched.LogStartOffset,
+                AbortedTransactions = _limits.IsReadCommitted ? [] : null,
+                PreferredReadReplica = reader.Id,
+            };
+        }
         if (fetched is null || fetched.Error != BrokerErrorCode.None)
         {
             KafkaErrorCode code = fetched is null ? error : KafkaErrors.OfFetch(fetched.Error);

@@ -19,6 +19,13 @@ internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options)
         return await cluster.ReadAsync(isFresh) is { } view ? List(view, self, client.Listener, clientZone) : new BrokerList(null, self, [self]);
     }
 
+    /// <summary>Whether this is a cold server.</summary>
+    public bool IsCold => cluster.View is { } view && FindOwnNode(view) is { Session.IsCold: true };
+
+    /// <summary>Lists all brokers from memory. Null for a unified server.</summary>
+    public BrokerList? ListKnown(KafkaClient client) =>
+        cluster.View is { } view ? List(view, new KafkaBroker(options.NodeId, client.AdvertisedHost, client.AdvertisedPort), client.Listener) : null;
+
     /// <summary>Whether this server is in a zone, and serves its consumers.</summary>
     public bool IsIn(string zone) => cluster.View is { } view && FindOwnNode(view) is { IsDraining: false } own && own.Session.Zone == zone;
 
@@ -54,13 +61,17 @@ internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options)
     {
         if (options.Leaders == KafkaLeaders.Api)
         {
-            List<KafkaBroker> servers = Find(view.Nodes.Where(IsForwarder), listener, out KafkaBroker? me);
+            List<KafkaBroker> all = Find(view.Nodes.Where(IsForwarder), listener, out KafkaBroker? me);
+
+            // Clients must know the cold servers to follow a redirect, but use them for nothing else.
+            List<KafkaBroker> servers = all.FindAll(static s => !s.IsCold);
+            me = me is { IsCold: true } ? null : me;
             if (servers.Count > 0)
             {
                 // Prefer the client's zone. Fall back to this server's zone, because the client or its load balancer has chosen this server.
                 string? zone = servers.Exists(s => s.Zone == clientZone) ? clientZone : FindOwnNode(view)?.Session.Zone;
                 List<KafkaBroker> near = servers.FindAll(s => s.Zone == zone);
-                return new BrokerList(view, me ?? servers[0], servers) { Forwarders = near.Count > 0 ? near : servers };
+                return new BrokerList(view, me ?? servers[0], all) { Forwarders = near.Count > 0 ? near : servers, Listener = listener };
             }
         }
         List<KafkaBroker> brokers = Find(view.Nodes, listener, out KafkaBroker? known);
@@ -70,7 +81,7 @@ internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options)
             // This server has not joined yet, but it can already answer.
             brokers.Add(self);
         }
-        return new BrokerList(view, known ?? self, brokers) { HasSteppedAside = hasSteppedAside };
+        return new BrokerList(view, known ?? self, brokers) { HasSteppedAside = hasSteppedAside, Listener = listener };
     }
 
     private ClusterNode? FindOwnNode(IClusterView view)

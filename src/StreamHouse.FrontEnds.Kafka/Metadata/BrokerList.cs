@@ -11,6 +11,10 @@ namespace StreamHouse.FrontEnds.Kafka.Metadata;
 internal sealed record BrokerList(IClusterView? Cluster, KafkaBroker Self, IReadOnlyList<KafkaBroker> Brokers)
 {
     private readonly string[] _zones = [.. Brokers.Select(b => b.Zone).OfType<string>().Distinct()];
+    private ColdServers? _cold;
+
+    /// <summary>The name of the client's listener.</summary>
+    public string Listener { get; init; } = "";
 
     /// <summary>
     /// The API servers that clients see as leaders and coordinators. Null if clients connect to the real leaders. With API servers, clients get no
@@ -73,11 +77,22 @@ internal sealed record BrokerList(IClusterView? Cluster, KafkaBroker Self, IRead
     }
 
     /// <summary>
-    /// The brokers that serve reads of a partition: its leader, and one in each other zone. Consumers only read from brokers in this list.
+    /// The brokers that serve reads of a partition: its leader, one in each other zone, and its cold servers. Consumers only read from
+    /// brokers in this list.
     /// </summary>
-    public int[] ReplicasOf(TopicPartition partition, KafkaBroker leader) =>
+    public int[] ReplicasOf(TopicPartition partition, KafkaBroker leader) => WithColdServers(
+        partition,
         _zones.Length < 2 ? [leader.Id]
-        : [leader.Id, .. _zones.Where(z => z != leader.Zone).Select(z => FindInZone(partition, z)).OfType<KafkaBroker>().Select(r => r.Id)];
+        : [leader.Id, .. _zones.Where(z => z != leader.Zone).Select(z => FindInZone(partition, z)).OfType<KafkaBroker>().Select(r => r.Id)]);
+
+    /// <summary>Adds the cold servers to which a consumer of the partition can be sent: one in each zone.</summary>
+    public int[] WithColdServers(TopicPartition partition, int[] replicas) =>
+        Cluster is null || (_cold ??= new ColdServers(Cluster)).IsEmpty ? replicas
+        : [.. replicas.Union(_cold.ChooseForAllZones(partition, KafkaBroker.EndpointOf(Listener)).Select(FindAt).OfType<KafkaBroker>().Select(b => b.Id))];
+
+    /// <summary>Finds the broker at the address of a server. Null if the client cannot reach it.</summary>
+    public KafkaBroker? FindAt(ClusterNode server) => KafkaBroker.Find(server.NodeId, server.Session.Endpoints, Listener) is { } wanted
+        ? Brokers.FirstOrDefault(b => b.Port == wanted.Port && b.Host.Equals(wanted.Host, StringComparison.OrdinalIgnoreCase)) : null;
 
     /// <summary>The replicas of a quorum partition. Null for other durabilities, and if clients see only API servers.</summary>
     public PartitionReplicas? FindReplicas(TopicPartition partition) => Forwarders is null ? Cluster?.ReplicasOf(partition) : null;
@@ -115,7 +130,7 @@ internal sealed record BrokerList(IClusterView? Cluster, KafkaBroker Self, IRead
         ulong highest = 0;
         for (int i = 0; i < Brokers.Count; i++)
         {
-            if (Brokers[i] is { IsLive: true } reader && reader.Zone == zone && (replicas is null || replicas.Contains(reader.Id)))
+            if (Brokers[i] is { IsLive: true, IsCold: false } reader && reader.Zone == zone && (replicas is null || replicas.Contains(reader.Id)))
             {
                 ulong score = StableHash.Mix(order ^ StableHash.Mix((ulong)reader.Id + 1));
                 if (best is null || score > highest)

@@ -15,11 +15,15 @@ internal sealed record KafkaBroker(int Id, string Host, int Port)
     /// <summary>Whether it can serve clients of partitions that it does not lead: its session has not expired, and it is not draining.</summary>
     public bool IsLive { get; init; }
 
+    /// <summary>Whether only cold servers have its address.</summary>
+    public bool IsCold { get; init; }
+
     /// <summary>Describes a process.</summary>
     /// <param name="node">The process.</param>
     /// <param name="address">The address that it advertises: <c>host:port</c>.</param>
     public static KafkaBroker Of(ClusterNode node, string address) => At(node.NodeId, address, node.Session.Zone) with
     {
+        IsCold = node.Session.IsCold,
         IsLive = !node.HasExpired && !node.IsDraining && !node.Session.Version.StartsWith(VersionWithoutReads, StringComparison.Ordinal),
     };
 
@@ -31,7 +35,8 @@ internal sealed record KafkaBroker(int Id, string Host, int Port)
     public static string EndpointOf(string listener) => $"kafka-{listener}";
 
     /// <summary>This broker together with another one at the same address.</summary>
-    public KafkaBroker With(KafkaBroker other) => this with { Zone = Zone == other.Zone ? Zone : null, IsLive = IsLive || other.IsLive };
+    public KafkaBroker With(KafkaBroker other) =>
+        this with { Zone = Zone == other.Zone ? Zone : null, IsLive = IsLive || other.IsLive, IsCold = IsCold && other.IsCold };
 
     private static KafkaBroker At(int id, string address, string zone)
     {

@@ -234,7 +234,7 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
     {
         (KafkaBroker? leader, long epoch) = brokers.LeaderOf(partition);
         PartitionReplicas? quorum = brokers.FindReplicas(partition.Partition);
-        int[] replicas = quorum is not null ? quorum.IdsOf(static _ => true)
+        int[] replicas = quorum is not null ? brokers.WithColdServers(partition.Partition, quorum.IdsOf(static _ => true))
             : leader is null ? [brokers.Self.Id] : brokers.ReplicasOf(partition.Partition, leader);
         return new MetadataResponse.Partition
         {
@@ -243,7 +243,7 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
             LeaderId = leader?.Id ?? -1,
             LeaderEpoch = (int)epoch,
             ReplicaNodes = replicas,
-            IsrNodes = quorum?.IdsOf(static r => r.IsInSync) ?? replicas,
+            IsrNodes = quorum is null ? replicas : brokers.WithColdServers(partition.Partition, quorum.IdsOf(static r => r.IsInSync)),
             OfflineReplicas = quorum?.IdsOf(r => r.Role == ReplicaRole.Offline || brokers.Find(r.Holder.NodeId) is null)
                 ?? (leader is null ? replicas : []),
         };

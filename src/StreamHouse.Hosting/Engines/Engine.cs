@@ -22,6 +22,7 @@ using StreamHouse.Services.Security.Limits;
 using StreamHouse.Services.Settings;
 using StreamHouse.Services.Starting;
 using StreamHouse.Services.Tracing;
+using StreamHouse.Storage.Caching;
 using StreamHouse.Storage.Checkpoints;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata.Postgres;
@@ -109,9 +110,9 @@ internal sealed class Engine : IAsyncDisposable
             Version = ServerIdentity.Version,
             SharedSettings = Buckets.SharedSettings(settings),
         };
-        if (settings.Get<ServerOptions>().Role == ServerRole.Api)
+        if (settings.Get<ServerOptions>().IsApiServer)
         {
-            membership = membership with { Capacity = 0 };
+            membership = membership with { Capacity = 0, IsCold = host.Options.Role == ServerRole.Cold };
         }
         return settings.Get<ServerOptions>().IsDistributed
             ? LocalBroker.StartSharedAsync(ports with { Peers = new TcpPeerWatch(), PeerCalls = peers }, options, membership, ct)
@@ -143,6 +144,7 @@ internal sealed class Engine : IAsyncDisposable
         {
             FreeMemory = MemoryPages.Release,
             AllocateHugePages = MemoryPages.HasHugePages ? MemoryPages.AllocateForDisk : null,
+            CacheReads = OpenCache(host, metrics, undo),
             Tracer = tracer,
             Exports = stores.Snapshots is not { } snapshots ? null : new TableExports(snapshots, RecoveryKeys.Read(settings.Get<RecoveryOptions>()), clock)
             {
@@ -181,6 +183,17 @@ internal sealed class Engine : IAsyncDisposable
             Metrics = metrics,
             Collector = collector,
         };
+    }
+
+    private static Func<IObjectStore, IObjectStore>? OpenCache(Surroundings host, BrokerMetrics metrics, Undo undo)
+    {
+        if (host.Settings.Get<DiskCacheOptions>() is not { Folder.Length: > 0 } options)
+        {
+            return null;
+        }
+        DiskCache cache = new(options, host.Options.Platform, metrics.Meter, host.Clock, host.Logs.CreateLogger<DiskCache>());
+        undo.Add(cache.DisposeAsync);
+        return cache.Wrap;
     }
 
     private static StartupException? Explain(Exception e) => e switch

@@ -41,12 +41,12 @@ internal static class ClusterSettings
                 $"Cluster:Voters: it is {cluster.Voters}, but must be 1, 3 or 5. An even number survives no more losses than the odd one below it."),
             (settings.Get<PeerOptions>().SecretPath.Length == 0,
                 "Peers:SecretPath: the servers of a cluster need a file with the same secret. Make one with 'openssl rand -hex 32 > secret'."),
-            (clash is not null && server.Role != ServerRole.Api, clash ?? ""),
+            (clash is not null && !server.IsApiServer, clash ?? ""),
             (settings.Get<PostgresOptions>().Url.Length > 0,
                 "Postgres:Url: a Raft cluster holds its metadata itself. Remove DATABASE_URL, or set Mode=Distributed for a fleet."),
             (settings.Get<BrokerOptions>() is { AcceptOldMetadata: true } or { DatabaseMoved: true },
                 "Broker:AcceptOldMetadata, Broker:DatabaseMoved: a Raft cluster does not use them. After a lost majority, run --recover."),
-            (server.Recover && server.Role == ServerRole.Api, "Recover: an API server holds no metadata. Run --recover on a voter."),
+            (server.Recover && server.IsApiServer, "Recover: an API server holds no metadata. Run --recover on a voter."),
         ];
         return rules.Where(rule => rule.IsWrong).Select(rule => rule.Problem);
     }

@@ -25,6 +25,7 @@ using StreamHouse.Services.Security.Audit;
 using StreamHouse.Services.Security.Limits;
 using StreamHouse.Services.Settings;
 using StreamHouse.Services.Tracing;
+using StreamHouse.Storage.Caching;
 using StreamHouse.Storage.Metadata.Postgres;
 using StreamHouse.Storage.Metadata.Sqlite;
 using StreamHouse.Storage.Objects;
@@ -37,7 +38,10 @@ internal static class CoreSettings
     private static readonly OptionSection[] Sections =
     [
         OptionSection.Of<ServerOptions>(""),
-        new("Cluster", static () => new ClusterMembership { AgentId = "" }) { Hidden = [nameof(ClusterMembership.Version)] },
+        new("Cluster", static () => new ClusterMembership { AgentId = "" })
+        {
+            Hidden = [nameof(ClusterMembership.Version), nameof(ClusterMembership.IsCold)],
+        },
         OptionSection.Of<ClusterOptions>("Cluster"),
         OptionSection.Of<SecurityOptions>("Security"),
         OptionSection.Of<LimitOptions>("Limits"),
@@ -67,6 +71,7 @@ internal static class CoreSettings
         OptionSection.Of<RegionOptions>("Regions"),
         new($"Links:{OptionSection.Placeholder}", static () => new SourceOptions()) { Problems = static o => ((SourceOptions)o).FindProblems() },
         new("SegmentCache", static () => new SegmentCacheOptions()) { Problems = static o => ((SegmentCacheOptions)o).Validate() },
+        OptionSection.Of<DiskCacheOptions>("Cache"),
         new("Metadata", static () => new SqliteOptions { Path = "metadata.db" }) { Hidden = [nameof(SqliteOptions.Path)] },
         new("Objects", static () => new FolderStoreOptions { Path = "objects" })
         {

@@ -3,6 +3,7 @@ using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Services.Settings;
+using StreamHouse.Storage.Caching;
 using StreamHouse.Storage.Metadata.Postgres;
 using StreamHouse.Storage.Objects;
 
@@ -23,9 +24,18 @@ internal static class FleetSettings
         {
             yield return "S3:Bucket, Azure:Container: a server has one object store. Set only STREAMHOUSE_BUCKET or STREAMHOUSE_CONTAINER.";
         }
-        if (settings.Get<ClusterOptions>().HoldsReplicas && settings.Get<ServerOptions>() is { IsDistributed: false } or { Role: ServerRole.Api })
+        if (settings.Get<ClusterOptions>().HoldsReplicas && settings.Get<ServerOptions>() is { IsDistributed: false } or { IsApiServer: true })
         {
             yield return "Cluster:HoldsReplicas: only the agents of a fleet and the nodes of a cluster hold replicas. Remove it from this server.";
+        }
+        bool hasCache = settings.Get<DiskCacheOptions>().Folder.Length > 0;
+        if (settings.Get<ServerOptions>().Role == ServerRole.Cold && !hasCache)
+        {
+            yield return "Cache:Folder: a cold server needs a folder for its disk cache, such as /var/cache/streamhouse.";
+        }
+        if (hasCache && !settings.Get<ServerOptions>().IsDistributed && Buckets.Of(settings) is null)
+        {
+            yield return "Cache:Folder: the objects of this server are on its own disk already. Remove the setting, or use a bucket.";
         }
         if (!settings.Get<ServerOptions>().IsDistributed)
         {

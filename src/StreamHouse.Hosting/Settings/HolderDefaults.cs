@@ -20,5 +20,5 @@ internal static class HolderDefaults
     };
 
     private static bool Holds(IEnumerable<object> bound) =>
-        bound.Any(static record => record is ClusterOptions { HoldsReplicas: true } or ServerOptions { IsCluster: true, Role: not ServerRole.Api });
+        bound.Any(static record => record is ClusterOptions { HoldsReplicas: true } or ServerOptions { IsCluster: true, IsApiServer: false });
 }

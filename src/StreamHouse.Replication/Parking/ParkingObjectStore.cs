@@ -21,6 +21,9 @@ internal sealed class ParkingObjectStore(IObjectStore bucket, IObjectStore disks
     public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct) =>
         FirstPlaceOf(key).PutAsync(key, content, progress, ct);
 
+    public Task PutColdAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct) =>
+        FirstPlaceOf(key).PutColdAsync(key, content, progress, ct);
+
     public Task<int> ReadAsync(string key, long position, Memory<byte> destination, CancellationToken ct) =>
         SegmentKeys.IsParked(key) && !HasMoved(key)
             ? ReadParkedAsync(key, position, destination, ct)

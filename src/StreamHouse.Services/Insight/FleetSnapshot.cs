@@ -78,7 +78,7 @@ internal sealed class FleetSnapshot(
     {
         Session session = server.Agent.Node.Session;
         return new ServerOverview(
-            server.Name, session.Capacity == 0 ? "api" : "agent", server.Agent.State, session.Zone, session.AgentGroup,
+            server.Name, session.IsCold ? "cold" : session.Capacity == 0 ? "api" : "agent", server.Agent.State, session.Zone, session.AgentGroup,
             session.IsAlone ? ServerIdentity.Version : session.Version, session.IsAlone, server.Agent.Partitions, server.Agent.GroupShards,
             server.Report?.Activity.PerSecond, server.Error ?? FleetChecks.Of(server).FirstOrDefault(c => c.Error is not null)?.Error);
     }

@@ -29,6 +29,9 @@ public enum ServerRole
 
     /// <summary>It leads no partitions, and serves all of them: it sends records to their leaders and reads objects itself.</summary>
     Api,
+
+    /// <summary>An API server with a disk cache. The other servers send it the readers of old records.</summary>
+    Cold,
 }
 
 /// <summary>Format of the log.</summary>
@@ -132,7 +135,10 @@ public sealed record ServerOptions : TlsSettings, IValidatableObject
     internal bool IsCluster => Mode == ServerMode.Cluster;
 
     /// <summary>Whether the server uses <see cref="DataDir"/>.</summary>
-    internal bool HasFolder => !IsDistributed || (IsCluster && Role != ServerRole.Api);
+    internal bool HasFolder => !IsDistributed || (IsCluster && !IsApiServer);
+
+    /// <summary>Whether the server leads no partitions.</summary>
+    internal bool IsApiServer => Role is ServerRole.Api or ServerRole.Cold;
 
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)

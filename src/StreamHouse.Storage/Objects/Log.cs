@@ -15,6 +15,11 @@ internal static partial class Log
         Message = "Object store: {Location} does not support conditional writes. Checking for existing objects before each write instead.")]
     public static partial void Unconditional(ILogger logger, string location);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Object store: {Location} has no storage class {StorageClass}. Using its default class instead. Correct S3:ColdStorageClass.")]
+    public static partial void NoStorageClass(ILogger logger, string location, string storageClass);
+
     [LoggerMessage(LogLevel.Information, "Object store: the write of {Key} succeeded, but its response was lost.")]
     public static partial void AnswerWasLost(ILogger logger, string key);
 

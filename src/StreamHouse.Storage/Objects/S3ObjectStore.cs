@@ -63,20 +63,12 @@ public sealed class S3ObjectStore : IBucket
         PutAsync(key, content, progress: null, ct);
 
     /// <inheritdoc/>
-    public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct)
-    {
-        ObjectKey.ThrowIfInvalid(key);
-        ArgumentNullException.ThrowIfNull(content);
-        return ExplainAsync(
-            "store",
-            key,
-            async () =>
-            {
-                await _writer.PutAsync(key, content, progress, ct);
-                return true;
-            },
-            ct);
-    }
+    public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct) =>
+        PutAsync(key, content, progress, storageClass: "", ct);
+
+    /// <inheritdoc/>
+    public Task PutColdAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct) =>
+        PutAsync(key, content, progress, _options.ColdStorageClass, ct);
 
     /// <inheritdoc/>
     public Task<int> ReadAsync(string key, long position, Memory<byte> destination, CancellationToken ct)
@@ -173,6 +165,22 @@ public sealed class S3ObjectStore : IBucket
 
     /// <inheritdoc/>
     public void Dispose() => _client.Dispose();
+
+    private Task<bool> PutAsync(
+        string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, string storageClass, CancellationToken ct)
+    {
+        ObjectKey.ThrowIfInvalid(key);
+        ArgumentNullException.ThrowIfNull(content);
+        return ExplainAsync(
+            "store",
+            key,
+            async () =>
+            {
+                await _writer.PutAsync(key, content, progress, storageClass, ct);
+                return true;
+            },
+            ct);
+    }
 
     private static AmazonS3Client CreateClient(S3StoreOptions options, TimeProvider clock)
     {

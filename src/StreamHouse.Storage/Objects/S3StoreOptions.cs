@@ -33,6 +33,9 @@ public sealed record S3StoreOptions : IBucketSettings
     /// <summary>Looks for an existing object before each write, for a store that ignores conditional writes. That is slower and not atomic.</summary>
     public bool CheckBeforeWrite { get; init; }
 
+    /// <summary>The storage class of merged objects that stay for months, such as <c>STANDARD_IA</c>. Empty for the bucket's default.</summary>
+    public string ColdStorageClass { get; init => field = value?.Trim() ?? ""; } = "";
+
     /// <summary>Objects of at least this many bytes are uploaded in parts. 8 MiB to 4 GiB.</summary>
     [Range(typeof(long), "8388608", "4294967296")]
     public long MultipartFromBytes { get; init; } = 16 * 1024 * 1024;
@@ -126,6 +129,10 @@ public sealed record S3StoreOptions : IBucketSettings
             problems.Add($"Region (AWS_REGION) is '{Region}'; write only the region's name, such as eu-central-1.");
         }
         ValidateEndpoint(problems);
+        if (S3StorageClasses.FindProblem(ColdStorageClass, isAmazon: EndpointUrl is null) is { } storageClass)
+        {
+            problems.Add(storageClass);
+        }
         Check(MultipartFromBytes is >= 8L << 20 and <= 4L << 30, nameof(MultipartFromBytes), "8388608 to 4294967296");
         Check(PartBytes is >= 5 << 20 and <= 1 << 30, nameof(PartBytes), "5242880 to 1073741824");
         Check(PartsInFlightMax is >= 1 and <= 32, nameof(PartsInFlightMax), "1 to 32");

@@ -27,6 +27,7 @@ internal sealed class S3Writer(
 
     private volatile bool _unconditional = options.CheckBeforeWrite;
     private volatile bool _needsChecksum;
+    private volatile bool _lacksClass;
 
     public bool ChecksBeforeWriting
     {
@@ -34,7 +35,8 @@ internal sealed class S3Writer(
         set => _unconditional = value;
     }
 
-    public async Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct)
+    public async Task PutAsync(
+        string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, string storageClass, CancellationToken ct)
     {
         long bytes = 0;
         foreach (ReadOnlyMemory<byte> piece in content)
@@ -42,7 +44,23 @@ internal sealed class S3Writer(
             bytes += piece.Length;
         }
         var write = new Write(key, content, bytes, Guid.NewGuid().ToString("N"), progress);
-        if (bytes >= options.MultipartFromBytes)
+        S3StorageClass? wanted = storageClass.Length == 0 || _lacksClass ? null : new(storageClass);
+        try
+        {
+            await PutAsync(write with { Class = wanted }, ct);
+        }
+        catch (AmazonS3Exception e) when (wanted is not null && e.ErrorCode is "InvalidStorageClass" or "InvalidArgument")
+        {
+            // Merging must go on. Ceph names no cause, so the class was the cause only if the same write succeeds without it.
+            await PutAsync(write, ct);
+            _lacksClass = true;
+            Log.NoStorageClass(logger, options.ToString(), storageClass);
+        }
+    }
+
+    private async Task PutAsync(Write write, CancellationToken ct)
+    {
+        if (write.Bytes >= options.MultipartFromBytes)
         {
             await PutPartsAsync(write, ct);
         }
@@ -109,6 +127,7 @@ internal sealed class S3Writer(
                 UseChunkEncoding = false,
                 MD5Digest = checksum,
                 IfNoneMatch = condition,
+                StorageClass = write.Class,
             };
             request.Metadata[WriteIdName] = write.Id;
             return client.PutObjectAsync(request, token);
@@ -149,7 +168,7 @@ internal sealed class S3Writer(
 
     private async Task PutPartsAsync(Write write, CancellationToken ct)
     {
-        var begin = new InitiateMultipartUploadRequest { BucketName = options.Bucket, Key = write.Key };
+        var begin = new InitiateMultipartUploadRequest { BucketName = options.Bucket, Key = write.Key, StorageClass = write.Class };
         begin.Metadata[WriteIdName] = write.Id;
         InitiateMultipartUploadResponse begun = await retrying.ExecuteAsync(
             async token => await client.InitiateMultipartUploadAsync(begin, token), ct);
@@ -281,5 +300,9 @@ internal sealed class S3Writer(
         }
     }
 
-    private sealed record Write(string Key, IReadOnlyList<ReadOnlyMemory<byte>> Content, long Bytes, string Id, IProgress<long>? Progress);
+    private sealed record Write(string Key, IReadOnlyList<ReadOnlyMemory<byte>> Content, long Bytes, string Id, IProgress<long>? Progress)
+    {
+        /// <summary>Null for the bucket's default.</summary>
+        public S3StorageClass? Class { get; init; }
+    }
 }

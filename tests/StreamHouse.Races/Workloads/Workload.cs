@@ -11,6 +11,7 @@ public enum Workload
     Quorum,
     Link,
     Regions,
+    DiskCache,
 
     /// <summary>One forced order instead of random pauses. See <see cref="Workloads.WriterChange"/>.</summary>
     WriterChange,

@@ -1,8 +1,10 @@
 using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Broker.Reading;
 using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Security;
+using StreamHouse.Storage.Caching;
 using StreamHouse.Tests.Nodes;
 using StreamHouse.Tests.Server;
 
@@ -27,6 +29,8 @@ public sealed class MetricsDocumentationTests
         _ = new KafkaMetrics(new FrontEndMetrics(metrics.Meter), TimeProvider.System);
         _ = new SecurityMetrics(metrics.Meter);
         _ = new NodeMetrics(metrics.Meter, new ScriptedNodes());
+        _ = new DiskCacheMetrics(metrics.Meter, () => 0, 1, () => false);
+        ColdRedirects.CreateCounter(metrics.Meter);
         ReplicaMetrics.Observe(metrics.Meter, () => [], 1);
         ServerTls.ObserveExpiry(metrics.Meter, []);
         using MetricsCollector collector = new(metrics);

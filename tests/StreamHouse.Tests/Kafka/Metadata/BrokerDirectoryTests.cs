@@ -195,6 +195,60 @@ public sealed class BrokerDirectoryTests
         Readers(await ListAsync([Agent(1, "a"), Agent(2, "b"), Agent(3, "c")], asked: 1, KafkaLeaders.Agents), "c").ShouldAllBe(id => id == 3);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    [InlineData(4)]
+    public async Task Cold_servers_are_brokers_but_never_leaders_coordinators_controllers_or_readers_of_a_zone(int asked)
+    {
+        BrokerList brokers = await ListAsync([Agent(1, "a"), Agent(2, "a"), Api(3, "a"), Cold(4, "b")], asked, KafkaLeaders.Api, "zone=b");
+
+        brokers.Brokers.Select(b => b.Id).ShouldBe([3, 4]);
+        Leaders(brokers).ShouldAllBe(l => l.Id == 3);
+        (brokers.FindCoordinator(new TopicPartition(Topic, 0))!.Id, brokers.Controller.Id).ShouldBe((3, 3));
+        Readers(brokers, "b").ShouldAllBe(id => id == -1);
+        Leaders(await ListAsync([Agent(1, "a"), Agent(2, "a"), Cold(4, "a")], asked, KafkaLeaders.Api)).ShouldAllBe(l => l.Id <= 2);
+    }
+
+    [Fact]
+    public async Task Replicas_include_the_cold_server_of_every_zone_and_partitions_keep_theirs_when_another_one_leaves()
+    {
+        ClusterNode[] nodes = [Agent(1, "a"), Agent(2, "a"), Cold(3, "a"), Cold(4, "a"), Cold(5, "a"), Cold(6, "b")];
+        BrokerList brokers = await ListAsync(nodes, asked: 1, KafkaLeaders.Agents);
+        BrokerList fewer = await ListAsync([.. nodes.Select(n => n with { IsDraining = n.NodeId == 5 })], asked: 1, KafkaLeaders.Agents);
+
+        ColdOf(brokers, "a").Distinct().Order().ShouldBe([3, 4, 5]);
+        ColdOf(brokers, "b").ShouldAllBe(id => id == 6);
+        ColdOf(brokers, "a").Zip(ColdOf(fewer, "a")).ShouldAllBe(c => c.First == 5 ? c.Second < 5 : c.First == c.Second);
+        for (int p = 0; p < Partitions; p++)
+        {
+            int[] replicas = brokers.ReplicasOf(new TopicPartition(Topic, p), brokers.Brokers[0]);
+            replicas.ShouldBe([1, ColdOf(brokers, "a")[p], 6]);
+            replicas.ShouldContain(ColdOf(brokers, "")[p]);
+        }
+    }
+
+    [Fact]
+    public async Task No_cold_server_is_chosen_behind_the_address_of_an_api_server_or_while_an_old_server_runs()
+    {
+        ClusterNode old = Agent(2, "a");
+        old = old with { Session = old.Session with { KnowsElasticity = false } };
+        BrokerList shared = await ListAsync([Agent(1, "a"), Agent(2, "a"), Api(3, "a", "lb:9092"), Cold(4, "a", "lb:9092")], 3, KafkaLeaders.Api);
+
+        ColdOf(shared, "a").ShouldAllBe(id => id == -1);
+        Leaders(shared).ShouldAllBe(l => l.Id == 3);
+        ColdOf(await ListAsync([Agent(1, "a"), old, Cold(3, "a")], asked: 1, KafkaLeaders.Agents), "a").ShouldAllBe(id => id == -1);
+    }
+
+    private static int[] ColdOf(BrokerList brokers, string zone) => [.. Enumerable.Range(0, Partitions)
+        .Select(p => new ColdServers(brokers.Cluster!).Choose(new TopicPartition(Topic, p), "kafka-internal", zone)?.NodeId ?? -1)];
+
+    private static ClusterNode Cold(int id, string zone, string? address = null)
+    {
+        ClusterNode api = Api(id, zone, address);
+        return api with { Session = api.Session with { IsCold = true } };
+    }
+
     private static async Task<BrokerList> ListAsync(ClusterNode[] nodes, int asked, KafkaLeaders leaders, string clientId = "")
     {
         AgentGroupScope scope = new(Array.Find(nodes, n => n.NodeId == asked)?.Session.AgentGroup ?? "");
@@ -226,7 +280,7 @@ public sealed class BrokerDirectoryTests
     {
         Session session = new(new Guid(id, 0, 0, new byte[8]), $"n{id}", new Dictionary<string, string> { ["kafka-internal"] = address ?? $"n{id}:9092" })
         {
-            Zone = zone, AgentGroup = group, Capacity = capacity,
+            Zone = zone, AgentGroup = group, Capacity = capacity, KnowsElasticity = true,
         };
         return new ClusterNode(session, id, IsDraining: false, HasExpired: false, SessionReport.None);
     }
