@@ -6,7 +6,7 @@ namespace StreamHouse.Simulation.Cold;
 internal static class ColdScenarios
 {
     /// <summary>Those that run with each seed.</summary>
-    public static IReadOnlyList<Scenario> Every { get; } = [];
+    public static IReadOnlyList<Scenario> Every { get; } = [new ColdFleet()];
 
     /// <summary>Those that run only in tests or on request.</summary>
     public static IReadOnlyList<Scenario> Incidents { get; } = [];

@@ -62,6 +62,9 @@ internal sealed class SimNode : IDisposable
     /// <summary>Adds the ports for quorum topics or checkpoints to each process.</summary>
     public Func<BrokerPorts, BrokerPorts> AddPorts { get; set; } = static ports => ports;
 
+    /// <summary>The addresses that its processes advertise.</summary>
+    public Dictionary<string, string> Endpoints { get; } = [];
+
     /// <summary>Runs when a process has ended in any way.</summary>
     public Action? Ended { get; set; }
 
@@ -183,7 +186,7 @@ internal sealed class SimNode : IDisposable
                 : await LocalBroker.StartAsync(AddPorts(ports), Options, CancellationToken.None);
             if (_shared is not null)
             {
-                await broker.JoinAsync(new Dictionary<string, string>(), CancellationToken.None);
+                await broker.JoinAsync(Endpoints, CancellationToken.None);
             }
         }
         catch (Exception e) when (e is BrokerException or IOException)
