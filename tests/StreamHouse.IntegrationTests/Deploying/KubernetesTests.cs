@@ -17,11 +17,13 @@ public sealed partial class KubernetesTests(S3Gateway gateway)
 {
     private readonly List<object> _all =
     [
-        .. Yaml(Read("kubernetes/kustomization.yaml"))["resources"].Texts()
+        .. Yaml(Read("kubernetes/kustomization.yaml"))["resources"].Texts().Append("cold.yaml")
             .SelectMany(file => KubernetesYaml.LoadAllFromString(Read($"kubernetes/{file}"), strict: true)),
     ];
 
-    private V1StatefulSet Agents => _all.OfType<V1StatefulSet>().Single();
+    private V1StatefulSet Agents => _all.OfType<V1StatefulSet>().Single(s => s.Name() == "streamhouse-agent");
+
+    private V1StatefulSet Colds => _all.OfType<V1StatefulSet>().Single(s => s.Name() == "streamhouse-cold");
 
     private V1Deployment Apis => _all.OfType<V1Deployment>().Single();
 
@@ -33,6 +35,7 @@ public sealed partial class KubernetesTests(S3Gateway gateway)
     public void Each_kind_of_server_has_a_service_a_budget_an_autoscaler_and_time_to_stop()
     {
         Check(Agents.Kind, Agents.Name(), Agents.Spec.Selector, Agents.Spec.Template).ShouldBe(Agents.Spec.ServiceName);
+        Check(Colds.Kind, Colds.Name(), Colds.Spec.Selector, Colds.Spec.Template).ShouldBe(Colds.Spec.ServiceName);
         Check(Apis.Kind, Apis.Name(), Apis.Spec.Selector, Apis.Spec.Template).ShouldBe("streamhouse");
 
         string Check(string kind, string name, V1LabelSelector selector, V1PodTemplateSpec pod)
@@ -59,7 +62,8 @@ public sealed partial class KubernetesTests(S3Gateway gateway)
         await using Site site = await Site.CreateAsync(gateway);
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
 
-        ServerProcess[] pods = await Task.WhenAll(StartAsync("agent-0", Agents.Spec.Template), StartAsync("api-x", Apis.Spec.Template));
+        ServerProcess[] pods = await Task.WhenAll(
+            StartAsync("agent-0", Agents.Spec.Template), StartAsync("api-x", Apis.Spec.Template), StartAsync("cold-0", Colds.Spec.Template));
 
         const string Password = "MY-ADMIN-PASSWORD";
         (await http.GetAsync(new Uri(pods[1].Http, "/metrics"))).StatusCode.ShouldBe(HttpStatusCode.Unauthorized);
@@ -76,6 +80,7 @@ public sealed partial class KubernetesTests(S3Gateway gateway)
         {
             (await http.GetStringAsync(new Uri(pod.Http, "/metrics"))).ShouldContain($"\n{metric} ");
         }
+        (await http.GetStringAsync(new Uri(pods[2].Http, "/metrics"))).ShouldContain("\nstreamhouse_disk_cache_limit_bytes 96636764160\n");
 
         async Task<ServerProcess> StartAsync(string name, V1PodTemplateSpec pod)
         {
@@ -120,6 +125,7 @@ public sealed partial class KubernetesTests(S3Gateway gateway)
         {
             variables[variable.Name] = variable.ValueFrom?.FieldRef.FieldPath switch
             {
+                null when container.VolumeMounts.Any(mount => mount.MountPath == variable.Value) => site.Folder + variable.Value,
                 null => variables.Aggregate(variable.Value, (text, v) => text.Replace($"$({v.Key})", v.Value, StringComparison.Ordinal))
                     .Replace("streamhouse.test.svc", site.AddressOf(pod), StringComparison.Ordinal),
                 "metadata.name" => pod,
