@@ -8,6 +8,7 @@
 #   api        the way through an API server
 #   merging    producers and consumers with and without merging
 #   compaction the bytes that a processor compacts in a second
+#   cold       a producer beside a consumer of old records, with and without a cold server
 #   scaling    1, 2 and 4 servers
 #   puts       the latency on a slow store
 #   telemetry  the server with and without the OTLP export
@@ -51,7 +52,7 @@ case $only in
   '') ;;
   native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | raft | cluster | console | search)
     parts=("$only") ;;
-  quorum | everyday | checkpoints | backups | regions) parts=("$only") ;;
+  quorum | everyday | checkpoints | backups | cold | regions) parts=("$only") ;;
   *) usage ;;
 esac
 
