@@ -104,30 +104,6 @@ internal static class ClusterOutput
         fields.Add("coordinates", $"{Plural.Of(agent.GroupShards, "shard")} of consumer groups").Write(terminal);
     }
 
-    public static void WriteAssignments(Terminal terminal, OutputFormat format, List<PartitionAssignment> assignments)
-    {
-        if (format == OutputFormat.Json)
-        {
-            Output.Json(terminal, json =>
-            {
-                json.WriteStartArray();
-                assignments.ForEach(assignment => WriteObject(json, assignment));
-                json.WriteEndArray();
-            });
-            return;
-        }
-        if (assignments.Count == 0)
-        {
-            terminal.Error.WriteLine("There are no such partitions.");
-            return;
-        }
-        Output.Table(terminal, ["TOPIC", ">PARTITION", "STATE", "LEADER", "TARGET", "PINNED", "SINCE", "REASON"], assignments.Select(a => new[]
-        {
-            a.Partition.Topic, Text(a.Partition.Partition), NameOf(a.State), a.Leader ?? "none", a.Target ?? "", a.PinnedTo ?? "",
-            (a.MayBeOlder ? "before " : "") + Text(a.Since), a.Reason ?? "",
-        }));
-    }
-
     /// <summary>Writes an event as one line.</summary>
     public static void WriteEvent(Terminal terminal, OutputFormat format, ClusterEvent change)
     {
@@ -202,21 +178,6 @@ internal static class ClusterOutput
             return;
         }
         Output.Table(terminal, ["SETTING", "VALUE", "MEANING"], settings.Select(s => new[] { s.Name, s.Value ?? "not set", s.Description }));
-    }
-
-    private static void WriteObject(Utf8JsonWriter json, PartitionAssignment assignment)
-    {
-        json.WriteStartObject();
-        WriteFields(json, assignment.Partition);
-        json.WriteString("state", NameOf(assignment.State));
-        json.WriteString("leader", assignment.Leader);
-        json.WriteNumber("leaderEpoch", assignment.LeaderEpoch);
-        json.WriteString("target", assignment.Target);
-        json.WriteString("pinnedTo", assignment.PinnedTo);
-        json.WriteString("since", Text(assignment.Since));
-        json.WriteBoolean("mayBeOlder", assignment.MayBeOlder);
-        json.WriteString("reason", assignment.Reason);
-        json.WriteEndObject();
     }
 
     private static void WriteFields(Utf8JsonWriter json, AgentInfo agent)

@@ -23,6 +23,7 @@ internal static class ClusterConversions
     {
         Target = NullIfEmpty(assignment.Target),
         PinnedTo = NullIfEmpty(assignment.PinnedTo),
+        BalancedTo = NullIfEmpty(assignment.BalancedTo),
         Reason = NullIfEmpty(assignment.Reason),
     };
 

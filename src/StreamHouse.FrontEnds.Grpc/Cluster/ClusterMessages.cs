@@ -60,6 +60,7 @@ internal static class ClusterMessages
         LeaderEpoch = assignment.LeaderEpoch,
         Target = assignment.Target ?? "",
         PinnedTo = assignment.PinnedTo ?? "",
+        BalancedTo = assignment.BalancedTo ?? "",
         SinceMs = assignment.Since.ToUnixTimeMilliseconds(),
         MayBeOlder = assignment.MayBeOlder,
         Reason = assignment.Reason ?? "",
