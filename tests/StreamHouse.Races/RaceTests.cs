@@ -25,6 +25,7 @@ public sealed class RaceTests(WidenedProduct product, ITestOutputHelper output) 
     [InlineData(Workload.Link)]
     [InlineData(Workload.Regions)]
     [InlineData(Workload.DiskCache)]
+    [InlineData(Workload.Splits)]
     public async Task Workload_finds_no_race(Workload workload)
     {
         for (int round = 0; round < (IsLong ? 4 : 1); round++)

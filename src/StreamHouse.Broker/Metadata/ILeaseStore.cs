@@ -106,8 +106,8 @@ public sealed record Lease(
     /// <summary>See <see cref="GateChange.Turn"/>.</summary>
     public long GateTurn { get; init; }
 
-    /// <summary>The splits of the topic. Only a lease that was just taken has them.</summary>
-    public TopicSplits? Splits { get; init; }
+    /// <summary>The splits of the partition. Only a lease of a split topic that was just taken has them.</summary>
+    public Lineage? Splits { get; init; }
 
     /// <summary>The first offset of the oldest open transaction. Null if there is none.</summary>
     public long? FirstOpenOffset => OpenTransactions.Count == 0 ? null : OpenTransactions.Min(static t => t.FirstOffset);

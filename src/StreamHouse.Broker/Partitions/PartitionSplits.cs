@@ -1,38 +1,7 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Records;
-using StreamHouse.Records.Partitioning;
 
 namespace StreamHouse.Broker.Partitions;
-
-/// <summary>The keys that splits move out of one partition. Immutable. A split is named by the number of partitions after it.</summary>
-/// <param name="Partition">The partition.</param>
-/// <param name="Partitioner">The hash of the keys.</param>
-/// <param name="First">The partition's first split.</param>
-/// <param name="Last">Its last one. Each split doubles the number.</param>
-internal sealed record MovedKeys(int Partition, KeyHash Partitioner, int First, int Last)
-{
-    /// <summary>Returns the first split that moves a key of the records. 0 if none does.</summary>
-    public int FindSplit(RecordReader records)
-    {
-        int found = 0;
-        while (found != First && records.Read())
-        {
-            // librdkafka places an empty key like none.
-            ref readonly Record record = ref records.Current;
-            if (record.IsKeyNull || (Partitioner == KeyHash.Crc32 && record.Key.Span.IsEmpty))
-            {
-                continue;
-            }
-            int home = KeyPartitioner.PartitionOf(record.Key.Span, Last, Partitioner);
-            for (int count = First; home != Partition && count <= Last && (found == 0 || count < found); count *= 2)
-            {
-                found = home % count == Partition + (count / 2) ? count : found;
-            }
-        }
-        return found;
-    }
-}
 
 /// <summary>
 /// What one writer knows of its topic's splits. As a child it is closed or open. As a parent it takes each split's moved keys at first, then refuses
@@ -65,23 +34,23 @@ internal sealed class PartitionSplits(int partition, TimeProvider clock)
     /// <summary>Applies the splits that were read with the lease.</summary>
     public void Take(Lease lease, long logEnd)
     {
-        Settled = Refused = (lease.Splits?.From(partition) ?? []).TakeWhile(s => s.SplitOffset <= lease.EndOffset).LastOrDefault().Partitions;
+        Settled = Refused = lease.Splits!.Children.TakeWhile(s => s.SplitOffset <= lease.EndOffset).LastOrDefault().Partitions;
         Follow(lease.Splits, logEnd);
     }
 
     /// <summary>Applies a view of the splits, which may be older than the last one.</summary>
-    public void Follow(TopicSplits? splits, long logEnd)
+    public void Follow(Lineage splits, long logEnd)
     {
-        if (splits?.Of(partition) is { } own)
+        if (splits.Own is { } own)
         {
             _wasOpened |= own.IsOpen;
             AwaitedParent = _wasOpened ? null : own.Parent;
         }
-        foreach (PartitionSplit split in splits?.From(partition) ?? [])
+        foreach (PartitionSplit split in splits.Children)
         {
             if (!(split.Partitions <= Moved?.Last))
             {
-                Moved = new MovedKeys(partition, splits!.Partitioner, Moved?.First ?? split.Partitions, split.Partitions);
+                Moved = new MovedKeys(partition, splits.Partitioner, Moved?.First ?? split.Partitions, split.Partitions);
                 _acceptingSince = _movedKeyAt = clock.GetTimestamp();
             }
 

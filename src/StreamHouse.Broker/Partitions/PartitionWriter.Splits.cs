@@ -18,7 +18,7 @@ internal sealed partial class PartitionWriter
         {
             lock (_lock)
             {
-                (_splits ??= new PartitionSplits(Partition.Partition, _services.Clock)).Follow(splits, _log.End);
+                (_splits ??= new PartitionSplits(Partition.Partition, _services.Clock)).Follow(splits.LineageOf(Partition.Partition), _log.End);
             }
         }
     }

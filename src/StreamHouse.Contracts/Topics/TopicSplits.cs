@@ -18,6 +18,12 @@ public readonly record struct PartitionSplit(int Child, int Parent, DateTimeOffs
     public bool IsOpen => SplitOffset is not null;
 }
 
+/// <summary>The splits that concern one partition.</summary>
+/// <param name="Partitioner">The hash of the topic's keys.</param>
+/// <param name="Own">The split that has added it, or null.</param>
+/// <param name="Children">The splits that have taken keys from it, oldest first.</param>
+public sealed record Lineage(KeyHash Partitioner, PartitionSplit? Own, IReadOnlyList<PartitionSplit> Children);
+
 /// <summary>All splits of a topic. Immutable. See docs/internals/splits.md.</summary>
 /// <param name="Partitioner">The hash of the topic's keys.</param>
 /// <param name="Children">The added partitions in their order, without gaps. At least one.</param>
@@ -43,6 +49,9 @@ public sealed record TopicSplits(KeyHash Partitioner, ImmutableArray<PartitionSp
             }
         }
     }
+
+    /// <summary>The splits that concern a partition.</summary>
+    public Lineage LineageOf(int partition) => new(Partitioner, Of(partition), [.. From(partition)]);
 
     /// <summary>The splits whose offsets a reader must have passed before it reads a partition, nearest first.</summary>
     public IEnumerable<PartitionSplit> Ancestry(int partition)

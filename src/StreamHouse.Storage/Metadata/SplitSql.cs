@@ -71,6 +71,9 @@ internal static class SplitSql
         int partitions = splits.Children[^1].Child + 1;
         _ = partitions <= present.Partitions || MirrorSql.Grow(session, topic, partitions, replicas);
         Store(session, topic, splits);
+
+        // Only groups that read here need them. The others get the offsets of the source.
+        AddOffsets(session, topic, [.. splits.Children.Where(c => present.Splits?.Of(c.Child) is null).Select(c => c.Child)], []);
         NoteChange(session, topic, version);
         return TopicSql.Require(session, topic);
     }
@@ -100,7 +103,7 @@ internal static class SplitSql
     /// <summary>Completes leases that were just taken. Their new holder's view of the topics may be old.</summary>
     public static List<Lease> AddTo(SqlSession session, List<Lease> leases) =>
         Read(session, leases.Select(l => l.Partition.Topic)) is { Count: > 0 } splits
-            ? leases.ConvertAll(l => l with { Splits = splits.GetValueOrDefault(l.Partition.Topic) })
+            ? leases.ConvertAll(l => l with { Splits = splits.GetValueOrDefault(l.Partition.Topic)?.LineageOf(l.Partition.Partition) })
             : leases;
 
     /// <summary>Refuses new settings that would break the order of a split topic's keys. Returns those to store.</summary>
@@ -182,7 +185,9 @@ internal static class SplitSql
     // Without an offset, a group that resets to the end would skip the records that a child gets before it is assigned.
     private static void AddOffsets(SqlSession session, TopicId topic, int[] children, IReadOnlyList<string> readers)
     {
-        List<string> groups = session.Query("SELECT DISTINCT group_id FROM group_offsets WHERE topic_id = @id", static row => row.Text(0), ("@id", topic.Value));
+        List<string> groups = session.Query(
+            $"SELECT DISTINCT group_id FROM group_offsets WHERE topic_id = @id{(MirrorSql.IsCopying(session, topic) ? " AND copied = 0" : "")}",
+            static row => row.Text(0), ("@id", topic.Value));
         session.ExecuteMany(
             $"""
             INSERT INTO group_offsets (group_id, topic_id, partition, "offset", leader_epoch, committed_at)

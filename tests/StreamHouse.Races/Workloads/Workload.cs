@@ -12,6 +12,7 @@ public enum Workload
     Link,
     Regions,
     DiskCache,
+    Splits,
 
     /// <summary>One forced order instead of random pauses. See <see cref="Workloads.WriterChange"/>.</summary>
     WriterChange,

@@ -10,7 +10,7 @@ internal static class SplitBreaks
     [
         new(OpenChildEarly, "PartitionSplits", "_wasOpened |= «own.IsOpen»;", "true"),
         new(HoldChildAppends, "AppendSequencer", "«»if (partition.Splits is { } splits", "if (partition.Splits?.AwaitedParent is not null) { return false; }"),
-        new(HoldChildAppends, "PartitionWriter.Splits", "(splits, _log.End);\n            }\n«»", "SequenceWaiting();"),
+        new(HoldChildAppends, "PartitionWriter.Splits", "(Partition.Partition), _log.End);\n            }\n«»", "SequenceWaiting();"),
         new(ForgetSplit, "PartitionWriter.Splits", "lease.Splits is not null", "false"),
         new(RefuseStoredRetry, "AppendSequencer", "«»if (idempotent && !view.IsControl && _transactions.Refuse(",
             "if (partition.Splits is { } early && !view.IsControl && AnswerForSplits(early, request, null) is { } moved) { answer = moved; return true; }"),

@@ -141,3 +141,11 @@ public sealed class RaftMirrorTests(SharedNodes nodes) : MirrorStoreContract
 
     protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
 }
+
+[Collection(nameof(SharedNodes))]
+public sealed class RaftSplitTests(SharedNodes nodes) : SplitStoreContract
+{
+    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
+
+    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+}

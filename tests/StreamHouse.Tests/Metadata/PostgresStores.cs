@@ -96,3 +96,8 @@ public sealed class PostgresMirrorTests : MirrorStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
+
+public sealed class PostgresSplitTests : SplitStoreContract
+{
+    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
+}

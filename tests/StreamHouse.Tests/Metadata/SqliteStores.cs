@@ -168,3 +168,8 @@ public sealed class SqliteMemoryMirrorTests : MirrorStoreContract
 {
     protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
 }
+
+public sealed class SqliteMemorySplitTests : SplitStoreContract
+{
+    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
+}

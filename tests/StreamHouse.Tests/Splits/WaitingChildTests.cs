@@ -1,0 +1,153 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Elasticity;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Engine;
+
+namespace StreamHouse.Tests.Splits;
+
+public sealed class WaitingChildTests : SplitRig
+{
+    private MemberIdentity _me = new("", 0);
+    private int[] _owned = [];
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Child_is_assigned_while_the_group_has_passed_all_its_ancestors(bool isClassic)
+    {
+        await SplitTwiceAsync();
+        await CommitAsync(null, (0, 1), (1, 1));
+        (await StepAsync(isClassic)).ShouldBe([0]);
+        (await Broker.Splits.ListWaitingAsync("g", Ct)).ShouldBe([new WaitingChild("t", 1, 0, 2), new("t", 2, 0, 3), new("t", 3, 0, 2)]);
+
+        await CommitAsync(_me, (0, 2));
+        await UntilAssignedAsync(isClassic, 0, 1, 3);
+        await CommitAsync(_me, (0, 3));
+        await UntilAssignedAsync(isClassic, 0, 1, 2, 3);
+        await RestartAsync(Quick);
+        (await StepAsync(isClassic)).ShouldBe([0, 1, 2, 3]);
+
+        await CommitAsync(_me, (0, 0));
+        await UntilAssignedAsync(isClassic, 0);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task First_assignment_has_the_passed_children_and_none_after_a_reset(bool isClassic)
+    {
+        await SplitTwiceAsync();
+        await CommitAsync(null, (0, 3), (1, 1));
+        (await StepAsync(isClassic)).ShouldBe([0, 1, 2, 3]);
+        await Broker.Groups.LeaveAsync("g", [new LeavingMember(_me.MemberId)], Ct);
+        (_me, _owned) = (new("", 0), []);
+
+        await CommitAsync(null, (0, 0));
+
+        (await StepAsync(isClassic)).ShouldBe([0]);
+    }
+
+    [Fact]
+    public async Task Expired_records_need_no_commit()
+    {
+        await SplitTwiceAsync();
+        await CommitAsync(null, (0, 0), (1, 1));
+        (await StepAsync(isClassic: false)).ShouldBe([0]);
+
+        await Broker.Partitions.DeleteRecordsAsync(new(Topic.Id, 0), 2, Ct);
+
+        await UntilAssignedAsync(isClassic: false, 0, 1, 3);
+    }
+
+    [Fact]
+    public async Task Group_without_offsets_waits_only_for_a_while()
+    {
+        await SplitTwiceAsync();
+        (await StepAsync(isClassic: false)).ShouldBe([0]);
+
+        await RestartAsync(Quick with { FirstCommitWait = TimeSpan.FromMilliseconds(1) });
+
+        await UntilAssignedAsync(isClassic: false, 0, 1, 2, 3);
+    }
+
+    [Fact]
+    public async Task Leader_that_does_not_know_the_children_causes_no_endless_rebalances()
+    {
+        await SplitTwiceAsync();
+        await CommitAsync(null, (0, 3), (1, 1));
+
+        for (int step = 0; step < 5; step++)
+        {
+            (await StepClassicAsync(known: 1)).ShouldBe([0]);
+        }
+
+        _me.Generation.ShouldBe(2);
+    }
+
+    [Fact]
+    public void Filtered_assignment_keeps_its_version_and_the_data_of_the_assignor()
+    {
+        byte[] assignment = [0, 3, .. Write(0, 1)[2..^4], 0, 0, 0, 2, 8, 9];
+
+        ConsumerProtocol.Without(assignment, (_, partition) => partition == 1).ToArray().ShouldBe([0, 3, .. Write(0)[2..^4], 0, 0, 0, 2, 8, 9]);
+        ConsumerProtocol.Without(assignment, (_, _) => true).ToArray().ShouldBe([0, 3, 0, 0, 0, 0, 0, 0, 0, 2, 8, 9]);
+        ConsumerProtocol.Without(new byte[] { 1, 2, 3 }, (_, _) => true).ToArray().ShouldBe([1, 2, 3]);
+    }
+
+    private static byte[] Write(params int[] partitions) => ConsumerProtocol.WriteAssignment([new TopicAssignment(default, "t", partitions)]);
+
+    // Partition 1 leaves 0 at offset 2. Then 2 leaves 0 at offset 3, and 3 leaves 1 at offset 1.
+    private async Task SplitTwiceAsync()
+    {
+        await Rig.CreateTopicAsync();
+        await AppendAsync(0, KeyOf(3, 4), KeyOf(3, 4));
+        await SplitAsync();
+        await AppendAsync(0, KeyOf(2, 4));
+        await AppendAsync(1, KeyOf(3, 4));
+        await SplitAsync();
+    }
+
+    private async Task CommitAsync(MemberIdentity? member, params (int Partition, long Offset)[] offsets) =>
+        (await Broker.Groups.CommitOffsetsAsync("g", member, [.. offsets.Select(o => new OffsetCommit(new(Topic.Id, o.Partition), o.Offset))], Ct))
+        .ShouldAllBe(error => error == BrokerErrorCode.None);
+
+    private Task UntilAssignedAsync(bool isClassic, params int[] partitions) =>
+        EngineRig.UntilAsync(async () => (await StepAsync(isClassic)).SequenceEqual(partitions));
+
+    private async Task<int[]> StepAsync(bool isClassic)
+    {
+        if (isClassic)
+        {
+            return await StepClassicAsync(Topic.Partitions);
+        }
+        MemberHeartbeat request = new()
+        {
+            Group = "g", MemberId = "m", Epoch = _me.Generation, RebalanceTimeout = TimeSpan.FromMinutes(5), Topics = ["t"],
+            Owned = [.. _owned.Select(p => new TopicPartition(Topic.Id, p))],
+        };
+        MemberHeartbeatResult answer = await Broker.Groups.MemberHeartbeatAsync(request, Ct);
+        answer.Error.ShouldBe(BrokerErrorCode.None, answer.Message);
+        _me = new("m", answer.Epoch);
+        return _owned = answer.Assignment is { } assigned ? [.. assigned.Select(p => p.Partition).Order()] : _owned;
+    }
+
+    private async Task<int[]> StepClassicAsync(int known)
+    {
+        if (_me.Generation > 0 && await Broker.Groups.HeartbeatAsync("g", _me, Ct) == BrokerErrorCode.None)
+        {
+            return _owned;
+        }
+        JoinRequest join = new()
+        {
+            Group = "g", MemberId = _me.MemberId, SessionTimeout = TimeSpan.FromMinutes(5), RebalanceTimeout = TimeSpan.FromMinutes(5),
+            ProtocolType = "consumer", Protocols = [new GroupProtocol("range", ConsumerProtocol.WriteSubscription(["t"]))],
+        };
+        JoinResult joined = await Broker.Groups.JoinAsync(join, Ct);
+        _me = new(joined.MemberId, joined.Generation);
+        SyncResult synced = await Broker.Groups.SyncAsync(
+            new SyncRequest { Group = "g", Member = _me, Assignments = [new(_me.MemberId, Write([.. Enumerable.Range(0, known)]))] }, Ct);
+        synced.Error.ShouldBe(BrokerErrorCode.None, synced.Message);
+        return _owned = [.. ConsumerProtocol.ReadAssignment(synced.Assignment.Span)!.SelectMany(topic => topic.Partitions)];
+    }
+}
