@@ -124,6 +124,8 @@ internal class FaultyMetadata : DispatchProxy
                     Task<CompactionOutcome> outcome => LoseAsync(outcome),
                     Task<bool> isDone => LoseAsync(isDone),
                     Task<TopicConfig> config => LoseAsync(config),
+                    Task<TopicDescription> topic => LoseAsync(topic),
+                    Task<EndedSplits> ended => LoseAsync(ended),
                     _ => LoseAsync((Task)answer!),
                 };
             }

@@ -12,6 +12,7 @@ internal static class Gauges
         long value = -1;
         using MeterListener listener = new();
         listener.SetMeasurementEventCallback<long>((_, measured, _, _) => value = measured);
+        listener.SetMeasurementEventCallback<double>((_, measured, _, _) => value = (long)measured);
         listener.InstrumentPublished = (instrument, l) =>
         {
             if (instrument.Meter == metrics.Meter && instrument.Name == gauge)
