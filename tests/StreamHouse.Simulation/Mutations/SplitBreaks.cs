@@ -12,7 +12,7 @@ internal static class SplitBreaks
         new(HoldChildAppends, "AppendSequencer", "«»if (partition.Splits is { } splits", "if (partition.Splits?.AwaitedParent is not null) { return false; }"),
         new(HoldChildAppends, "PartitionWriter.Splits", "(Partition.Partition), _log.End);\n            }\n«»", "SequenceWaiting();"),
         new(ForgetSplit, "PartitionWriter.Splits", "lease.Splits is not null", "false"),
-        new(RefuseStoredRetry, "AppendSequencer", "«»if (idempotent && !view.IsControl && _transactions.Refuse(",
+        new(RefuseStoredRetry, "AppendSequencer", "«»if (!partition.IsPlain && AnswerAtGate(",
             "if (partition.Splits is { } early && !view.IsControl && AnswerForSplits(early, request, null) is { } moved) { answer = moved; return true; }"),
         new(ChildWithoutOffset, "SplitSql", "groups.Union(readers)", "groups.Take(0)"),
         new(AssignChildEarly, "ChildJudge", "(hasOffset || waitsForFirstCommit)", "false"),
