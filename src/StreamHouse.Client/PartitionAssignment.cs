@@ -32,6 +32,9 @@ public sealed record PartitionAssignment(
     /// <summary>The agent that an operator has chosen. Null if the cluster chooses.</summary>
     public string? PinnedTo { get; init; }
 
+    /// <summary>The agent that the balancer has chosen. Null if it has chosen none, or if that agent cannot lead now.</summary>
+    public string? BalancedTo { get; init; }
+
     /// <summary>Why it moves, is offline, or is not with the agent that it is pinned to. Null otherwise.</summary>
     public string? Reason { get; init; }
 }

@@ -1,3 +1,4 @@
+using StreamHouse.Client.Topics;
 using StreamHouse.Records.Partitioning;
 using StreamHouse.Rpc.V1;
 
@@ -9,9 +10,13 @@ namespace StreamHouse.Client;
 /// </summary>
 public sealed class SplitAdmin
 {
-    private readonly RetryingCaller _caller;
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
-    internal SplitAdmin(RetryingCaller caller) => _caller = caller;
+    private readonly RetryingCaller _caller;
+    private readonly Admin _admin;
+    private readonly TimeProvider _clock;
+
+    internal SplitAdmin(RetryingCaller caller, Admin admin, TimeProvider clock) => (_caller, _admin, _clock) = (caller, admin, clock);
 
     /// <summary>Checks that a topic can be split. Changes nothing.</summary>
     /// <inheritdoc cref="StartAsync" path="/param"/>
@@ -27,12 +32,36 @@ public sealed class SplitAdmin
     public Task<SplitPlanInfo> StartAsync(string topic, KeyHash? partitioner = null, CancellationToken ct = default) =>
         SplitAsync(topic, partitioner, dryRun: false, ct);
 
+    /// <summary>Waits until all children of a split take records.</summary>
+    /// <param name="split">The result of <see cref="StartAsync"/>.</param>
+    /// <param name="waiting">Gets the number of open children at first, and whenever it changes before the end.</param>
+    /// <param name="ct">Cancels the wait, but not the split. The wait has no timeout.</param>
+    public async Task<TopicInfo> WaitAsync(SplitPlanInfo split, Action<int>? waiting = null, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(split);
+        for (int reported = -1; ; await Task.Delay(PollInterval, _clock, ct))
+        {
+            // The server that responds may not know the split yet, or may already know the next one.
+            TopicInfo topic = (await _admin.GetTopicAsync(split.Topic, ct)).Topic;
+            int open = topic.Partitions == split.Partitions ? SplitProgress.Of(topic)?.OpenChildren ?? 0 : 0;
+            if (open == split.PartitionsBefore || topic.Partitions > split.Partitions)
+            {
+                return topic;
+            }
+            if (open > reported)
+            {
+                reported = open;
+                waiting?.Invoke(open);
+            }
+        }
+    }
+
     private async Task<SplitPlanInfo> SplitAsync(string topic, KeyHash? partitioner, bool dryRun, CancellationToken ct)
     {
         SplitTopicRequest request = new() { Topic = topic, DryRun = dryRun };
         if (partitioner is { } hash)
         {
-            request.Partitioner = hash.ToString().ToLowerInvariant();
+            request.Partitioner = SplitTexts.NameOf(hash);
         }
         SplitTopicResponse plan = await _caller.CallAsync(ElasticityService.SplitTopic, request, isRepeatable: dryRun, ct);
         KeyHash chosen = KeyPartitioner.FindHash(plan.Partitioner)

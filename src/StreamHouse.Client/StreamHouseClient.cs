@@ -60,7 +60,7 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
         Recovery = new RecoveryAdmin(caller);
         Mirrors = new MirrorAdmin(caller, clock);
         Loads = new LoadAdmin(caller);
-        Splits = new SplitAdmin(caller);
+        Splits = new SplitAdmin(caller, Admin, clock);
         Partitions = new PartitionReader(caller);
     }
 

@@ -14,6 +14,7 @@ internal static class ClusterCommands
             Status(globals, terminal),
             Watch(globals, terminal),
             Rebalance(globals, terminal),
+            BalanceCommand.Build(globals, terminal),
             ClusterConfigCommands.Build(globals, terminal),
             new MigrateCommand(terminal).Build(),
             new RestoreCommands(terminal).Restore(),

@@ -25,14 +25,16 @@ internal static class PartitionCommands
         Option<string?> topic = new("--topic", "-t") { Description = "Show only this topic", HelpName = "TOPIC" };
         Option<string?> agent = new("--agent") { Description = "Show only what this agent leads or leads next", HelpName = "AGENT" };
         Option<string?> state = new("--state") { Description = "Show only partitions in this state", HelpName = "active|moving|offline" };
+        Option<bool> hot = new("--hot") { Description = "Show only hot partitions, busiest first, with the share of their largest key" };
         Option<OutputFormat> output = Output.Option();
         HelpfulCommand command = new(
             "list",
-            "Lists partitions with their leaders, and says since when and why they move or are offline",
+            "Lists partitions with their leaders and loads, and says since when and why they move or are offline",
             "streamctl partition list --topic orders",
+            "streamctl partition list --hot",
             "streamctl partition list --state offline")
         {
-            topic, agent, state, output,
+            topic, agent, state, hot, output,
         };
         command.SetAction(async (parse, ct) =>
         {
@@ -45,11 +47,31 @@ internal static class PartitionCommands
                 string other => throw new CommandException(ExitCode.Usage, $"--state must be active, moving or offline, not '{other}'."),
             };
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
-            IAsyncEnumerable<PartitionAssignment> found = client.Admin.ListAssignmentsAsync(parse.GetValue(topic), parse.GetValue(agent), only, ct);
-            ClusterOutput.WriteAssignments(terminal, parse.GetValue(output), await found.ToListAsync(ct));
+            List<PartitionAssignment> found =
+                await client.Admin.ListAssignmentsAsync(parse.GetValue(topic), parse.GetValue(agent), only, ct).ToListAsync(ct);
+            if (parse.GetValue(hot))
+            {
+                new PartitionOutput(terminal, parse.GetValue(output), await client.Loads.DescribeAsync(ct: ct)).WriteHot(found);
+            }
+            else
+            {
+                new PartitionOutput(terminal, parse.GetValue(output), await FindLoadsAsync(client, ct)).WriteAll(found);
+            }
             return ExitCode.Success;
         });
         return command;
+    }
+
+    private static async Task<LoadsInfo> FindLoadsAsync(StreamHouseClient client, CancellationToken ct)
+    {
+        try
+        {
+            return await client.Loads.DescribeAsync(ct: ct);
+        }
+        catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.Protocol)
+        {
+            return new LoadsInfo(0, [], []); // a server from before loads
+        }
     }
 
     private static HelpfulCommand Move(GlobalOptions globals, Terminal terminal)

@@ -1,5 +1,6 @@
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
+using StreamHouse.Client.Topics;
 
 namespace StreamHouse.Cli.Groups;
 
@@ -24,8 +25,15 @@ internal sealed record GroupDiagnosis(IReadOnlyList<PartitionTrend> Partitions, 
         Dictionary<TopicPartition, PartitionLag> earlier = before.Partitions.ToDictionary(p => p.Partition);
         List<PartitionTrend> trends =
             [.. after.Partitions.Where(p => earlier.ContainsKey(p.Partition)).Select(p => Compare(earlier[p.Partition], p))];
-        return new GroupDiagnosis(trends, [.. Explain(before.Group, after.Group, trends)]);
+
+        // The coordinator withholds these partitions, so their lag says nothing about the consumers.
+        HashSet<TopicPartition> withheld = [.. before.Group.Waiting.Concat(after.Group.Waiting).Select(child => child.Partition)];
+        List<PartitionTrend> readable = trends.FindAll(t => !withheld.Contains(t.Now.Partition));
+        return new GroupDiagnosis(trends, [.. Explain(before.Group, after.Group, readable), .. after.Group.Waiting.Select(Explain)]);
     }
+
+    private static string Explain(WaitingPartitionInfo child) =>
+        $"{child.Partition} comes from a split. To keep the order of its keys, no member gets it until {SplitTexts.OfWait(child)}.";
 
     private static PartitionTrend Compare(PartitionLag before, PartitionLag now)
     {

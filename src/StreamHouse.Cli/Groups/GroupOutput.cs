@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
+using StreamHouse.Client.Topics;
 
 namespace StreamHouse.Cli.Groups;
 
@@ -49,6 +50,14 @@ internal static class GroupOutput
             {
                 member.MemberId, member.InstanceId ?? "", member.ClientId, member.ClientHost, member.MemberId == group.LeaderId ? "yes" : "",
                 Summary(member.Assigned),
+            }));
+        }
+        if (group.Waiting.Count > 0)
+        {
+            Output.Text(terminal, "\n");
+            Output.Table(terminal, ["WAITING", ">PARENT", "UNTIL"], group.Waiting.Select(child => new[]
+            {
+                $"{child.Partition}", Text(child.Parent), SplitTexts.OfWait(child),
             }));
         }
     }
@@ -152,6 +161,17 @@ internal static class GroupOutput
                 json.WriteEndObject();
             }
             json.WriteEndArray();
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+        json.WriteStartArray("waiting");
+        foreach (WaitingPartitionInfo child in group.Waiting)
+        {
+            json.WriteStartObject();
+            json.WriteString("topic", child.Partition.Topic);
+            json.WriteNumber("partition", child.Partition.Partition);
+            json.WriteNumber("parent", child.Parent);
+            WriteOffset(json, "splitOffset", child.SplitOffset);
             json.WriteEndObject();
         }
         json.WriteEndArray();

@@ -24,13 +24,7 @@ internal static class ProduceOptions
         CustomParser = ParseCompression,
     };
 
-    public static Option<KeyHash?> Partitioner() => new("--partitioner")
-    {
-        Description = "How keys map to partitions: murmur2 as in Java, crc32 as in librdkafka and kcat. Default: the topic's setting",
-        HelpName = "murmur2|crc32",
-        CustomParser = result => result.Read(
-            text => KeyPartitioner.FindHash(text) ?? throw new FormatException($"--partitioner must be murmur2 or crc32, not '{text}'.")),
-    };
+    public static Option<KeyHash?> Partitioner() => PartitionerOption.Create("the topic's setting");
 
     public static Option<InputFormat?> Input() => new("--input", "-i")
     {

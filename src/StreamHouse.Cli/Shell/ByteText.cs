@@ -13,4 +13,7 @@ internal static class ByteText
         < 1024 * 1024 * 1024 => string.Create(CultureInfo.InvariantCulture, $"{bytes / (1024 * 1024):0.0} MiB"),
         _ => string.Create(CultureInfo.InvariantCulture, $"{bytes / (1024 * 1024 * 1024):0.0} GiB"),
     };
+
+    /// <summary>Formats bytes per second.</summary>
+    public static string FormatRate(double bytesPerSecond) => $"{Format(bytesPerSecond)}/s";
 }

@@ -12,12 +12,13 @@ namespace StreamHouse.Cli.Topics;
 internal static class TopicCommands
 {
     public static Command Build(GlobalOptions globals, Terminal terminal) =>
-        new HelpfulCommand("topic", "Creates, lists, describes, alters, trims, deletes, branches and restores topics")
+        new HelpfulCommand("topic", "Creates, lists, describes, alters, splits, trims, deletes, branches and restores topics")
     {
         Create(globals, terminal),
         List(globals, terminal),
         Describe(globals, terminal),
         Alter(globals, terminal),
+        new SplitCommand(globals, terminal).Build(),
         TrimCommand.Build(globals, terminal),
         Delete(globals, terminal),
         new BranchCommands(globals, terminal).Undelete(),
@@ -152,7 +153,7 @@ internal static class TopicCommands
         };
         Option<int?> partitions = new("--partitions", "-p")
         {
-            Description = "New number of partitions. It can only grow",
+            Description = "New number of partitions. It can only grow, and keys lose their order. 'topic split' keeps it",
             HelpName = "N",
             CustomParser = NumberText.ParseOptional<int>,
         };

@@ -37,14 +37,17 @@ internal static class TopicOutput
             terminal.Error.WriteLine("There are no topics. Create one with 'streamctl topic create NAME'.");
             return;
         }
-        Output.Table(terminal, ["TOPIC", ">PARTITIONS", "DURABILITY", "CREATED", "SETTINGS"], topics.Select(topic => new[]
-        {
+        bool showsState = topics.Exists(SplitOutput.IsSplitting);
+        string[] columns = ["TOPIC", ">PARTITIONS", .. showsState ? ["STATE"] : Array.Empty<string>(), "DURABILITY", "CREATED", "SETTINGS"];
+        Output.Table(terminal, columns, topics.Select(string[] (topic) =>
+        [
             topic.Name,
             topic.Partitions.ToString(CultureInfo.InvariantCulture),
+            .. showsState ? [SplitOutput.StateOf(topic)] : Array.Empty<string>(),
             NameOf(topic.Durability),
             TimeText.Format(topic.CreatedAt.ToUnixTimeMilliseconds()),
             string.Join(' ', topic.Config.OrderBy(c => c.Key, StringComparer.Ordinal).Select(c => $"{c.Key}={c.Value}")),
-        }));
+        ]));
     }
 
     public static void WriteDetails(Terminal terminal, OutputFormat format, TopicDetails details)
@@ -58,7 +61,7 @@ internal static class TopicOutput
         Output.Text(terminal, string.Create(
             CultureInfo.InvariantCulture,
             $"topic       {topic.Name}\nid          {topic.Id}\npartitions  {topic.Partitions}\ndurability  {DurabilityOf(topic)}\n"
-            + $"created     {TimeText.Format(topic.CreatedAt.ToUnixTimeMilliseconds())}\n\n"));
+            + $"created     {TimeText.Format(topic.CreatedAt.ToUnixTimeMilliseconds())}\n{SplitOutput.FieldsOf(topic)}\n"));
         HashSet<string> unused = [.. details.UnusedConfig];
         IEnumerable<KeyValuePair<string, string>> settings =
             details.EffectiveConfig.OrderBy(c => unused.Contains(c.Key)).ThenBy(c => c.Key, StringComparer.Ordinal);
@@ -75,6 +78,7 @@ internal static class TopicOutput
                 Text(p.Partition), Text(p.LogStartOffset), Text(p.TieredEndOffset), Text(p.HighWatermark), Text(p.LogEndOffset), Text(p.LeaderEpoch),
                 p.Leader.Length > 0 ? p.Leader : "none",
             }));
+        SplitOutput.WriteChildren(terminal, topic);
     }
 
     /// <summary>Returns the name of a durability on the command line.</summary>
@@ -98,6 +102,7 @@ internal static class TopicOutput
             json.WriteStringValue(name);
         }
         json.WriteEndArray();
+        SplitOutput.WriteChildren(json, details.Topic);
         json.WriteStartArray("partitionStates");
         foreach (PartitionInfo partition in details.Partitions)
         {
@@ -134,6 +139,7 @@ internal static class TopicOutput
         }
         json.WriteString("created", TimeText.Format(topic.CreatedAt.ToUnixTimeMilliseconds()));
         WriteMap(json, "config", topic.Config);
+        SplitOutput.WriteFields(json, topic);
     }
 
     private static void WriteMap(Utf8JsonWriter json, string name, IReadOnlyDictionary<string, string> map)

@@ -7,7 +7,10 @@ internal static class LoadConversions
 {
     public static LoadsInfo ToInfo(DescribeLoadsResponse loads) => new(
         loads.HotBytesPerSecond,
-        [.. loads.Agents.Select(a => new AgentLoadInfo(a.Agent, a.BytesPerSecond, a.FollowedBytesPerSecond, TimeOf(a.ReportedMs)))],
+        [
+            .. loads.Agents.Select(
+                a => new AgentLoadInfo(a.Agent, a.BytesPerSecond, a.FollowedBytesPerSecond, a.WeightedBytesPerSecond, TimeOf(a.ReportedMs))),
+        ],
         [
             .. loads.Partitions.Select(p => new PartitionLoadInfo(
                 new TopicPartition(p.Topic, p.Partition), p.Agent, p.BytesPerSecond, p.HasHotSinceMs ? TimeOf(p.HotSinceMs) : null,

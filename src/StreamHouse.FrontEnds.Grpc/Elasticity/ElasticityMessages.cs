@@ -33,6 +33,7 @@ internal static class ElasticityMessages
         Agent = load.Agent,
         BytesPerSecond = load.BytesPerSecond,
         FollowedBytesPerSecond = load.FollowedBytesPerSecond,
+        WeightedBytesPerSecond = load.WeightedBytesPerSecond,
         ReportedMs = load.ReportedAt.ToUnixTimeMilliseconds(),
     };
 

@@ -34,11 +34,11 @@ internal sealed record AssignmentList(IReadOnlyList<AssignmentDetails> Assignmen
 /// <summary>A partition with its leader and its state.</summary>
 internal sealed record AssignmentDetails(
     string Topic, int Partition, string State, string? Leader, long LeaderEpoch, string? Target, string? PinnedTo, DateTime Since, bool MayBeOlder,
-    string? Reason)
+    string? Reason, string? BalancedTo = null)
 {
     public static AssignmentDetails Of(PartitionAssignment a) => new(
         a.Partition.Topic, a.Partition.Partition, a.State.ToString().ToLowerInvariant(), a.Leader, a.LeaderEpoch, a.Target, a.PinnedTo,
-        a.Since.UtcDateTime, a.MayBeOlder, a.Reason);
+        a.Since.UtcDateTime, a.MayBeOlder, a.Reason, a.BalancedTo);
 }
 
 /// <summary>Body of a request that moves a partition.</summary>

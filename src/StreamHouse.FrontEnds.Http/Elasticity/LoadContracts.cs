@@ -4,13 +4,14 @@ using StreamHouse.Contracts.Elasticity;
 namespace StreamHouse.FrontEnds.Http.Elasticity;
 
 /// <summary>The agents' last reports of their load.</summary>
-/// <param name="HotBytesPerSecond">A partition is hot after a minute above this rate. 0 if none ever is.</param>
+/// <param name="HotBytesPerSecond">A partition is hot when it stays above this rate. 0 if none ever is.</param>
 /// <param name="Agents">The agents, by name.</param>
 /// <param name="Partitions">Only the busiest partitions of each agent. The busiest comes first.</param>
 internal sealed record LoadList(long HotBytesPerSecond, IReadOnlyList<LoadedAgent> Agents, IReadOnlyList<LoadedPartition> Partitions)
 {
     public static LoadList Of(LoadReport report) => new(
-        report.HotBytesPerSecond, [.. report.Agents.Select(a => new LoadedAgent(a.Agent, a.BytesPerSecond, a.FollowedBytesPerSecond, a.ReportedAt))],
+        report.HotBytesPerSecond,
+        [.. report.Agents.Select(a => new LoadedAgent(a.Agent, a.BytesPerSecond, a.FollowedBytesPerSecond, a.WeightedBytesPerSecond, a.ReportedAt))],
         [
             .. report.Partitions.Select(p => new LoadedPartition(
                 p.Partition.Topic, p.Partition.Partition, p.Agent, p.BytesPerSecond, p.HotSince is not null, p.HotSince, p.LargestKeyShare)),
@@ -21,8 +22,10 @@ internal sealed record LoadList(long HotBytesPerSecond, IReadOnlyList<LoadedAgen
 /// <param name="Agent">Its name.</param>
 /// <param name="BytesPerSecond">The total, including the followed bytes.</param>
 /// <param name="FollowedBytesPerSecond">What its replicas take from other leaders.</param>
+/// <param name="WeightedBytesPerSecond">The load that the balancer evens out. A followed byte counts half.</param>
 /// <param name="ReportedAt">The end of the measured time.</param>
-internal sealed record LoadedAgent(string Agent, long BytesPerSecond, long FollowedBytesPerSecond, DateTimeOffset ReportedAt);
+internal sealed record LoadedAgent(
+    string Agent, long BytesPerSecond, long FollowedBytesPerSecond, long WeightedBytesPerSecond, DateTimeOffset ReportedAt);
 
 /// <summary>The bytes that are appended to a partition.</summary>
 /// <param name="Topic">The topic.</param>
@@ -31,7 +34,7 @@ internal sealed record LoadedAgent(string Agent, long BytesPerSecond, long Follo
 /// <param name="BytesPerSecond">The rate.</param>
 /// <param name="Hot">Whether it is hot.</param>
 /// <param name="HotSince">Since when.</param>
-/// <param name="LargestKeyShare">The largest key's share of the bytes, 0 to 1. Missing unless the partition is hot, and keys were sampled.</param>
+/// <param name="LargestKeyShare">The largest key's share of the bytes, 0 to 1. 0 without keys. Missing until a hot partition is sampled.</param>
 internal sealed record LoadedPartition(
     string Topic, int Partition, string Agent, long BytesPerSecond, bool Hot, DateTimeOffset? HotSince = null, double? LargestKeyShare = null);
 

@@ -27,6 +27,8 @@ internal sealed class Region(string name) : IAsyncDisposable
 
     public StreamHouseClient Client => _client!;
 
+    public Uri Grpc => _server!.Grpc;
+
     public Uri Http => _server!.Http;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
