@@ -7,6 +7,8 @@ internal static class Links
 
     public static string Records(string topic) => $"{Topic(topic)}/records";
 
+    public static string Partitions(string topic) => $"{Topic(topic)}/partitions";
+
     public static string Mirror(string topic) => $"/mirrors/{Uri.EscapeDataString(topic)}";
 
     public static string Replicas(string topic) => $"/replicas?topic={Uri.EscapeDataString(topic)}";
