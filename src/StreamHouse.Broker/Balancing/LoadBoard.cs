@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
@@ -43,7 +44,10 @@ internal sealed class LoadBoard(
         {
             return new BalanceFacts(null, reports, history, topics.Find);
         }
-        await cluster.ReadAsync().WaitAsync(ct);
+        Task read = cluster.ReadAsync();
+        await read.EndsAsync(ct);
+        ct.ThrowIfCancellationRequested();
+        await read;
         ClusterView view = cluster.View;
         return new BalanceFacts(view, reports, history, id => view.Topics.GetValueOrDefault(id));
     }

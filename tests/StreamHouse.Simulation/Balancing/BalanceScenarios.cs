@@ -6,8 +6,8 @@ namespace StreamHouse.Simulation.Balancing;
 internal static class BalanceScenarios
 {
     /// <summary>Those that run with each seed.</summary>
-    public static IReadOnlyList<Scenario> Every { get; } = [];
+    public static IReadOnlyList<Scenario> Every { get; } = [new BalanceScenario()];
 
     /// <summary>Those that run only in tests or on request.</summary>
-    public static IReadOnlyList<Scenario> Incidents { get; } = [];
+    public static IReadOnlyList<Scenario> Incidents { get; } = [.. BalanceIncident.All, BalanceScale.Small, BalanceScale.Large];
 }
