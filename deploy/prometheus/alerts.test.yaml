@@ -536,3 +536,17 @@ tests:
             exp_annotations:
               summary: The keys of active-active topics take over 80 % of their memory on bad.
               runbook: docs/operate/monitoring.md#streamhouseregionstatefull
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_hot_partition_load_bytes_per_second{instance="a",topic="bad",partition="3"}', values: _x5 9000x35 }
+      - { series: 'streamhouse_hot_partition_load_bytes_per_second{instance="a",topic="brief",partition="0"}', values: _x5 9000x2 stale }
+    alert_rule_test:
+      - { alertname: StreamHouseHotPartition, eval_time: 9m, exp_alerts: [] }
+      - alertname: StreamHouseHotPartition
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a, topic: bad, partition: "3" }
+            exp_annotations:
+              summary: The partition bad/3 is hot.
+              runbook: docs/operate/monitoring.md#streamhousehotpartition

@@ -285,3 +285,11 @@ groups:
         annotations:
           summary: "The keys of active-active topics take over 80 % of their memory on {{ $labels.instance }}."
           runbook: docs/operate/monitoring.md#streamhouseregionstatefull
+
+      - alert: StreamHouseHotPartition
+        expr: streamhouse_hot_partition_load_bytes_per_second > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The partition {{ $labels.topic }}/{{ $labels.partition }} is hot."
+          runbook: docs/operate/monitoring.md#streamhousehotpartition

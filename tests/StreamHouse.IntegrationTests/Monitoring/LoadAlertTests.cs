@@ -1,0 +1,31 @@
+using StreamHouse.IntegrationTests.Http;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Metrics;
+
+namespace StreamHouse.IntegrationTests.Monitoring;
+
+/// <summary>A real Prometheus scrapes a server with a hot partition.</summary>
+public sealed class LoadAlertTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-hot-").FullName;
+
+    [Fact]
+    public async Task A_hot_partition_fires_until_its_producer_stops()
+    {
+        await using ServerProcess server = await ServerProcess.StartAsync(
+            _folder, ["--set", "Balance:ReportInterval=2s", "--set", "Balance:HotBytesPerSecond=1", "--set", "Balance:HotAfter=0s"]);
+        await using PrometheusServer prometheus = new([server.Http]);
+        using HttpCalls http = new(server.Http);
+        await http.CreateTopicAsync("orders");
+
+        await prometheus.UntilFiresAsync("HotPartition", server.Http, ProduceAsync);
+
+        await prometheus.UntilAsync("streamhouse_hot_partition_largest_key_ratio{topic='orders',partition='0'} == 1", ProduceAsync);
+        (await PromTool.CheckAsync(await http.TextAsync("/metrics"))).ShouldBeEmpty();
+        await prometheus.UntilAsync("absent(ALERTS{alertname='StreamHouseHotPartition'}) and on () streamhouse_partitions_hot == 0");
+
+        Task ProduceAsync() => http.ProduceAsync("orders", """{"records":[{"key":"k","value":"a"}]}""");
+    }
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+}
