@@ -42,9 +42,11 @@ public sealed class BalancedFleetTests : IAsyncLifetime
     [Fact]
     public async Task An_api_server_shows_loads_and_keys_of_referenced_batches_and_the_plan_while_the_balancer_is_off()
     {
-        await UntilAsync(async () => (await _api.Broker.Loads.PlanAsync(Ct)).Planned.Count == 1);
+        LoadReport loads = null!;
 
-        LoadReport loads = await _api.Broker.Loads.DescribeAsync(Ct);
+        await UntilAsync(async () =>
+            (loads = await _api.Broker.Loads.DescribeAsync(Ct)).Partitions.Count == 2 && (await _api.Broker.Loads.PlanAsync(Ct)).Planned.Count == 1);
+
         loads.Agents.Select(agent => (agent.Agent, agent.BytesPerSecond > 0)).ShouldBe([("a", true), ("b", false)]);
         loads.Partitions.Select(p => Math.Round(p.LargestKeyShare!.Value, 2)).ShouldBe([0.4, 0.4]);
         (await ListAsync()).ShouldAllBe(p => p.BalancedTo == null);
