@@ -56,7 +56,7 @@ measure_skew() {
 table_balance() {
   if [[ $rows == *skew* ]]; then
     [ "$haste" = 1 ] || printf 'All times of the servers are divided by %s.\n\n' "$haste"
-    echo "| durability | shown as hot after, s | busiest agent above the mean, balance=off | balance=load | within 20 % after, s | moves | later moves |"
+    echo "| durability | hot after, s | busiest agent over the mean, off | with balance=load | within 20 % after, s | moves | later moves |"
     echo "| --- | --- | --- | --- | --- | --- | --- |"
     cat "$work"/{local,object,quorum}.row
     echo

@@ -33,7 +33,8 @@ public sealed record BalanceOptions
     public TimeSpan StayFor { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>
-    /// A topic with streamhouse.split.max.partitions is split when a partition has been hot for this long. A refused split waits as long. 1 s to 1 day.
+    /// A topic with streamhouse.split.max.partitions is split when a partition has been hot for this long. A refused split waits as long.
+    /// 1 s to 1 day.
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:01", "1.00:00:00")]
     public TimeSpan SplitAfter { get; init; } = TimeSpan.FromMinutes(10);

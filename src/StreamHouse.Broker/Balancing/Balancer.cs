@@ -9,19 +9,19 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Balancing;
 
 /// <summary>
-/// Relieves overloaded agents, and splits hot topics. Every agent has one, but only that of the first group shard's leader acts. One caller at a time.
+/// Relieves overloaded agents, and splits hot topics. Every agent has one, but only that of the first group shard's leader acts.
+/// One caller at a time.
 /// </summary>
 /// <remarks>It only stores wishes, in one transaction. The agents carry them out, so the balancer can die at any time.</remarks>
 /// <param name="cluster">Null for a unified server.</param>
-/// <param name="splits">Returns null if this server cannot split.</param>
 /// <param name="made">Counts a step.</param>
 internal sealed class Balancer(
-    IBalanceStore store, LoadBoard board, ClusterFollower? cluster, TopicCatalog topics, Leadership leadership, Func<ISplits?> splits,
+    IBalanceStore store, LoadBoard board, ClusterFollower? cluster, TopicCatalog topics, Leadership leadership, ISplits splits,
     Action<BalanceAction> made, BalanceOptions options, TimeProvider clock, ILogger logger)
 {
     private Dictionary<Guid, long> _overloadedSince = [];
 
-    /// <summary>Makes the steps that are due. Reads nothing unless this server is the balancer, and an operator has asked for moves or splits.</summary>
+    /// <summary>Makes the steps that are due. Reads nothing unless this server is the balancer, and moves or splits are turned on.</summary>
     public async Task RunOnceAsync(CancellationToken ct)
     {
         Guid me = leadership.Incarnation;
@@ -41,9 +41,9 @@ internal sealed class Balancer(
         {
             await MoveAsync(empty with { Steps = plan.Steps, Rows = plan.Rows }, ct);
         }
-        else if (splits() is { } splitter && SplitChoice.List(facts, options).Find(choice => choice.Step is not null) is { } due)
+        else if (SplitChoice.List(facts, options).Find(choice => choice.Step is not null) is { } due)
         {
-            await SplitAsync(splitter, due, empty, ct);
+            await SplitAsync(due, empty, ct);
         }
     }
 
@@ -56,8 +56,8 @@ internal sealed class Balancer(
     private ReliefPlan? PlanMoves(LoadPicture picture)
     {
         long now = clock.GetTimestamp();
-        _overloadedSince = picture.Overloaded.Select(site => site.Node.Incarnation).ToDictionary(id => id, id => _overloadedSince.GetValueOrDefault(id, now));
-        List<Site> due = picture.Overloaded.FindAll(site => clock.GetElapsedTime(_overloadedSince[site.Node.Incarnation], now) >= options.RelieveAfter);
+        _overloadedSince = picture.Overloaded.ToDictionary(s => s.Node.Incarnation, s => _overloadedSince.GetValueOrDefault(s.Node.Incarnation, now));
+        List<Site> due = picture.Overloaded.FindAll(s => clock.GetElapsedTime(_overloadedSince[s.Node.Incarnation], now) >= options.RelieveAfter);
         if (due.Count == 0 || (picture.ExplainRest() ?? picture.ExplainWait()) is not null)
         {
             return null;
@@ -79,7 +79,7 @@ internal sealed class Balancer(
         }
     }
 
-    private async Task SplitAsync(ISplits splitter, SplitChoice choice, BalancePlan empty, CancellationToken ct)
+    private async Task SplitAsync(SplitChoice choice, BalancePlan empty, CancellationToken ct)
     {
         // An empty plan checks the lease. A split cannot be undone, so a former balancer must not begin one.
         if (!await store.StorePlanAsync(empty, ct) || topics.Find(choice.Topic.Id)?.Partitions != choice.Topic.Partitions)
@@ -89,7 +89,7 @@ internal sealed class Balancer(
         BalanceStep step = choice.Step!;
         try
         {
-            await splitter.SplitAsync(choice.Topic.Id, partitioner: null, dryRun: false, ct);
+            await splits.SplitAsync(choice.Topic.Id, partitioner: null, dryRun: false, ct);
             made(step.Action);
             Log.Split(logger, step.TopicName, step.Reason);
         }

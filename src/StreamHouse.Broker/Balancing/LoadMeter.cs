@@ -42,7 +42,8 @@ internal sealed class LoadMeter(
             [.. tracks.Values.Where(t => t.BytesPerSecond > 0).OrderBy(t => (-t.BytesPerSecond, t.Writer.Group)).Take(BusiestMax)];
         await SampleAsync(busiest.FindAll(t => t.Keys is not null), ct);
         MeasuredLoad load = new(
-            window, start.Layout, tracks.Values.Sum(t => t.BytesPerSecond), (long)((_start.FollowedBytes - start.FollowedBytes) / window.TotalSeconds),
+            window, start.Layout, tracks.Values.Sum(t => t.BytesPerSecond),
+            (long)((_start.FollowedBytes - start.FollowedBytes) / window.TotalSeconds),
             busiest.ConvertAll(t => new MeasuredPartition(t.Writer.Partition, t.BytesPerSecond, t.Heat)));
         _last = new Measurement(load, tracks.Values.Count(t => t.HotFor is not null), clock.GetUtcNow());
         return load;
@@ -114,7 +115,7 @@ internal sealed class LoadMeter(
 
         public bool WasSplitting { get; set; }
 
-        /// <summary>Null while the partition is not above the hot rate. Sampling begins before it is hot, so that the first report has a share.</summary>
+        /// <summary>Null below the hot rate. Sampling begins before the partition is hot, so that its first such report has a share.</summary>
         public KeyCounts? Keys { get; set; }
 
         public PartitionHeat? Heat => HotFor is { } time ? new(time, UnsplitFor, TopicPartitions, Keys?.LargestShare) : null;

@@ -78,7 +78,7 @@ internal sealed class LoadPicture
             return false;
         }
         Dictionary<TopicPartition, ClusterNode> assigned = Assignment.Compute(View);
-        return Staying.All(partition => !assigned.TryGetValue(partition, out ClusterNode? next) || View.FindLease(partition)?.Holder == next.Incarnation);
+        return Staying.All(p => !assigned.TryGetValue(p, out ClusterNode? next) || View.FindLease(p)?.Holder == next.Incarnation);
     }
 
     private bool IsLedBy(TopicPartition partition, Site site) => View.FindLease(partition) is { } row && row.Holder == site.Node.Incarnation;

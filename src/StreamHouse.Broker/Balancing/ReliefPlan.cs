@@ -64,8 +64,8 @@ internal sealed class ReliefPlan(LoadPicture picture)
         string above = Wording.Percent((before / source.Node.Session.Capacity / picture.Mean) - 1);
         foreach (Move move in moves)
         {
-            Add(move, $"'{source.Name}' has a load of {Wording.Rate(before)}, {above} above the mean. The plan leaves it {Wording.Rate(source.Load)}, "
-                + $"and '{move.Target.Name}' {Wording.Rate(move.Target.Load)}.");
+            Add(move, $"'{source.Name}' has a load of {Wording.Rate(before)}, {above} above the mean. "
+                + $"The plan leaves it {Wording.Rate(source.Load)}, and '{move.Target.Name}' {Wording.Rate(move.Target.Load)}.");
         }
     }
 

@@ -13,7 +13,7 @@ internal sealed class BalanceParts : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly RunningTasks _loops = new();
 
-    public BalanceParts(CoreParts core, RoleParts parts, Func<ISplits?> splits)
+    public BalanceParts(CoreParts core, RoleParts parts, ISplits splits)
     {
         _core = core;
         (BrokerPorts ports, BalanceOptions options, ILogger logger) = (core.Ports, core.Options.Balance, core.Logger<Balancer>());

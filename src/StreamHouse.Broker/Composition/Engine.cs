@@ -31,7 +31,7 @@ internal sealed class Engine
         Recovery = core.Ports.Exports is { } exports ? new RecoveryParts(core, parts, exports) : null;
         Links = new LinkParts(core, parts, Recovery?.Admin);
         Splitting = new SplitParts(core, parts);
-        Balance = new BalanceParts(core, parts, () => Splits);
+        Balance = new BalanceParts(core, parts, Splits);
     }
 
     public CoreParts Core { get; }

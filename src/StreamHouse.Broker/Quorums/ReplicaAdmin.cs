@@ -79,7 +79,8 @@ internal sealed class ReplicaAdmin(
     {
         BrokerException?[] refusals = await ChangeAsync(partitions, (view, row, _) => PreferFirst(view, row), ct);
         TopicPartition[] elected = [.. partitions.Where((_, i) => refusals[i] is null)];
-        foreach (TopicPartition pinned in elected.Where(p => cluster.View.FindLease(p) is { } row && (row.PreferredAgent ?? row.BalancedAgent) is not null))
+        foreach (TopicPartition pinned in elected.Where(
+            p => cluster.View.FindLease(p) is { } row && (row.PreferredAgent ?? row.BalancedAgent) is not null))
         {
             await StorageFaults.TranslateAsync(() => store.PreferAgentAsync(pinned, agentId: null, ct));
         }

@@ -59,7 +59,8 @@ internal static class MovePlan
             .SelectMany(r => r.WantedHolders().Except(r.Previous).Concat(r.Leaving.Select(key => key.Holder))).CountBy(h => h).ToDictionary();
 
         // The balancer's rows stay. Otherwise the two plans would undo each other for ever.
-        rows.RemoveAll(row => row.Replicas is not { IsPinned: false, Lagging: [] } || !row.Replicas.IsSettled() || view.BalancedAgentOf(row) is not null);
+        rows.RemoveAll(row => view.BalancedAgentOf(row) is not null);
+        rows.RemoveAll(row => row.Replicas is not { IsPinned: false, Lagging: [] } || !row.Replicas.IsSettled());
         int[] active = [.. view.Holders.Where(h => h.State == HolderState.Active).Select(h => h.Id)];
         double loadMin = ShareMin * active.Sum(placement.LoadOf) / active.Length;
         List<ReplicaChange> changes = [];

@@ -37,7 +37,7 @@ public sealed record AgentLoad(string Agent, long BytesPerSecond, long FollowedB
 /// <param name="Agent">Its leader.</param>
 /// <param name="BytesPerSecond">The rate.</param>
 /// <param name="HotSince">Since when it is hot. Null if it is not.</param>
-/// <param name="LargestKeyShare">The largest key's share of the bytes, 0 to 1. 0 without keys. Null unless the partition is hot, and was sampled.</param>
+/// <param name="LargestKeyShare">The largest key's share of the bytes, 0 to 1. 0 without keys. Null unless it is hot, and was sampled.</param>
 public sealed record PartitionLoad(NamedPartition Partition, string Agent, long BytesPerSecond, DateTimeOffset? HotSince, double? LargestKeyShare);
 
 /// <summary>What a step of the balancer changes.</summary>

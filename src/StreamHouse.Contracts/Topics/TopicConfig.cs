@@ -117,7 +117,7 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
     /// <summary><c>streamhouse.partitioner</c>: how keys map to partitions, unless the producer chooses.</summary>
     public KeyHash Partitioner { get; }
 
-    /// <summary><c>streamhouse.split.max.partitions</c>: the most partitions that automatic splits may give the topic; 0 for no such splits.</summary>
+    /// <summary><c>streamhouse.split.max.partitions</c>: the most partitions that automatic splits may give the topic; 0 for none.</summary>
     public int SplitPartitionsMax { get; }
 
     /// <summary><c>retention.ms</c>: age in milliseconds after which records may be deleted; -1 keeps them forever.</summary>

@@ -59,7 +59,8 @@ internal static class BalanceSql
             VALUES (@group, @number, @action, @topic, @partition, @name, @from, nullif(@to, ''), @bytes, @reason, nullif(@refusal, ''),
                     {session.Dialect.Now})
             """,
-            [.. plan.Steps.Index()], ["@group", "@number", "@action", "@topic", "@partition", "@name", "@from", "@to", "@bytes", "@reason", "@refusal"],
+            [.. plan.Steps.Index()],
+            ["@group", "@number", "@action", "@topic", "@partition", "@name", "@from", "@to", "@bytes", "@reason", "@refusal"],
             (numbered, values) =>
             {
                 BalanceStep step = numbered.Item;

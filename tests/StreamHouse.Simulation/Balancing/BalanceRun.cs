@@ -122,7 +122,7 @@ internal sealed class BalanceRun : IDisposable
         await AwaitAssignedAsync();
         BalanceReport report = await PlanAsync();
         QuorumScript.Require(
-            report.Made.Select(step => step.Reason).SequenceEqual(Enumerable.Reverse(Watch.Steps).Take(LoadBoard.ShownSteps).Select(step => step.Reason)),
+            report.Made.Select(s => s.Reason).SequenceEqual(Enumerable.Reverse(Watch.Steps).Take(LoadBoard.ShownSteps).Select(s => s.Reason)),
             "The history differs from the stored plans.");
         await Fleet.AwaitEmptyTailsAsync();
         await SharedCluster.CheckLogsAsync(_run);

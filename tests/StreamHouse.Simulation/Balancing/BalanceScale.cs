@@ -37,7 +37,7 @@ internal sealed class BalanceScale(string name, int agents, int partitions) : Sc
         await balance.SettleAsync(skewMax: 1.2);
 
         (int steps, TimeSpan settledAt) = (balance.Watch.Steps.Count, balance.Watch.ChangedAt);
-        run.Kernel.Trace.Add("scale", $"{steps} steps in {settledAt - began} have lowered the highest load from {skew} to {balance.Watch.Skew} means");
+        run.Kernel.Trace.Add("scale", $"{steps} steps in {settledAt - began} have lowered the skew from {skew} to {balance.Watch.Skew}");
         QuorumScript.Require(skew > 3 && steps <= 40, $"The balancer has needed {steps} steps for 30 partitions, at {skew} times the mean.");
         await run.Kernel.DelayAsync(balance.Fleet.Options.Balance.StayFor * 3);
         QuorumScript.Require(balance.Watch.ChangedAt == settledAt, "Partitions have moved after the load was even.");

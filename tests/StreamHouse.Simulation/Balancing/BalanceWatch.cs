@@ -38,7 +38,8 @@ internal sealed class BalanceWatch(SimRun run, QuorumFleet fleet)
     public Dictionary<string, double> Loads()
     {
         ClusterView view = fleet.View;
-        Dictionary<string, double> loads = view.Nodes.Where(n => n is { Session.Capacity: > 0, IsDraining: false }).ToDictionary(n => n.AgentId, _ => 0.0);
+        Dictionary<string, double> loads =
+            view.Nodes.Where(n => n is { Session.Capacity: > 0, IsDraining: false }).ToDictionary(n => n.AgentId, _ => 0.0);
         foreach ((TopicPartition partition, double rate) in Rates)
         {
             Lease row = view.FindLease(partition)!;

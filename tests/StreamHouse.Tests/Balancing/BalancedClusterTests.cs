@@ -41,7 +41,8 @@ public sealed class BalancedClusterTests
 
         Task UntilAsync(Func<Task<bool>> condition) => Eventually.TrueAsync(async () =>
         {
-            RecordMetadata[] sent = await Task.WhenAll(busy.Select(p => producer.SendAsync("busy", "key"u8.ToArray(), new byte[2000], partition: p).AsTask()));
+            RecordMetadata[] sent = await Task.WhenAll(
+                busy.Select(p => producer.SendAsync("busy", "key"u8.ToArray(), new byte[2000], partition: p).AsTask()));
             sent.ShouldAllBe(record => record.Offset == rounds);
             rounds++;
             return await condition();

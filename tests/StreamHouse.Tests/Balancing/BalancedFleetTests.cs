@@ -27,7 +27,8 @@ public sealed class BalancedFleetTests : IAsyncLifetime
         _rig = await ClusterRig.StartAsync();
         BalanceOptions balance = new()
         {
-            ReportInterval = TimeSpan.FromHours(1), HotBytesPerSecond = 1, HotAfter = TimeSpan.Zero, IdleBytesPerSecond = 1, RelieveAfter = TimeSpan.Zero,
+            ReportInterval = TimeSpan.FromHours(1), HotBytesPerSecond = 1, HotAfter = TimeSpan.Zero, IdleBytesPerSecond = 1,
+            RelieveAfter = TimeSpan.Zero,
         };
         _rig.Options = _rig.Options with { Balance = balance };
         _agents = [await _rig.AddAsync("a", group: Group), await _rig.AddAsync("b", group: Group)];
@@ -89,9 +90,11 @@ public sealed class BalancedFleetTests : IAsyncLifetime
 
     private Task SetAsync(string value) => _api.Broker.Cluster.ChangeSettingsAsync([new("balance", value)], Ct);
 
-    private async Task<IReadOnlyList<PartitionAssignment>> ListAsync() => (await _api.Broker.Cluster.Admin.ListAssignmentsAsync(new(), Ct)).Assignments;
+    private async Task<IReadOnlyList<PartitionAssignment>> ListAsync() =>
+        (await _api.Broker.Cluster.Admin.ListAssignmentsAsync(new(), Ct)).Assignments;
 
-    private Task SettleAsync() => EngineRig.UntilAsync(async () => await ListAsync() is { Count: 4 } all && all.All(p => p.State == AssignmentState.Active));
+    private Task SettleAsync() =>
+        EngineRig.UntilAsync(async () => await ListAsync() is { Count: 4 } all && all.All(p => p.State == AssignmentState.Active));
 
     // Each interval has one batch for each busy partition.
     private Task UntilAsync(Func<Task<bool>> condition) => EngineRig.UntilAsync(async () =>
