@@ -24,7 +24,7 @@ internal static class BalanceBreaks
     [
         DeliberateBreak.Engine(AssignByLiveLoad, "assigns partitions by the present loads", "hot spot", 1, 3),
         DeliberateBreak.Engine(BalanceByPins, "counts the balancer's choices as pins", "hot spot", 1, 3),
-        DeliberateBreak.Engine(BalanceWithoutLease, "stores the plan of a former balancer", "deposed balancer", 1, 10),
+        DeliberateBreak.Engine(BalanceWithoutLease, "stores the plan of a former balancer", "deposed balancer", 3, 10),
         DeliberateBreak.Engine(PlanFromStaleLoad, "plans again from the reports before its last moves", "hot spot", 1, 3),
         DeliberateBreak.Engine(MoveWithoutGain, "moves a partition that overloads its target", "huge partition", 1, 3),
     ];
