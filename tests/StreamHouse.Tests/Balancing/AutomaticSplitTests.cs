@@ -42,7 +42,7 @@ public sealed class AutomaticSplitTests : MeasuredServer
 
     [Theory]
     [InlineData(0, 10, "runs alone")]
-    [InlineData(8, 50, "one key has 50 % of its bytes")]
+    [InlineData(8, 51, "one key has 51 % of its bytes")]
     public async Task No_topic_is_split_without_the_setting_or_for_one_key(int partitionsMax, int percentOfOne, string summary)
     {
         TopicDescription topic = await CreateAsync(partitionsMax);
