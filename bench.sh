@@ -8,6 +8,7 @@
 #   api        the way through an API server
 #   merging    producers and consumers with and without merging
 #   compaction the bytes that a processor compacts in a second
+#   balance    the detection of hot partitions, its cost, and a skewed load; bench/balance.sh says how long its rows take
 #   cold       a producer beside a consumer of old records, with and without a cold server
 #   scaling    1, 2 and 4 servers
 #   puts       the latency on a slow store
@@ -52,7 +53,7 @@ case $only in
   '') ;;
   native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | raft | cluster | console | search)
     parts=("$only") ;;
-  quorum | everyday | checkpoints | backups | cold | regions) parts=("$only") ;;
+  balance | quorum | everyday | checkpoints | backups | cold | regions) parts=("$only") ;;
   *) usage ;;
 esac
 
