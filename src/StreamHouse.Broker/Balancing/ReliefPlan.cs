@@ -16,6 +16,9 @@ internal sealed class ReliefPlan(LoadPicture picture)
     /// <summary>An agent gives up nothing more at this multiple of the mean.</summary>
     private const double EvenFactor = 1.05;
 
+    /// <summary>A move fits if it leaves its target below this multiple of the mean.</summary>
+    private const double FitFactor = 1.1;
+
     /// <summary>A plan with this many steps relieves no further agent.</summary>
     private const int StepsMax = 200;
 
@@ -69,13 +72,16 @@ internal sealed class ReliefPlan(LoadPicture picture)
         }
     }
 
-    // Each move is the one that leaves the higher of its two agents lowest.
+    // Moves that fit into their target come first, because a large partition could overload it for good. Among those, the best one leaves the
+    // higher of its two agents lowest.
     private void Choose(Site source, double limit, Func<Site, IEnumerable<Move>> list, List<Move> moves)
     {
         while (source.Level > picture.Mean * EvenFactor || source.Level > limit)
         {
             Move? best = list(source).Where(move => move.TargetLevel < Math.Min(limit, source.Level))
-                .MinBy(move => (Math.Max(move.TargetLevel, source.LevelWith(-move.Relief)), move.TargetLevel));
+                .MinBy(move => (
+                    Math.Max(move.TargetLevel, picture.Mean * FitFactor), Math.Max(move.TargetLevel, source.LevelWith(-move.Relief)),
+                    move.TargetLevel));
             if (best is null)
             {
                 return;

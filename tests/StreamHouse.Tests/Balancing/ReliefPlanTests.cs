@@ -21,6 +21,14 @@ public sealed class ReliefPlanTests
             "'n1' has a load of 600.0 KiB/s, 200 % above the mean. The plan leaves it 200.0 KiB/s, and 'n2' 200.0 KiB/s.");
     }
 
+    [Fact]
+    public void Small_partitions_move_instead_of_a_large_one_that_would_overload_its_target()
+    {
+        ReliefPlan plan = new PaperFleet(3).Lead(1, 400, 100, 100, 100, 100, 100, 100).Lead(2, 400).Lead(3, 400).Plan();
+
+        plan.Steps.Select(step => step.BytesPerSecond >> 10).ShouldBe([100, 100, 100, 100]);
+    }
+
     [Theory]
     [InlineData(new[] { 1000 })]
     [InlineData(new[] { 1000, 50, 50 })]
