@@ -34,7 +34,7 @@ internal sealed class SplitAdmin(
             string[] groups = [.. readers.Select(group => AgentGroupStore.PrefixOf(agentGroup) + group.Group.Group)];
             await topics.ChangeSplitsAsync(
                 topic, _ => metadata.BeginSplitAsync(new SplitStart(topic, present.Partitions, hash, Place(present), groups), CancellationToken.None), ct);
-            Log.SplitBegun(logger, present.Name, present.Partitions, 2 * present.Partitions, hash.Name());
+            Log.SplitBegun(logger, present.Name, present.Partitions, 2 * present.Partitions, hash);
         }
         return new SplitPlan(present.Name, present.Partitions, hash, sample.Keys, sample.Moved(hash));
     });
