@@ -46,8 +46,8 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
         }
         response.Topics = [.. topics];
 
-        // librdkafka's consumers read the metadata with each rebalance. Some of its programs exit when their only connection ends.
-        foreach (MetadataResponse.Topic told in topics.Where(t => t.Partitions.Length > 0 && call.Client.Software?.Librdkafka is null))
+        // Java's consumers assign by their cached metadata. Others read it with each rebalance, and may report a lost connection as an error.
+        foreach (MetadataResponse.Topic told in topics.Where(t => t.Partitions.Length > 0 && call.Client.Software?.Name == "apache-kafka-java"))
         {
             call.Client.Topics.NoteMetadata(new TopicId(told.TopicId), told.Partitions.Length);
         }
