@@ -33,7 +33,8 @@ internal sealed class ReadParts
         Epochs = new EpochHistory(ports.Metadata, cluster);
         Offsets = new OffsetFinder(core.Tiered, Epochs, ports.Clock);
         Tails = new LedTails(led, core.Barrier, Offsets, Epochs);
-        _cold = cluster is null ? null : new(cluster, core.Manifest, core.Options.Fetch, ports.Metrics.Meter, ports.Clock) { IsLeaving = isLeavingCold };
+        _cold = cluster is null ? null
+            : new(cluster, core.Manifest, core.Options.Fetch, ports.Metrics.Meter, ports.Clock) { IsLeaving = isLeavingCold };
         Fetches = FetchesOf(find, tails);
         Linearizable = new LinearizableReads(find, core.Barrier, Fetches, ports.Clock);
     }

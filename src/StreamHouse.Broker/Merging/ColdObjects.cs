@@ -18,5 +18,6 @@ internal static class ColdObjects
         level == MergeLevel.Last && bytes >= BytesMin && topics.All(KeepsRecords);
 
     private static bool KeepsRecords(TopicConfig topic) =>
-        !topic.CleanupPolicy.HasFlag(CleanupPolicy.Compact) && RetentionPolicy.BytesMax(topic) < 0 && RetentionPolicy.AgeMax(topic) is < 0 or >= AgeMinMs;
+        !topic.CleanupPolicy.HasFlag(CleanupPolicy.Compact) && RetentionPolicy.BytesMax(topic) < 0
+        && RetentionPolicy.AgeMax(topic) is < 0 or >= AgeMinMs;
 }

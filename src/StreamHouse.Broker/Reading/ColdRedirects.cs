@@ -53,12 +53,13 @@ internal sealed class ColdRedirects(ClusterFollower cluster, ManifestCache manif
         {
             // Producers choose the timestamps of records, so only the commit tells their age.
             if (await manifest.FindAsync(fetch.Partition, offset, ct) is not { } row || clock.GetUtcNow() - row.CommittedAt < options.ColdAfter
-                || servers.Choose(fetch.Partition, reader.Endpoint, reader.Zone) is not { } server || !reader.TrySendAway(fetch.Partition, offset, clock))
+                || servers.Choose(fetch.Partition, reader.Endpoint, reader.Zone) is not { } server
+                || !reader.TrySendAway(fetch.Partition, offset, clock))
             {
                 return null;
             }
             _redirects.Add(1);
-            fetch.ColdServer = server;
+            fetch.ColdServer = server.Session.Endpoints[reader.Endpoint];
             return fetch;
         }
         catch (Exception e) when (e is BrokerException or IOException)

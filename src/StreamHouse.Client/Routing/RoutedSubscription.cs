@@ -93,7 +93,10 @@ internal sealed class RoutedSubscription(RoutedTransport transport, PartitionRou
         {
             transport.Cold.Learn(new TopicPartition(request.Topic, partition), last = server);
         }
-        StreamHouseException error = new(StreamHouseErrorCode.NotLeader, $"The cold server {last} serves old records.", isRetriable: true) { Server = last };
+        StreamHouseException error = new(StreamHouseErrorCode.NotLeader, $"The cold server {last} serves old records.", isRetriable: true)
+        {
+            Server = last,
+        };
         return new Delivery(null) { Partition = redirects.Partition, TopicId = redirects.TopicId, Error = error };
     }
 

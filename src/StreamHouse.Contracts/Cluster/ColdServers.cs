@@ -41,7 +41,8 @@ public sealed class ColdServers
         {
             if (server.Session.Endpoints.TryGetValue(endpoint, out string? address) && !_otherAddresses.Contains(address))
             {
-                (bool, ulong) rank = (server.Session.Zone == zone, StableHash.Mix(StableHash.Of(partition) ^ StableHash.Mix((ulong)server.NodeId + 1)));
+                ulong score = StableHash.Mix(StableHash.Of(partition) ^ StableHash.Mix((ulong)server.NodeId + 1));
+                (bool, ulong) rank = (server.Session.Zone == zone, score);
                 if (best is null || rank.CompareTo(highest) > 0)
                 {
                     (best, highest) = (server, rank);

@@ -3,8 +3,8 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Contracts.Partitions;
 
 /// <summary>
-/// A connection whose client may be sent to a cold server. A client that returns without progress cannot reach that server, or ignores the hint. It is
-/// then served here for a while. One fetch at a time.
+/// A connection whose client may be sent to a cold server. A client that returns without progress cannot reach that server, or ignores the hint.
+/// It is then served here for a while. One fetch at a time.
 /// </summary>
 /// <param name="endpoint">The client's listener, as a key of a session's endpoints.</param>
 public sealed class ColdReader(string endpoint)

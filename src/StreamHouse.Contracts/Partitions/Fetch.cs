@@ -1,5 +1,4 @@
 using StreamHouse.Contracts.Buffers;
-using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Contracts.Partitions;
@@ -126,8 +125,8 @@ public sealed class PartitionFetch
     /// <summary>Describes the error, for people.</summary>
     public string? Message { get; init; }
 
-    /// <summary>The server that the reader should ask instead, because the records are old. The answer then has none.</summary>
-    public ClusterNode? ColdServer { get; internal set; }
+    /// <summary>The address of the server that the reader should ask instead, because the records are old. The answer then has none.</summary>
+    public string? ColdServer { get; internal set; }
 
     /// <summary>Whether the error comes from a cold server that leaves. The reader should return to the leader.</summary>
     public bool IsSentBack { get; init; }

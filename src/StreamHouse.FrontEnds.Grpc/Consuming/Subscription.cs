@@ -105,7 +105,7 @@ internal sealed class Subscription(
             else if (fetched.ColdServer is { } server)
             {
                 redirects ??= new SubscribeResponse { Partition = fetched.Partition.Partition, NextOffset = _followed[i].Offset, TopicId = _topicId };
-                redirects.ColdServers.Add(fetched.Partition.Partition, server.Session.Endpoints[BoundListener.Grpc]);
+                redirects.ColdServers.Add(fetched.Partition.Partition, server);
                 _followed.RemoveAt(i);
             }
             else if (fetched.Bytes > 0)

@@ -86,13 +86,23 @@ internal sealed record BrokerList(IClusterView? Cluster, KafkaBroker Self, IRead
         : [leader.Id, .. _zones.Where(z => z != leader.Zone).Select(z => FindInZone(partition, z)).OfType<KafkaBroker>().Select(r => r.Id)]);
 
     /// <summary>Adds the cold servers to which a consumer of the partition can be sent: one in each zone.</summary>
-    public int[] WithColdServers(TopicPartition partition, int[] replicas) =>
-        Cluster is null || (_cold ??= new ColdServers(Cluster)).IsEmpty ? replicas
-        : [.. replicas.Union(_cold.ChooseForAllZones(partition, KafkaBroker.EndpointOf(Listener)).Select(FindAt).OfType<KafkaBroker>().Select(b => b.Id))];
+    public int[] WithColdServers(TopicPartition partition, int[] replicas)
+    {
+        if (Cluster is null || (_cold ??= new ColdServers(Cluster)).IsEmpty)
+        {
+            return replicas;
+        }
+        string endpoint = KafkaBroker.EndpointOf(Listener);
+        IEnumerable<KafkaBroker?> cold = _cold.ChooseForAllZones(partition, endpoint).Select(server => FindAt(server.Session.Endpoints[endpoint]));
+        return [.. replicas.Union(cold.OfType<KafkaBroker>().Select(b => b.Id))];
+    }
 
-    /// <summary>Finds the broker at the address of a server. Null if the client cannot reach it.</summary>
-    public KafkaBroker? FindAt(ClusterNode server) => KafkaBroker.Find(server.NodeId, server.Session.Endpoints, Listener) is { } wanted
-        ? Brokers.FirstOrDefault(b => b.Port == wanted.Port && b.Host.Equals(wanted.Host, StringComparison.OrdinalIgnoreCase)) : null;
+    /// <summary>Finds the broker at an advertised address. Null if the client cannot reach it.</summary>
+    public KafkaBroker? FindAt(string address)
+    {
+        KafkaBroker wanted = KafkaBroker.At(0, address, "");
+        return Brokers.FirstOrDefault(b => b.Port == wanted.Port && b.Host.Equals(wanted.Host, StringComparison.OrdinalIgnoreCase));
+    }
 
     /// <summary>The replicas of a quorum partition. Null for other durabilities, and if clients see only API servers.</summary>
     public PartitionReplicas? FindReplicas(TopicPartition partition) => Forwarders is null ? Cluster?.ReplicasOf(partition) : null;

@@ -38,7 +38,8 @@ internal sealed record KafkaBroker(int Id, string Host, int Port)
     public KafkaBroker With(KafkaBroker other) =>
         this with { Zone = Zone == other.Zone ? Zone : null, IsLive = IsLive || other.IsLive, IsCold = IsCold && other.IsCold };
 
-    private static KafkaBroker At(int id, string address, string zone)
+    /// <summary>Describes the broker at an advertised address.</summary>
+    public static KafkaBroker At(int id, string address, string zone)
     {
         int colon = address.LastIndexOf(':');
         return new KafkaBroker(id, address[..colon].Trim('[', ']'), int.Parse(address.AsSpan(colon + 1), CultureInfo.InvariantCulture))

@@ -4,16 +4,16 @@ using StreamHouse.Storage.Files;
 
 namespace StreamHouse.Storage.Caching;
 
-/// <summary>The files of a cache. Every method blocks, and may throw <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.</summary>
+/// <summary>The files of a cache. Methods block, and may throw <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.</summary>
 internal interface IBlockFiles : IDisposable
 {
     /// <summary>Takes the folder for this process, and lists its blocks with the times of their last reads.</summary>
     IEnumerable<(BlockId Block, DateTimeOffset ReadAt)> Open();
 
-    /// <summary>Reads a file from its start. Returns the number of bytes, which is 0 if the file is missing. Thread-safe.</summary>
-    int Read(BlockId block, Span<byte> file);
+    /// <summary>Reads a file. Returns false if it is too short. Thread-safe.</summary>
+    bool TryRead(BlockId block, Span<byte> header, Span<byte> content);
 
-    void Write(BlockId block, ReadOnlySpan<byte> file, DateTimeOffset now);
+    void Write(BlockId block, ReadOnlySpan<byte> header, ReadOnlySpan<byte> content, DateTimeOffset now);
 
     /// <summary>Stores the time of a read, for the next start. Thread-safe.</summary>
     void Touch(BlockId block, DateTimeOffset now);
@@ -42,31 +42,21 @@ internal sealed class BlockFolder(string folder, Platform platform) : IBlockFile
         }
     }
 
-    public int Read(BlockId block, Span<byte> file)
+    public bool TryRead(BlockId block, Span<byte> header, Span<byte> content)
     {
-        try
-        {
-            using SafeFileHandle handle = File.OpenHandle(PathOf(block), share: FileShare.ReadWrite | FileShare.Delete);
-            int length = 0;
-            while (length < file.Length && RandomAccess.Read(handle, file[length..], length) is > 0 and int read)
-            {
-                length += read;
-            }
-            return length;
-        }
-        catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
-        {
-            return 0;
-        }
+        using FileStream file = new(PathOf(block), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+        return file.ReadAtLeast(header, header.Length, throwOnEndOfStream: false) == header.Length
+            && file.ReadAtLeast(content, content.Length, throwOnEndOfStream: false) == content.Length;
     }
 
-    public void Write(BlockId block, ReadOnlySpan<byte> file, DateTimeOffset now)
+    public void Write(BlockId block, ReadOnlySpan<byte> header, ReadOnlySpan<byte> content, DateTimeOffset now)
     {
         // An operator may have emptied the folder.
         CreateBlocksFolder();
         Directory.CreateDirectory(Path.Combine(_blocks, block.FolderName));
         using SafeFileHandle handle = File.OpenHandle(PathOf(block), FileMode.Create, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
-        RandomAccess.Write(handle, file, 0);
+        RandomAccess.Write(handle, header, 0);
+        RandomAccess.Write(handle, content, header.Length);
         File.SetLastWriteTimeUtc(handle, now.UtcDateTime);
     }
 

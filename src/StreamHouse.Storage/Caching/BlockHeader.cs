@@ -24,15 +24,11 @@ internal static class BlockHeader
         BinaryPrimitives.WriteUInt32BigEndian(header[ChecksumAt..], Crc32C.Append(checksum, content));
     }
 
-    /// <summary>Whether a whole file is the intact block of an object at a position.</summary>
-    public static bool Verify(ReadOnlySpan<byte> file, string key, long position)
+    /// <summary>Whether a file has the intact block of an object at a position.</summary>
+    public static bool Verify(ReadOnlySpan<byte> header, string key, long position, ReadOnlySpan<byte> content)
     {
-        if (file.Length < Bytes)
-        {
-            return false;
-        }
         Span<byte> expected = stackalloc byte[Bytes];
-        Write(expected, key, position, file[Bytes..]);
-        return file.StartsWith(expected);
+        Write(expected, key, position, content);
+        return header.SequenceEqual(expected);
     }
 }

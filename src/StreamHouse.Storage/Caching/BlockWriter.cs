@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using System.Numerics;
 
 namespace StreamHouse.Storage.Caching;
 
@@ -35,14 +36,14 @@ internal sealed class BlockWriter : IAsyncDisposable
     /// <summary>Copies a block, and writes it later.</summary>
     public void Add(BlockId block, string key, ReadOnlySpan<byte> content)
     {
-        if (Interlocked.Add(ref _queuedBytes, block.DiskBytes) > QueuedBytesMax || _pause.IsOn || block.DiskBytes > _options.BytesMax)
+        if (Interlocked.Add(ref _queuedBytes, MemoryOf(block)) > QueuedBytesMax || _pause.IsOn || block.DiskBytes > _options.BytesMax)
         {
-            Interlocked.Add(ref _queuedBytes, -block.DiskBytes);
+            Interlocked.Add(ref _queuedBytes, -MemoryOf(block));
             _metrics.Skipped.Add(1);
             return;
         }
-        byte[] copy = ArrayPool<byte>.Shared.Rent(BlockHeader.Bytes + content.Length);
-        content.CopyTo(copy.AsSpan(BlockHeader.Bytes));
+        byte[] copy = ArrayPool<byte>.Shared.Rent(content.Length);
+        content.CopyTo(copy);
         Enqueue(new Work(block, key, copy, null));
     }
 
@@ -73,6 +74,9 @@ internal sealed class BlockWriter : IAsyncDisposable
         }
     }
 
+    // The pool rounds up. The minimum also limits the number of tiny blocks.
+    private static long MemoryOf(BlockId block) => Math.Max(4096, BitOperations.RoundUpToPowerOf2((uint)block.Length));
+
     private bool Enqueue(Work work)
     {
         try
@@ -93,10 +97,10 @@ internal sealed class BlockWriter : IAsyncDisposable
         {
             Volatile.Write(ref _isSweepQueued, 0);
             bool isDone = TryDo(work);
-            if (work is { Block: { } block, File: { } file })
+            if (work is { Block: { } block, Content: { } copy })
             {
-                ArrayPool<byte>.Shared.Return(file);
-                Interlocked.Add(ref _queuedBytes, -block.DiskBytes);
+                ArrayPool<byte>.Shared.Return(copy);
+                Interlocked.Add(ref _queuedBytes, -MemoryOf(block));
                 _metrics.Skipped.Add(isDone ? 0 : 1);
             }
             work.Done?.SetResult();
@@ -121,7 +125,7 @@ internal sealed class BlockWriter : IAsyncDisposable
             }
             if (writes)
             {
-                Write(work.Block!.Value, work.Key, work.File);
+                Write(work.Block!.Value, work.Key, work.Content.AsSpan(0, work.Block.Value.Length));
             }
             return writes || (work.Block is { } known && _index.Contains(known));
         }
@@ -153,13 +157,14 @@ internal sealed class BlockWriter : IAsyncDisposable
         _isOpen = true;
     }
 
-    private void Write(BlockId block, string key, Span<byte> file)
+    private void Write(BlockId block, string key, ReadOnlySpan<byte> content)
     {
         DateTimeOffset now = _clock.GetUtcNow();
-        BlockHeader.Write(file, key, block.Position, file.Slice(BlockHeader.Bytes, block.Length));
+        Span<byte> header = stackalloc byte[BlockHeader.Bytes];
+        BlockHeader.Write(header, key, block.Position, content);
         try
         {
-            _files.Write(block, file[..(BlockHeader.Bytes + block.Length)], now);
+            _files.Write(block, header, content, now);
         }
         catch (IOException)
         {
@@ -170,5 +175,5 @@ internal sealed class BlockWriter : IAsyncDisposable
     }
 
     /// <summary>A block to write, or only a request to delete the unwanted ones.</summary>
-    private readonly record struct Work(BlockId? Block, string Key, byte[]? File, TaskCompletionSource? Done);
+    private readonly record struct Work(BlockId? Block, string Key, byte[]? Content, TaskCompletionSource? Done);
 }

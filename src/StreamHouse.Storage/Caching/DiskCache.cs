@@ -63,7 +63,7 @@ public sealed class DiskCache : IAsyncDisposable
     {
         if (await TryReadAsync(key, block, ct) is { } file)
         {
-            file.AsSpan(BlockHeader.Bytes, block.Length).CopyTo(destination.Span);
+            file.AsSpan(0, block.Length).CopyTo(destination.Span);
             ArrayPool<byte>.Shared.Return(file);
             _metrics.Hits.Add(1);
             return block.Length;
@@ -101,12 +101,12 @@ public sealed class DiskCache : IAsyncDisposable
     private byte[]? ReadFile(string key, CachedBlock cached, bool mustTouch)
     {
         BlockId block = cached.Id;
-        byte[] file = ArrayPool<byte>.Shared.Rent(BlockHeader.Bytes + block.Length);
+        byte[] file = ArrayPool<byte>.Shared.Rent(block.Length);
         bool isIntact = false;
         try
         {
-            Span<byte> whole = file.AsSpan(0, BlockHeader.Bytes + block.Length);
-            isIntact = _files.Read(block, whole) == whole.Length && BlockHeader.Verify(whole, key, block.Position);
+            Span<byte> header = stackalloc byte[BlockHeader.Bytes], content = file.AsSpan(0, block.Length);
+            isIntact = _files.TryRead(block, header, content) && BlockHeader.Verify(header, key, block.Position, content);
             if (isIntact && mustTouch)
             {
                 _files.Touch(block, _clock.GetUtcNow());
@@ -114,7 +114,7 @@ public sealed class DiskCache : IAsyncDisposable
         }
         catch (Exception e) when (DiskPause.IsDiskFault(e))
         {
-            // An unreadable block counts as damaged. Without its new time, a readable one only leaves earlier after a restart.
+            // A missing or unreadable block counts as damaged. Without its new time, a readable one only leaves earlier after a restart.
         }
         finally
         {

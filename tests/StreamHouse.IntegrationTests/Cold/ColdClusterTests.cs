@@ -83,7 +83,8 @@ public sealed class ColdClusterTests : IAsyncDisposable
         (await MetricAsync(Node, "cold_redirects_total"), await MetricAsync(Cold, "read_records_total")).ShouldBe((0, 0));
         (await client.Admin.DescribeClusterAsync()).Agents.Select(a => (a.Id, a.Role, a.IsCold))
             .ShouldBe([("a", AgentRole.Agent, false), ("cold", AgentRole.Api, true)]);
-        await Eventually.TrueAsync(async () => (await client.Insight.GetOverviewAsync(0)).Servers.Any(s => s is { Role: AgentRole.Api, IsCold: true }));
+        await Eventually.TrueAsync(
+            async () => (await client.Insight.GetOverviewAsync(0)).Servers.Any(s => s is { Role: AgentRole.Api, IsCold: true }));
         $"{JsonNode.Parse(await http.TextAsync("/v1/cluster/agents/cold"))!["role"]}".ShouldBe("cold");
         CliRun listed = await CliRun.RunAsync(new Uri(_cluster["a"].Endpoints.Grpc), "agent", "list");
         listed.Output.ShouldMatch(@"\d +cold +cold +running");

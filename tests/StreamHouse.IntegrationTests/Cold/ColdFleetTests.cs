@@ -28,17 +28,17 @@ public sealed class ColdFleetTests(S3Gateway gateway) : IDisposable
         await fleet.UntilSettledAsync();
         await WriteAsync(client, 0, Records);
 
-        await using (NumberedReader first = NumberedReader.OfLibrdkafka(api.Kafka))
+        long cached = await CountObjectsAsync(fleet);
+        await using (NumberedReader first = NumberedReader.OfLibrdkafka(api.Kafka), second = NumberedReader.OfDotnet(api.Grpc))
         {
-            await first.UntilAsync(Records);
-            (await MetricAsync(cold.Http, "read_records_total")).ShouldBeGreaterThanOrEqualTo(Records * Partitions);
+            await Task.WhenAll(first.UntilAsync(Records), second.UntilAsync(Records));
             (await MetricAsync(api.Http, "read_records_total")).ShouldBe(0);
-            double blocks = await MetricAsync(cold.Http, "disk_cache_misses_total");
-            await Eventually.TrueAsync(() => _cache.GetFiles("*.block", SearchOption.AllDirectories).Count(f => f.Length > 0) == blocks);
 
+            // Each object is one block.
+            await Eventually.TrueAsync(() => _cache.GetFiles("*.block", SearchOption.AllDirectories).Count(f => f.Length > 100) == cached);
             await cold.KillAsync();
             await WriteAsync(client, Records, Records + 1);
-            await first.UntilAsync(Records + 1);
+            await Task.WhenAll(first.UntilAsync(Records + 1), second.UntilAsync(Records + 1));
         }
         await cold.StartAsync();
         await fleet.UntilSettledAsync();
@@ -47,13 +47,16 @@ public sealed class ColdFleetTests(S3Gateway gateway) : IDisposable
         await using NumberedReader dotnet = NumberedReader.OfDotnet(api.Grpc);
         await Task.WhenAll(kafka.UntilAsync(Records + 1), dotnet.UntilAsync(Records + 1));
         (await MetricAsync(cold.Http, "read_records_total")).ShouldBeGreaterThanOrEqualTo(2 * Records * Partitions);
-        (await MetricAsync(cold.Http, "disk_cache_hits_total")).ShouldBeGreaterThan(0);
+        (await MetricAsync(cold.Http, "disk_cache_hits_total")).ShouldBeGreaterThanOrEqualTo(cached);
 
         cold.Bucket.Break(StoreFault.Stall);
         await WriteAsync(client, Records + 1, 2 * Records);
         await Task.WhenAll(kafka.UntilAsync(2 * Records), dotnet.UntilAsync(2 * Records));
         await fleet.UntilAsync(cold, "has drained itself", agent => agent is { State: not AgentState.Running, Fault: not null });
     }
+
+    private static async Task<long> CountObjectsAsync(TestFleet fleet) =>
+        (long)(await fleet.QueryAsync("SELECT count(DISTINCT object_id) FROM segments"))!;
 
     private FleetNode AddColdServer(TestFleet fleet, S3Server s3)
     {

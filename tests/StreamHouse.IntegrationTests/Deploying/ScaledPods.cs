@@ -28,7 +28,8 @@ internal sealed class ScaledPods : IAsyncDisposable
     {
         List<object> all = KubernetesYaml.LoadAllFromString(Read($"kubernetes/{kind}.yaml"));
         (_site, _kind, _cgroup) = (site, kind, Path.Combine(site.Folder, $"{kind}-cgroup"));
-        _container = (all.OfType<V1StatefulSet>().SingleOrDefault()?.Spec.Template ?? all.OfType<V1Deployment>().Single().Spec.Template).Spec.Containers[0];
+        V1PodTemplateSpec pod = all.OfType<V1StatefulSet>().SingleOrDefault()?.Spec.Template ?? all.OfType<V1Deployment>().Single().Spec.Template;
+        _container = pod.Spec.Containers.Single();
         _metric = all.OfType<V2HorizontalPodAutoscaler>().Single().Spec.Metrics.Single().Pods;
         Limit(null);
     }
@@ -59,7 +60,8 @@ internal sealed class ScaledPods : IAsyncDisposable
         int wanted = Math.Clamp(Math.Abs(ratio - 1) <= Tolerance ? Pods.Count : (int)Math.Ceiling(Pods.Count * ratio), 1, ReplicasMax);
         if (wanted != Pods.Count)
         {
-            TestContext.Current.TestOutputHelper?.WriteLine($"{_kind}: {wanted} pods for the loads [{string.Join(", ", loads.Select(l => $"{l:F2}"))}]");
+            TestContext.Current.TestOutputHelper?.WriteLine(
+                $"{_kind}: {wanted} pods for the loads [{string.Join(", ", loads.Select(l => $"{l:F2}"))}]");
             await (wanted > Pods.Count ? StartAsync() : StopAsync());
         }
         return Pods.Count;
@@ -73,7 +75,8 @@ internal sealed class ScaledPods : IAsyncDisposable
         Dictionary<string, string> variables = new(_site.Stores)
         {
             ["AGENT_ID"] = name,
-            ["STREAMHOUSE_ROLE"] = _container.Env.SingleOrDefault(v => v.Name == "STREAMHOUSE_ROLE")?.Value ?? VariablesOf(_container.Image)["STREAMHOUSE_ROLE"],
+            ["STREAMHOUSE_ROLE"] = _container.Env.SingleOrDefault(v => v.Name == "STREAMHOUSE_ROLE")?.Value
+                ?? VariablesOf(_container.Image)["STREAMHOUSE_ROLE"],
         };
         string[] settings =
         [

@@ -6,7 +6,7 @@ using StreamHouse.Storage.Objects;
 
 namespace StreamHouse.Races.Workloads;
 
-/// <summary>Threads read more blocks than a disk cache holds, and report damage. Each step opens the cache again, and ends within its limit.</summary>
+/// <summary>Threads read more blocks than a disk cache holds, and report damage. Each step opens it again, and ends within its limit.</summary>
 internal static class DiskCacheWorkload
 {
     private const int Segments = 40;

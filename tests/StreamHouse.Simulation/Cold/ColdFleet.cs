@@ -102,7 +102,8 @@ internal sealed class ColdFleet : Scenario
             .With("delete.retention.ms", $"{DeleteRetention.TotalMilliseconds}");
         CompactionModel model = new(DeleteRetention - TimeSpan.FromMilliseconds(2));
         (run.World.Database.Committed, run.World.Bucket.Deleted) = (static _ => { }, static (_, _) => { });
-        TopicPartition partition = new((await run.World.Nodes[0].Broker!.TopicAdmin.CreateAsync("topic", 1, Durability.Object, config, default)).Id, 0);
+        TopicDescription topic = await run.World.Nodes[0].Broker!.TopicAdmin.CreateAsync("topic", 1, Durability.Object, config, default);
+        TopicPartition partition = new(topic.Id, 0);
         CompactionWatch watch = new(run.World, partition, model);
         CompactedRereader reader = new(run.World, model, "reader", partition, DeleteRetention);
         run.World.Database.Committed = transaction =>
@@ -123,7 +124,8 @@ internal sealed class ColdFleet : Scenario
         TimeSpan window = TimeSpan.FromSeconds(20);
         await run.Kernel.DelayAsync(TimeSpan.FromSeconds(run.Random.Between(10, 40)));
         await run.UntilAsync(() => readers.Any(r => r.ColdServer is not null) || run.Kernel.Now + LeaveMax + window > before, "a redirect");
-        if (readers.FirstOrDefault(r => r.ColdServer is not null) is not { ColdServer: { } server } reader || run.Kernel.Now + LeaveMax + window > before)
+        if (readers.FirstOrDefault(r => r.ColdServer is not null) is not { ColdServer: { } server } reader
+            || run.Kernel.Now + LeaveMax + window > before)
         {
             return;
         }

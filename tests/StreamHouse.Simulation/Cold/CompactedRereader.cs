@@ -7,7 +7,7 @@ using StreamHouse.Simulation.World.Network;
 
 namespace StreamHouse.Simulation.Cold;
 
-/// <summary>Reads a compacted log, and at times only its start. It must get no record that was removed so long ago that its tombstone may be gone.</summary>
+/// <summary>Reads a compacted log, and at times only its start. It must get no removed record whose tombstone may be gone too.</summary>
 internal sealed class CompactedRereader(SimWorld world, CompactionModel model, string name, TopicPartition partition, TimeSpan tombstoneLife)
     : RedirectedReader(world, name, partition)
 {
@@ -40,7 +40,7 @@ internal sealed class CompactedRereader(SimWorld world, CompactionModel model, s
         model.Read(_offset, next, records);
         if (records.Find(r => began - _removedAt.GetValueOrDefault(r.Offset, began) > tombstoneLife) is { } stale)
         {
-            throw new InvariantException($"{connection.Node.Name} has served {stale.Key} at offset {stale.Offset}, long after compaction removed it.");
+            throw new InvariantException($"{connection.Node.Name} has served {stale.Key} at offset {stale.Offset}, long after its removal.");
         }
         _staysUntil = began > _staysUntil && Random.Chance(0.03) ? began + (2 * tombstoneLife) : _staysUntil;
         _offset = next < 0 || began < _staysUntil ? 0 : next;

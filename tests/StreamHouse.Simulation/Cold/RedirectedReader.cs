@@ -87,6 +87,6 @@ internal abstract class RedirectedReader(SimWorld world, string name, TopicParti
         byte[] batches = [.. fetch.Slices.SelectMany(slice => slice.Span.ToArray())];
         return (
             new Fetched(fetch.Error, fetch.Message, fetch.HighWatermark, fetch.LogStartOffset, fetch.LogEndOffset, fetch.LeaderEpoch, batches),
-            fetch.ColdServer?.AgentId, fetch.IsSentBack);
+            fetch.ColdServer, fetch.IsSentBack);
     }
 }

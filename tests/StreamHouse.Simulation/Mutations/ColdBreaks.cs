@@ -18,6 +18,6 @@ internal static class ColdBreaks
     [
         DeliberateBreak.Engine(ServeCacheWithoutManifest, "serve cached slices that the manifest lacks", ColdFleet.Title, 1, 30),
         DeliberateBreak.Engine(RedirectFromCold, "redirect from a cold server", ColdFleet.Title, 1, 5),
-        DeliberateBreak.Engine(StallOnColdServer, "keep readers without the bucket", ColdFleet.Title, 1, 10),
+        DeliberateBreak.Engine(StallOnColdServer, "keep readers without the bucket", ColdFleet.Title, 2, 10),
     ];
 }

@@ -95,15 +95,15 @@ internal sealed class CacheRig : IAsyncDisposable
     {
         public IEnumerable<(BlockId Block, DateTimeOffset ReadAt)> Open() => folder.Open();
 
-        public int Read(BlockId block, Span<byte> file)
+        public bool TryRead(BlockId block, Span<byte> header, Span<byte> content)
         {
             rig.BeforeRead?.Invoke();
-            return folder.Read(block, file);
+            return folder.TryRead(block, header, content);
         }
 
-        public void Write(BlockId block, ReadOnlySpan<byte> file, DateTimeOffset now)
+        public void Write(BlockId block, ReadOnlySpan<byte> header, ReadOnlySpan<byte> content, DateTimeOffset now)
         {
-            folder.Write(block, file, now);
+            folder.Write(block, header, content, now);
             rig.AfterWrite?.Invoke();
         }
 

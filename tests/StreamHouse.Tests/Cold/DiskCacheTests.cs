@@ -42,7 +42,8 @@ public sealed class DiskCacheTests : IAsyncLifetime
 
         string file = _rig.Files.ShouldHaveSingleItem();
         file.ShouldBe(Path.Combine(_rig.Options.Folder, "blocks", "a6", "3fa85f6457174562b3fc2c963f66afa6-5-7.block"));
-        Convert.ToHexString(File.ReadAllBytes(file)).ShouldBe("53484443" + "00010000" + "0000000000000005" + "00000007" + "AE1A548E" + "7265636F726473");
+        Convert.ToHexString(File.ReadAllBytes(file))
+            .ShouldBe("53484443" + "00010000" + "0000000000000005" + "00000007" + "AE1A548E" + "7265636F726473");
     }
 
     [Fact]
@@ -245,7 +246,7 @@ public sealed class DiskCacheTests : IAsyncLifetime
         }
         await _rig.Cache.FlushAsync();
 
-        _rig.Files.Length.ShouldBe(BlockWriter.QueuedBytesMax / 102_400);
+        _rig.Files.Length.ShouldBe(BlockWriter.QueuedBytesMax / (128 << 10));
         _rig.Metric("skipped_blocks_total").ShouldBe(Blocks - _rig.Files.Length);
     }
 }
