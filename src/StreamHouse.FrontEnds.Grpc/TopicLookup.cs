@@ -33,6 +33,17 @@ internal static class TopicLookup
     /// </exception>
     public static ValueTask<TopicDescription> RequireAsync(this IBroker broker, string name, ByteString id) => broker.RequireAsync(name, IdOf(id));
 
+    /// <summary>Returns the topic with the partitions that another server has just added, if a request names one of them.</summary>
+    public static async ValueTask<TopicDescription> LearnPartitionsAsync(this IBroker broker, TopicDescription topic, IEnumerable<int> partitions)
+    {
+        if (partitions.Any(partition => partition >= topic.Partitions))
+        {
+            await broker.ReadTopicsAsync();
+            return broker.Topics.Find(topic.Id) ?? topic;
+        }
+        return topic;
+    }
+
     /// <summary>Reads the <c>topic_id</c> of a request: 16 bytes, big-endian, or nothing.</summary>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidRequest"/>: the id has a wrong length.</exception>
     public static Guid IdOf(ByteString id) => id.Length switch

@@ -19,7 +19,7 @@ internal sealed class OffsetService(IBroker broker)
 {
     public async Task<ListOffsetsResponse> ListOffsetsAsync(ListOffsetsRequest request, CancellationToken ct)
     {
-        TopicDescription topic = await broker.RequireAsync(request.Topic);
+        TopicDescription topic = await broker.LearnPartitionsAsync(await broker.RequireAsync(request.Topic), request.Partitions);
         OffsetQuery query = request.Kind switch
         {
             ListOffsetsRequest.Types.Kind.Earliest => OffsetQuery.Earliest,

@@ -45,6 +45,7 @@ internal sealed class ConsumerService(
         ThrowIfNegative(request.MinBytes, "min_bytes");
         ThrowIfNegative(request.MaxWaitMs, "max_wait_ms");
         TopicDescription topic = await broker.RequireAsync(request.Topic, request.TopicId);
+        topic = await broker.LearnPartitionsAsync(topic, [request.Partition]);
         int bytesMax = context.Caller().FitFetch(BytesMax(request.MaxBytes));
         FetchPartition partition = new(new TopicPartition(topic.Id, request.Partition), request.Offset, bytesMax);
         TimeSpan wait = TimeSpan.FromMilliseconds(request.MaxWaitMs);
@@ -86,6 +87,7 @@ internal sealed class ConsumerService(
         ThrowIfNegative(request.MaxBytes, "max_bytes");
         ThrowIfNegative(request.HeartbeatMs, "heartbeat_ms");
         TopicDescription topic = await broker.RequireAsync(request.Topic, request.TopicId);
+        topic = await broker.LearnPartitionsAsync(topic, request.Partitions.Select(start => start.Partition));
         TimeSpan heartbeat = request.HeartbeatMs == 0 ? options.HeartbeatInterval : TimeSpan.FromMilliseconds(Math.Max(request.HeartbeatMs, 10));
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
         metrics.ConnectionOpened(FrontEnd.Grpc);

@@ -57,6 +57,10 @@ internal sealed class GroupOffsetService(IBroker broker)
     {
         GroupName.ThrowIfInvalid(request.Group);
         await broker.LearnAsync(request.Topics.Select(t => t.Topic));
+        if (request.Topics.Any(t => broker.Topics.Find(t.Topic) is { } known && t.Partitions.Any(partition => partition >= known.Partitions)))
+        {
+            await broker.ReadTopicsAsync();
+        }
         FetchOffsetsResponse response = new();
         List<(TopicDescription Topic, int Partition)>? named = request.Topics.Count == 0 ? null : PartitionsOf(request.Topics);
         FetchedOffsets offsets = await FetchedOffsets.ReadAsync(

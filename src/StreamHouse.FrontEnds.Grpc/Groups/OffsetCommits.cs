@@ -12,7 +12,7 @@ internal static class OffsetCommits
     /// <summary>Reads the cluster's topics again if an offset has an unknown name or id. Another server may just have created the topic.</summary>
     public static async ValueTask LearnTopicsAsync(IBroker broker, IReadOnlyList<GroupOffset> offsets)
     {
-        if (offsets.Any(offset => FindTopic(broker, offset) == default))
+        if (offsets.Any(offset => broker.Topics.Find(FindTopic(broker, offset)) is not { } topic || offset.Partition >= topic.Partitions))
         {
             await broker.ReadTopicsAsync();
         }

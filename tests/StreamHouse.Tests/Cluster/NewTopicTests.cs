@@ -55,6 +55,32 @@ public sealed class NewTopicTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Grpc_readers_find_partitions_that_were_added_elsewhere()
+    {
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(_second.Broker);
+        ConsumerService.ConsumerServiceClient consumer = new(server.Channel);
+        TopicDescription topic = await CreateAsync("t");
+        await _second.Broker.ReadTopicsAsync();
+        Func<int, Task>[] reads =
+        [
+            p => consumer.FetchAsync(new() { Topic = "t", Partition = p }).ResponseAsync,
+            p => consumer.Subscribe(new() { Topic = "t", Partitions = { new PartitionStart { Partition = p } } }).ResponseStream.MoveNext(Ct),
+            p => new AdminService.AdminServiceClient(server.Channel).ListOffsetsAsync(new() { Topic = "t", Partitions = { p } }).ResponseAsync,
+            p => new GroupService.GroupServiceClient(server.Channel)
+                .FetchAsync(new() { Group = "g", Topics = { new TopicPartitions { Topic = "t", Partitions = { p } } } }).ResponseAsync,
+        ];
+
+        foreach ((int index, Func<int, Task> read) in reads.Index())
+        {
+            await _first.TopicAdmin.AddPartitionsAsync(topic.Id, index + 2, Ct);
+
+            // The server leads nothing, so it refuses. But it must not take the partition for unknown.
+            await read(index + 1).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _second.Broker.Topics.Find("t")!.Partitions.ShouldBe(index + 2);
+        }
+    }
+
+    [Fact]
     public async Task Http_knows_what_was_created_and_deleted_elsewhere()
     {
         await using HttpTestServer server = await HttpTestServer.StartAsync(_second.Broker);
