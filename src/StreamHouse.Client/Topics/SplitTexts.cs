@@ -6,7 +6,7 @@ namespace StreamHouse.Client.Topics;
 /// <summary>The sentences about splits that streamctl and the console share.</summary>
 internal static class SplitTexts
 {
-    public const string Consequence = "A split cannot be undone. Consumers that assign their own partitions can read a key out of order.";
+    public const string Consequence = "A split cannot be undone. Kafka consumers without a group can read a key out of order.";
 
     /// <summary>Says what the check of the sampled keys has found.</summary>
     public static string OfSample(SplitPlanInfo plan) => plan.SampledKeys == 0
@@ -29,5 +29,6 @@ internal static class SplitTexts
 
     public static string NameOf(KeyHash partitioner) => partitioner.ToString().ToLowerInvariant();
 
-    public static string Percent(double share) => string.Create(CultureInfo.InvariantCulture, $"{100 * share:0} %");
+    public static string Percent(double share) =>
+        share is > 0 and < 0.005 ? "<1 %" : string.Create(CultureInfo.InvariantCulture, $"{100 * share:0} %");
 }

@@ -45,7 +45,8 @@ internal static class GroupEndpoints
             new GroupDetails(
                 found.Group, found.State.ToString(), found.ProtocolType, found.Protocol, found.Generation, found.LeaderId,
                 found.Type == GroupType.Consumer,
-                [.. found.Members.Select(m => new MemberDetails(m.MemberId, m.InstanceId, m.ClientId, m.ClientHost, AssignmentOf(m, found.ProtocolType)))])
+                [.. found.Members.Select(m => new MemberDetails(
+                    m.MemberId, m.InstanceId, m.ClientId, m.ClientHost, AssignmentOf(m, found.ProtocolType)))])
             {
                 Waiting = [.. waiting.Select(child => new WaitingPartition(child.Topic, child.Partition, child.Parent, child.SplitOffset))],
             },

@@ -30,7 +30,18 @@ internal sealed class CheckedSplits(IBroker broker, Caller caller)
     }
 
     /// <summary>Leaves out the topics that the caller may not describe. The front ends demand the right on the group.</summary>
-    public async Task<IReadOnlyList<WaitingChild>> ListWaitingAsync(string group, CancellationToken ct) => broker.Splits is { } splits
-        ? [.. (await splits.ListWaitingAsync(group, ct)).Where(child => caller.May(Right.DescribeTopic, child.Topic))]
-        : [];
+    public async Task<IReadOnlyList<WaitingChild>> ListWaitingAsync(string group, CancellationToken ct)
+    {
+        try
+        {
+            return broker.Splits is { } splits
+                ? [.. (await splits.ListWaitingAsync(group, ct)).Where(child => caller.May(Right.DescribeTopic, child.Topic))]
+                : [];
+        }
+        catch (BrokerException e) when (e.Code.IsRetriable())
+        {
+            // A parent is offline. Operators need the rest of the group's description most at such a time.
+            return [];
+        }
+    }
 }
