@@ -25,7 +25,7 @@ public sealed class ElasticityPagesTests(ConsoleFixture fixture) : BrowserTest(f
         await tab.Button("Turn the balancer on").ClickAsync();
         await tab.ConfirmAsync("Turn on");
         await Expect(tab.Field("Past moves")).ToContainTextAsync("leader from a to");
-        await Expect(tab.Field("Partitions of b").Locator(".heat-cell").First).ToBeVisibleAsync();
+        await Expect(tab.Field("Partitions of b").Locator(".is-hot").First).ToBeVisibleAsync();
         await tab.InspectAsync("load-balanced");
         await tab.Main.Locator(".heat-cell").First.ClickAsync();
         await Expect(tab.Heading).ToHaveTextAsync(SkewedCluster.Topic);

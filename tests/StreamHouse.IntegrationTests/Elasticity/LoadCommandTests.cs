@@ -32,6 +32,7 @@ public sealed class LoadCommandTests(ITestOutputHelper output) : IAsyncLifetime
         await RunAsync("cluster config set balance=load");
         await Eventually.TrueAsync(async () => await _cluster.Client.Admin.ListAssignmentsAsync(SkewedCluster.Topic)
             .Where(a => busy.Contains(a.Partition.Partition) && a.Leader is not null).DistinctBy(a => a.Leader).CountAsync() == 3);
+        (await RunAsync("partition list -o json")).Json.EnumerateArray().Select(p => p.GetProperty("balancedTo").GetString()).ShouldContain("b");
         await UntilAsync("cluster balance", "Its last steps:", "move-partition");
         foreach (JsonElement report in new[] { await GetAsync("balance"), (await RunAsync("cluster balance -o json")).Json })
         {

@@ -5,7 +5,7 @@ using StreamHouse.Tests.Nodes;
 
 namespace StreamHouse.IntegrationTests.Elasticity;
 
-/// <summary>Three nodes in this process, with a quick balancer. All records go to the three partitions that node a leads at first.</summary>
+/// <summary>Three nodes in this process, with a quick balancer. Most records go to the three partitions that node a leads at first.</summary>
 internal sealed class SkewedCluster : IAsyncDisposable
 {
     public const string Topic = "clicks";
@@ -60,8 +60,9 @@ internal sealed class SkewedCluster : IAsyncDisposable
         await using Producer producer = Client.CreateProducer();
         using PeriodicTimer pace = new(TimeSpan.FromMilliseconds(50));
         (byte[] value, Random random) = (new byte[500], new(1));
-        for (int sent = 0; await pace.WaitForNextTickAsync(_stop.Token);)
+        for (int tick = 0, sent = 0; await pace.WaitForNextTickAsync(_stop.Token); tick++)
         {
+            await producer.EnqueueAsync(Topic, default, "light"u8.ToArray(), partition: tick % 9);
             foreach (int partition in Enumerable.Repeat(Busy, 10).SelectMany(all => all))
             {
                 random.NextBytes(value);

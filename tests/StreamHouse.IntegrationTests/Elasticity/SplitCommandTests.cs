@@ -54,27 +54,33 @@ public sealed class SplitCommandTests
         await server.SendAsync($"POST /v1/topics/orders/records {BodyOf(Keys)}");
         string[] third = [.. Keys.Where(key => HomeOf(key, 4) == 3)];
         (await server.ReadAsync("orders", 3)).ShouldBe([.. third, .. third]);
+        (await server.RunAsync("consume orders --group audit -o raw")).Lines.Length.ShouldBe(3 * Keys.Length);
         (await server.SendAsync($"POST /v1/topics/orders/records?partitioner=murmur2 {BodyOf(Keys)}", HttpStatusCode.BadRequest))
             .GetProperty("detail").GetString().ShouldNotBeNull().ShouldContain("was split by crc32");
         await server.RunAsync($"produce orders --partition 1 --key {third[0]} misplaced", 1, "orders");
     }
 
     [Fact]
-    public async Task Requests_of_HTTP_wait_for_closed_children()
+    public async Task Requests_of_HTTP_and_replays_wait_for_closed_children()
     {
         await using Region server = new("east");
         await server.StartAsync();
         await server.RunAsync("topic create orders --partitions 1 --config max.message.bytes=200");
+        await server.CreateAsync("source");
+        await server.SendAsync($"POST /v1/topics/source/records {BodyOf(Keys[30..])}");
+        string replay = JsonSerializer.Serialize(
+            new { target = "orders", positions = Enumerable.Range(0, 10).Select(offset => new { partition = 0, offset }) });
 
         JsonElement begun = await server.SendAsync("""POST /v1/topics/orders/splits {"partitioner":"crc32"}""", HttpStatusCode.Accepted);
         await Task.WhenAll(
             server.SendAsync($"POST /v1/topics/orders/records {BodyOf(Keys[..20])}"),
-            server.SendAsync($"POST /v1/topics/orders/records?acks=0 {BodyOf(Keys[20..])}", HttpStatusCode.Accepted));
+            server.SendAsync($"POST /v1/topics/orders/records?acks=0 {BodyOf(Keys[20..30])}", HttpStatusCode.Accepted),
+            server.SendAsync($"POST /v1/topics/source/records/replay {replay}"));
 
         Number(begun, "partitions").ShouldBe(2);
         string[] moved = [.. Keys.Where(key => HomeOf(key, 2) == 1)], stored = [];
         await Eventually.TrueAsync(async () => (stored = await server.ReadAsync("orders", 1)).Length >= moved.Length);
-        stored.Where(Keys[..20].Contains).Concat(stored.Where(Keys[20..].Contains)).ShouldBe(moved);
+        new[] { Keys[..20], Keys[20..30], Keys[30..] }.SelectMany(request => stored.Where(request.Contains)).ShouldBe(moved);
     }
 
     [Fact]

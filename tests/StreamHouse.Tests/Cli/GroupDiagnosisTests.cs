@@ -33,6 +33,17 @@ public sealed class GroupDiagnosisTests
             .Findings.ShouldHaveSingleItem().ShouldContain("rebalances (generation 1, then 4)");
     }
 
+    [Fact]
+    public void A_child_that_waits_for_its_parent_is_not_blamed_on_the_subscriptions()
+    {
+        GroupSample first = First(1), second = Sample(1, (80, 100), (50, 100));
+        second = new(
+            second.Group with { Waiting = [new(new("t", 1), Parent: 0, SplitOffset: 90)] },
+            [second.Partitions[0], second.Partitions[1] with { Owner = null }]);
+
+        GroupDiagnosis.Of(first, second).Findings.ShouldHaveSingleItem().ShouldEndWith("until the group has committed offset 90 in partition 0.");
+    }
+
     private static GroupSample First(int members) => Sample(members, (50, 100), (50, 100));
 
     private static GroupSample Sample(int members, params (long Committed, long End)[] partitions)

@@ -1,0 +1,119 @@
+using StreamHouse.Client;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Elasticity;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Contracts.Transactions;
+using StreamHouse.Records.Partitioning;
+using StreamHouse.Rpc.V1;
+using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Rights;
+
+namespace StreamHouse.Tests.Security;
+
+/// <summary>Loads, plans and waiting children name only the topics that the caller may describe.</summary>
+public sealed class HiddenLoadsTests
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Caller_sees_only_its_topics_also_in_explanations()
+    {
+        await using SecuredRig rig = await SecuredRig.StartAsync();
+        await rig.Engine.CreateTopicAsync("open");
+        await rig.Engine.CreateTopicAsync("secret");
+        await rig.SetAclsAsync(
+            SecuredRig.Allow("alice", AclOperation.Describe, ResourceType.Cluster),
+            SecuredRig.Allow("alice", AclOperation.Describe, ResourceType.Topic, "open"));
+        ScriptedLoads broker = new(rig.Engine.Broker);
+        (CheckedLoads alice, CheckedLoads admin) = (new(broker, rig.CallerOf("alice")), new(broker, rig.CallerOf("admin")));
+
+        (await alice.DescribeAsync(null, onlyHot: false, Ct)).Partitions.ShouldHaveSingleItem().Partition.Topic.ShouldBe("open");
+        (await admin.DescribeAsync(null, onlyHot: true, Ct)).Partitions.ShouldHaveSingleItem().Partition.Topic.ShouldBe("secret");
+        (await Should.ThrowAsync<BrokerException>(alice.DescribeAsync("secret", onlyHot: false, Ct)))
+            .Code.ShouldBe(BrokerErrorCode.TopicNotAuthorized);
+        BalanceReport plan = await alice.PlanAsync(Ct);
+        (plan.Planned.Count, plan.Made.Count).ShouldBe((1, 1));
+        $"{plan.Summary} {plan.Planned[0]} {plan.Made[0]}".ShouldNotContain("secret");
+        (await admin.PlanAsync(Ct)).Summary.ShouldContain("secret");
+    }
+
+    [Fact]
+    public async Task Group_shows_only_the_waiting_children_of_such_topics()
+    {
+        await using SecuredRig rig = await SecuredRig.StartAsync();
+        StreamHouseClient admin = rig.ClientOf("admin");
+        foreach (string name in new[] { "open", "secret" })
+        {
+            await rig.Engine.AppendAsync(await rig.Engine.CreateTopicAsync(name), "unread");
+            await admin.Admin.CommitGroupOffsetsAsync("g", [new(name, 0, 0)], Ct);
+            await admin.Splits.StartAsync(name, KeyHash.Murmur2, Ct);
+        }
+        await rig.SetAclsAsync(
+            SecuredRig.Allow("alice", AclOperation.Describe, ResourceType.Group, "g"),
+            SecuredRig.Allow("alice", AclOperation.Describe, ResourceType.Topic, "open"));
+
+        (await admin.Admin.DescribeGroupAsync("g", Ct)).Waiting.Count.ShouldBe(2);
+        (await rig.ClientOf("alice").Admin.DescribeGroupAsync("g", Ct)).Waiting.ShouldHaveSingleItem().Partition.Topic.ShouldBe("open");
+    }
+
+    [Fact]
+    public async Task Offline_parent_does_not_fail_the_description_of_a_group()
+    {
+        await using SecuredRig rig = await SecuredRig.StartAsync();
+
+        (await new CheckedSplits(new ScriptedLoads(rig.Engine.Broker), rig.CallerOf("admin")).ListWaitingAsync("g", Ct)).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void Actions_have_the_same_numbers_in_the_broker_the_protocol_and_the_client()
+    {
+        Numbered<BalanceStep.Types.Action>().ShouldBe(Numbered<BalanceAction>());
+        Numbered<BalanceStepKind>().ShouldBe(Numbered<BalanceAction>());
+
+        static string[] Numbered<T>() where T : struct, Enum => [.. Enum.GetValues<T>().Select(value => $"{value:D} {value}")];
+    }
+
+    private sealed class ScriptedLoads(IBroker real) : IBroker, ILoads, ISplits
+    {
+        public ITopicCatalog Topics => real.Topics;
+
+        public ITopicAdmin TopicAdmin => real.TopicAdmin;
+
+        public IPartitions Partitions => real.Partitions;
+
+        public IGroupCoordinator Groups => real.Groups;
+
+        public ITransactionCoordinator Transactions => real.Transactions;
+
+        public ICluster Cluster => real.Cluster;
+
+        public IServerInfo Server => real.Server;
+
+        public BufferPool Buffers => real.Buffers;
+
+        public ILoads Loads => this;
+
+        public ISplits Splits => this;
+
+        public Task<SplitPlan> SplitAsync(TopicId topic, KeyHash? partitioner, bool dryRun, CancellationToken ct) =>
+            real.Splits!.SplitAsync(topic, partitioner, dryRun, ct);
+
+        public Task<IReadOnlyList<WaitingChild>> ListWaitingAsync(string group, CancellationToken ct) =>
+            throw new BrokerException(BrokerErrorCode.NotLeader, "The parent has no leader.");
+
+        public Task<LoadReport> DescribeAsync(CancellationToken ct) => Task.FromResult(
+            new LoadReport(5, [], [new(new("secret", 0), "a", 9, DateTimeOffset.UnixEpoch, 1), new(new("open", 0), "a", 1, null, null)]));
+
+        public Task<BalanceReport> PlanAsync(CancellationToken ct)
+        {
+            BalanceMove[] moves = [Move("secret", "It is hot."), Move("open", "It makes room for secret/0.")];
+            return Task.FromResult(new BalanceReport(IsOn: true, "secret/0 is too large to move.", moves, moves));
+
+            static BalanceMove Move(string topic, string reason) => new(BalanceAction.MovePartition, new(topic, 0), "a", "b", 1, reason, null);
+        }
+    }
+}
