@@ -5,12 +5,13 @@
 #   ./demo.sh cluster [--keep]       three nodes and nothing else. They are killed, wiped and replaced under load. --keep leaves them running
 #   ./demo.sh recovery               a fleet under load loses a topic, gets bad records, loses its database, and then loses everything
 #   ./demo.sh regions                clients fail over to another region and back. Then three regions write the same keys through a network cut
+#   ./demo.sh elastic                three nodes find a skewed load and even it out. Then a hot topic is split, and each key keeps its order
 set -euo pipefail
 cd "$(dirname "$0")"
 
 case ${1:-} in
-  complete | distributed | cluster | recovery | regions) ;;
-  *) sed -n '2,7p' "$0" >&2; exit 2 ;;
+  complete | distributed | cluster | recovery | regions | elastic) ;;
+  *) sed -n '2,8p' "$0" >&2; exit 2 ;;
 esac
 eng/test-tools.sh
 ./build.sh

@@ -12,6 +12,7 @@ public sealed class DemoTests(ITestOutputHelper output)
     [InlineData("cluster")]
     [InlineData("complete")]
     [InlineData("distributed")]
+    [InlineData("elastic")]
     [InlineData("recovery")]
     [InlineData("regions")]
     public async Task Demo_succeeds(string name)
