@@ -11,6 +11,8 @@ internal static class GuidePage
     {
         ["README.md"] = ["hello", "world", "\"name\":\"orders\""],
         ["docs/operate/cost.md"] = ["USD TOTAL", "\"puts\": 1"],
+        ["docs/operate/hot-partitions.md"] = ["One key has 100 % of its bytes", "balancer  on"],
+        ["docs/operate/splits.md"] = ["Split orders from 2 to 4 partitions", "the group has committed offset"],
         ["docs/operate/lose-a-region.md"] = ["Promoted orders by force", "with 1 stray offset", "\tstray", "first\nsecond\nthird\n"],
         ["docs/operate/move-from-kafka.md"] = ["Promoted shop.orders without loss", "billing continues with: second", "third"],
         ["docs/use/active-active.md"] = ["tea:3", "alice:[\"milk\",\"tea\"]"],
