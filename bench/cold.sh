@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Compares an agent that has a cold server with one that has none, over a real PostgreSQL and an S3 server whose GETs take 30 ms. Sourced by bench.sh.
 # The agents and the producer run on the first core. The cold server and the consumer run on the last one, as if they had another machine.
 

@@ -80,7 +80,7 @@ public sealed class AutoscalingTests(S3Gateway gateway)
         {
             Message<byte[], byte[]> message = new() { Value = ValueOf(offset) };
             await Task.WhenAll([
-                dotnet.SendAsync(Name, default, message.Value, partition: 0).AsTask(),
+                dotnet.SendAsync(Name, default, message.Value, partition: 0, ct: CancellationToken.None).AsTask(),
                 .. Enumerable.Range(1, Partitions - 1).Select(p => kafka.ProduceAsync(new Confluent.Kafka.TopicPartition(Name, p), message, default)),
             ]);
         }
