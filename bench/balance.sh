@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # Measures how fast hot partitions are found, what that costs, and how three agents even out a skewed load. Sourced by bench.sh. Needs kcat.
 # BENCH_ROWS chooses among: cost skew. The rounds repeat only the cost. The skew runs once, at a low rate, and takes about 17 minutes.
-# BENCH_HASTE divides the times of the skew, to try the benchmark: with 30 it takes under a minute.
+# BENCH_HASTE divides the times of the skew, to try the benchmark: with 10 it takes two minutes.
 . bench/together.sh
 . eng/free-port.sh
 
@@ -11,9 +11,9 @@ prepare_balance() {
   [[ $rows != *skew* ]] || measure_skew
   [[ $rows == *cost* ]] || return 0
 
-  # The server measures and samples far more often than by default, so that every short pair includes that work.
+  # The server measures and samples 15 times as often as by default, so that short pairs include that work.
   together_start off --set Balance:ReportInterval=0s
-  together_start on --set Balance:ReportInterval=500ms --set Balance:HotBytesPerSecond=1 --set Balance:HotAfter=0s
+  together_start on --set Balance:ReportInterval=2s --set Balance:HotBytesPerSecond=1 --set Balance:HotAfter=0s
   together_pair load_native warm-up
   together_pair load_kafka warm-up
 }
@@ -62,7 +62,7 @@ table_balance() {
     echo
   fi
   [[ $rows == *cost* ]] || return 0
-  echo "| processor time of the server, s | no loads measured | loads and keys, every 0.5 s | ratio of each pair |"
+  echo "| processor time of the server, s | no loads measured | loads and keys, every 2 s | ratio of each pair |"
   echo "| --- | --- | --- | --- |"
   together_row load_native "$together_records records of the .NET client"
   together_row load_kafka "$together_records records of kcat"

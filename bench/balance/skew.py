@@ -32,7 +32,7 @@ class Load:
             time.sleep(0.1)
         busy = [p for p, agent in leaders.items() if agent == self.first][:PARTITIONS // 3]
         self.rates = [40_000 if p in busy else 4_000 for p in range(PARTITIONS)]
-        self.due = time.monotonic()
+        self.sent_at = time.monotonic()
 
     def call(self, method: str, path: str, body: object = None, agent: str | None = None) -> Any:
         connection = self.agents[agent or self.first]
@@ -65,14 +65,17 @@ class Load:
         while not until():
             if time.monotonic() - began > seconds / self.haste:
                 return "never"
+            time.sleep(max(0, self.sent_at + self.period - time.monotonic()))
+
+            # A late round is larger, so that the rates hold.
+            now = time.monotonic()
+            elapsed, self.sent_at = min(2, now - self.sent_at), now
             leaders = self.leaders()
             for agent in self.agents:
-                records = [{"partition": p, "key": f"key-{i}", "value": "x" * int(self.rates[p] * self.period / 4)}
+                records = [{"partition": p, "key": f"key-{i}", "value": "x" * int(self.rates[p] * elapsed / 4)}
                            for p in leaders if leaders[p] == agent for i in range(4)]
                 if records:
                     self.call("POST", "/v1/topics/skewed/records", {"records": records}, agent)
-            self.due = max(self.due + self.period, time.monotonic() - 5 * self.period)
-            time.sleep(max(0, self.due - time.monotonic()))
         return f"{time.monotonic() - began:.1f}"
 
 
