@@ -34,7 +34,7 @@ class Load:
         self.rates = [40_000 if p in busy else 4_000 for p in range(PARTITIONS)]
         self.sent_at = time.monotonic()
 
-    def call(self, method: str, path: str, body: object = None, agent: str | None = None) -> Any:
+    def call(self, method: str, path: str, body: object = None, agent: str | None = None) -> dict[str, Any]:
         connection = self.agents[agent or self.first]
         connection.request(method, path, None if body is None else json.dumps(body), {"Content-Type": "application/json"})
         response = connection.getresponse()
@@ -43,7 +43,7 @@ class Load:
         # A partition that has just moved misses one round of records.
         if response.status >= 300 and not (agent and response.status in (421, 503)):
             sys.exit(f"{path}: {response.status} {text.decode()}")
-        return json.loads(text or "null")
+        return json.loads(text or "{}")
 
     def leaders(self) -> dict[int, str]:
         rows = self.call("GET", "/v1/cluster/assignments?topic=skewed&limit=100")["assignments"]
