@@ -40,7 +40,9 @@ internal static class BalanceSql
             new BalanceStep(
                 (BalanceAction)row.Int(1), new TopicPartition(new TopicId(row.Guid(2)), row.Int(3)), row.Text(4), row.Text(5), row.TextOrNull(6),
                 row.Long(7), row.Text(8))
-            { Refusal = row.TextOrNull(9) },
+            {
+                Refusal = row.TextOrNull(9),
+            },
             DateTimeOffset.FromUnixTimeMilliseconds(row.Long(10)), TimeSpan.FromMilliseconds(row.Long(11))),
         ("@group", agentGroup), ("@count", count), ("@within", (long)within.TotalMilliseconds));
 
