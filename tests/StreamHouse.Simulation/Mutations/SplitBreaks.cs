@@ -21,12 +21,12 @@ internal static class SplitBreaks
 
     public static IReadOnlyList<DeliberateBreak> All { get; } =
     [
-        DeliberateBreak.Engine(OpenChildEarly, "opens a child before its parent has ended", "splits", 1, 30),
+        DeliberateBreak.Engine(OpenChildEarly, "opens a child before its parent has ended", "splits", 2, 30),
         DeliberateBreak.Engine(HoldChildAppends, "lets the appends to a closed child wait", "calm split", 1, 10),
         DeliberateBreak.Engine(ForgetSplit, "takes a lease without reading the splits", "split unseen", 1, 10),
-        DeliberateBreak.Engine(RefuseStoredRetry, "checks the keys before it recognizes a retry", "splits", 1, 100),
+        DeliberateBreak.Engine(RefuseStoredRetry, "checks the keys before it recognizes a retry", "splits", 6, 100),
         DeliberateBreak.Engine(ChildWithoutOffset, "gives groups no offsets in the children", "idle parent", 1, 10),
-        DeliberateBreak.Engine(AssignChildEarly, "assigns a child before the group has finished its parent", "splits", 1, 30),
+        DeliberateBreak.Engine(AssignChildEarly, "assigns a child before the group has finished its parent", "splits", 15, 100),
         DeliberateBreak.Engine(WaitForMarker, "waits for a commit beyond the markers of a parent", "idle parent", 1, 10),
     ];
 }
