@@ -287,6 +287,9 @@ public sealed class Consumer : IConsumer, IDisposable
     /// <summary>Ends the consumer like <see cref="DisposeAsync"/>, but blocks the thread.</summary>
     public void Dispose() => BlockingDispose.Run(this);
 
+    /// <summary>Says that the user needs no more records of a partition. Its children then stop waiting for it.</summary>
+    internal void Abandon(string topic, int partition) => CursorsOf(topic).Abandon(partition);
+
     /// <summary>Creates the request that adds the positions of all partitions to a transaction.</summary>
     /// <param name="onCommitted">Receives the action to run if the transaction commits.</param>
     internal CommitTransactionOffsetsRequest CollectOffsets(List<Action> onCommitted)

@@ -25,7 +25,7 @@ internal sealed class PartitionSplits(int partition, TimeProvider clock)
     /// <summary>The last split whose offset this lease has read or stored. No later leader takes its moved keys.</summary>
     public int Settled { get; private set; }
 
-    /// <summary>The end of the log when <see cref="Refused"/> last rose.</summary>
+    /// <summary>The log has no refused keys from this offset on.</summary>
     public long RefusedFrom { get; private set; }
 
     /// <summary>Whether the parent has yet to store a split offset.</summary>
@@ -74,6 +74,9 @@ internal sealed class PartitionSplits(int partition, TimeProvider clock)
             (Refused, RefusedFrom) = (Moved.Last, logEnd);
         }
     }
+
+    /// <summary>Notes that a mirror is promoted. It has copied moved keys until now, whenever it has learnt of the splits.</summary>
+    public void EndCopying(long logEnd) => RefusedFrom = logEnd;
 
     /// <summary>Notes that the metadata has the offsets of all splits up to this one.</summary>
     public void Settle(int partitions) => Settled = Math.Max(Settled, partitions);

@@ -59,6 +59,10 @@ internal sealed partial class PartitionWriter
     {
         lock (_lock)
         {
+            if (_gate == WriteGate.Copying)
+            {
+                _splits?.EndCopying(_log.End);
+            }
             (_gate, _isGateChanging) = (gate, false);
         }
     }

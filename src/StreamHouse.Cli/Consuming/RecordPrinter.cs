@@ -59,6 +59,11 @@ internal sealed class RecordPrinter(StreamHouseClient client, ConsumeRequest req
         {
             Write(batch, ends?.Of(batch.Partition) ?? long.MaxValue, ct);
             ends?.Advance(batch.Partition, batch.NextOffset);
+            if (ends?.Of(batch.Partition) == 0)
+            {
+                // An open transaction can end a parent below its split offset.
+                consumer.Abandon(batch.Topic, batch.Partition);
+            }
             if (_left == 0 || ends is { IsFinished: true })
             {
                 return;

@@ -51,6 +51,9 @@ internal sealed class PartitionCursor(int partition, ConsumerStart start)
     /// <summary>Whether the partition waits until the consumer has fetched those records.</summary>
     public bool IsHeld { get; set; }
 
+    /// <summary>Whether the user wants no more of the partition, so that no child waits for it.</summary>
+    public bool IsAbandoned { get; set; }
+
     public bool IsActive => !IsPaused && !IsFailed && !IsCut && !IsHeld;
 
     /// <summary>Moves to a new start.</summary>

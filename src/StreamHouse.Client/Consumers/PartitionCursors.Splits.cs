@@ -36,6 +36,21 @@ internal sealed partial class PartitionCursors
         }
     }
 
+    /// <summary>Lets no child wait for a partition any more.</summary>
+    public void Abandon(int partition)
+    {
+        bool isAwaited;
+        lock (_gate)
+        {
+            _cursors.GetValueOrDefault(partition)?.IsAbandoned = true;
+            isAwaited = _awaited?.ContainsKey(partition) == true;
+        }
+        if (isAwaited)
+        {
+            TryAgain();
+        }
+    }
+
     /// <summary>Adds the partitions of a split that a server has announced, if all are read.</summary>
     /// <returns>Whether any were added.</returns>
     public bool AddChildren(int count, long now)
@@ -79,7 +94,7 @@ internal sealed partial class PartitionCursors
         for (int i = 0; i < child.Ancestors?.Count; i++)
         {
             SplitAncestor ancestor = child.Ancestors[i];
-            if (_cursors.TryGetValue(ancestor.Partition, out PartitionCursor? older) && !(older.Fetched >= ancestor.SplitOffset))
+            if (_cursors.TryGetValue(ancestor.Partition, out PartitionCursor? older) && !older.IsAbandoned && !(older.Fetched >= ancestor.SplitOffset))
             {
                 return ancestor;
             }

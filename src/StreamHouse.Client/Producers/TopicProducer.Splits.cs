@@ -50,22 +50,13 @@ internal sealed partial class TopicProducer
         Backoff backoff = core.NewBackoff();
         do
         {
-            List<List<ProducerBatch>> refused = [];
-            foreach (Task<List<ProducerBatch>> settled in Array.ConvertAll(Volatile.Read(ref _partitions), static p => p.SettleAsync()))
+            PartitionProducer[] parents = Volatile.Read(ref _partitions);
+            await LearnAsync(backoff);
+
+            // A parent without a leader must not hold up the records of the others.
+            foreach (Task<List<ProducerBatch>> parent in parents.Select(EmptyAsync).ToList())
             {
-                refused.Add(await settled);
-            }
-            await LearnAsync();
-            if (_count == refused.Count && refused.Exists(static batches => batches.Count > 0))
-            {
-                // The server that described the topic may not know the split yet.
-                await Task.Delay(backoff.Next(), core.Clock, CancellationToken.None);
-            }
-            using RecordBatchReader reader = new(int.MaxValue);
-            foreach ((int parent, List<ProducerBatch> batches) in refused.Index())
-            {
-                batches.ForEach(batch => Scatter(parent, batch, reader));
-                emptied.AddRange(batches);
+                emptied.AddRange(await parent);
             }
         }
         while (!TryReopen());
@@ -82,20 +73,34 @@ internal sealed partial class TopicProducer
         rerouted.SetResult();
     }
 
-    private async Task LearnAsync()
+    private async Task<List<ProducerBatch>> EmptyAsync(PartitionProducer parent, int number)
     {
+        List<ProducerBatch> refused = await parent.SettleAsync();
+        using RecordBatchReader reader = new(int.MaxValue);
+        refused.ForEach(batch => Scatter(number, batch, reader));
+        return refused;
+    }
+
+    private async Task LearnAsync(Backoff backoff)
+    {
+        int before = _count;
         lock (_gate)
         {
             (_announced, _isRefused) = (0, false);
         }
         try
         {
-            await RefreshAsync(core.Options.RequestTimeout, isSettled: true);
+            await RefreshAsync(core.Options.RequestTimeout, isRerouting: true);
         }
         catch (Exception e)
         {
             // The records go where they were. The next refusal tries again, until they expire.
             _ = e is OperationCanceledException ? null : Unexpected(e);
+        }
+        if (_count == before)
+        {
+            // The server that has described the topic may not know the split yet.
+            await Task.Delay(backoff.Next(), core.Clock, CancellationToken.None);
         }
     }
 

@@ -280,6 +280,9 @@ internal sealed partial class TopicProducer(ProducerCore core, string name)
             try
             {
                 await RefreshAsync(remaining < core.Options.RequestTimeout ? remaining : core.Options.RequestTimeout);
+
+                // A split leaves the lookup to a rerouting.
+                await _reopened;
                 return;
             }
             catch (StreamHouseException e) when (e.IsRetriable)
@@ -357,9 +360,9 @@ internal sealed partial class TopicProducer(ProducerCore core, string name)
     }
 
     /// <param name="timeout">The limit of the call.</param>
-    /// <param name="isSettled">Whether no batch is in a partition, so that the partitions of a split may be used at once.</param>
+    /// <param name="isRerouting">Whether new records wait, so that the partitions of a split may be added.</param>
     /// <returns>The number of partitions.</returns>
-    private async Task<int> RefreshAsync(TimeSpan timeout, bool isSettled = false)
+    private async Task<int> RefreshAsync(TimeSpan timeout, bool isRerouting = false)
     {
         int refreshes = Volatile.Read(ref _refreshes);
         GetTopicResponse answer;
@@ -375,10 +378,9 @@ internal sealed partial class TopicProducer(ProducerCore core, string name)
         ProducerIdentity identity = await core.FirstIdentityAsync();
         int count = answer.Topic.Partitions;
         var layout = SplitLayout.Of(answer);
-        if (layout is not null && count > _count && _count > 0 && !isSettled)
+        if (layout is not null && count > _count && _count > 0 && !isRerouting)
         {
             NoteSplit(count, isRefused: false);
-            await (_isResolved ? Task.CompletedTask : _reopened);
             return count;
         }
         lock (_gate)

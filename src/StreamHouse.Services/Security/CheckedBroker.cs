@@ -19,6 +19,15 @@ namespace StreamHouse.Services.Security;
 internal sealed class CheckedBroker(IBroker broker, Caller caller)
 {
     // A client can skip its pauses by reconnecting. Beyond this debt, its changes are refused even if IsLenient is set.
+    // The balancer would add the partitions for a user who may not.
+    private void DemandForSplits(TopicDescription topic, TopicConfig changed)
+    {
+        if (changed.SplitPartitionsMax > topic.Config.SplitPartitionsMax)
+        {
+            caller.Demand(Right.AddPartitions, topic.Name);
+        }
+    }
+
     private static readonly TimeSpan LenientDebtMax = TimeSpan.FromMinutes(2);
 
     /// <summary>Whether to accept changes beyond the quota, because the client does not know the error. It is slowed down afterwards.</summary>
@@ -105,6 +114,7 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
     public Task<TopicDescription> SetConfigAsync(TopicDescription topic, TopicConfig config, CancellationToken ct)
     {
         caller.Demand(Right.AlterTopicSettings, topic.Name);
+        DemandForSplits(topic, config);
         return caller.AuditAsync(
             caller.Describe(AuditAction.ChangeTopicSettings, topic.Name, List(["reset all", .. Assignments(config.Overrides!)])),
             () => broker.TopicAdmin.SetConfigAsync(topic.Id, config, ct));
@@ -121,7 +131,7 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
         if (changes.Count > 0)
         {
             caller.Demand(Right.AlterTopicSettings, topic.Name);
-            topic.Config.Apply(changes);
+            DemandForSplits(topic, topic.Config.Apply(changes));
         }
         if (partitions is { } wanted && wanted != topic.Partitions)
         {

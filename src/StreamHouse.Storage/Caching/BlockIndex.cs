@@ -52,6 +52,16 @@ internal sealed class BlockIndex(DiskCacheOptions options)
         }
     }
 
+    /// <summary>Takes back a block whose file could not be deleted. It is hidden, and goes last so that it does not hold up the others.</summary>
+    public void Postpone(BlockId id)
+    {
+        lock (_lock)
+        {
+            Add(id, DateTimeOffset.MinValue);
+            _blocks[id].Value.IsBad = true;
+        }
+    }
+
     /// <summary>Hides a block, and makes it the next one to delete.</summary>
     /// <returns>False if the block has left the index since the caller found it. Its file was then deleted or written again.</returns>
     public bool Reject(CachedBlock block)

@@ -56,6 +56,9 @@ internal sealed class BlockWriter : IAsyncDisposable
         }
     }
 
+    /// <summary>Deletes the blocks of an object, after those that wait for the disk are written.</summary>
+    public void Drop(Guid segment) => Enqueue(new Work(null, "", null, null) { Dropped = segment });
+
     /// <summary>Completes when the earlier work is done.</summary>
     public Task FlushAsync()
     {
@@ -117,11 +120,16 @@ internal sealed class BlockWriter : IAsyncDisposable
                 Open();
             }
 
+            if (work.Dropped is { } segment)
+            {
+                _index.Reject(segment);
+            }
+
             // Deleting goes on during a pause. Otherwise a full disk would keep deleted records.
             bool writes = _isOpen && !_pause.IsOn && work.Block is { } wanted && !_index.Contains(wanted);
             while (_index.TakeUnwanted(_clock.GetUtcNow(), writes ? work.Block : null) is { } unwanted)
             {
-                _files.Delete(unwanted);
+                Delete(unwanted);
             }
             if (writes)
             {
@@ -157,6 +165,19 @@ internal sealed class BlockWriter : IAsyncDisposable
         _isOpen = true;
     }
 
+    private void Delete(BlockId block)
+    {
+        try
+        {
+            _files.Delete(block);
+        }
+        catch
+        {
+            _index.Postpone(block);
+            throw;
+        }
+    }
+
     private void Write(BlockId block, string key, ReadOnlySpan<byte> content)
     {
         DateTimeOffset now = _clock.GetUtcNow();
@@ -175,5 +196,8 @@ internal sealed class BlockWriter : IAsyncDisposable
     }
 
     /// <summary>A block to write, or only a request to delete the unwanted ones.</summary>
-    private readonly record struct Work(BlockId? Block, string Key, byte[]? Content, TaskCompletionSource? Done);
+    private readonly record struct Work(BlockId? Block, string Key, byte[]? Content, TaskCompletionSource? Done)
+    {
+        public Guid? Dropped { get; init; }
+    }
 }

@@ -56,7 +56,7 @@ public sealed class DiskCache : IAsyncDisposable
     internal void Drop(Guid segment)
     {
         _index.Reject(segment);
-        _writer.Sweep();
+        _writer.Drop(segment);
     }
 
     internal async Task<int> ReadAsync(IObjectStore store, string key, BlockId block, Memory<byte> destination, CancellationToken ct)

@@ -82,6 +82,20 @@ public sealed class SplitClientTests
         ValueTask<List<string>> ReadAsync(int count) => consumer.Take(count).Select(r => Encoding.ASCII.GetString(r.Value!.Value.Span)).ToListAsync(Ct);
     }
 
+    [Fact]
+    public async Task Streamctl_reads_a_child_although_an_open_transaction_ends_its_parent_early()
+    {
+        await using RegionRig rig = await RegionRig.StartAsync(1, Quick);
+        await rig.East.CreateAsync("t", "before");
+        await using Producer transactional = rig.East.CreateTransactionalProducer();
+        await using ProducerTransaction open = await transactional.BeginTransactionAsync(Ct);
+        await transactional.SendAsync("t", Staying, "open"u8.ToArray());
+        await SplitAsync(rig.East.Client);
+        await rig.East.RunAsync("produce t --partition 1 after");
+
+        (await rig.East.RunAsync("consume t -o raw")).Lines.ShouldBe(["before", "after"]);
+    }
+
     private static byte[] KeyOf(int partition) =>
         Enumerable.Range(0, 100).Select(n => Encoding.ASCII.GetBytes($"key{n}")).First(key => KeyPartitioner.PartitionOf(key, 4) == partition);
 

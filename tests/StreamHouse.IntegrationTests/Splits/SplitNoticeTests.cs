@@ -3,6 +3,7 @@ using System.Text;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Kafka;
+using StreamHouse.Kafka.Messages;
 using StreamHouse.Records;
 using StreamHouse.Records.Partitioning;
 using StreamHouse.Tests.Clusters;

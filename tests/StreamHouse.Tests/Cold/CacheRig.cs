@@ -37,6 +37,9 @@ internal sealed class CacheRig : IAsyncDisposable
     /// <summary>Runs after each write of a file.</summary>
     public Action? AfterWrite { get; set; }
 
+    /// <summary>Runs before a file is deleted.</summary>
+    public Action? BeforeDelete { get; set; }
+
     public string[] Files => Directory.GetFiles(Options.Folder, "*.block", SearchOption.AllDirectories);
 
     public async Task StartAsync()
@@ -109,7 +112,11 @@ internal sealed class CacheRig : IAsyncDisposable
 
         public void Touch(BlockId block, DateTimeOffset now) => folder.Touch(block, now);
 
-        public void Delete(BlockId block) => folder.Delete(block);
+        public void Delete(BlockId block)
+        {
+            rig.BeforeDelete?.Invoke();
+            folder.Delete(block);
+        }
 
         public void Dispose() => folder.Dispose();
     }

@@ -1,0 +1,36 @@
+using System.Text;
+using StreamHouse.Broker.Links;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
+using StreamHouse.Tests.Engine;
+
+namespace StreamHouse.Tests.Splits;
+
+public sealed class PromotedSplitTests : SplitRig
+{
+    [Fact]
+    public async Task Promotion_keeps_the_split_offset_of_a_parent_that_has_copied_all_its_records()
+    {
+        using SplitSource source = new(splitOffset: 5);
+        using RecordBatchBuilder builder = new();
+        for (int n = 0; n < 5; n++)
+        {
+            builder.Add(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), Encoding.UTF8.GetBytes(KeyOf(1, 2)), new byte[1]);
+        }
+        source.Show(builder.Build(new RecordBatchOptions()).ToArray());
+        Rig.NextLinks = new Dictionary<string, IRemoteLog> { ["east"] = source };
+        await Rig.RestartAsync();
+        await Broker.Mirrors.CreateAsync(new MirrorRequest("east") { Topic = "t" }, Ct);
+        await EngineRig.UntilAsync(() => Rig.Status(Topic).HighWatermark == 5);
+        await Broker.Groups.CommitOffsetsAsync("g", null, [new OffsetCommit(new(Topic.Id, 0), 1)], Ct);
+        (await Broker.Splits.ListWaitingAsync("g", Ct)).Count.ShouldBe(1);
+
+        await Broker.Mirrors.PromoteAsync("t", Promotion.Forced, Ct);
+        await EngineRig.UntilAsync(async () => (await AppendAsync(0, KeyOf(1, 2))).Error == BrokerErrorCode.KeyMoved);
+
+        (await Rig.Store.ListTopicsAsync(Ct)).Single(t => t.Name == "t").Splits!.Of(1)!.Value.SplitOffset.ShouldBe(5);
+    }
+}
