@@ -74,6 +74,9 @@ internal sealed class KafkaClient(KafkaEndpoint listener, IPEndPoint remote, IPE
     /// </summary>
     public Func<Task> WaitForTurn { get; set; } = static () => Task.CompletedTask;
 
+    /// <summary>Stops reading requests. The connection ends after the responses to those that have begun.</summary>
+    public Action EndConnection { get; set; } = static () => { };
+
     /// <summary>Cancels <see cref="Ending"/>.</summary>
     public void End() => Cancel(_ending);
 

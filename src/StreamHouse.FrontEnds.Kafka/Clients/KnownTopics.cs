@@ -10,10 +10,14 @@ internal sealed class KnownTopics
 
     private readonly Dictionary<TopicId, int> _partitions = [];
     private volatile TopicDescription? _last;
-    private volatile bool _hasMovedKeys;
+    private volatile bool _isOutdated;
+
+    /// <summary>Whether a write has shown that the client lacks the partitions of a split.</summary>
+    public bool IsOutdated => _isOutdated;
 
     /// <summary>Notes a topic to which the client writes. It may have learnt the partitions elsewhere, so an earlier number stays.</summary>
-    public void NoteWrite(TopicDescription topic)
+    /// <returns>False if the client must read the metadata first. That holds until the connection ends, so no batch overtakes a refused one.</returns>
+    public bool TryWrite(TopicDescription topic)
     {
         if (!ReferenceEquals(_last, topic))
         {
@@ -21,8 +25,10 @@ internal sealed class KnownTopics
             lock (_partitions)
             {
                 _ = _partitions.Count < TopicsMax && _partitions.TryAdd(topic.Id, topic.Partitions);
+                _isOutdated |= topic.Splits is not null && Lacks(topic);
             }
         }
+        return topic.Splits is null || !_isOutdated;
     }
 
     /// <summary>Notes the partitions that a response names.</summary>
@@ -38,20 +44,24 @@ internal sealed class KnownTopics
     }
 
     /// <summary>Notes that a parent has refused a batch for its keys.</summary>
-    public void NoteMovedKey() => _hasMovedKeys = true;
+    public void NoteMovedKey()
+    {
+        lock (_partitions)
+        {
+            _isOutdated = true;
+        }
+    }
 
     /// <summary>Whether the client may place keys by an old number of partitions.</summary>
     /// <param name="split">The topics that were split lately.</param>
     /// <param name="hasNews">Whether one of them is new since the last call.</param>
-    public bool AreOutdated(List<TopicDescription> split, bool hasNews)
+    public bool LackAny(List<TopicDescription> split, bool hasNews)
     {
-        if (_hasMovedKeys || split.Count == 0)
-        {
-            return _hasMovedKeys;
-        }
         lock (_partitions)
         {
-            return (hasNews && _partitions.Count == TopicsMax) || split.Exists(t => _partitions.GetValueOrDefault(t.Id, t.Partitions) < t.Partitions);
+            return (hasNews && _partitions.Count == TopicsMax) || split.Exists(Lacks);
         }
     }
+
+    private bool Lacks(TopicDescription topic) => _partitions.GetValueOrDefault(topic.Id, topic.Partitions) < topic.Partitions;
 }

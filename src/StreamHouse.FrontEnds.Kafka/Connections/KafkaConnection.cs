@@ -41,6 +41,7 @@ internal sealed class KafkaConnection
         _writer = new ReplyWriter(this, transport, _replies, services);
         _lastActive = services.Clock.GetTimestamp();
         client.WaitForTurn = _replies.WaitForEarlierAsync;
+        client.EndConnection = End;
     }
 
     /// <summary>The client.</summary>

@@ -1,19 +1,24 @@
 using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.FrontEnds.Kafka.Connections;
 
 namespace StreamHouse.FrontEnds.Kafka.Listeners;
 
 /// <summary>
-/// Ends the connections of clients that know too few partitions of a split topic. The protocol has no other way to make them read the metadata again.
+/// Ends the idle connections of clients that know too few partitions of a split topic, so that they read the metadata before their next record.
 /// Requests in progress still get their responses.
 /// </summary>
 internal sealed class SplitNotices(ITopicCatalog topics, TimeProvider clock)
 {
     private static readonly TimeSpan NoticeTime = TimeSpan.FromMinutes(1);
 
+    // librdkafka 2.0 keeps its metadata after it has lost its only connection. So older versions stay until their next batch gets a refusal.
+    private static readonly Version RefreshingLibrdkafka = new(2, 10);
+
     // Each split topic, and since when it has its present partitions.
     private Dictionary<TopicId, (TopicDescription Topic, long Since)> _split = [];
     private long _version = -1;
+    private long _sweptAt;
 
     /// <summary>One caller calls it periodically.</summary>
     public void Sweep(ConnectionTable table, long now)
@@ -28,11 +33,19 @@ internal sealed class SplitNotices(ITopicCatalog topics, TimeProvider clock)
         {
             return;
         }
-        List<TopicDescription> recent = [.. _split.Values.Where(s => clock.GetElapsedTime(s.Since, now) < NoticeTime).Select(s => s.Topic)];
-        bool hasNews = _split.Values.Any(s => s.Since == now);
-        foreach (KafkaConnection connection in table.Connections.Where(c => c.Client.Topics.AreOutdated(recent, hasNews)))
+
+        // A busy producer gets a refusal first, which is surer. So a split counts only from the next sweep on.
+        List<TopicDescription> recent =
+            [.. _split.Values.Where(s => s.Since != now && clock.GetElapsedTime(s.Since, now) < NoticeTime).Select(s => s.Topic)];
+        bool hasNews = _split.Values.Any(s => s.Since == _sweptAt);
+        _sweptAt = now;
+        foreach (KafkaConnection connection in table.Connections)
         {
-            connection.End();
+            KafkaClient client = connection.Client;
+            if ((client.Topics.IsOutdated && !(client.Software?.Librdkafka < RefreshingLibrdkafka)) || client.Topics.LackAny(recent, hasNews))
+            {
+                connection.End();
+            }
         }
     }
 }

@@ -156,9 +156,14 @@ internal sealed class ProduceApi(IBroker broker, BrokerDirectory directory, Fron
                         ? wrong : (KafkaErrorCode.UnknownTopicOrPartition, $"Topic '{found.Name}' has no partition {partition.Index}.");
                     reply.Refuse(next++, code, message);
                 }
+                else if (!frame.Client.Topics.TryWrite(found) && request.Acks != 0)
+                {
+                    // Every client reads the metadata after this error. It resends the batch on a new connection.
+                    reply.Refuse(next++, KafkaErrorCode.NotLeaderOrFollower, $"Topic '{found.Name}' was split. Refresh the metadata, and retry.");
+                    frame.Client.EndConnection();
+                }
                 else
                 {
-                    frame.Client.Topics.NoteWrite(found);
                     zones.Received(found.Id, clientZone, bytes);
                     TopicPartition target = new(found.Id, partition.Index);
                     BufferSlice batch = frame.Bytes.Slice(frame.BodyAt + partition.RecordsPosition, bytes);

@@ -36,10 +36,15 @@ public sealed class SplitNoticeTests
         (await other.ProduceAsync("t", batch)).ErrorCode.ShouldBe(KafkaErrorCode.InvalidRecord);
         await other.ShouldBeClosedAsync();
 
+        using RawClient old = await ConnectAsync("librdkafka");
+        (await old.ProduceAsync("t", batch)).ErrorCode.ShouldBe(KafkaErrorCode.InvalidRecord);
+        (await old.ProduceAsync("t", batch)).ErrorCode.ShouldBe(KafkaErrorCode.NotLeaderOrFollower);
+        await old.ShouldBeClosedAsync();
+
         async Task<RawClient> ConnectAsync(string software)
         {
             RawClient raw = await RawClient.ConnectAsync(IPEndPoint.Parse(server.Kafka));
-            await raw.CallAsync<ApiVersionsRequest, ApiVersionsResponse>(new() { ClientSoftwareName = software, ClientSoftwareVersion = "4" }, 3);
+            await raw.CallAsync<ApiVersionsRequest, ApiVersionsResponse>(new() { ClientSoftwareName = software, ClientSoftwareVersion = "2.0.2" }, 3);
             await raw.CallAsync<MetadataRequest, MetadataResponse>(new() { Topics = [new() { Name = "t" }] }, 9);
             return raw;
         }
