@@ -6,7 +6,9 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Groups;
 
-/// <summary>Compares the offsets of a coordinator's groups with the splits of their topics, and tells each <see cref="ChildGate"/>. Thread-safe.</summary>
+/// <summary>
+/// Compares the offsets of a coordinator's groups with the splits of their topics, and tells each <see cref="ChildGate"/>. Thread-safe.
+/// </summary>
 internal sealed class ChildReviews(ChildJudge judge, GroupOffsets offsets, ITopicCatalog topics, BackgroundLoops loops, CancellationToken stop)
 {
     private readonly RunningTasks _running = new();
@@ -46,7 +48,8 @@ internal sealed class ChildReviews(ChildJudge judge, GroupOffsets offsets, ITopi
     {
         List<TopicPartition> unknown =
         [
-            .. assignments.SelectMany(a => ConsumerProtocol.ReadAssignment(a.Assignment.Span) ?? []).SelectMany(named => topics.Find(named.Topic) is { } known
+            .. assignments.SelectMany(a => ConsumerProtocol.ReadAssignment(a.Assignment.Span) ?? []).SelectMany(
+                named => topics.Find(named.Topic) is { } known
                 ? named.Partitions.Where(p => p >= known.Partitions).Select(p => new TopicPartition(known.Id, p))
                 : []),
         ];

@@ -15,7 +15,8 @@ internal sealed partial class ConsumerGroup
         lock (_lock)
         {
             return _closed != BrokerErrorCode.None || (joining is null && !_children.IsDue) ? null
-                : _children.Begin((_protocols.Assigned?.SubscribedTopics() ?? Subscriptions.Read(Members.All) ?? []).Concat(joining ?? []), firstCommitWait);
+                : _children.Begin(
+                    (_protocols.Assigned?.SubscribedTopics() ?? Subscriptions.Read(Members.All) ?? []).Concat(joining ?? []), firstCommitWait);
         }
     }
 
@@ -39,7 +40,8 @@ internal sealed partial class ConsumerGroup
     {
         lock (_lock)
         {
-            if (!topic.Splits!.From(commit.Partition.Partition).Any(s => s.IsOpen && _children.Waits(topic, s.Child) == commit.Offset >= s.SplitOffset))
+            if (!topic.Splits!.From(commit.Partition.Partition).Any(
+                s => s.IsOpen && _children.Waits(topic, s.Child) == commit.Offset >= s.SplitOffset))
             {
                 return false;
             }

@@ -17,7 +17,8 @@ internal static class SourceSplits
     public static TopicSplits? Read(IReadOnlyDictionary<string, string>? settings, TopicSplits? known, DateTimeOffset now)
     {
         if (settings is null || KeyPartitioner.FindHash(settings.GetValueOrDefault(TopicConfig.PartitionerName)) is not { } hash
-            || FactText.ReadRows(settings, LinkFacts.SplitOffsets, columns: 2) is not { Count: > 0 } rows || rows.Keys.Min() is not (> 0 and < 1 << 20))
+            || FactText.ReadRows(settings, LinkFacts.SplitOffsets, columns: 2) is not { Count: > 0 } rows
+            || rows.Keys.Min() is not (> 0 and < 1 << 20))
         {
             return null;
         }

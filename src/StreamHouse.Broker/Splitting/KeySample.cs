@@ -37,7 +37,8 @@ internal sealed class KeySample(int partitions)
             {
                 continue;
             }
-            FetchRequest request = new([new FetchPartition(log.Partition, from, BytesPerPartitionMax)], 1, BytesPerPartitionMax, TimeSpan.FromSeconds(2))
+            FetchRequest request = new(
+                [new FetchPartition(log.Partition, from, BytesPerPartitionMax)], 1, BytesPerPartitionMax, TimeSpan.FromSeconds(2))
             {
                 ReadsAsFollower = true,
             };

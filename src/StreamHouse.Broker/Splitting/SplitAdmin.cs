@@ -18,26 +18,11 @@ internal sealed class SplitAdmin(
 {
     private readonly AgentGroupStore _groups = new(metadata, agentGroup);
 
-    public Task<SplitPlan> SplitAsync(TopicId topic, KeyHash? partitioner, bool dryRun, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
-    {
-        await judge.ReadTopicsAsync();
-        TopicDescription present = catalog.Find(topic) ?? throw new BrokerException(BrokerErrorCode.UnknownTopic, $"There is no topic {topic}.");
-        Refuse(present, SplitRules.FindObstacle(present, partitioner, await topics.IsMirror(topic, ct)));
-        Place(present);
-        List<StoredMembers> readers = [.. (await _groups.ListMembersAsync(ct)).Where(group => StoredReaders.Reads(group, present.Name))];
-        Refuse(present, await FindStreamsAsync(present, readers, ct));
-        KeySample sample = await KeySample.TakeAsync(present, partitions, decompressedBytesMax, ct);
-        KeyHash hash = partitioner ?? present.Splits?.Partitioner ?? Infer(present, sample);
-        Refuse(present, Contradict(sample, hash));
-        if (!dryRun)
-        {
-            string[] groups = [.. readers.Select(group => AgentGroupStore.PrefixOf(agentGroup) + group.Group.Group)];
-            await topics.ChangeSplitsAsync(
-                topic, _ => metadata.BeginSplitAsync(new SplitStart(topic, present.Partitions, hash, Place(present), groups), CancellationToken.None), ct);
-            Log.SplitBegun(logger, present.Name, present.Partitions, 2 * present.Partitions, hash);
-        }
-        return new SplitPlan(present.Name, present.Partitions, hash, sample.Keys, sample.Moved(hash));
-    });
+    public Task<SplitPlan> SplitAsync(TopicId topic, KeyHash? partitioner, bool dryRun, CancellationToken ct) =>
+        StorageFaults.TranslateAsync(() => BeginAsync(topic, parents: null, partitioner, dryRun, ct));
+
+    public Task<SplitPlan> SplitOnceAsync(TopicDescription topic, CancellationToken ct) =>
+        StorageFaults.TranslateAsync(() => BeginAsync(topic.Id, topic.Partitions, partitioner: null, dryRun: false, ct));
 
     public Task<IReadOnlyList<WaitingChild>> ListWaitingAsync(string group, CancellationToken ct) =>
         StorageFaults.TranslateAsync<IReadOnlyList<WaitingChild>>(async () =>
@@ -56,6 +41,29 @@ internal sealed class SplitAdmin(
             }
             return waiting;
         });
+
+    private async Task<SplitPlan> BeginAsync(TopicId topic, int? parents, KeyHash? partitioner, bool dryRun, CancellationToken ct)
+    {
+        await judge.ReadTopicsAsync();
+        TopicDescription present = catalog.Find(topic) ?? throw new BrokerException(BrokerErrorCode.UnknownTopic, $"There is no topic {topic}.");
+        Refuse(present, (parents ?? present.Partitions) == present.Partitions ? null : $"It has {present.Partitions} partitions by now.");
+        Refuse(present, SplitRules.FindObstacle(present, partitioner, await topics.IsMirror(topic, ct)));
+        Place(present);
+        List<StoredMembers> readers = [.. (await _groups.ListMembersAsync(ct)).Where(group => StoredReaders.Reads(group, present.Name))];
+        Refuse(present, await FindStreamsAsync(present, readers, ct));
+        KeySample sample = await KeySample.TakeAsync(present, partitions, decompressedBytesMax, ct);
+        KeyHash hash = partitioner ?? present.Splits?.Partitioner ?? Infer(present, sample);
+        Refuse(present, Contradict(sample, hash));
+        if (!dryRun)
+        {
+            string[] groups = [.. readers.Select(group => AgentGroupStore.PrefixOf(agentGroup) + group.Group.Group)];
+            await topics.ChangeSplitsAsync(
+                topic, _ =>
+                    metadata.BeginSplitAsync(new SplitStart(topic, present.Partitions, hash, Place(present), groups), CancellationToken.None), ct);
+            Log.SplitBegun(logger, present.Name, present.Partitions, 2 * present.Partitions, hash);
+        }
+        return new SplitPlan(present.Name, present.Partitions, hash, sample.Keys, sample.Moved(hash));
+    }
 
     private static void Refuse(TopicDescription topic, string? obstacle)
     {

@@ -94,7 +94,8 @@ internal sealed partial class PartitionCursors
         for (int i = 0; i < child.Ancestors?.Count; i++)
         {
             SplitAncestor ancestor = child.Ancestors[i];
-            if (_cursors.TryGetValue(ancestor.Partition, out PartitionCursor? older) && !older.IsAbandoned && !(older.Fetched >= ancestor.SplitOffset))
+            if (_cursors.TryGetValue(ancestor.Partition, out PartitionCursor? older) && !older.IsAbandoned
+                && !(older.Fetched >= ancestor.SplitOffset))
             {
                 return ancestor;
             }

@@ -7,7 +7,9 @@ internal sealed partial class PartitionProducer
 {
     private TaskCompletionSource<List<ProducerBatch>>? _settled;
 
-    /// <summary>Sends until all batches have ended, or one is refused for its keys. Returns that one and all later ones, none of which is stored.</summary>
+    /// <summary>
+    /// Sends until all batches have ended, or one is refused for its keys. Returns that one and all later ones, none of which is stored.
+    /// </summary>
     public Task<List<ProducerBatch>> SettleAsync()
     {
         PartitionWork work = default;

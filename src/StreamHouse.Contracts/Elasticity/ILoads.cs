@@ -8,7 +8,9 @@ public interface ILoads
     /// <summary>Returns the agents' last reports.</summary>
     Task<LoadReport> DescribeAsync(CancellationToken ct);
 
-    /// <summary>Returns what the balancer would do with the present loads, and what it has done. Changes nothing. Works while the balancer is off.</summary>
+    /// <summary>
+    /// Returns what the balancer would do with the present loads, and what it has done. Changes nothing. Works while the balancer is off.
+    /// </summary>
     Task<BalanceReport> PlanAsync(CancellationToken ct);
 }
 

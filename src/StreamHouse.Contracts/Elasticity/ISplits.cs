@@ -14,6 +14,10 @@ public interface ISplits
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidPartitions"/> with the reason, if the split is refused.</exception>
     Task<SplitPlan> SplitAsync(TopicId topic, KeyHash? partitioner, bool dryRun, CancellationToken ct);
 
+    /// <summary>Begins a split only if the topic still has the partitions of this description. A late or repeated call then adds none.</summary>
+    /// <exception cref="BrokerException">See <see cref="SplitAsync"/>.</exception>
+    Task<SplitPlan> SplitOnceAsync(TopicDescription topic, CancellationToken ct);
+
     /// <summary>Lists the children that a group may not read yet, among the topics in which it has offsets.</summary>
     Task<IReadOnlyList<WaitingChild>> ListWaitingAsync(string group, CancellationToken ct);
 }

@@ -22,5 +22,6 @@ internal static class SplitRules
         new(BrokerErrorCode.InvalidPartitions, $"Topic '{topic.Name}' cannot be split. {obstacle}");
 
     public static BrokerException RefuseGrowth() => new(
-        BrokerErrorCode.InvalidPartitions, "The topic was split, so only another split can add partitions. Others would break the order of its keys.");
+        BrokerErrorCode.InvalidPartitions,
+        "The topic was split, so only another split can add partitions. Others would break the order of its keys.");
 }

@@ -92,13 +92,15 @@ internal static class SplitSql
             (split, values) =>
             {
                 (values[0], values[1], values[2], values[3]) = (topic.Value, split.Child, split.Parent, splits.Partitioner.Name());
-                (values[4], values[5], values[6]) = (split.StartedAt.ToUnixTimeMilliseconds(), split.SplitOffset, split.OpenedAt?.ToUnixTimeMilliseconds());
+                (values[4], values[5], values[6]) =
+                    (split.StartedAt.ToUnixTimeMilliseconds(), split.SplitOffset, split.OpenedAt?.ToUnixTimeMilliseconds());
             });
     }
 
     /// <summary>Completes the descriptions of topics.</summary>
     public static List<TopicDescription> AddTo(SqlSession session, List<TopicDescription> topics) =>
-        Read(session, topics.Select(t => t.Id)) is { Count: > 0 } splits ? topics.ConvertAll(t => t with { Splits = splits.GetValueOrDefault(t.Id) }) : topics;
+        Read(session, topics.Select(t => t.Id)) is { Count: > 0 } splits ? topics.ConvertAll(t => t with { Splits = splits.GetValueOrDefault(t.Id) })
+            : topics;
 
     /// <summary>Completes leases that were just taken. Their new holder's view of the topics may be old.</summary>
     public static List<Lease> AddTo(SqlSession session, List<Lease> leases) =>
@@ -116,7 +118,8 @@ internal static class SplitSql
         string name = splits.Partitioner.Name();
         if (after.Overrides.ContainsKey(TopicConfig.PartitionerName) && after.Partitioner != splits.Partitioner)
         {
-            throw new BrokerException(BrokerErrorCode.InvalidConfig, $"The topic was split by {name}, so {TopicConfig.PartitionerName} cannot change.");
+            throw new BrokerException(
+                BrokerErrorCode.InvalidConfig, $"The topic was split by {name}, so {TopicConfig.PartitionerName} cannot change.");
         }
         if (after.CleanupPolicy.HasFlag(CleanupPolicy.Compact) && !before.CleanupPolicy.HasFlag(CleanupPolicy.Compact) && session.Scalar(
             """
@@ -140,7 +143,8 @@ internal static class SplitSql
     public static void RefuseOlder(SqlSession session, Session process)
     {
         if (!process.KnowsElasticity && session.Query(
-            "SELECT name FROM topics WHERE deleted_at IS NULL AND id IN (SELECT topic_id FROM splits) LIMIT 1", static row => row.Text(0)) is [string topic])
+            "SELECT name FROM topics WHERE deleted_at IS NULL AND id IN (SELECT topic_id FROM splits) LIMIT 1", static row =>
+                row.Text(0)) is [string topic])
         {
             throw new BrokerException(BrokerErrorCode.InvalidConfig, $"Topic '{topic}' was split. Upgrade this server.");
         }

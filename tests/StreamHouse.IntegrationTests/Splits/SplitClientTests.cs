@@ -79,7 +79,8 @@ public sealed class SplitClientTests
 
         static IEnumerable<string> Numbers(int first, int count) => Enumerable.Range(first, count).Select(n => $"{n}");
 
-        ValueTask<List<string>> ReadAsync(int count) => consumer.Take(count).Select(r => Encoding.ASCII.GetString(r.Value!.Value.Span)).ToListAsync(Ct);
+        ValueTask<List<string>> ReadAsync(int count) =>
+            consumer.Take(count).Select(r => Encoding.ASCII.GetString(r.Value!.Value.Span)).ToListAsync(Ct);
     }
 
     [Fact]
@@ -102,6 +103,7 @@ public sealed class SplitClientTests
     private static async Task SplitAsync(StreamHouseClient client)
     {
         await client.Splits.StartAsync("t", KeyHash.Murmur2, Ct);
-        await Eventually.TrueAsync(async () => (await client.Admin.GetTopicAsync("t", Ct)).Topic.Children.All(child => child.SplitOffset is not null));
+        await Eventually.TrueAsync(
+            async () => (await client.Admin.GetTopicAsync("t", Ct)).Topic.Children.All(child => child.SplitOffset is not null));
     }
 }

@@ -15,7 +15,8 @@ internal sealed class SplitWorkload(StreamHouseClient client)
     public static async Task RunAsync(string folder, Load load)
     {
         using ILoggerFactory logs = HostedServer.CreateLogs();
-        StreamHouseServer server = await HostedServer.StartAsync(logs, $"DataDir={folder}", "Splits:QuietTime=10ms", "Groups:InitialRebalanceDelay=1ms");
+        StreamHouseServer server =
+            await HostedServer.StartAsync(logs, $"DataDir={folder}", "Splits:QuietTime=10ms", "Groups:InitialRebalanceDelay=1ms");
         await using (StreamHouseClient client = new(server.Endpoints.Grpc))
         {
             SplitWorkload work = new(client);

@@ -8,7 +8,9 @@ using StreamHouse.Simulation.World.Nodes;
 
 namespace StreamHouse.Simulation.Splits;
 
-/// <summary>An application with the .NET client's <see cref="Producer"/>. It never waits for a record before the next one, and never hears of a split.</summary>
+/// <summary>
+/// An application with the .NET client's <see cref="Producer"/>. It never waits for a record before the next one, and never hears of a split.
+/// </summary>
 internal sealed class ClientKeyProducer(SimWorld world, KeyModel model, string name, string topic) : Actor(world, name)
 {
     private readonly HashSet<int> _open = [];

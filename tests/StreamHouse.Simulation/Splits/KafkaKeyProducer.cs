@@ -30,7 +30,8 @@ internal sealed class KafkaKeyProducer(SimWorld world, KeyModel model, string na
             try
             {
                 await RefreshAsync();
-                for (int count = Finishing ? 0 : Random.Between(1, 2) * _partitions; count > 0 && _lanes.Values.Sum(l => l.Waiting.Count) < 20; count--)
+                for (int count = Finishing ? 0
+                    : Random.Between(1, 2) * _partitions; count > 0 && _lanes.Values.Sum(l => l.Waiting.Count) < 20; count--)
                 {
                     KeyedRecord record = model.Make(Name, Random, World.Kernel.Now);
                     int partition = KeyPartitioner.PartitionOf(record.KeyBytes, _partitions, hash);
@@ -54,7 +55,8 @@ internal sealed class KafkaKeyProducer(SimWorld world, KeyModel model, string na
     {
         if (World.Kernel.Now >= _refreshAt)
         {
-            _partitions = Math.Max(_partitions, await Link.Connection.CallAsync(b => Task.FromResult(b.Topics.Find(topic.Id)?.Partitions ?? 0), Timeout));
+            _partitions =
+                Math.Max(_partitions, await Link.Connection.CallAsync(b => Task.FromResult(b.Topics.Find(topic.Id)?.Partitions ?? 0), Timeout));
             _refreshAt = World.Kernel.Now + (isPrompt ? TimeSpan.Zero : Random.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(20)));
         }
     }
@@ -64,7 +66,8 @@ internal sealed class KafkaKeyProducer(SimWorld world, KeyModel model, string na
         lane.ProducerId ??= await Link.Connection.CallAsync(b => b.Partitions.NewProducerIdAsync(CancellationToken.None), Timeout);
         lane.Count = lane.Count > 0 ? lane.Count : Math.Min(lane.Waiting.Count, isPrompt ? 1 : Random.Between(1, 5));
         List<KeyedRecord> records = lane.Waiting[..lane.Count];
-        byte[] batch = Encode(records, new RecordBatchOptions { ProducerId = lane.ProducerId.Value, ProducerEpoch = 0, BaseSequence = lane.Sequence });
+        byte[] batch =
+            Encode(records, new RecordBatchOptions { ProducerId = lane.ProducerId.Value, ProducerEpoch = 0, BaseSequence = lane.Sequence });
         AppendResult result = await Link.Connection.CallAsync(b => Requests.AppendAsync(b, new(topic.Id, partition), batch, Acks.All), Timeout);
         World.Kernel.Trace.Add(Name, $"{records[0].Number} and {records.Count - 1} more to {partition}: {result.Error} {result.BaseOffset}");
         if (!isPrompt && Random.Chance(0.1))

@@ -54,7 +54,8 @@ internal sealed class KeyModel
             {
                 if (records.Current.Offset >= offset)
                 {
-                    found.Add((records.Current.Offset, records.Current.IsKeyNull ? null : int.Parse(records.Current.Value.Span, CultureInfo.InvariantCulture)));
+                    found.Add((records.Current.Offset, records.Current.IsKeyNull ? null
+                        : int.Parse(records.Current.Value.Span, CultureInfo.InvariantCulture)));
                 }
             }
         }
@@ -114,8 +115,10 @@ internal sealed class KeyModel
         KeyedRecord? latestSent = null;
         foreach (KeyedRecord record in key)
         {
-            Require(!(lastOf.GetValueOrDefault(record.Producer)?.Number > record.Number), $"{record} follows {lastOf.GetValueOrDefault(record.Producer)}.");
-            Require(!(latestSent?.SentAt > record.Acknowledged!.Value.At), $"{record} was acknowledged before {latestSent} was sent, but follows it.");
+            Require(!(lastOf.GetValueOrDefault(
+                record.Producer)?.Number > record.Number), $"{record} follows {lastOf.GetValueOrDefault(record.Producer)}.");
+            Require(
+                !(latestSent?.SentAt > record.Acknowledged!.Value.At), $"{record} was acknowledged before {latestSent} was sent, but follows it.");
             lastOf[record.Producer] = record;
             latestSent = latestSent?.SentAt > record.SentAt ? latestSent : record;
         }

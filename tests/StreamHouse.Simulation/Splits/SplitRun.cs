@@ -74,7 +74,8 @@ internal sealed class SplitRun
         ProducerIdentity me = await b.Transactions.InitAsync("writer", TimeSpan.FromSeconds(10), null, CancellationToken.None);
         using RecordBatchBuilder builder = new();
         builder.Add(0, default, BitConverter.GetBytes(_run.Kernel.Now.Ticks));
-        byte[] batch = builder.Build(new RecordBatchOptions { ProducerId = me.Id, ProducerEpoch = me.Epoch, BaseSequence = 0, IsTransactional = true }).ToArray();
+        byte[] batch = builder.Build(
+            new RecordBatchOptions { ProducerId = me.Id, ProducerEpoch = me.Epoch, BaseSequence = 0, IsTransactional = true }).ToArray();
         Demand((await Requests.AppendAsync(b, new(Topic.Id, partition), batch, Acks.All, new TransactionClaim("writer", AddsPartition: true))).Error);
         return await b.Transactions.EndAsync("writer", me, commits, true, CancellationToken.None);
     });
@@ -116,7 +117,8 @@ internal sealed class SplitRun
             if (logs[split.Parent].Find(r => r.Offset >= split.SplitOffset && r.Number is { } number
                 && KeyPartitioner.PartitionOf(Model[number].KeyBytes, split.Partitions, Hash) == split.Child) is { Number: not null } stray)
             {
-                throw new InvariantException($"Partition {split.Parent} has a moved key at {stray.Offset}, after its split offset {split.SplitOffset}.");
+                throw new InvariantException(
+                    $"Partition {split.Parent} has a moved key at {stray.Offset}, after its split offset {split.SplitOffset}.");
             }
         }
     }
@@ -135,7 +137,8 @@ internal sealed class SplitRun
         {
             long from = offset;
             Fetched fetched = await AskAsync(async b => await Requests.FetchAsync(
-                b, new(Topic.Id, partition), from, 1 << 20, TimeSpan.Zero, consistency: ReadConsistency.Linearizable) is var read && Demand(read.Error)
+                b, new(Topic.Id, partition), from, 1 << 20, TimeSpan.Zero, consistency: ReadConsistency.Linearizable) is var read
+                    && Demand(read.Error)
                 ? read : null!);
             log.AddRange(KeyModel.Read(fetched, from, out offset));
             if (offset >= fetched.HighWatermark)
@@ -165,7 +168,8 @@ internal sealed class SplitRun
     {
         try
         {
-            await new SimConnection(_run.World.Network, _run.Kernel.World, _run.Random.Pick(_run.World.Servers)).CallAsync(ask, TimeSpan.FromSeconds(10));
+            await new SimConnection(_run.World.Network, _run.Kernel.World, _run.Random.Pick(_run.World.Servers)).CallAsync(
+                ask, TimeSpan.FromSeconds(10));
         }
         catch (Exception e) when (e is BrokerException or SimNetworkException)
         {

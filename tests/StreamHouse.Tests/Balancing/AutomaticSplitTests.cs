@@ -7,7 +7,9 @@ using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.Balancing;
 
-/// <summary>A unified server without <c>balance=load</c>. A partition becomes hot in its second interval, and is due twenty intervals later.</summary>
+/// <summary>
+/// A unified server without <c>balance=load</c>. A partition becomes hot in its second interval, and is due twenty intervals later.
+/// </summary>
 public sealed class AutomaticSplitTests : MeasuredServer
 {
     private const int IntervalsUntilDue = 22;

@@ -21,7 +21,8 @@ public abstract class SplitStoreContract : MetadataStoreContract
         long version = (await Store.ReadChangesAsync(0, Ct)).Version;
 
         (await Store.EndSplitsAsync(id, Id(2), [end], Ct)).AreStored.ShouldBe([false]);
-        EndedSplits refused = await Store.EndSplitsAsync(id, Me, [end with { Offset = 11 }, end with { Lease = new(lease.Partition, lease.Epoch + 1) }], Ct);
+        EndedSplits refused =
+            await Store.EndSplitsAsync(id, Me, [end with { Offset = 11 }, end with { Lease = new(lease.Partition, lease.Epoch + 1) }], Ct);
         refused.AreStored.ShouldBe([false, false]);
         refused.Topic.Splits!.IsSplitting.ShouldBeTrue();
         (await Store.EndSplitsAsync(id, Me, [end], Ct)).AreStored.ShouldBe([true]);
@@ -73,7 +74,8 @@ public abstract class SplitStoreContract : MetadataStoreContract
         (topic.Partitions, topic.Splits, topic.Config.Partitioner).ShouldBe((2, null, KeyHash.Murmur2));
     }
 
-    private static async Task RefusedAsync(Func<Task> call, string reason) => (await Should.ThrowAsync<BrokerException>(call)).Message.ShouldContain(reason);
+    private static async Task RefusedAsync(Func<Task> call, string reason) =>
+        (await Should.ThrowAsync<BrokerException>(call)).Message.ShouldContain(reason);
 
     private Task<int> JoinAsync(Guid incarnation, bool knowsSplits) => Store.RegisterSessionAsync(
         new Session(incarnation, $"{incarnation}", new Dictionary<string, string>()) { KnowsElasticity = knowsSplits }, TimeSpan.FromMinutes(1), Ct);

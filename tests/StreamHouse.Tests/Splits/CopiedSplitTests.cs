@@ -65,5 +65,6 @@ public sealed class CopiedSplitTests : SplitRig
     [InlineData("99999999999:1")]
     public void Facts_that_are_no_whole_splits_are_ignored(string offsets) => SourceSplits.Read(FactsOf(offsets), null, default).ShouldBeNull();
 
-    private static Dictionary<string, string> FactsOf(string offsets) => new() { [TopicConfig.PartitionerName] = "crc32", [LinkFacts.SplitOffsets] = offsets };
+    private static Dictionary<string, string> FactsOf(string offsets) =>
+        new() { [TopicConfig.PartitionerName] = "crc32", [LinkFacts.SplitOffsets] = offsets };
 }

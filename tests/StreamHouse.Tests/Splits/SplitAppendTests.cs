@@ -50,7 +50,8 @@ public sealed class SplitAppendTests : SplitRig
             List<int> refused = [];
             for (int home = 0; home < 12; home++)
             {
-                AppendResult result = await AppendAsync(partition, new RecordBatchOptions { Codec = codec }, null, KeyOf(partition, 12), KeyOf(home, 12));
+                AppendResult result =
+                    await AppendAsync(partition, new RecordBatchOptions { Codec = codec }, null, KeyOf(partition, 12), KeyOf(home, 12));
                 result.Error.ShouldBeOneOf(BrokerErrorCode.None, BrokerErrorCode.KeyMoved);
                 refused.AddRange(result.Error == BrokerErrorCode.None ? [] : [home]);
             }

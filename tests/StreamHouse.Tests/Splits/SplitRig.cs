@@ -40,7 +40,8 @@ public abstract class SplitRig : IAsyncLifetime
 
     /// <summary>The keys that a hash places in a partition.</summary>
     protected static IEnumerable<string> KeysOf(int partition, int partitions, KeyHash hash = KeyHash.Murmur2) =>
-        Enumerable.Range(0, 1000).Select(n => $"key{n}").Where(key => KeyPartitioner.PartitionOf(Encoding.UTF8.GetBytes(key), partitions, hash) == partition);
+        Enumerable.Range(0, 1000).Select(n => $"key{n}").Where(
+            key => KeyPartitioner.PartitionOf(Encoding.UTF8.GetBytes(key), partitions, hash) == partition);
 
     protected static string KeyOf(int partition, int partitions) => KeysOf(partition, partitions).First();
 
