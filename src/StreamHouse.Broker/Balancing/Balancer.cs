@@ -89,7 +89,7 @@ internal sealed class Balancer(
         BalanceStep step = choice.Step!;
         try
         {
-            await splits.SplitAsync(choice.Topic.Id, partitioner: null, dryRun: false, ct);
+            await splits.SplitOnceAsync(choice.Topic, ct);
             made(step.Action);
             Log.Split(logger, step.TopicName, step.Reason);
         }

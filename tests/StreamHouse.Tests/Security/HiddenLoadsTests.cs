@@ -99,6 +99,8 @@ public sealed class HiddenLoadsTests
 
         public ISplits Splits => this;
 
+        public Task<SplitPlan> SplitOnceAsync(TopicDescription topic, CancellationToken ct) => real.Splits!.SplitOnceAsync(topic, ct);
+
         public Task<SplitPlan> SplitAsync(TopicId topic, KeyHash? partitioner, bool dryRun, CancellationToken ct) =>
             real.Splits!.SplitAsync(topic, partitioner, dryRun, ct);
 

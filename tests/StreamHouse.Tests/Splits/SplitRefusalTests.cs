@@ -49,8 +49,10 @@ public sealed class SplitRefusalTests : SplitRig
     {
         await Rig.CreateTopicAsync();
         await AppendAsync(0, KeysOf(1, 2, KeyHash.Crc32).First());
+        TopicDescription before = Topic;
         await SplitAsync(KeyHash.Crc32);
 
+        (await Should.ThrowAsync<BrokerException>(() => Broker.Splits.SplitOnceAsync(before, Ct))).Message.ShouldEndWith("2 partitions by now.");
         await RefusedAsync(KeyHash.Murmur2, "Its earlier split used crc32");
         (await Broker.Splits.SplitAsync(Topic.Id, null, dryRun: true, Ct)).ShouldBe(new SplitPlan("t", 2, KeyHash.Crc32, 0, 0));
         Should.Throw<BrokerException>(() => Broker.TopicAdmin.CheckAddedPartitions(Topic.Id, 3)).Message.ShouldContain("only another split");
