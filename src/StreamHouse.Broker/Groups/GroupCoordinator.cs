@@ -151,7 +151,8 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
 
     /// <inheritdoc/>
     public ValueTask<BrokerErrorCode> HeartbeatAsync(string group, MemberIdentity member, CancellationToken ct) =>
-        new(GroupName.IsValid(group) ? With(group, BrokerErrorCode.UnknownMember, g => Reviewed(g).Heartbeat(member)) : BrokerErrorCode.InvalidGroupId);
+        new(GroupName.IsValid(group) ? With(group, BrokerErrorCode.UnknownMember, g => Reviewed(g).Heartbeat(member))
+            : BrokerErrorCode.InvalidGroupId);
 
     /// <inheritdoc/>
     public async Task<MemberHeartbeatResult> MemberHeartbeatAsync(MemberHeartbeat request, CancellationToken ct)

@@ -5,7 +5,7 @@ namespace StreamHouse.Broker.Splitting;
 
 internal static partial class Log
 {
-    [LoggerMessage(Level = LogLevel.Information, Message = "Topic {Topic} is being split from {Parents} into {Partitions} partitions, by {Partitioner}.")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "Topic {Topic} is split from {Parents} into {Partitions} partitions, by {Partitioner}.")]
     public static partial void SplitBegun(ILogger logger, string topic, int parents, int partitions, KeyHash partitioner);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "{Topic}/{Partition} has no moved keys from offset {Offset} on. Its child is open.")]

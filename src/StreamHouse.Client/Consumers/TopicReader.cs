@@ -270,7 +270,7 @@ internal sealed class TopicReader : IAsyncDisposable
         || _cursors.Frees(delivery.Partition, delivery.NextOffset);
 
     private StreamHouseException? FindUnknownSplit(Delivery delivery) => delivery.Ancestors?.Any(static a => a.SplitOffset < 0) == true
-        ? new(StreamHouseErrorCode.Overloaded, $"The server does not know yet where {_topic}/{delivery.Partition} has left its parent.", isRetriable: true)
+        ? new(StreamHouseErrorCode.Overloaded, $"The server lacks the split offset of {_topic}/{delivery.Partition}.", isRetriable: true)
         : null;
 
     // The records of a partition do not show that another one has recovered, but a heartbeat does.

@@ -55,7 +55,8 @@ public static class ConsumerProtocol
         {
             return assignment;
         }
-        byte[] kept = WriteAssignment([.. topics.Where(t => t.Partitions.Count > 0).Select(t => new TopicAssignment(default, t.Topic, t.Partitions))]);
+        byte[] kept =
+            WriteAssignment([.. topics.Where(t => t.Partitions.Count > 0).Select(t => new TopicAssignment(default, t.Topic, t.Partitions))]);
         return (byte[])[.. assignment.Span[..VersionBytes], .. kept.AsSpan(VersionBytes..^sizeof(int)), .. rest];
     }
 

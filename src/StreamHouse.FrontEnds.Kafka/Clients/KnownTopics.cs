@@ -16,7 +16,7 @@ internal sealed class KnownTopics
     public bool IsOutdated => _isOutdated;
 
     /// <summary>Notes a topic to which the client writes. It may have learnt the partitions elsewhere, so an earlier number stays.</summary>
-    /// <returns>False if the client must read the metadata first. That holds until the connection ends, so no batch overtakes a refused one.</returns>
+    /// <returns>False if the client must read the metadata first. That lasts, so no batch overtakes a refused one.</returns>
     public bool TryWrite(TopicDescription topic)
     {
         if (!ReferenceEquals(_last, topic))

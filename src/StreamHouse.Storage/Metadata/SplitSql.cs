@@ -39,7 +39,10 @@ internal static class SplitSql
         bool[] areHeld =
         [
             .. ends.Select(end => session.Scalar(
-                "SELECT 1 FROM partition_leases WHERE topic_id = @id AND partition = @parent AND epoch = @epoch AND holder = @me AND end_offset >= @end",
+                """
+                SELECT 1 FROM partition_leases
+                 WHERE topic_id = @id AND partition = @parent AND epoch = @epoch AND holder = @me AND end_offset >= @end
+                """,
                 ("@id", topic.Value), ("@parent", end.Lease.Partition.Partition), ("@epoch", end.Lease.Epoch), ("@me", holder),
                 ("@end", end.Offset)) is not null),
         ];
@@ -51,7 +54,10 @@ internal static class SplitSql
                 .Where(split => split.Partitions <= end.Partitions && !(split.SplitOffset <= end.Offset)).Select(split => (split, end.Offset))),
         ];
         session.ExecuteMany(
-            $"UPDATE splits SET split_offset = @end, opened_at = coalesce(opened_at, {session.Dialect.Now}) WHERE topic_id = @id AND partition = @child",
+            $"""
+            UPDATE splits SET split_offset = @end, opened_at = coalesce(opened_at, {session.Dialect.Now})
+             WHERE topic_id = @id AND partition = @child
+            """,
             changed, ["@end", "@id", "@child"], (one, values) => (values[0], values[1], values[2]) = (one.Offset, topic.Value, one.Split.Child));
 
         // Groups may have made their first commits during the split.
@@ -130,8 +136,8 @@ internal static class SplitSql
         {
             throw new BrokerException(
                 BrokerErrorCode.InvalidConfig,
-                $"The topic cannot be compacted while partition {parent} has records from before its split. Old values of moved keys would stay there. "
-                + "Trim those records, or wait until they expire.");
+                $"The topic cannot be compacted while partition {parent} has records from before its split. "
+                + "Old values of moved keys would stay there. Trim those records, or wait until they expire.");
         }
         return after.Partitioner == splits.Partitioner ? after : after.With(TopicConfig.PartitionerName, name);
     }
@@ -197,7 +203,8 @@ internal static class SplitSql
             INSERT INTO group_offsets (group_id, topic_id, partition, "offset", leader_epoch, committed_at)
             VALUES (@group, @id, @child, 0, -1, {session.Dialect.Now}) ON CONFLICT (group_id, topic_id, partition) DO NOTHING
             """,
-            [.. groups.Union(readers).Order(StringComparer.Ordinal).SelectMany(group => children.Order().Select(child => (Group: group, Child: child)))],
+            [.. groups.Union(readers).Order(StringComparer.Ordinal)
+                .SelectMany(group => children.Order().Select(child => (Group: group, Child: child)))],
             ["@group", "@id", "@child"], (one, values) => (values[0], values[1], values[2]) = (one.Group, topic.Value, one.Child));
     }
 

@@ -153,7 +153,8 @@ internal sealed class OrderedMember(SimWorld world, KeyModel model, string name,
     private async Task CommitAsync()
     {
         MemberIdentity me = Me;
-        OffsetCommit[] commits = [.. _owned.Where(p => p.Value?.Done != p.Value?.Committed).Select(p => new OffsetCommit(new(topic.Id, p.Key), p.Value!.Value.Done))];
+        OffsetCommit[] commits =
+            [.. _owned.Where(p => p.Value?.Done != p.Value?.Committed).Select(p => new OffsetCommit(new(topic.Id, p.Key), p.Value!.Value.Done))];
         if (commits.Length > 0
             && (await Link.Connection.CallAsync(b => b.Groups.CommitOffsetsAsync(group, me, commits, CancellationToken.None), Timeout))
             .All(error => error == BrokerErrorCode.None))

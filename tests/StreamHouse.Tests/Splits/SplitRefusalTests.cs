@@ -22,7 +22,8 @@ public sealed class SplitRefusalTests : SplitRig
     public void Mirrors_and_active_active_topics_are_not_split()
     {
         TopicDescription plain = new(default, "t", 1, Durability.Local, TopicConfig.Default, default);
-        KeyValuePair<string, string>[] merged = [new("streamhouse.merge", "lww"), new("streamhouse.regions", "a,b"), new("cleanup.policy", "compact")];
+        KeyValuePair<string, string>[] merged =
+            [new("streamhouse.merge", "lww"), new("streamhouse.regions", "a,b"), new("cleanup.policy", "compact")];
 
         SplitRules.FindObstacle(plain, null, isMirror: false).ShouldBeNull();
         SplitRules.FindObstacle(plain, null, isMirror: true).ShouldStartWith("It is a mirror");
