@@ -75,7 +75,7 @@ public sealed class NewTopicTests : IAsyncLifetime
             await _first.TopicAdmin.AddPartitionsAsync(topic.Id, index + 2, Ct);
 
             // The server leads nothing, so it refuses. But it must not take the partition for unknown.
-            await read(index + 1).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await read(index + 1).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             _second.Broker.Topics.Find("t")!.Partitions.ShouldBe(index + 2);
         }
     }

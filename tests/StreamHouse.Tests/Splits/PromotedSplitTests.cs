@@ -3,7 +3,6 @@ using StreamHouse.Broker.Links;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
-using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
 using StreamHouse.Tests.Engine;
 
