@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Replicas;
 using StreamHouse.Contracts.Cluster;
@@ -129,7 +130,8 @@ internal sealed class ReliefPlan(LoadPicture picture)
         from load in leader.Report.Busiest
         where !_taken.Contains(load.Partition)
         let row = _view.FindLease(load.Partition)
-        where row is { PreferredAgent: null } && (row.Replicas?.IsSettled() ?? _view.Topics[row.Partition.Topic].Durability == Durability.Object)
+        where row is { PreferredAgent: null }
+            && (row.Replicas?.IsSettled() ?? DurabilityRules.Of(_view.Topics[row.Partition.Topic].Durability).CanMove)
         select (row, load.BytesPerSecond);
 
     private void Count(Move move, int times)
