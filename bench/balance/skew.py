@@ -41,7 +41,7 @@ class Load:
         text = response.read()
 
         # A partition that has just moved misses one round of records.
-        if response.status >= 300 and not (agent and response.status in (421, 503)):
+        if response.status >= 300 and not (agent and response.status in (421, 503, 504)):
             sys.exit(f"{path}: {response.status} {text.decode()}")
         return json.loads(text or "{}")
 
