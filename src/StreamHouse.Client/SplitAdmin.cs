@@ -1,3 +1,4 @@
+using StreamHouse.Client.Administration;
 using StreamHouse.Client.Topics;
 using StreamHouse.Records.Partitioning;
 using StreamHouse.Rpc.V1;
@@ -36,6 +37,7 @@ public sealed class SplitAdmin
     /// <param name="split">The result of <see cref="StartAsync"/>.</param>
     /// <param name="waiting">Gets the number of open children at first, and whenever it changes before the end.</param>
     /// <param name="ct">Cancels the wait, but not the split. The wait has no timeout.</param>
+    /// <exception cref="StreamHouseException"><see cref="StreamHouseErrorCode.UnknownTopic"/>: the topic was deleted.</exception>
     public async Task<TopicInfo> WaitAsync(SplitPlanInfo split, Action<int>? waiting = null, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(split);
@@ -43,6 +45,11 @@ public sealed class SplitAdmin
         {
             // The server that responds may not know the split yet, or may already know the next one.
             TopicInfo topic = (await _admin.GetTopicAsync(split.Topic, ct)).Topic;
+            if (split.TopicId is { } id && id != topic.Id)
+            {
+                throw new StreamHouseException(
+                    StreamHouseErrorCode.UnknownTopic, $"Topic '{split.Topic}' was deleted during its split. Another topic has its name now.");
+            }
             int open = topic.Partitions == split.Partitions ? SplitProgress.Of(topic)?.OpenChildren ?? 0 : 0;
             if (open == split.PartitionsBefore || topic.Partitions > split.Partitions)
             {
@@ -66,6 +73,9 @@ public sealed class SplitAdmin
         SplitTopicResponse plan = await _caller.CallAsync(ElasticityService.SplitTopic, request, isRepeatable: dryRun, ct);
         KeyHash chosen = KeyPartitioner.FindHash(plan.Partitioner)
             ?? throw new StreamHouseException(StreamHouseErrorCode.Protocol, $"The server has chosen the unknown partitioner '{plan.Partitioner}'.");
-        return new SplitPlanInfo(topic, plan.PartitionsBefore, chosen, plan.SampledKeys, plan.MovedKeys);
+        return new SplitPlanInfo(topic, plan.PartitionsBefore, chosen, plan.SampledKeys, plan.MovedKeys)
+        {
+            TopicId = Conversions.ToGuid(plan.TopicId),
+        };
     }
 }

@@ -12,6 +12,8 @@ public sealed record SplitPlanInfo(string Topic, int PartitionsBefore, KeyHash P
 {
     /// <summary>The number of partitions after the split.</summary>
     public int Partitions => 2 * PartitionsBefore;
+
+    internal Guid? TopicId { get; init; }
 }
 
 /// <summary>A partition that a split has added. A group gets it after it has read the older records of its keys.</summary>

@@ -90,6 +90,10 @@ internal static class ProduceCommand
                 OnDelivery = summary.Add,
             };
             TopicLimits limits = await TopicLimits.TryReadAsync(client.Admin, parse.GetValue(topic)!, ct);
+            if (limits.SplitPartitioner is { } fixedName && options.Partitioner is { } named && SplitTexts.NameOf(named) != fixedName)
+            {
+                throw new CommandException(ExitCode.Usage, $"Topic '{parse.GetValue(topic)}' was split by {fixedName}.", "Leave out --partitioner.");
+            }
             await using RecordImport import = new(client, parse.GetValue(topic)!, limits, options) { KeepsPartitions = parse.GetValue(keep) };
             InputLines lines = new(parse.GetValue(input), splitter, ParseHeaders(parse.GetValue(headers)!), parse.GetValue(partition), terminal.Error)
             {

@@ -69,7 +69,7 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
         StreamHouseErrorCode.TopicReadOnly => "Write to the cluster where the topic is writable, or see 'streamctl mirror promote --help'.",
         StreamHouseErrorCode.UnknownMirror when !failure.Message.Contains("mirror status", StringComparison.Ordinal) =>
             "List the links and the mirrors with 'streamctl mirror status'.",
-        StreamHouseErrorCode.KeyMoved => "The topic was split. Name neither a partition nor a partitioner, so that the key finds its partition.",
+        StreamHouseErrorCode.KeyMoved => "Leave out --partition, --partitioner and --keep-partitions.",
         StreamHouseErrorCode.LinkFailed => "Check the other cluster, and this server's settings Links:NAME. Then try again.",
         StreamHouseErrorCode.GroupNotFound => "List the groups with 'streamctl group list'.",
         StreamHouseErrorCode.GroupNotEmpty => "Stop the group's members first.",

@@ -136,5 +136,5 @@ internal static class Conversions
         }
     }
 
-    private static Guid ToGuid(ByteString bytes) => bytes.Length == 16 ? new Guid(bytes.Span, bigEndian: true) : Guid.Empty;
+    public static Guid ToGuid(ByteString bytes) => bytes.Length == 16 ? new Guid(bytes.Span, bigEndian: true) : Guid.Empty;
 }

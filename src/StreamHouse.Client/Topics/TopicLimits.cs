@@ -11,6 +11,9 @@ internal sealed class TopicLimits(IReadOnlyDictionary<string, string> settings)
     /// <summary>Null if the topic could not be read.</summary>
     public int? Partitions { get; private init; }
 
+    /// <summary>The name of the partitioner that a split has fixed. Null if the topic was never split.</summary>
+    public string? SplitPartitioner { get; private init; }
+
     public bool Compacts { get; } = Has(settings, "compact");
 
     /// <summary>Whether compaction deletes records now. A topic needs keys also while its cleanup is paused.</summary>
@@ -37,7 +40,11 @@ internal sealed class TopicLimits(IReadOnlyDictionary<string, string> settings)
         try
         {
             TopicDetails found = await admin.GetTopicAsync(topic, ct).WaitAsync(TimeSpan.FromSeconds(5), ct);
-            return new TopicLimits(found.EffectiveConfig) { Partitions = found.Topic.Partitions };
+            return new TopicLimits(found.EffectiveConfig)
+            {
+                Partitions = found.Topic.Partitions,
+                SplitPartitioner = found.Topic.Children.Count > 0 ? found.EffectiveConfig.GetValueOrDefault("streamhouse.partitioner") : null,
+            };
         }
         catch (Exception e) when (e is StreamHouseException { Code: not StreamHouseErrorCode.Unauthenticated } or TimeoutException)
         {

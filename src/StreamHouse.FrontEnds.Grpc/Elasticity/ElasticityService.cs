@@ -19,14 +19,16 @@ internal sealed class ElasticityService(IBroker broker) : Rpc.V1.ElasticityServi
 
     public override async Task<SplitTopicResponse> SplitTopic(SplitTopicRequest request, ServerCallContext context)
     {
+        TopicDescription topic = await broker.RequireAsync(request.Topic);
         SplitPlan plan = await For(context).Splits.SplitAsync(
-            await broker.RequireAsync(request.Topic), request.HasPartitioner ? request.Partitioner : null, request.DryRun, context.CancellationToken);
+            topic, request.HasPartitioner ? request.Partitioner : null, request.DryRun, context.CancellationToken);
         return new SplitTopicResponse
         {
             PartitionsBefore = plan.PartitionsBefore,
             Partitioner = plan.Partitioner.Name(),
             SampledKeys = plan.SampledKeys,
             MovedKeys = plan.MovedKeys,
+            TopicId = TopicLookup.BytesOf(topic.Id),
         };
     }
 

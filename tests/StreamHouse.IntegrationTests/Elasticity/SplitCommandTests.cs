@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using StreamHouse.Cli;
 using StreamHouse.Cli.Shell;
+using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Regions;
 using StreamHouse.Records.Partitioning;
 using StreamHouse.Tests.Clusters;
@@ -57,7 +58,25 @@ public sealed class SplitCommandTests
         (await server.RunAsync("consume orders --group audit -o raw")).Lines.Length.ShouldBe(3 * Keys.Length);
         (await server.SendAsync($"POST /v1/topics/orders/records?partitioner=murmur2 {BodyOf(Keys)}", HttpStatusCode.BadRequest))
             .GetProperty("detail").GetString().ShouldNotBeNull().ShouldContain("was split by crc32");
-        await server.RunAsync($"produce orders --partition 1 --key {third[0]} misplaced", 1, "orders");
+        await server.RunAsync($"produce orders --partition 1 --key {third[0]} misplaced", 1, "orders", "Leave out --partition");
+        await server.RunAsync("produce orders --partitioner murmur2 --key any misplaced", 2, "was split by crc32");
+        await server.RunAsync("produce orders --partitioner crc32 --key any placed");
+    }
+
+    [Fact]
+    public async Task Wait_for_a_split_fails_when_another_topic_has_taken_the_name()
+    {
+        await using Region server = new("east");
+        await server.StartAsync(SlowSplits);
+        await server.RunAsync("topic create orders --partitions 2");
+        SplitPlanInfo split = await server.Client.Splits.StartAsync("orders", KeyHash.Crc32, Ct);
+        await server.RunAsync("topic delete orders --yes");
+        await server.RunAsync("topic create orders --partitions 8");
+
+        StreamHouseException error = await Should.ThrowAsync<StreamHouseException>(() => server.Client.Splits.WaitAsync(split, ct: Ct));
+
+        error.Code.ShouldBe(StreamHouseErrorCode.UnknownTopic);
+        error.Message.ShouldContain("was deleted during its split");
     }
 
     [Fact]
