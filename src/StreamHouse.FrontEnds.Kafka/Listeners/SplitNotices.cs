@@ -42,7 +42,8 @@ internal sealed class SplitNotices(ITopicCatalog topics, TimeProvider clock)
         foreach (KafkaConnection connection in table.Connections)
         {
             KafkaClient client = connection.Client;
-            if ((client.Topics.IsOutdated && !(client.Software?.Librdkafka < RefreshingLibrdkafka)) || client.Topics.LackAny(recent, hasNews))
+            bool keepsMetadata = client.Software?.Librdkafka is { } release && release < RefreshingLibrdkafka;
+            if ((client.Topics.IsOutdated && !keepsMetadata) || client.Topics.LackAny(recent, hasNews))
             {
                 connection.End();
             }
