@@ -15,4 +15,7 @@ public sealed class SplitScenarioTests
             SharedRuns.ShouldHold(scenario, seed);
         }
     }
+
+    [Fact]
+    public void A_server_that_stops_while_it_samples_keys_refuses_the_split() => SharedRuns.ShouldHold("splits", 350308);
 }
