@@ -203,6 +203,21 @@ public enum StreamHouseErrorCode
     /// <summary>A split has moved the record's key out of the partition that was chosen for it. Nothing was written.</summary>
     KeyMoved = 65,
 
+    /// <summary>The user lacks a right on a subject of the schema registry.</summary>
+    SubjectNotAuthorized = 66,
+
+    /// <summary>The schema registry has no such subject, version or id.</summary>
+    SchemaNotFound = 67,
+
+    /// <summary>A schema does not parse, is too large, or refers to a version that does not exist.</summary>
+    InvalidSchema = 68,
+
+    /// <summary>A schema breaks its subject's compatibility level.</summary>
+    IncompatibleSchema = 69,
+
+    /// <summary>The registry's mode, a reference, a limit or an id that is taken forbids the change.</summary>
+    SchemaChangeRefused = 70,
+
     /// <summary>The server is unreachable, or the connection broke. The outcome of a request in flight is unknown.</summary>
     Unavailable = 100,
 

@@ -202,6 +202,21 @@ public enum BrokerErrorCode
 
     /// <summary>A split has moved a key of the batch to another partition. Nothing was written. Kafka's 87.</summary>
     KeyMoved,
+
+    /// <summary>The user lacks a right on a subject of the schema registry.</summary>
+    SubjectNotAuthorized,
+
+    /// <summary>The schema registry has no such subject, version or id.</summary>
+    SchemaNotFound,
+
+    /// <summary>A schema does not parse, is too large, or refers to a version that does not exist.</summary>
+    InvalidSchema,
+
+    /// <summary>A schema breaks its subject's compatibility level.</summary>
+    IncompatibleSchema,
+
+    /// <summary>The registry's mode, a reference, a limit or an id that is taken forbids the change.</summary>
+    SchemaChangeRefused,
 }
 
 /// <summary>Properties of error codes that are the same for every front end.</summary>
@@ -230,7 +245,9 @@ public static class BrokerErrorCodes
             or BrokerErrorCode.UnknownUser or BrokerErrorCode.UserAlreadyExists or BrokerErrorCode.InvalidTransactionState
             or BrokerErrorCode.InvalidReplicationFactor or BrokerErrorCode.InvalidReplicaAssignment or BrokerErrorCode.NoMoveInProgress
             or BrokerErrorCode.ElectionNotNeeded or BrokerErrorCode.PreferredLeaderUnavailable or BrokerErrorCode.NoCheckpoint
-            or BrokerErrorCode.TopicReadOnly or BrokerErrorCode.UnknownMirror or BrokerErrorCode.KeyMoved => false,
+            or BrokerErrorCode.TopicReadOnly or BrokerErrorCode.UnknownMirror or BrokerErrorCode.KeyMoved
+            or BrokerErrorCode.SubjectNotAuthorized or BrokerErrorCode.SchemaNotFound or BrokerErrorCode.InvalidSchema
+            or BrokerErrorCode.IncompatibleSchema or BrokerErrorCode.SchemaChangeRefused => false,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),
     };
 }

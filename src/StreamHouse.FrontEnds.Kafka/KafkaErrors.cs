@@ -68,6 +68,9 @@ internal static class KafkaErrors
         BrokerErrorCode.PreferredLeaderUnavailable => KafkaErrorCode.PreferredLeaderNotAvailable,
         BrokerErrorCode.NoCheckpoint or BrokerErrorCode.UnknownMirror => KafkaErrorCode.ResourceNotFound,
         BrokerErrorCode.TopicReadOnly => KafkaErrorCode.PolicyViolation,
+        BrokerErrorCode.SubjectNotAuthorized => KafkaErrorCode.ClusterAuthorizationFailed,
+        BrokerErrorCode.SchemaNotFound or BrokerErrorCode.InvalidSchema or BrokerErrorCode.IncompatibleSchema
+            or BrokerErrorCode.SchemaChangeRefused => KafkaErrorCode.InvalidRequest,
         BrokerErrorCode.KeyMoved => KafkaErrorCode.InvalidRecord,
         BrokerErrorCode.LinkFailed => KafkaErrorCode.RequestTimedOut,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),

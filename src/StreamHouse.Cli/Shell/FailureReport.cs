@@ -37,6 +37,10 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
         StreamHouseErrorCode.UnknownMirror => Shell.ExitCode.NotFound,
 
         // The code for an unreachable server would tell a script that this cluster is down, not the source.
+        StreamHouseErrorCode.SubjectNotAuthorized => Shell.ExitCode.NotAllowed,
+        StreamHouseErrorCode.SchemaNotFound => Shell.ExitCode.NotFound,
+        StreamHouseErrorCode.InvalidSchema or StreamHouseErrorCode.IncompatibleSchema
+            or StreamHouseErrorCode.SchemaChangeRefused => Shell.ExitCode.Failure,
         StreamHouseErrorCode.LinkFailed or StreamHouseErrorCode.TopicReadOnly or StreamHouseErrorCode.KeyMoved => Shell.ExitCode.Failure,
         StreamHouseErrorCode.Unavailable or StreamHouseErrorCode.ShuttingDown => Shell.ExitCode.Unreachable,
         StreamHouseErrorCode.CorruptBatch or StreamHouseErrorCode.DataDamaged => Shell.ExitCode.Damaged,

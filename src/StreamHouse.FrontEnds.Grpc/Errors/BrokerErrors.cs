@@ -35,6 +35,10 @@ internal static class BrokerErrors
         BrokerErrorCode.NoMoveInProgress or BrokerErrorCode.ElectionNotNeeded
             or BrokerErrorCode.PreferredLeaderUnavailable => StatusCode.FailedPrecondition,
         BrokerErrorCode.NotEnoughReplicas => StatusCode.Unavailable,
+        BrokerErrorCode.SubjectNotAuthorized => StatusCode.PermissionDenied,
+        BrokerErrorCode.SchemaNotFound => StatusCode.NotFound,
+        BrokerErrorCode.InvalidSchema => StatusCode.InvalidArgument,
+        BrokerErrorCode.IncompatibleSchema or BrokerErrorCode.SchemaChangeRefused => StatusCode.FailedPrecondition,
         BrokerErrorCode.TopicReadOnly or BrokerErrorCode.KeyMoved => StatusCode.FailedPrecondition,
         BrokerErrorCode.UnknownMirror => StatusCode.NotFound,
         BrokerErrorCode.LinkFailed => StatusCode.Unavailable,

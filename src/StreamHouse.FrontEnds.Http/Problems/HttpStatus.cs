@@ -28,6 +28,10 @@ internal static class HttpStatus
         BrokerErrorCode.NoMoveInProgress or BrokerErrorCode.ElectionNotNeeded
             or BrokerErrorCode.PreferredLeaderUnavailable => StatusCodes.Status409Conflict,
         BrokerErrorCode.NotEnoughReplicas => StatusCodes.Status503ServiceUnavailable,
+        BrokerErrorCode.SubjectNotAuthorized => StatusCodes.Status403Forbidden,
+        BrokerErrorCode.SchemaNotFound => StatusCodes.Status404NotFound,
+        BrokerErrorCode.InvalidSchema => StatusCodes.Status400BadRequest,
+        BrokerErrorCode.IncompatibleSchema or BrokerErrorCode.SchemaChangeRefused => StatusCodes.Status409Conflict,
         BrokerErrorCode.TopicReadOnly or BrokerErrorCode.KeyMoved => StatusCodes.Status409Conflict,
         BrokerErrorCode.UnknownMirror => StatusCodes.Status404NotFound,
         BrokerErrorCode.LinkFailed => StatusCodes.Status503ServiceUnavailable,

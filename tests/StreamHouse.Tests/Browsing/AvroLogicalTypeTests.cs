@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
+using StreamHouse.Schemas.Avro;
 using StreamHouse.Services.Browsing.Decoding;
 
 namespace StreamHouse.Tests.Browsing;

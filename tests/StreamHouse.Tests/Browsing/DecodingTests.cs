@@ -5,6 +5,9 @@ using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using MessagePack;
 using StreamHouse.Client;
+using StreamHouse.Schemas.Avro;
+using StreamHouse.Schemas.Model;
+using StreamHouse.Schemas.Protobuf;
 using StreamHouse.Services.Browsing.Decoding;
 using static StreamHouse.Tests.Browsing.BrowsingRig;
 

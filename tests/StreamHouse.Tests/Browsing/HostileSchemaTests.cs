@@ -1,4 +1,6 @@
 using System.Text;
+using StreamHouse.Schemas.Avro;
+using StreamHouse.Schemas.Protobuf;
 using StreamHouse.Services.Browsing.Decoding;
 
 namespace StreamHouse.Tests.Browsing;

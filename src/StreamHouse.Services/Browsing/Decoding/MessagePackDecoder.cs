@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
 using MessagePack;
+using StreamHouse.Schemas.Model;
 
 namespace StreamHouse.Services.Browsing.Decoding;
 

@@ -1,5 +1,6 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using StreamHouse.Schemas.Model;
 
 namespace StreamHouse.Services.Browsing.Decoding;
 

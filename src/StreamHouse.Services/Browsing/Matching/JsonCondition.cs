@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using StreamHouse.Services.Browsing.Decoding;
+using StreamHouse.Schemas.Model;
 
 namespace StreamHouse.Services.Browsing.Matching;
 

@@ -1,7 +1,9 @@
 using System.Runtime.CompilerServices;
 using StreamHouse.PlainText;
 using StreamHouse.Rpc.V1;
-using StreamHouse.Services.Browsing.Decoding;
+using StreamHouse.Schemas.Avro;
+using StreamHouse.Schemas.Model;
+using StreamHouse.Schemas.Protobuf;
 using StreamHouse.Services.Security.Rules;
 
 namespace StreamHouse.Services.Browsing.Showing;

@@ -3,6 +3,7 @@ using System.Text.Unicode;
 using Google.Protobuf;
 using StreamHouse.Records;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Schemas.Model;
 using StreamHouse.Services.Browsing.Decoding;
 using Record = StreamHouse.Records.Record;
 

@@ -14,6 +14,9 @@ internal enum ResourceType : sbyte
     TransactionalId,
     DelegationToken,
     User,
+
+    /// <summary>A subject of the schema registry. Kafka has no such type, so its protocol does not show these ACLs.</summary>
+    Subject = 64,
 }
 
 /// <summary>How a name selects resources, with Kafka's numbers.</summary>

@@ -77,12 +77,24 @@ internal sealed record Right(ResourceType Type, AclOperation Operation, AclOpera
     /// <summary>Getting a producer id. The right to write to any topic is enough too.</summary>
     public static Right GetProducerId { get; } = new(ResourceType.Cluster, AclOperation.IdempotentWrite);
 
+    /// <summary>Seeing the subject, and reading and comparing its schemas.</summary>
+    public static Right ReadSubject { get; } = new(ResourceType.Subject, AclOperation.Describe);
+
+    /// <summary>Registering versions of the subject.</summary>
+    public static Right WriteSubject { get; } = new(ResourceType.Subject, AclOperation.Write);
+
+    public static Right DeleteSubject { get; } = new(ResourceType.Subject, AclOperation.Delete);
+
+    /// <summary>Changing the subject's compatibility level and mode.</summary>
+    public static Right AlterSubjectSettings { get; } = new(ResourceType.Subject, AclOperation.AlterConfigs);
+
     /// <summary>The error of a client that lacks the right.</summary>
     public BrokerErrorCode Refusal => Type switch
     {
         ResourceType.Topic => BrokerErrorCode.TopicNotAuthorized,
         ResourceType.Group => BrokerErrorCode.GroupNotAuthorized,
         ResourceType.TransactionalId => BrokerErrorCode.TransactionalIdNotAuthorized,
+        ResourceType.Subject => BrokerErrorCode.SubjectNotAuthorized,
         _ => BrokerErrorCode.ClusterNotAuthorized,
     };
 }

@@ -4,8 +4,9 @@ using System.Text;
 using System.Text.Json;
 using Avro;
 using Avro.IO;
+using StreamHouse.Schemas.Model;
 
-namespace StreamHouse.Services.Browsing.Decoding;
+namespace StreamHouse.Schemas.Avro;
 
 /// <summary>Turns Avro's binary encoding into plain JSON. A union is shown as its value, without the name of its branch.</summary>
 internal sealed class AvroDecoder(Schema root) : IValueDecoder

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace StreamHouse.Services.Browsing.Decoding;
+namespace StreamHouse.Schemas.Protobuf;
 
 /// <summary>Prepares the text of an uploaded .proto file for the parser, which has no limits of its own.</summary>
 internal static partial class ProtoText

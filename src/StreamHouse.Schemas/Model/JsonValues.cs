@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 
-namespace StreamHouse.Services.Browsing.Decoding;
+namespace StreamHouse.Schemas.Model;
 
 /// <summary>Recognizes JSON, and converts numbers and strings for it.</summary>
 internal static class JsonValues

@@ -2,8 +2,9 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using Avro;
+using StreamHouse.Schemas.Model;
 
-namespace StreamHouse.Services.Browsing.Decoding;
+namespace StreamHouse.Schemas.Avro;
 
 /// <summary>
 /// Hides logical types from Avro's parser, which refuses some valid ones, such as a <c>uuid</c> of type <c>fixed</c>. It also refuses invalid ones,

@@ -3,10 +3,11 @@ extern alias ProtoParser;
 using System.Globalization;
 using System.Text.Json;
 using Google.Protobuf;
+using StreamHouse.Schemas.Model;
 using Field = ProtoParser::Google.Protobuf.Reflection.FieldDescriptorProto;
 using FieldType = ProtoParser::Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
-namespace StreamHouse.Services.Browsing.Decoding;
+namespace StreamHouse.Schemas.Protobuf;
 
 /// <summary>Turns Protobuf into JSON, with the field names of the .proto file. Fields that a value does not contain are left out.</summary>
 internal sealed class ProtobufDecoder(ProtoFile file, ProtoMessage? named) : IValueDecoder

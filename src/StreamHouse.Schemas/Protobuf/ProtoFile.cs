@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 using ProtoParser::Google.Protobuf.Reflection;
 using FieldType = ProtoParser::Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
-namespace StreamHouse.Services.Browsing.Decoding;
+namespace StreamHouse.Schemas.Protobuf;
 
 /// <summary>The types of an uploaded .proto file. It can import Google's well-known types, but no file of the server.</summary>
 internal sealed partial class ProtoFile

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace StreamHouse.Services.Browsing.Decoding;
+namespace StreamHouse.Schemas.Model;
 
 /// <summary>
 /// Turns values into JSON. Thread-safe. The libraries' own deserializers allocate whatever a length field asks for, so the decoders use only their

@@ -1,0 +1,9 @@
+namespace StreamHouse.Schemas.Model;
+
+/// <summary>The language of a schema.</summary>
+internal enum SchemaFormat
+{
+    Avro,
+    Protobuf,
+    Json,
+}
