@@ -54,8 +54,14 @@ public sealed class BrowsedRecord
     /// <summary>The key, or null.</summary>
     public ReadOnlyMemory<byte>? Key => _shown.HasKey ? _shown.Key.Memory : default(ReadOnlyMemory<byte>?);
 
-    /// <summary>A binary key as text, if it is a big-endian number, a UUID or MessagePack. Otherwise null.</summary>
+    /// <summary>A binary key as text, if it is a big-endian number, a UUID or MessagePack, or names a registered schema. Otherwise null.</summary>
     public string? DecodedKey => _shown.DecodedKey.Length > 0 ? _shown.DecodedKey : null;
+
+    /// <summary>The id of the registered schema by which <see cref="DecodedKey"/> was decoded, or null.</summary>
+    public int? KeySchemaId => _shown.KeySchemaId != 0 ? _shown.KeySchemaId : null;
+
+    /// <summary>The id of the registered schema by which <see cref="Value"/> was decoded, or null.</summary>
+    public int? ValueSchemaId => _shown.ValueSchemaId != 0 ? _shown.ValueSchemaId : null;
 
     /// <summary>The value, or null.</summary>
     public ReadOnlyMemory<byte>? Value => _shown.HasValue ? _shown.Value.Memory : default(ReadOnlyMemory<byte>?);

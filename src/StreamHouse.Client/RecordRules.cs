@@ -8,6 +8,9 @@ public enum SchemaType
 
     /// <summary>A .proto file.</summary>
     Protobuf,
+
+    /// <summary>A JSON Schema. Only the registry takes it, not a <see cref="RecordSchema"/>.</summary>
+    Json,
 }
 
 /// <summary>The schema by which the values of a topic are shown. The server does not check produced records against it.</summary>

@@ -61,6 +61,7 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
         Mirrors = new MirrorAdmin(caller, clock);
         Loads = new LoadAdmin(caller);
         Splits = new SplitAdmin(caller, Admin, clock);
+        Schemas = new SchemaAdmin(caller);
         Partitions = new PartitionReader(caller);
     }
 
@@ -99,6 +100,9 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
 
     /// <summary>Splits topics.</summary>
     public SplitAdmin Splits { get; }
+
+    /// <summary>Reads and changes the schema registry.</summary>
+    public SchemaAdmin Schemas { get; }
 
     /// <summary>Reads a partition once, with a chosen consistency.</summary>
     public PartitionReader Partitions { get; }

@@ -35,12 +35,12 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
         StreamHouseErrorCode.Unauthenticated or StreamHouseErrorCode.TopicNotAuthorized or StreamHouseErrorCode.GroupNotAuthorized
             or StreamHouseErrorCode.ClusterNotAuthorized or StreamHouseErrorCode.TransactionalIdNotAuthorized => Shell.ExitCode.NotAllowed,
         StreamHouseErrorCode.UnknownMirror => Shell.ExitCode.NotFound,
-
-        // The code for an unreachable server would tell a script that this cluster is down, not the source.
         StreamHouseErrorCode.SubjectNotAuthorized => Shell.ExitCode.NotAllowed,
         StreamHouseErrorCode.SchemaNotFound => Shell.ExitCode.NotFound,
         StreamHouseErrorCode.InvalidSchema or StreamHouseErrorCode.IncompatibleSchema
             or StreamHouseErrorCode.SchemaChangeRefused => Shell.ExitCode.Failure,
+
+        // The code for an unreachable server would tell a script that this cluster is down, not the source.
         StreamHouseErrorCode.LinkFailed or StreamHouseErrorCode.TopicReadOnly or StreamHouseErrorCode.KeyMoved => Shell.ExitCode.Failure,
         StreamHouseErrorCode.Unavailable or StreamHouseErrorCode.ShuttingDown => Shell.ExitCode.Unreachable,
         StreamHouseErrorCode.CorruptBatch or StreamHouseErrorCode.DataDamaged => Shell.ExitCode.Damaged,
@@ -81,6 +81,9 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
         StreamHouseErrorCode.Unauthenticated => "Log in with --user or --token-file, or store a login with 'streamctl context add'.",
         StreamHouseErrorCode.TopicNotAuthorized or StreamHouseErrorCode.GroupNotAuthorized or StreamHouseErrorCode.ClusterNotAuthorized =>
             "An administrator can give rights with 'streamctl acl add'.",
+        StreamHouseErrorCode.SubjectNotAuthorized => "An administrator can give rights with 'streamctl acl add --subject'.",
+        StreamHouseErrorCode.SchemaNotFound => "List the subjects with 'streamctl schema list', or versions with 'streamctl schema list SUBJECT'.",
+        StreamHouseErrorCode.IncompatibleSchema => "'streamctl schema check' lists all faults. 'streamctl schema config' changes the level.",
         StreamHouseErrorCode.QuotaExceeded => "An administrator can change quotas with 'streamctl quota set'.",
         StreamHouseErrorCode.UnknownUser => "List the users with 'streamctl user list'.",
         StreamHouseErrorCode.UserAlreadyExists => "Change the password with 'streamctl user passwd'.",
