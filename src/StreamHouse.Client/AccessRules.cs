@@ -53,6 +53,9 @@ public enum AccessResource
 
     /// <summary>Kafka's tools can store this kind. It has no effect.</summary>
     User,
+
+    /// <summary>A subject of the schema registry. Kafka's tools do not see these rules.</summary>
+    Subject = 64,
 }
 
 /// <summary>What a rule allows or denies. The guide to security lists what each request needs.</summary>
@@ -64,19 +67,19 @@ public enum AccessOperation
     /// <summary>Consuming a topic, or being a member of a group. Implies <see cref="Describe"/>.</summary>
     Read,
 
-    /// <summary>Producing. Implies <see cref="Describe"/>.</summary>
+    /// <summary>Producing, or registering schemas. Implies <see cref="Describe"/>.</summary>
     Write,
 
     /// <summary>Creating topics.</summary>
     Create,
 
-    /// <summary>Deleting topics, records, groups or offsets. Implies <see cref="Describe"/>.</summary>
+    /// <summary>Deleting topics, records, groups, offsets or subjects. Implies <see cref="Describe"/>.</summary>
     Delete,
 
     /// <summary>Adding partitions. On the cluster: changing users, ACLs and leaders. Implies <see cref="Describe"/>.</summary>
     Alter,
 
-    /// <summary>Seeing the resource.</summary>
+    /// <summary>Seeing the resource. On a subject: also reading its schemas.</summary>
     Describe,
 
     /// <summary>Downloading objects, which contain the records of any topic.</summary>

@@ -14,7 +14,7 @@ internal static class AclCommands
         Enum.GetValues<AccessOperation>().Where(o => o <= AccessOperation.IdempotentWrite).ToDictionary(o => NameOf(o));
 
     public static Command Build(GlobalOptions globals, Terminal terminal) =>
-        new HelpfulCommand("acl", "Allows and denies operations on topics, groups and the cluster")
+        new HelpfulCommand("acl", "Allows and denies operations on topics, groups, subjects and the cluster")
         {
             Change(globals, "add", "Adds ACLs", (security, rules, ct) => AddAsync(terminal, security, rules, ct)),
             List(globals, terminal),
@@ -32,6 +32,8 @@ internal static class AclCommands
         Option<string[]> topics = new("--topic") { Description = "A topic, or * for all. Can be repeated", HelpName = "TOPIC" };
         Option<string[]> groups = new("--group") { Description = "A consumer group, or * for all. Can be repeated", HelpName = "GROUP" };
         Option<string[]> transactions = new("--transactional-id") { Description = "A transactional id. Can be repeated", HelpName = "ID" };
+        Option<string[]> subjects =
+            new("--subject") { Description = "A subject of the schema registry, or * for all. Can be repeated", HelpName = "SUBJECT" };
         Option<bool> cluster = new("--cluster") { Description = "The cluster" };
         Option<bool> prefix = new("--prefix") { Description = "Apply to all names that begin with the given ones" };
         Option<string> host =
@@ -41,9 +43,10 @@ internal static class AclCommands
             verb, description, $"streamctl acl {verb} alice write --topic orders",
             $"streamctl acl {verb} bob read --topic shop. --group shop. --prefix")
         {
-            user, operations, topics, groups, transactions, cluster, prefix, host, deny,
+            user, operations, topics, groups, transactions, subjects, cluster, prefix, host, deny,
         };
-        command.Check(parse => !Resources(parse).Any(), "Name what the ACL applies to: --topic, --group, --transactional-id or --cluster.");
+        command.Check(
+            parse => !Resources(parse).Any(), "Name what the ACL applies to: --topic, --group, --transactional-id, --subject or --cluster.");
         command.Check(
             parse =>
                 OperationsIn(parse.GetValue(operations)!).Contains(default), $"The operations are: {string.Join(", ", Operations.Keys)}.");
@@ -69,6 +72,7 @@ internal static class AclCommands
             .. (parse.GetValue(topics) ?? []).Select(name => (AccessResource.Topic, name)),
             .. (parse.GetValue(groups) ?? []).Select(name => (AccessResource.Group, name)),
             .. (parse.GetValue(transactions) ?? []).Select(name => (AccessResource.TransactionalId, name)),
+            .. (parse.GetValue(subjects) ?? []).Select(name => (AccessResource.Subject, name)),
             .. Enumerable.Repeat((AccessResource.Cluster, AccessRule.ClusterName), parse.GetValue(cluster) ? 1 : 0),
         ];
     }

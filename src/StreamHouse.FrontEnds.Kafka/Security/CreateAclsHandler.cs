@@ -26,7 +26,8 @@ internal sealed class CreateAclsHandler : IKafkaHandler<CreateAclsRequest, Creat
 
     private static async ValueTask<CreateAclsResponse> CreateAsync(CheckedRules rules, Acl[] acls)
     {
-        PartFailure[] results = Array.ConvertAll(acls, acl => PartFailure.Of(acl.ThrowIfInvalid));
+        PartFailure[] results = Array.ConvertAll(acls, acl => acl.IsKnownToKafka ? PartFailure.Of(acl.ThrowIfInvalid)
+            : new PartFailure(KafkaErrorCode.InvalidRequest, $"{acl.Type} is not a type of resource in Kafka's protocol."));
         await rules.AddAclsAsync([.. acls.Where((_, i) => results[i].Code == KafkaErrorCode.None)], CancellationToken.None);
         return Answer(results);
     }

@@ -63,6 +63,24 @@ public sealed class StreamctlSecurityTests : IAsyncLifetime
         (await FailAsync("topic list --context app")).ShouldContain("app");
     }
 
+    [Fact]
+    public async Task Acls_for_subjects_are_added_listed_and_removed()
+    {
+        await RunAsync($"context add ops --addr {_server.Process.Grpc.GetLeftPart(UriPartial.Authority)} --user admin --password admin-secret");
+
+        await RunAsync("acl add erin write --subject shop/größe.proto");
+        await RunAsync("acl add erin describe --subject shop. --prefix");
+
+        (await RunAsync("acl list erin -o json")).Json.EnumerateArray()
+            .Select(acl => $"{acl.GetProperty("resource")} {acl.GetProperty("name")} {acl.GetProperty("prefix")}")
+            .ShouldBe(["subject shop. True", "subject shop/größe.proto False"]);
+        (await FailAsync($"acl add erin write --subject {new string('s', 256)}")).ShouldContain("255");
+        await FailAsync("acl remove erin describe --topic shop. --prefix");
+        await RunAsync("acl remove erin describe --subject shop. --prefix");
+        await RunAsync("acl remove erin write --subject shop/größe.proto");
+        (await RunAsync("acl list erin -o json")).Json.GetArrayLength().ShouldBe(0);
+    }
+
     private async Task<CliRun> RunAsync(string line, string input = "")
     {
         CliRun run = await TryAsync(line, input);

@@ -80,6 +80,17 @@ public sealed class AclFollowerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Acls_for_subjects_are_neither_copied_nor_removed()
+    {
+        await _access.Rules.ChangeAsync((_, changes) => changes.Put(Parse("+local Write Subject copy")), Ct);
+
+        await FollowAsync("+a Read Topic orders", "+a Write Subject orders", "+a All Subject *");
+        await ShouldHaveAsync("+a Read Topic copy", "+local Write Subject copy");
+        await FollowAsync();
+        await ShouldHaveAsync("+local Write Subject copy");
+    }
+
+    [Fact]
     public async Task A_removal_follows_and_local_acls_stay()
     {
         await _access.Rules.ChangeAsync((_, changes) => changes.Put(Parse("+local Read Topic copy")), Ct);

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Serialization;
 using StreamHouse.Contracts;
 
 namespace StreamHouse.Services.Security.Rights;
@@ -85,17 +86,25 @@ internal sealed record Acl(
     /// <summary>The beginning of the principal of a user.</summary>
     public const string UserPrefix = "User:";
 
+    private const int SubjectLengthMax = 255;
+
+    /// <summary>Whether Kafka has the type of resource. Its protocol and mirrors handle no other ACLs.</summary>
+    [JsonIgnore]
+    public bool IsKnownToKafka => Type is >= ResourceType.Topic and <= ResourceType.User;
+
     /// <summary>Checks a new ACL.</summary>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidRequest"/>.</exception>
     public void ThrowIfInvalid()
     {
         string? problem =
-            Type is < ResourceType.Topic or > ResourceType.User ? $"{Type} is not a type of resource."
+            !IsKnownToKafka && Type != ResourceType.Subject ? $"{Type} is not a type of resource."
             : Pattern is not (PatternType.Literal or PatternType.Prefixed) ? $"The pattern is {Pattern}. It must be literal or prefixed."
             : Operation is < AclOperation.All or > AclOperation.TwoPhaseCommit ? $"{Operation} is not an operation."
             : Permission is not (AclPermission.Allow or AclPermission.Deny) ? $"The permission is {Permission}. It must be allow or deny."
             : Name.Length == 0 ? "The resource has no name. Use * for all."
             : Type == ResourceType.Cluster && Name != ClusterName ? $"The name of the cluster is {ClusterName}."
+            : Type == ResourceType.Subject && (Name.Length > SubjectLengthMax || Name.Any(char.IsControl))
+                ? $"A subject has at most {SubjectLengthMax} characters, and no control characters."
             : !Principal.Contains(':', StringComparison.Ordinal) ? $"The principal '{Principal}' has no type. Use User:NAME."
             : Host.Contains('/', StringComparison.Ordinal) && !IPNetwork.TryParse(Host, out _) ? $"'{Host}' is not a network such as 10.0.0.0/8."
             : null;

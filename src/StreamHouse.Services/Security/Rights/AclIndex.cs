@@ -23,12 +23,8 @@ internal sealed class AclIndex(IReadOnlyList<Acl> acls)
                from host in _networks[principal].Where(n => IPNetwork.Parse(n).Contains(address)).Append(address.ToString()).Append(Acl.Wildcard)
                select (principal, host),
         ];
-        var byType = new NamePatterns[(int)ResourceType.User + 1][];
-        for (var type = ResourceType.Topic; type <= ResourceType.User; type++)
-        {
-            byType[(int)type] = [.. subjects.Select(s => _patterns.GetValueOrDefault((s.Principal, s.Host, type))).OfType<NamePatterns>()];
-        }
-        return new Grants(byType);
+        return new Grants(Array.ConvertAll(
+            Grants.Types, type => subjects.Select(s => _patterns.GetValueOrDefault((s.Principal, s.Host, type))).OfType<NamePatterns>().ToArray()));
     }
 
     // An IPv6 address can be written in many ways. A denial must work with each of them.

@@ -13,7 +13,7 @@ internal sealed class AccessRules
     private AccessRules(long version, Dictionary<string, Rule> byId)
     {
         (Version, _byId) = (version, byId);
-        Acls = new AclIndex([.. byId.Values.Select(r => r.Acl).OfType<Acl>()]);
+        Acls = new AclIndex([.. byId.Values.Select(r => r.Acl ?? r.SubjectAcl).OfType<Acl>()]);
         CopiedAcls = byId.Values.Where(r => r is { Acl: not null, CopiedFor: not null }).ToDictionary(r => r.Acl!, r => r.CopiedFor!);
         Quotas = new QuotaIndex([.. byId.Values.Select(r => r.Quota).OfType<Quota>()]);
         Users = byId.Values.Select(r => r.User).OfType<User>().ToDictionary(u => u.Name, StringComparer.Ordinal);

@@ -17,6 +17,9 @@ internal sealed record Rule(
     /// <summary>Of a copied ACL: the mirrors that need it, in order. Null for one that was made here. Older servers ignore it.</summary>
     public IReadOnlyList<string>? CopiedFor { get; init; }
 
+    /// <summary>An ACL on a subject. Older servers ignore this part. In <see cref="Acl"/> they would show it to Kafka's clients.</summary>
+    public Acl? SubjectAcl { get; init; }
+
     public static string IdOf(Acl acl) => Hash("acl", JsonSerializer.SerializeToUtf8Bytes(acl, RuleJson.Default.Acl));
 
     public static string IdOf(string user) => Hash("user", Encoding.UTF8.GetBytes(user));

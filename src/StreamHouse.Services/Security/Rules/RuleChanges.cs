@@ -12,7 +12,7 @@ internal sealed class RuleChanges
     /// <summary>The new rules. Null removes one.</summary>
     public IReadOnlyDictionary<string, Rule?> ById => _byId;
 
-    public void Put(Acl acl) => _byId[Rule.IdOf(acl)] = new Rule(Acl: acl);
+    public void Put(Acl acl) => _byId[Rule.IdOf(acl)] = acl.Type == ResourceType.Subject ? new Rule { SubjectAcl = acl } : new Rule(Acl: acl);
 
     /// <summary>Stores an ACL of a source, or removes one that no mirror needs.</summary>
     public void PutCopied(Acl acl, IReadOnlyList<string> mirrors) =>
