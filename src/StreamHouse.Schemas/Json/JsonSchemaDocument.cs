@@ -1,0 +1,61 @@
+using System.Text;
+using System.Text.Json;
+using StreamHouse.Schemas.Model;
+
+namespace StreamHouse.Schemas.Json;
+
+/// <summary>A JSON schema of draft 4, 6, 7, 2019-09 or 2020-12. Without a known <c>$schema</c> it is draft 7.</summary>
+internal sealed class JsonSchemaDocument : ParsedSchema
+{
+    /// <summary>Each level of a payload takes two levels of its schema.</summary>
+    private static readonly JsonDocumentOptions Options = new() { MaxDepth = (2 * JsonValues.DepthMax) + 8, AllowDuplicateProperties = false };
+
+    private static readonly UTF8Encoding StrictUtf8 = new(false, throwOnInvalidBytes: true);
+
+    private readonly SchemaSource _source;
+    private readonly JsonPayloadType _type;
+
+    private JsonSchemaDocument(string text, SchemaSource source)
+    {
+        (Text, _source) = (text, source);
+        Root = new SchemaCompiler(source).Compile();
+        JsonElement top = source.Top.Root;
+        _type = new(Root, top.ValueKind == JsonValueKind.Object && top.TryGetProperty("title", out JsonElement title) ? title.GetString() : null);
+    }
+
+    public override SchemaFormat Format => SchemaFormat.Json;
+
+    public override string Text { get; }
+
+    public override string NormalizedText => field ??= JsonText.Print(_source.Top.Root, sortsKeys: true);
+
+    public SchemaNode Root { get; }
+
+    /// <param name="text">The schema.</param>
+    /// <param name="references">The JSON schemas that a <c>$ref</c> can name.</param>
+    /// <exception cref="InvalidDataException">The schema is invalid.</exception>
+    public static JsonSchemaDocument Parse(string text, IReadOnlyList<NamedSchema> references)
+    {
+        JsonElement root;
+        try
+        {
+            root = JsonElement.Parse(StrictUtf8.GetBytes(text), Options);
+            text = JsonText.Print(root, sortsKeys: false);
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException or EncoderFallbackException)
+        {
+            throw new InvalidDataException($"The JSON schema is not valid JSON: {e.Message[..Math.Min(e.Message.Length, 300)]}", e);
+        }
+
+        return new(text, new SchemaSource(root, [.. references.Select(reference => (reference.Name, SourceOf(reference)))]));
+    }
+
+    public override IReadOnlyList<SchemaFault> FindFaults(ParsedSchema writer) => SchemaComparer.FindFaults(((JsonSchemaDocument)writer).Root, Root);
+
+    public override PayloadType Select(ref ReadOnlySpan<byte> afterId) => _type;
+
+    public override PayloadType? Find(string name) => name.Length == 0 || name == _type.Name ? _type : null;
+
+    private static SchemaSource SourceOf(NamedSchema reference) => (reference.Schema as JsonSchemaDocument)?._source
+        ?? throw new InvalidDataException($"The reference '{JsonText.Shown(reference.Name)}' is not a JSON schema.");
+}
