@@ -1,157 +1,128 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Numerics;
-using System.Text;
 using System.Text.Json;
-using Avro;
-using Avro.IO;
 using StreamHouse.Schemas.Model;
 
 namespace StreamHouse.Schemas.Avro;
 
 /// <summary>Turns Avro's binary encoding into plain JSON. A union is shown as its value, without the name of its branch.</summary>
-internal sealed class AvroDecoder(Schema root) : IValueDecoder
+internal sealed class AvroDecoder(AvroType root) : IValueDecoder
 {
-    private const int NameCharsMax = 250;
-
+    /// <summary>Parses a schema that was uploaded for a topic.</summary>
     /// <exception cref="InvalidDataException">The schema is invalid.</exception>
-    public static AvroDecoder Parse(string text)
-    {
-        try
-        {
-            CheckShape(text);
-            return new AvroDecoder(Schema.Parse(AvroLogicalTypes.Hide(text)) ?? throw new InvalidDataException("Its type is unknown."));
-        }
-        catch (Exception e) when (e is not OutOfMemoryException)
-        {
-            throw new InvalidDataException(e.Message, e);
-        }
-    }
+    public static AvroDecoder Parse(string text) => new(new AvroParser(ImmutableDictionary<AvroName, AvroType>.Empty, isLenient: true).Parse(text));
 
     public void Decode(ArraySegment<byte> value, bool isFramed, Utf8JsonWriter json)
     {
-        using MemoryStream stream = new(value.Array!, value.Offset, value.Count);
-        new Walk(value, stream, json).Write(root);
-        if (stream.Position < stream.Length)
+        Walk walk = new(value, json);
+        walk.Write(root);
+        if (!walk.IsAtEnd)
         {
             throw new InvalidDataException("Bytes follow its end.");
         }
     }
 
-    // Avro's parser recurses without a limit, and copies the namespace into the full name of each type and alias.
-    private static void CheckShape(string text)
+    private ref struct Walk(ReadOnlySpan<byte> value, Utf8JsonWriter json)
     {
-        Utf8JsonReader reader = new(Encoding.UTF8.GetBytes(text), new JsonReaderOptions { MaxDepth = JsonValues.DepthMax });
-        while (reader.Read())
+        private AvroInput _input = new(value);
+
+        public readonly bool IsAtEnd => _input.Remaining == 0;
+
+        public void Write(AvroType type)
         {
-            if (reader.TokenType == JsonTokenType.PropertyName && (reader.ValueTextEquals("name"u8) || reader.ValueTextEquals("namespace"u8))
-                && reader.Read() && reader.ValueSpan.Length > NameCharsMax)
+            while (type.Kind == AvroKind.Union)
             {
-                throw new InvalidDataException($"A name or a namespace may have {NameCharsMax} characters.");
+                type = type.Branches[ReadIndex(type.Branches.Length)];
             }
-        }
-    }
-
-    private sealed class Walk(ArraySegment<byte> value, MemoryStream stream, Utf8JsonWriter json)
-    {
-        private const int DecimalBytesMax = 64;
-        private const int UuidBytes = 16;
-
-        private readonly BinaryDecoder _reader = new(stream);
-
-        public void Write(Schema schema)
-        {
-            switch (schema)
+            switch (type.Kind)
             {
-                case RecordSchema record:
+                case AvroKind.Record:
                     json.WriteStartObject();
-                    foreach (Field field in record.Fields)
+                    foreach (AvroField field in type.Fields)
                     {
                         json.WritePropertyName(field.Name);
-                        Write(field.Schema);
+                        Write(field.Type);
                     }
                     json.WriteEndObject();
                     break;
-                case ArraySchema array:
+                case AvroKind.Array:
                     json.WriteStartArray();
-                    WriteBlocks(array.ItemSchema, hasKeys: false);
+                    WriteBlocks(type.Items!, hasKeys: false);
                     json.WriteEndArray();
                     break;
-                case MapSchema map:
+                case AvroKind.Map:
                     json.WriteStartObject();
-                    WriteBlocks(map.ValueSchema, hasKeys: true);
+                    WriteBlocks(type.Items!, hasKeys: true);
                     json.WriteEndObject();
                     break;
-                case UnionSchema union:
-                    Write(union[_reader.ReadUnionIndex()]);
-                    break;
-                case EnumSchema symbols:
-                    json.WriteStringValue(symbols.Symbols[_reader.ReadEnum()]);
-                    break;
-                case LogicalSchema logical:
-                    WriteLogical(logical, logical.BaseSchema);
-                    break;
-                case FixedSchema:
-                    WriteLogical(schema, schema);
-                    break;
                 default:
-                    WritePrimitive(schema);
+                    WriteScalar(type);
                     break;
             }
         }
 
         // Items can take no bytes, so only the limit of the output ends a block with a hostile count.
-        private void WriteBlocks(Schema items, bool hasKeys)
+        private void WriteBlocks(AvroType items, bool hasKeys)
         {
-            for (long count = _reader.ReadArrayStart(); count != 0; count = _reader.ReadArrayNext())
+            for (long count = ReadCount(); count != 0; count = ReadCount())
             {
                 for (; count > 0; count--)
                 {
                     if (hasKeys)
                     {
-                        json.WritePropertyName(JsonValues.TextOf(Take(_reader.ReadLong())));
+                        json.WritePropertyName(JsonValues.TextOf(Take(ReadLong())));
                     }
                     Write(items);
                 }
             }
         }
 
-        // A logical type that does not fit its base type is ignored, as the specification demands.
-        private void WriteLogical(Schema annotated, Schema stored)
+        private void WriteScalar(AvroType type)
         {
-            switch (AvroLogicalTypes.NameOf(annotated), stored.Tag)
+            switch (type.Kind, type.Logical?.Form)
             {
-                case ("timestamp-millis", Schema.Type.Long):
-                    WriteTime(TimeSpan.TicksPerMillisecond);
+                case (_, AvroForm.Time):
+                    WriteTime(type.Logical!.TicksPerUnit);
                     break;
-                case ("timestamp-micros", Schema.Type.Long):
-                    WriteTime(TimeSpan.TicksPerMicrosecond);
+                case (_, AvroForm.Uuid):
+                    json.WriteStringValue(new Guid(TakeBytes(type), bigEndian: true));
                     break;
-                case ("date", Schema.Type.Int):
-                    WriteTime(TimeSpan.TicksPerDay);
+                case (_, AvroForm.Decimal):
+                    WriteDecimal(TakeBytes(type), type.Logical!.Scale);
                     break;
-                case ("uuid", Schema.Type.Fixed) when stored is FixedSchema { Size: UuidBytes }:
-                    json.WriteStringValue(new Guid(Take(UuidBytes), bigEndian: true));
+                case (AvroKind.Null, _):
+                    json.WriteNullValue();
                     break;
-                case ("decimal", Schema.Type.Bytes or Schema.Type.Fixed) when ScaleOf(annotated) is { } scale:
-                    WriteDecimal(TakeBytes(stored), scale);
+                case (AvroKind.Boolean, _):
+                    json.WriteBooleanValue(Take(1)[0] is <= 1 and byte flag ? flag == 1 : throw new InvalidDataException("A boolean is invalid."));
                     break;
-                case (_, Schema.Type.Fixed) when ReferenceEquals(annotated, stored):
-                    WritePrimitive(stored);
+                case (AvroKind.Int or AvroKind.Long, _):
+                    json.WriteNumberValue(ReadLong());
+                    break;
+                case (AvroKind.Float, _):
+                    json.WriteFloating(BinaryPrimitives.ReadSingleLittleEndian(Take(sizeof(float))));
+                    break;
+                case (AvroKind.Double, _):
+                    json.WriteFloating(BinaryPrimitives.ReadDoubleLittleEndian(Take(sizeof(double))));
+                    break;
+                case (AvroKind.String, _):
+                    json.WriteStringValue(JsonValues.TextOf(TakeBytes(type)));
+                    break;
+                case (AvroKind.Enum, _):
+                    json.WriteStringValue(type.Symbols[ReadIndex(type.Symbols.Length)]);
                     break;
                 default:
-                    Write(stored);
+                    json.WriteBase64StringValue(TakeBytes(type));
                     break;
             }
         }
 
-        private static int? ScaleOf(Schema schema) =>
-            int.TryParse(schema.GetProperty("precision")?.Trim('"'), out int precision) && precision > 0
-            && int.TryParse(schema.GetProperty("scale")?.Trim('"') ?? "0", out int scale) && scale >= 0 && scale <= precision ? scale : null;
-
         // A time outside the years 1 to 9999 is shown as its number. Programs use such times for "never".
         private void WriteTime(long ticksPerUnit)
         {
-            long units = _reader.ReadLong();
+            long units = ReadLong();
             Int128 ticks = DateTime.UnixEpoch.Ticks + ((Int128)units * ticksPerUnit);
             if (ticks < 0 || ticks > DateTime.MaxValue.Ticks)
             {
@@ -159,7 +130,7 @@ internal sealed class AvroDecoder(Schema root) : IValueDecoder
             }
             else if (ticksPerUnit == TimeSpan.TicksPerDay)
             {
-                json.WriteStringValue(new DateTime((long)ticks).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture));
+                json.WriteStringValue(new DateTime((long)ticks).ToString(AvroLogicalType.DateFormat, CultureInfo.InvariantCulture));
             }
             else
             {
@@ -167,10 +138,9 @@ internal sealed class AvroDecoder(Schema root) : IValueDecoder
             }
         }
 
-        private void WriteDecimal(ReadOnlySpan<byte> unscaled, int scale)
+        private readonly void WriteDecimal(ReadOnlySpan<byte> unscaled, int scale)
         {
-            // The time to find the digits grows faster than their number.
-            if (unscaled.Length > DecimalBytesMax || scale > 2 * DecimalBytesMax)
+            if (unscaled.Length > AvroLogicalType.DecimalBytesMax || scale > AvroLogicalType.ScaleMax)
             {
                 json.WriteBase64StringValue(unscaled);
                 return;
@@ -180,44 +150,16 @@ internal sealed class AvroDecoder(Schema root) : IValueDecoder
             json.WriteRawValue((number.Sign < 0 ? "-" : "") + (scale > 0 ? digits.Insert(digits.Length - scale, ".") : digits));
         }
 
-        private void WritePrimitive(Schema schema)
-        {
-            switch (schema.Tag)
-            {
-                case Schema.Type.Null:
-                    json.WriteNullValue();
-                    break;
-                case Schema.Type.Boolean:
-                    json.WriteBooleanValue(_reader.ReadBoolean());
-                    break;
-                case Schema.Type.Int or Schema.Type.Long:
-                    json.WriteNumberValue(_reader.ReadLong());
-                    break;
-                case Schema.Type.Float:
-                    json.WriteFloating(_reader.ReadFloat());
-                    break;
-                case Schema.Type.Double:
-                    json.WriteFloating(_reader.ReadDouble());
-                    break;
-                case Schema.Type.String:
-                    json.WriteStringValue(JsonValues.TextOf(TakeBytes(schema)));
-                    break;
-                default:
-                    json.WriteBase64StringValue(TakeBytes(schema));
-                    break;
-            }
-        }
+        private long ReadLong() => _input.TryReadLong(out long number) ? number : throw new InvalidDataException("A number is invalid.");
 
-        private ReadOnlySpan<byte> TakeBytes(Schema schema) => Take(schema is FixedSchema sized ? sized.Size : _reader.ReadLong());
+        private long ReadCount() => _input.TryReadBlock(out long count, out _) ? count : throw new InvalidDataException("A count is invalid.");
 
-        private ReadOnlySpan<byte> Take(long length)
-        {
-            if (length < 0 || length > stream.Length - stream.Position)
-            {
-                throw new InvalidDataException("A field is longer than the value.");
-            }
-            stream.Position += length;
-            return value.AsSpan((int)(stream.Position - length), (int)length);
-        }
+        private int ReadIndex(int count) =>
+            _input.TryReadIndex(count, out int index) ? index : throw new InvalidDataException("The index of a branch or symbol is invalid.");
+
+        private ReadOnlySpan<byte> TakeBytes(AvroType type) => Take(type.Kind == AvroKind.Fixed ? type.Size : ReadLong());
+
+        private ReadOnlySpan<byte> Take(long length) =>
+            _input.TryTake(length, out ReadOnlySpan<byte> bytes) ? bytes : throw new InvalidDataException("A field is longer than the value.");
     }
 }
