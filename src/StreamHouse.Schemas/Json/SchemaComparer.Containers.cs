@@ -134,7 +134,8 @@ internal sealed partial class SchemaComparer
 
     private IEnumerable<Fault> CompareArrays(Conjunction writer, SchemaNode reader)
     {
-        int declared = writer.Parts.Max(part => part.PrefixItems.Length), positions = Math.Max(declared, reader.PrefixItems.Length);
+        int declared = writer.Parts.Select(part => part.PrefixItems.Length).DefaultIfEmpty().Max();
+        int positions = Math.Max(declared, reader.PrefixItems.Length);
         for (int i = 0; i <= positions && i < writer.Items.Max && reader.ItemAt(i) is { } read; i++)
         {
             _budget.Spend(writer.Parts.Count);
