@@ -10,7 +10,7 @@ internal ref struct AvroCheck(ReadOnlySpan<byte> payload)
     /// <summary>The most records, arrays and maps inside each other.</summary>
     public const int DepthMax = 256;
 
-    public const string TooDeep = "The value has more than 256 levels.";
+    public static readonly string TooDeep = $"The value has more than {DepthMax} levels.";
 
     private const string Short = "The payload ends inside this value, or its length is invalid.";
 

@@ -20,14 +20,14 @@ internal sealed class AvroComparison
     {
         AvroComparison comparison = new();
         Fault[] faults = comparison.Compare(reader, writer, new Place(null));
-        return [.. (comparison._refusal is { } refusal ? [refusal] : faults).Select(fault => fault.Describe())];
+        return [.. (comparison._refusal is { } refusal ? [refusal] : faults).Select(fault => fault.Describe(fault.Place.PathOfJava()))];
     }
 
     public static IReadOnlyList<SchemaFault> FindWarnings(AvroType later, AvroType earlier)
     {
         AvroComparison comparison = new();
         comparison.Compare(later, earlier, new Place(null));
-        return [.. comparison._warnings.Select(warning => warning.Describe())];
+        return [.. comparison._warnings.Select(warning => warning.Describe(warning.Place.Path()))];
     }
 
     private Fault[] Compare(AvroType reader, AvroType writer, Place place)
@@ -180,7 +180,9 @@ internal sealed class AvroComparison
 
         private string? Field => fieldName;
 
-        public string Path() => string.Concat(Upwards().Select(place => place.Step).TakeWhile(step => step != "").Reverse()).PadLeft(1, '/');
+        public string Path() => PathOf(Upwards());
+
+        public string PathOfJava() => PathOf(Upwards().TakeWhile(place => place.Step != ""));
 
         public string Fields()
         {
@@ -188,6 +190,8 @@ internal sealed class AvroComparison
             string[] names = [.. Upwards().Select(place => place.Field).OfType<string>().Take(ShownMax + 1).Reverse()];
             return string.Join('.', names.Length > ShownMax ? ["..", .. names[1..]] : names);
         }
+
+        private static string PathOf(IEnumerable<Place> upwards) => string.Concat(upwards.Reverse().Select(place => place.Step)).PadLeft(1, '/');
 
         private IEnumerable<Place> Upwards()
         {
@@ -201,7 +205,7 @@ internal sealed class AvroComparison
     // Most faults arise while branches are tried, and are dropped. So the text is made late.
     private sealed record Fault(string Rule, Place Place, FormattableString Problem, Fault? Cause = null)
     {
-        public SchemaFault Describe() => new(Rule, Place.Path(), Cause is null ? Sentence() : $"{Sentence()} {Cause.Sentence()}");
+        public SchemaFault Describe(string path) => new(Rule, path, Cause is null ? Sentence() : $"{Sentence()} {Cause.Sentence()}");
 
         private string Sentence() => (Place.Fields() is { Length: > 0 } name ? $"Field '{name}': " : "") + FormattableString.Invariant(Problem);
     }

@@ -36,6 +36,7 @@ internal sealed class AvroParser(IReadOnlyDictionary<AvroName, AvroType> referen
         JsonValueKind.String => Resolve(json.GetString()!, space),
         JsonValueKind.Array => ReadUnion(json, space),
         JsonValueKind.Object => ReadObject(json.Members(), space),
+        JsonValueKind.Null when isLenient => new AvroType { Kind = AvroKind.Null },
         _ => throw new InvalidDataException($"A type must be a name, an object or an array, but is {AvroName.Quote(json.GetRawText())}."),
     };
 
@@ -45,9 +46,12 @@ internal sealed class AvroParser(IReadOnlyDictionary<AvroName, AvroType> referen
         {
             return new AvroType { Kind = primitive };
         }
-        var name = AvroName.Of(text, space);
+        AvroName name = Qualify(AvroName.Of(text, space), space);
         return Known(name) ?? Known(AvroName.Of(text, "")) ?? _awaited.GetValueOrDefault(name) ?? (_awaited[name] = new AvroType { Name = name });
     }
+
+    // The library for .NET takes an empty namespace for the enclosing one.
+    private AvroName Qualify(AvroName name, string space) => isLenient && name.Space == "" ? name with { Space = space } : name;
 
     private AvroType? Known(AvroName name) => Defined.GetValueOrDefault(name) ?? referenced.GetValueOrDefault(name);
 
@@ -118,7 +122,7 @@ internal sealed class AvroParser(IReadOnlyDictionary<AvroName, AvroType> referen
             return isLenient ? new AvroType { Name = new AvroName(space, "") }
                 : throw new InvalidDataException($"A type '{members.TextOf("type")}' needs a 'name' that is a string.");
         }
-        var name = AvroName.Of(text, members.TextOf("namespace") is { } own && (own != "" || !isLenient) ? own : space);
+        AvroName name = Qualify(AvroName.Of(text, members.TextOf("namespace") ?? space), space);
         CheckName(name.Short, "name");
         if (name.Space.Length > AvroName.CharsMax)
         {
