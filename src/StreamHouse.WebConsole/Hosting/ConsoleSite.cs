@@ -25,7 +25,7 @@ public sealed class ConsoleSite : IAsyncDisposable
     [
         "/topics", "/groups", "/cluster", "/nodes", "/replicas", "/latency", "/audit", LoginEndpoints.LoginPath, LoginEndpoints.LogoutPath,
         Gate.Circuits, Assets.Root,
-        "/transactions", "/users", "/acls", "/quotas", "/settings", "/mirrors", "/load",
+        "/transactions", "/users", "/acls", "/quotas", "/settings", "/mirrors", "/load", "/registry",
     ];
 
     private readonly ServiceProvider _services;

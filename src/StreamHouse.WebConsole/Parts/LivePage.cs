@@ -15,7 +15,7 @@ public abstract class LivePage : ComponentBase, IAsyncDisposable
 
     private readonly CancellationTokenSource _leaving = new();
     private CancellationTokenSource? _round;
-    private string? _path;
+    private (string Path, string? Identity) _shown;
 
     /// <summary>Whether there is data to show.</summary>
     public bool IsLoaded { get; private set; }
@@ -56,6 +56,9 @@ public abstract class LivePage : ComponentBase, IAsyncDisposable
     /// <summary>The pause between two loads. <see cref="Timeout.InfiniteTimeSpan"/> loads until it has succeeded once.</summary>
     protected virtual TimeSpan RefreshInterval => TimeSpan.FromSeconds(2);
 
+    /// <summary>Names the thing that the page shows, if the address has that name in its query and not in its path.</summary>
+    protected virtual string? Identity => null;
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
@@ -76,10 +79,10 @@ public abstract class LivePage : ComponentBase, IAsyncDisposable
     protected override Task OnParametersSetAsync()
     {
         // Blazor keeps the component when only the topic or group in the path changes. The data of the previous one must not show.
-        string path = new Uri(Navigation.Uri).AbsolutePath;
-        if (path != _path)
+        (string, string?) wanted = (new Uri(Navigation.Uri).AbsolutePath, Identity);
+        if (wanted != _shown)
         {
-            (_path, IsLoaded, Failure) = (path, false, null);
+            (_shown, IsLoaded, Failure) = (wanted, false, null);
         }
         return RefreshAsync();
     }

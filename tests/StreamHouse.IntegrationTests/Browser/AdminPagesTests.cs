@@ -44,6 +44,26 @@ public sealed class AdminPagesTests(ConsoleFixture fixture) : BrowserTest(fixtur
     }
 
     [Fact]
+    public async Task Acl_for_subjects_is_added_and_removed()
+    {
+        ConsoleTab tab = await OpenAsync("/acls?search=selma");
+        await tab.Button("Add ACL").ClickAsync();
+        await tab.TypeAsync("User", "selma\t\ta/<b>ü*ß *");
+        await tab.Field("Resource").SelectOptionAsync("Subject");
+        await Expect(tab.Field("Read")).ToHaveCountAsync(0);
+        await tab.Field("Write").CheckAsync();
+        await tab.DialogButton("Add").ClickAsync();
+
+        ILocator remove = tab.Button("Remove: selma, allow Write on subjects that begin with a/<b>ü*ß");
+        await Expect(remove).ToBeVisibleAsync();
+        (await Client.Security.ListAclsAsync())
+            .ShouldContain(new AccessRule("User:selma", AccessOperation.Write, AccessResource.Subject, "a/<b>ü*ß ") { IsPrefix = true });
+        await remove.ClickAsync();
+        await tab.ConfirmAsync("Remove");
+        await Expect(remove).ToHaveCountAsync(0);
+    }
+
+    [Fact]
     public async Task Quota_is_set_with_a_unit_changed_and_removed()
     {
         ConsoleTab tab = await OpenAsync("/quotas");
