@@ -3,17 +3,22 @@ extern alias ProtoParser;
 using System.Text.RegularExpressions;
 using ProtoParser::Google.Protobuf.Reflection;
 using FieldType = ProtoParser::Google.Protobuf.Reflection.FieldDescriptorProto.Type;
+using ProtoType = Google.Protobuf.Reflection.FieldDescriptorProto.Types.Type;
 
 namespace StreamHouse.Schemas.Protobuf;
 
-/// <summary>The types of an uploaded .proto file. It can import Google's well-known types, but no file of the server.</summary>
+/// <summary>
+/// The types of a .proto file that was uploaded for a topic. It can import Google's well-known types, but no file of the server. Topics have stored
+/// files that <see cref="ProtobufSchema"/> would refuse, so this class keeps the library's lenient parser.
+/// </summary>
 internal sealed partial class ProtoFile
 {
     private const string Name = "schema.proto";
     private const int ParserStackBytes = 64 << 20;
 
     private readonly Dictionary<string, ProtoMessage> _messages = [];
-    private readonly Dictionary<string, Dictionary<int, string>> _enums = [];
+    private readonly Dictionary<string, ProtoEnum> _enums = [];
+    private readonly List<(string Name, ProtoMessage Message, List<FieldDescriptorProto> Fields)> _declared = [];
 
     private ProtoFile(FileDescriptorSet files)
     {
@@ -22,12 +27,10 @@ internal sealed partial class ProtoFile
             List<ProtoMessage> messages = Add(string.IsNullOrEmpty(file.Package) ? "" : $".{file.Package}", file.MessageTypes, file.EnumTypes);
             Messages = file.Name == Name ? messages : Messages;
         }
-        foreach ((string scope, ProtoMessage message) in _messages)
+        foreach ((string scope, ProtoMessage message, List<FieldDescriptorProto> fields) in _declared)
         {
-            foreach (FieldDescriptorProto field in message.Fields.Values.Where(f => !string.IsNullOrEmpty(f.TypeName)))
-            {
-                Resolve(field, scope);
-            }
+            // The content of a group is not shown, because the masks of a topic were written without it.
+            message.SetFields([.. fields.DistinctBy(f => f.Number).Select(f => Build(f, scope)).Where(f => f.Type != ProtoType.Group)]);
         }
     }
 
@@ -67,9 +70,6 @@ internal sealed partial class ProtoFile
     /// <summary>Finds a message by its full name, which begins with a dot.</summary>
     public ProtoMessage? FindMessage(string? name) => _messages.GetValueOrDefault(name ?? "");
 
-    /// <summary>Finds the names of an enum's numbers.</summary>
-    public Dictionary<int, string>? FindEnum(string? name) => _enums.GetValueOrDefault(name ?? "");
-
     private static FileDescriptorSet LoadImports(string clean)
     {
         FileDescriptorSet files = new();
@@ -92,6 +92,19 @@ internal sealed partial class ProtoFile
     [GeneratedRegex(@"^google/(protobuf|type|api)/\w+\.proto\z")]
     private static partial Regex WellKnownImport();
 
+    private ProtoField Build(FieldDescriptorProto field, string scope)
+    {
+        if (!string.IsNullOrEmpty(field.TypeName))
+        {
+            Resolve(field, scope);
+        }
+        return new ProtoField(field.Name, field.Number)
+        {
+            Type = (ProtoType)field.type, IsRepeated = field.label == FieldDescriptorProto.Label.LabelRepeated,
+            Message = FindMessage(field.TypeName), Enum = _enums.GetValueOrDefault(field.TypeName ?? ""),
+        };
+    }
+
     // The innermost scope that has the name wins. A name that begins with a dot is already complete.
     private void Resolve(FieldDescriptorProto field, string scope)
     {
@@ -110,19 +123,19 @@ internal sealed partial class ProtoFile
     {
         foreach (EnumDescriptorProto type in enums)
         {
-            _enums[FullName(scope, type.Name)] = type.Values.DistinctBy(v => v.Number).ToDictionary(v => v.Number, v => v.Name);
+            string name = FullName(scope, type.Name);
+            _enums[name] = new ProtoEnum(name[1..], type.Values.Select(v => (v.Name, v.Number)));
         }
-        return
-        [
-            .. messages.Select(type => _messages[FullName(scope, type.Name)] = new ProtoMessage(
-                type.Fields.DistinctBy(f => f.Number).ToDictionary(f => f.Number), Add($"{scope}.{type.Name}", type.NestedTypes, type.EnumTypes),
-                type.Options?.MapEntry == true)),
-        ];
+        List<ProtoMessage> added = [];
+        foreach (DescriptorProto type in messages)
+        {
+            string name = FullName(scope, type.Name);
+            ProtoMessage message = new(name[1..]) { IsMapEntry = type.Options?.MapEntry == true };
+            message.Nested.AddRange(Add(name, type.NestedTypes, type.EnumTypes));
+            _messages[name] = message;
+            _declared.Add((name, message, type.Fields));
+            added.Add(message);
+        }
+        return added;
     }
 }
-
-/// <summary>A message of a <see cref="ProtoFile"/>.</summary>
-/// <param name="Fields">Its fields by number.</param>
-/// <param name="Nested">The messages that it declares, in their order.</param>
-/// <param name="IsMapEntry">Whether it is the key and value of a map.</param>
-internal sealed record ProtoMessage(Dictionary<int, FieldDescriptorProto> Fields, IReadOnlyList<ProtoMessage> Nested, bool IsMapEntry);

@@ -1,11 +1,8 @@
-extern alias ProtoParser;
-
 using System.Globalization;
 using System.Text.Json;
 using Google.Protobuf;
 using StreamHouse.Schemas.Model;
-using Field = ProtoParser::Google.Protobuf.Reflection.FieldDescriptorProto;
-using FieldType = ProtoParser::Google.Protobuf.Reflection.FieldDescriptorProto.Type;
+using ProtoType = Google.Protobuf.Reflection.FieldDescriptorProto.Types.Type;
 
 namespace StreamHouse.Schemas.Protobuf;
 
@@ -39,8 +36,14 @@ internal sealed class ProtobufDecoder(ProtoFile file, ProtoMessage? named) : IVa
             }
             value = value[((int)path.Position - value.Offset)..];
         }
+        Write(named ?? message, value, json);
+    }
+
+    /// <summary>Writes a payload that has no framing.</summary>
+    public static void Write(ProtoMessage message, ArraySegment<byte> payload, Utf8JsonWriter json)
+    {
         int fieldsLeft = FieldsMax;
-        WriteMessage(named ?? message, value, json, ref fieldsLeft);
+        WriteMessage(message, payload.Array is null ? ArraySegment<byte>.Empty : payload, json, ref fieldsLeft);
     }
 
     private static CodedInputStream Open(ArraySegment<byte> bytes) => new(bytes.Array!, bytes.Offset, bytes.Count);
@@ -62,60 +65,46 @@ internal sealed class ProtobufDecoder(ProtoFile file, ProtoMessage? named) : IVa
 
             // The length ends with the first byte below 128.
             int lengthBytes = wire == WireFormat.WireType.LengthDelimited ? bytes.AsSpan().IndexOfAnyInRange((byte)0, (byte)127) + 1 : 0;
-            parts.Add(new Part(WireFormat.GetTagFieldNumber(tag), wire, bytes[lengthBytes..]));
+            int endTagBytes = wire == WireFormat.WireType.StartGroup ? CodedOutputStream.ComputeRawVarint32Size(tag) : 0;
+            parts.Add(new Part(WireFormat.GetTagFieldNumber(tag), wire, bytes[lengthBytes..^endTagBytes]));
         }
         return parts;
     }
 
-    private static WireFormat.WireType WireOf(Field field) => field.type switch
+    private static string IntegerText(ProtoField field, CodedInputStream input) => field.IntegerOf(field.Wire switch
     {
-        FieldType.TypeString or FieldType.TypeBytes or FieldType.TypeMessage => WireFormat.WireType.LengthDelimited,
-        FieldType.TypeDouble or FieldType.TypeFixed64 or FieldType.TypeSfixed64 => WireFormat.WireType.Fixed64,
-        FieldType.TypeFloat or FieldType.TypeFixed32 or FieldType.TypeSfixed32 => WireFormat.WireType.Fixed32,
-        _ => WireFormat.WireType.Varint,
-    };
+        WireFormat.WireType.Fixed32 => input.ReadFixed32(),
+        WireFormat.WireType.Fixed64 => input.ReadFixed64(),
+        _ => input.ReadUInt64(),
+    }).ToString(CultureInfo.InvariantCulture);
 
-    private static Int128 ReadInteger(Field field, CodedInputStream input) => field.type switch
+    private static string KeyOf(ProtoField field, Part? key)
     {
-        FieldType.TypeUint32 or FieldType.TypeUint64 => input.ReadUInt64(),
-        FieldType.TypeSint32 or FieldType.TypeSint64 => input.ReadSInt64(),
-        FieldType.TypeFixed32 => input.ReadFixed32(),
-        FieldType.TypeFixed64 => input.ReadFixed64(),
-        FieldType.TypeSfixed32 => input.ReadSFixed32(),
-        FieldType.TypeSfixed64 => input.ReadSFixed64(),
-        _ => (Int128)input.ReadInt64(),
-    };
-
-    private static string IntegerText(Field field, CodedInputStream input) =>
-        string.Create(CultureInfo.InvariantCulture, $"{ReadInteger(field, input)}");
-
-    private static string KeyOf(Field field, Part? key)
-    {
-        if (key is null || field.type == FieldType.TypeString)
+        if (key is null || field.Type == ProtoType.String)
         {
-            return key is not null ? JsonValues.TextOf(key.Bytes) : field.type == FieldType.TypeString ? "" : "0";
+            return key is not null ? JsonValues.TextOf(key.Bytes) : field.Type == ProtoType.String ? "" : "0";
         }
         using CodedInputStream input = Open(key.Bytes);
         return IntegerText(field, input);
     }
 
-    private void WriteMessage(ProtoMessage message, ArraySegment<byte> bytes, Utf8JsonWriter json, ref int fieldsLeft)
+    private static void WriteMessage(ProtoMessage message, ArraySegment<byte> bytes, Utf8JsonWriter json, ref int fieldsLeft)
     {
         json.WriteStartObject();
         foreach (IGrouping<int, Part> parts in Split(bytes, ref fieldsLeft).GroupBy(part => part.Number))
         {
-            if (!message.Fields.TryGetValue(parts.Key, out Field? field) || field.type == FieldType.TypeGroup)
+            if (message.Find(parts.Key) is not { } field)
             {
                 // No mask can name this field, so its content is not shown.
                 json.WriteString($"#{parts.Key}", "(not in the schema)");
                 continue;
             }
             json.WritePropertyName(field.Name);
-            if (file.FindMessage(field.TypeName) is { IsMapEntry: true } entry)
+            if (field.Message is { IsMapEntry: true } entry)
             {
                 WriteMap(entry, parts, json, ref fieldsLeft);
             }
-            else if (field.label == Field.Label.LabelRepeated)
+            else if (field.IsRepeated)
             {
                 json.WriteStartArray();
                 foreach (Part part in parts)
@@ -132,38 +121,39 @@ internal sealed class ProtobufDecoder(ProtoFile file, ProtoMessage? named) : IVa
         json.WriteEndObject();
     }
 
-    private void WriteMap(ProtoMessage entry, IEnumerable<Part> entries, Utf8JsonWriter json, ref int fieldsLeft)
+    private static void WriteMap(ProtoMessage entry, IEnumerable<Part> entries, Utf8JsonWriter json, ref int fieldsLeft)
     {
+        (ProtoField keyField, ProtoField valueField) = (entry.Find(1)!, entry.Find(2)!);
         json.WriteStartObject();
         foreach (Part pair in entries)
         {
             List<Part> parts = Split(pair.Bytes, ref fieldsLeft);
-            json.WritePropertyName(KeyOf(entry.Fields[1], parts.FindLast(part => part.Number == 1)));
+            json.WritePropertyName(KeyOf(keyField, parts.FindLast(part => part.Number == 1)));
 
             // An absent value is the default of its type, which is empty or all zero.
-            WireFormat.WireType wire = WireOf(entry.Fields[2]);
+            WireFormat.WireType wire = valueField.Wire;
             Part value = parts.FindLast(part => part.Number == 2) ?? new(2, wire, new byte[wire == WireFormat.WireType.LengthDelimited ? 0 : 8]);
-            WriteField(entry.Fields[2], value, json, ref fieldsLeft);
+            WriteField(valueField, value, json, ref fieldsLeft);
         }
         json.WriteEndObject();
     }
 
-    private void WriteField(Field field, Part part, Utf8JsonWriter json, ref int fieldsLeft)
+    private static void WriteField(ProtoField field, Part part, Utf8JsonWriter json, ref int fieldsLeft)
     {
-        bool isPacked = part.Wire != WireOf(field);
-        if (isPacked && (part.Wire != WireFormat.WireType.LengthDelimited || field.label != Field.Label.LabelRepeated))
+        bool isPacked = part.Wire != field.Wire;
+        if (isPacked && (part.Wire != WireFormat.WireType.LengthDelimited || !field.IsRepeated || !field.IsNumeric))
         {
             throw new InvalidDataException($"The field '{field.Name}' has another type.");
         }
-        if (file.FindMessage(field.TypeName) is { } message)
+        if (field.Message is { } message)
         {
             WriteMessage(message, part.Bytes, json, ref fieldsLeft);
         }
-        else if (field.type == FieldType.TypeString)
+        else if (field.Type == ProtoType.String)
         {
             json.WriteStringValue(JsonValues.TextOf(part.Bytes));
         }
-        else if (field.type == FieldType.TypeBytes)
+        else if (field.Type == ProtoType.Bytes)
         {
             json.WriteBase64StringValue(part.Bytes);
         }
@@ -177,22 +167,22 @@ internal sealed class ProtobufDecoder(ProtoFile file, ProtoMessage? named) : IVa
         }
     }
 
-    private void WriteNumber(Field field, CodedInputStream input, Utf8JsonWriter json)
+    private static void WriteNumber(ProtoField field, CodedInputStream input, Utf8JsonWriter json)
     {
-        switch (field.type)
+        switch (field.Type)
         {
-            case FieldType.TypeDouble:
+            case ProtoType.Double:
                 json.WriteFloating(input.ReadDouble());
                 break;
-            case FieldType.TypeFloat:
+            case ProtoType.Float:
                 json.WriteFloating(input.ReadFloat());
                 break;
-            case FieldType.TypeBool:
+            case ProtoType.Bool:
                 json.WriteBooleanValue(input.ReadBool());
                 break;
-            case FieldType.TypeEnum:
+            case ProtoType.Enum:
                 int number = input.ReadEnum();
-                json.WriteStringValue(file.FindEnum(field.TypeName)?.GetValueOrDefault(number) ?? number.ToString(CultureInfo.InvariantCulture));
+                json.WriteStringValue(field.Enum?.Names.GetValueOrDefault(number) ?? number.ToString(CultureInfo.InvariantCulture));
                 break;
             default:
                 json.WriteRawValue(IntegerText(field, input));

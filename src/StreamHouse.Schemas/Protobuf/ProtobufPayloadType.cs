@@ -1,0 +1,24 @@
+using System.Text.Json;
+using StreamHouse.Schemas.Model;
+
+namespace StreamHouse.Schemas.Protobuf;
+
+/// <summary>The payloads of one message.</summary>
+internal sealed class ProtobufPayloadType(ProtoMessage message, byte[] indexes) : PayloadType
+{
+    public ProtoMessage Message => message;
+
+    public override string Name => message.FullName;
+
+    public override ReadOnlyMemory<byte> Indexes => indexes;
+
+    public override PayloadFault? Check(ReadOnlySpan<byte> payload) => PayloadChecker.Check(message, payload, allowsUnknown: false);
+
+    public override PayloadFault? CheckRead(ReadOnlySpan<byte> payload, ParsedSchema reader) => (reader as ProtobufSchema)?.FindMessage(Name) is { } read
+        ? PayloadChecker.Check(read, payload, allowsUnknown: true)
+        : new PayloadFault("$", $"The reader lacks the message '{Name}'.");
+
+    public override void Decode(ArraySegment<byte> payload, Utf8JsonWriter json) => ProtobufDecoder.Write(message, payload, json);
+
+    public override byte[] Encode(ReadOnlyMemory<byte> json) => PayloadEncoder.Encode(message, json);
+}
