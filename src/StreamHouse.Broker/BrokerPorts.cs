@@ -7,6 +7,7 @@ using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Broker.Replicas;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Broker;
 
@@ -38,6 +39,9 @@ public sealed record BrokerPorts(
 
     /// <summary>Wraps the store from which readers load blocks of segments. Null without a disk cache.</summary>
     public Func<IObjectStore, IObjectStore>? CacheReads { get; init; }
+
+    /// <summary>Checks the records of topics that demand schemas. Without it, those settings have no effect.</summary>
+    public IPayloadCheck? Payloads { get; init; }
 
     /// <summary>Makes spans. Null if traces are off.</summary>
     public ITracer? Tracer { get; init; }

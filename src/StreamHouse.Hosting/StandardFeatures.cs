@@ -3,6 +3,7 @@ using StreamHouse.FrontEnds.Http;
 using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Hosting.Peers;
 using StreamHouse.Hosting.Settings;
+using StreamHouse.Registry;
 using StreamHouse.Services.Features;
 
 namespace StreamHouse.Hosting;
@@ -15,5 +16,5 @@ internal static class StandardFeatures
     /// <summary>The settings of a server with no further features.</summary>
     public static SettingCatalog Settings => Catalog.Value;
 
-    public static ServerBuilder Create() => new ServerBuilder().AddCore().AddKafka().AddGrpc().AddHttp().AddPeers();
+    public static ServerBuilder Create() => new ServerBuilder().AddCore().AddKafka().AddGrpc().AddHttp().AddPeers().AddRegistry();
 }

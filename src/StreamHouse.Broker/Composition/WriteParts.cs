@@ -46,9 +46,12 @@ internal sealed class WriteParts
                 ReplicatedBytesMax = options.Quorum.UntieredBytesMax,
             },
             timeouts,
-            new BatchIntake(new BatchValidator(ports.Clock, decompressedBytesMax), core.Buffers, decompressedBytesMax, ports.Tracer), ports.Metrics,
-            new StoredProducers(ports.Metadata, core.Segments, core.Damaged), expiry, TransactionCheck, access.AreLeasesSure, barrier, core.Latch,
-            core.Logger<PartitionWriter>());
+            new BatchIntake(new BatchValidator(ports.Clock, decompressedBytesMax), core.Buffers, decompressedBytesMax, ports.Tracer)
+            {
+                Payloads = ports.Payloads,
+            },
+            ports.Metrics, new StoredProducers(ports.Metadata, core.Segments, core.Damaged), expiry, TransactionCheck, access.AreLeasesSure, barrier,
+            core.Latch, core.Logger<PartitionWriter>());
         Led = new LedPartitions(services, Uploads.NoteReady, Uploads.Objects.Commit, new CutMarkers(ports, core.Tiered).Start);
     }
 

@@ -16,6 +16,9 @@ internal sealed class BatchIntake(BatchValidator validator, BufferPool buffers, 
 {
     private readonly ConcurrentBag<Workbench> _idle = [];
 
+    /// <summary>Checks the records of topics that demand schemas, or null.</summary>
+    public IPayloadCheck? Payloads { get; init; }
+
     /// <summary>Prepares an append.</summary>
     /// <param name="request">The producer's request. The header of its batch is corrected in place.</param>
     /// <param name="config">The topic's settings.</param>
@@ -23,8 +26,9 @@ internal sealed class BatchIntake(BatchValidator validator, BufferPool buffers, 
     /// The request to append. Its batch is the same, or a converted copy. A copy has its own buffer, on which the caller owns one reference.
     /// </param>
     /// <param name="moved">The keys that splits move out of the partition, or null.</param>
+    /// <param name="topic">The topic's name, from which its subjects get theirs.</param>
     /// <returns>The refusal, or null if the batch is acceptable.</returns>
-    public AppendResult? Prepare(in AppendRequest request, TopicConfig config, out AppendRequest prepared, MovedKeys? moved = null)
+    public AppendResult? Prepare(in AppendRequest request, TopicConfig config, out AppendRequest prepared, MovedKeys? moved = null, string topic = "")
     {
         prepared = request;
         BufferSlice batch = request.Batch;
@@ -39,6 +43,7 @@ internal sealed class BatchIntake(BatchValidator validator, BufferPool buffers, 
         try
         {
             AppendResult? refusal = validator.Check(batch.Span, config, bench.Reader, out RecordReader records, out RecordBatchContent content);
+            refusal ??= config.DemandsSchemas ? Payloads?.Check(request.Partition, topic, config, records) : null;
             prepared = request with
             {
                 UncompressedBytes = RecordBatchLayout.Records + records.PayloadBytes,

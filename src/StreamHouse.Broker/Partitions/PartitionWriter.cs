@@ -143,10 +143,11 @@ internal sealed partial class PartitionWriter : IReadablePartition
     public Task<AppendResult> Append(in AppendRequest request)
     {
         long arrivedAt = _services.Clock.GetTimestamp();
-        if (_services.Intake.Prepare(request, Config, out AppendRequest prepared, _splits?.Moved) is { } refusal)
+        if (_services.Intake.Prepare(request, Config, out AppendRequest prepared, _splits?.Moved, Topic) is { } refusal)
         {
             prepared.Trace?.EndWith(Task.FromResult(refusal));
-            return Refuse(refusal.Error is BrokerErrorCode.InvalidRecord or BrokerErrorCode.InvalidTimestamp ? WithLogStart(refusal) : refusal);
+            return refusal.Error.IsRetriable() ? RefuseForNow(request, refusal)
+                : Refuse(refusal.Error is BrokerErrorCode.InvalidRecord or BrokerErrorCode.InvalidTimestamp ? WithLogStart(refusal) : refusal);
         }
 
         // If a failover lost an acknowledged batch, the next leader would commit half a transaction.

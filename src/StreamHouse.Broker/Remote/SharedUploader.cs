@@ -68,8 +68,9 @@ internal sealed class SharedUploader
             && topic.Config.TimestampType == TimestampType.CreateTime && (topic.Config.Compression ?? codec) == codec
             && _cluster.View.AllReadReferences && !IsPaused && !batch.IsTransactional;
 
-        // A reference would hide the keys from the leader of a split topic.
-        return isEligible && topic.Splits is null && _intake.Prepare(request, topic.Config, out AppendRequest prepared) is null
+        // A reference would hide the keys from the leader of a split topic, and the payloads from a leader that checks schemas.
+        return isEligible && topic.Splits is null && !topic.Config.DemandsSchemas
+            && _intake.Prepare(request, topic.Config, out AppendRequest prepared) is null
             ? request with { UncompressedBytes = prepared.UncompressedBytes } : null;
     }
 

@@ -3,7 +3,7 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Topics;
 
-/// <summary>Decides which settings of a source a mirror takes. Those about the source's own servers stay local.</summary>
+/// <summary>Decides which settings of a source a mirror takes. Those about the source's own servers and registry stay local.</summary>
 internal static class FollowedSettings
 {
     /// <summary>Returns the changes that give a topic the source's values. It leaves out values that this server does not accept.</summary>
@@ -31,7 +31,7 @@ internal static class FollowedSettings
 
     private static bool Follows(TopicSetting setting) => setting.Name == TopicConfig.PartitionerName
         || !(setting.Name.StartsWith("streamhouse.", StringComparison.Ordinal) || setting.Name == "min.insync.replicas"
-            || setting.Kind == TopicSettingKind.Replicas);
+            || setting.Name.StartsWith("confluent.", StringComparison.Ordinal) || setting.Kind == TopicSettingKind.Replicas);
 
     private static string? TryParse(TopicSetting setting, string text)
     {

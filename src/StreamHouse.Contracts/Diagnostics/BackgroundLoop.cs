@@ -104,4 +104,7 @@ public enum BackgroundLoop
 
     /// <summary>Ends the splits of led partitions, and decides which children consumer groups may read.</summary>
     Splits,
+
+    /// <summary>Reads changes of the schema registry.</summary>
+    Schemas,
 }

@@ -66,6 +66,7 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
         Regions = [.. TopicSetting.Items(this[RegionsName].ToLowerInvariant()).Order(StringComparer.Ordinal)];
         Partitioner = KeyPartitioner.FindHash(this[PartitionerName]) ?? KeyHash.Murmur2;
         SplitPartitionsMax = (int)Number(SplitPartitionsMaxName);
+        (KeySchemas, ValueSchemas) = (SchemaDemand.Of(this, "key"), SchemaDemand.Of(this, "value"));
         RetentionMs = Number("retention.ms");
         RetentionBytes = Number("retention.bytes");
         DeleteRetentionMs = Number("delete.retention.ms");
@@ -119,6 +120,15 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
 
     /// <summary><c>streamhouse.split.max.partitions</c>: the most partitions that automatic splits may give the topic; 0 for none.</summary>
     public int SplitPartitionsMax { get; }
+
+    /// <summary>What the topic demands of its keys.</summary>
+    public SchemaDemand KeySchemas { get; }
+
+    /// <summary>What the topic demands of its values.</summary>
+    public SchemaDemand ValueSchemas { get; }
+
+    /// <summary>Whether keys or values must name a registered schema.</summary>
+    public bool DemandsSchemas => KeySchemas.NeedsId || ValueSchemas.NeedsId;
 
     /// <summary><c>retention.ms</c>: age in milliseconds after which records may be deleted; -1 keeps them forever.</summary>
     public long RetentionMs { get; }

@@ -37,6 +37,7 @@ public static class TopicSettings
         {
             Min = -131_072, Max = 22, BrokerName = "compression.zstd.level",
         },
+        SchemaDemand.IdSetting("key"), SchemaDemand.StrategySetting("key"), SchemaDemand.IdSetting("value"), SchemaDemand.StrategySetting("value"),
         new("delete.retention.ms", Long, "86400000", "How long a tombstone stays after it was first compacted, in milliseconds.")
         {
             Min = 0, BrokerName = "log.cleaner.delete.retention.ms",
@@ -117,6 +118,7 @@ public static class TopicSettings
         },
         new("streamhouse.agent.group", Text, "", "The Cluster:AgentGroup of the server that created the topic. A fleet refuses to change it."),
         new("streamhouse.cleanup.paused", Flag, "false", "Stops retention and compaction. Restored topics and branches begin with true."),
+        SchemaDemand.PayloadSetting("key"),
         new("streamhouse.merge", Text, "none", "How an active-active topic resolves concurrent writes. It cannot be changed.")
         {
             Choices = ["none", "lww", "counter", "set"],
@@ -132,6 +134,7 @@ public static class TopicSettings
         {
             Min = 0, Max = 100_000,
         },
+        SchemaDemand.PayloadSetting("value"),
         NoEffect("unclean.leader.election.enable", Flag, "false", 0, "Only an operator can give up records.", "unclean.leader.election.enable"),
     ];
 

@@ -61,7 +61,7 @@ internal sealed class ProduceApi(IBroker broker, BrokerDirectory directory, Fron
         return reply;
     }
 
-    // A compressed batch may grow ten thousandfold, and all of it is checked. Compressing for a topic takes long too.
+    // A compressed batch may grow ten thousandfold, and all of it is checked. Compressing for a topic, and parsing schemas, take long too.
     private bool MayTakeLong(ReadOnlySpan<byte> body, ProduceRequestView request)
     {
         long bytes = 0;
@@ -75,7 +75,8 @@ internal sealed class ProduceApi(IBroker broker, BrokerDirectory directory, Fron
         }
         foreach (ref readonly ProduceTopicView topic in request.Topics)
         {
-            if (Find(topic)?.Config.Compression is not (null or CompressionCodec.None))
+            if (Find(topic)?.Config is { } config
+                && (config.Compression is not (null or CompressionCodec.None) || config.KeySchemas.NeedsParsing || config.ValueSchemas.NeedsParsing))
             {
                 return true;
             }

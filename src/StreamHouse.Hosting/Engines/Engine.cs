@@ -12,6 +12,7 @@ using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.Hosting.Peers;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.Hosting.Stores;
+using StreamHouse.Registry;
 using StreamHouse.Services.Health;
 using StreamHouse.Services.Insight;
 using StreamHouse.Services.Listening;
@@ -43,6 +44,8 @@ internal sealed class Engine : IAsyncDisposable
 
     /// <summary>Logins, rights, limits and the audit log.</summary>
     public required AccessControl Access { get; init; }
+
+    public required SchemaRegistry Registry { get; init; }
 
     public required AuditTopic AuditTopic { get; init; }
 
@@ -134,6 +137,8 @@ internal sealed class Engine : IAsyncDisposable
             logs.CreateLogger("StreamHouse.Security"));
         undo.Add(access.DisposeAsync);
         await access.StartAsync(isInFleet, loops, ct);
+        SchemaRegistry registry = new(stores.Schemas, settings.Get<RegistryOptions>(), isInFleet, metrics.Meter, clock);
+        undo.Add(registry.DisposeAsync);
         GrpcPeerCalls peers = new(tls, host.Log) { Secret = isInFleet ? new PeerSecret(access).Value : "" };
         undo.Add(peers.DisposeAsync);
         EngineTracer? tracer = Spans.Source.HasListeners() ? new(Spans.Source, settings.Get<TelemetryOptions>(), clock) : null;
@@ -146,10 +151,11 @@ internal sealed class Engine : IAsyncDisposable
             AllocateHugePages = MemoryPages.HasHugePages ? MemoryPages.AllocateForDisk : null,
             CacheReads = OpenCache(host, metrics, undo),
             Tracer = tracer,
+            Payloads = registry.Payloads,
             Exports = stores.Snapshots is not { } snapshots ? null : new TableExports(snapshots, RecoveryKeys.Read(settings.Get<RecoveryOptions>()), clock)
             {
                 LeadsMetadata = host.Node is { } member ? () => member.LeadsMetadata : null,
-                ReadRulesVersion = () => access.Rules.Current.Version,
+                ReadRulesVersion = () => access.Rules.Current.Version + registry.Keeper.Current.Revision,
             },
             Links = SourceLinks.Open(settings, undo),
             Replicas = quorum?.Replicas,
@@ -165,6 +171,7 @@ internal sealed class Engine : IAsyncDisposable
         undo.Add(broker.DisposeAsync);
         quorum?.OnStarted(broker);
         loops = new(metrics.BackgroundLoopFailed, clock, logs.CreateLogger<BackgroundLoops>()) { Latch = broker.Latch };
+        await registry.StartAsync(loops, ct);
         if (stores.Objects is IBucket bucket)
         {
             await Buckets.ProbeAsync(bucket, broker.Server.Status.ClusterId, host.Log, ct);
@@ -177,6 +184,7 @@ internal sealed class Engine : IAsyncDisposable
         {
             Broker = broker,
             Access = access,
+            Registry = registry,
             AuditTopic = new AuditTopic(broker, isInFleet ? settings.Get<ClusterMembership>().AgentGroup : "", peers.AppendAuditAsync, clock),
             Insight = new FleetInsight(broker, new ReadinessProbe(broker, settings.Get<HttpApiOptions>().Readiness, clock), clock, peers, host.Nodes),
             Loops = loops,

@@ -258,7 +258,7 @@ internal sealed class ServerStart(Surroundings host)
 
     private ServerParts PartsOf(Engine engine) => new ServerParts(host.Settings)
         .Add(host.Logs).Add(host.Clock).Add(host.WrapBroker?.Invoke(engine.Broker) ?? engine.Broker).Add(engine.Broker.Peer)
-        .Add(engine.Access).Add(engine.AuditTopic).Add(engine.Insight).Add(engine.Loops).Add(engine.Collector)
+        .Add(engine.Access).Add(engine.AuditTopic).Add(engine.Insight).Add(engine.Loops).Add(engine.Collector).Add(engine.Registry)
         .Add(new FrontEndMetrics(engine.Metrics.Meter))
         .Add(host.Nodes).Add(host.Nodes is null ? null : new NodeMetrics(engine.Metrics.Meter, host.Nodes))
         .Add(new FetchMemory(host.Settings.Get<KafkaOptions>().FetchesBytesMax, host.Clock))

@@ -2,6 +2,7 @@ using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Schemas;
 using StreamHouse.Contracts.Security;
 using StreamHouse.Replication.Nodes;
 using StreamHouse.Services.Settings;
@@ -17,12 +18,13 @@ namespace StreamHouse.Hosting.Stores;
 /// <summary>Where a server keeps its data.</summary>
 /// <param name="Metadata">SQLite, PostgreSQL, or the leader of a Raft cluster.</param>
 /// <param name="Access">The users and rights in the same place.</param>
+/// <param name="Schemas">The schema registry in the same place.</param>
 /// <param name="Objects">A folder or a bucket.</param>
 /// <param name="LogDevice">Holds the node log.</param>
-internal sealed record ServerStores(IMetadataStore Metadata, IAccessStore Access, IObjectStore Objects, ILogDevice LogDevice)
+internal sealed record ServerStores(IMetadataStore Metadata, IAccessStore Access, ISchemaStore Schemas, IObjectStore Objects, ILogDevice LogDevice)
 {
     public ServerStores(SqlMetadataStore metadata, IObjectStore objects, ILogDevice device)
-        : this(metadata, metadata, objects, device) =>
+        : this(metadata, metadata, metadata, objects, device) =>
         (Observe, FillReserve, Snapshots) = (metadata.Observe, metadata.FillReserve, metadata.Executor.ExportAsync);
 
     /// <summary>Reads the tables for a checkpoint.</summary>
@@ -38,7 +40,7 @@ internal sealed record ServerStores(IMetadataStore Metadata, IAccessStore Access
     public static async Task<ServerStores> OpenAsync(ReplicatedNode node, ServerSettings settings, ILoggerFactory logs, Undo undo, CancellationToken ct)
     {
         IObjectStore objects = Buckets.Of(settings) is null ? node.Objects : await OpenObjectsAsync(null, settings, logs, undo, ct);
-        return new(node.Metadata.Store, node.Metadata.Store, objects, new NoLogDevice())
+        return new(node.Metadata.Store, node.Metadata.Store, node.Metadata.Store, objects, new NoLogDevice())
         {
             Observe = metrics => node.Metadata.Metrics = metrics,
             Snapshots = (work, token) =>

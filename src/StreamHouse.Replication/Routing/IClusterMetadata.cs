@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Schemas;
 using StreamHouse.Contracts.Security;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Replication.Copies;
@@ -8,7 +9,7 @@ using StreamHouse.Storage.Metadata;
 namespace StreamHouse.Replication.Routing;
 
 /// <summary>Everything that a process can ask of the leader's tables. Names of methods and parameters are part of the wire format.</summary>
-internal interface IClusterMetadata : IMetadataStore, IAccessStore, ICopyStore, IPlainVariants;
+internal interface IClusterMetadata : IMetadataStore, IAccessStore, ISchemaStore, ICopyStore, IPlainVariants;
 
 /// <summary>The two calls of <see cref="IMetadataStore"/> that take delegates, in steps that can travel.</summary>
 internal interface IPlainVariants

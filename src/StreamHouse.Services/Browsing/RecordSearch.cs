@@ -4,6 +4,7 @@ using Google.Protobuf.Collections;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Services.Browsing.Decoding;
 using StreamHouse.Services.Browsing.Matching;
 using StreamHouse.Services.Browsing.Scanning;
 using StreamHouse.Services.Browsing.Showing;
@@ -18,7 +19,9 @@ using Record = StreamHouse.Records.Record;
 namespace StreamHouse.Services.Browsing;
 
 /// <summary>Browses, searches and follows records, one page for each call. It keeps no state of a search (ADR 0025).</summary>
-internal sealed class RecordSearch(IBroker broker, BrowsingTurns turns, ResponseMemory memory, TimeProvider clock, IHostApplicationLifetime lifetime)
+internal sealed class RecordSearch(
+    IBroker broker, BrowsingTurns turns, ResponseMemory memory, TimeProvider clock, IHostApplicationLifetime lifetime,
+    IRegisteredSchemas? schemas = null)
 {
     public const int FieldBytesMax = 1 << 20, LimitMax = 500;
 
@@ -38,6 +41,7 @@ internal sealed class RecordSearch(IBroker broker, BrowsingTurns turns, Response
             TopicDescription topic = await broker.RequireBrowsedAsync(request.Topic);
             topic.CheckPositions(request.Positions);
             int bytesMax = InRange("bytesMax", request.BytesMax, FieldBytesDefault, FieldBytesMax);
+            await (schemas?.RefreshAsync(ending) ?? default);
             using BrowsingTurns.Turn turn = await turns.TakeAsync(isSearch: false, ending);
             using ChunkReader reader = new(broker, caller, topic, memory, clock, ending);
             LookupRecordsResponse found = await ShowAsync(reader, LensOf(caller, topic, request.Decoding), request.Positions, bytesMax);
@@ -50,10 +54,10 @@ internal sealed class RecordSearch(IBroker broker, BrowsingTurns turns, Response
         value == 0 ? fallback : value > 0 && value <= max ? value : throw Invalid($"'{name}' is {value}. It must be from 1 to {max}.");
 
     // Call it after all waits, because the rights and the masks may have changed meanwhile.
-    private static RecordLens LensOf(Caller caller, TopicDescription topic, ShownDecoding decoding)
+    private RecordLens LensOf(Caller caller, TopicDescription topic, ShownDecoding decoding)
     {
         caller.DemandStill(Right.Consume, topic.Name);
-        return new RecordLens(CompiledRules.Of(caller.Access.Rules.Current.Records.GetValueOrDefault(topic.Name)), decoding);
+        return new RecordLens(CompiledRules.Of(caller.Access.Rules.Current.Records.GetValueOrDefault(topic.Name)), decoding, topic.Name, schemas);
     }
 
     private static void Check(TopicDescription topic, SearchRecordsRequest request)
@@ -132,6 +136,7 @@ internal sealed class RecordSearch(IBroker broker, BrowsingTurns turns, Response
         IReadOnlyList<OffsetRange> ranges = isLive && cursor.Ranges.Count > 0
             ? await finder.AwaitNewAsync(new CheckedFetch(broker, caller), partitions, cursor.Ranges, memory) : cursor.Ranges;
 
+        await (schemas?.RefreshAsync(ct) ?? default);
         using BrowsingTurns.Turn turn = await turns.TakeAsync(isSearch, ct);
         RecordLens lens = LensOf(caller, topic, request.Decoding);
         RecordFilter filter = new(request, lens, Compile);

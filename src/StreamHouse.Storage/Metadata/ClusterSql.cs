@@ -35,6 +35,7 @@ internal static class ClusterSql
         session.Execute("UPDATE partition_leases SET epoch = epoch + 1000000, changed = @version", ("@version", version));
         session.Execute("UPDATE producer_ids SET next_id = next_id + 1000000000");
         session.Execute("UPDATE group_ids SET next_id = next_id + 1000000000");
+        RegistrySql.SkipIds(session, eras: 1);
         return true;
     }
 

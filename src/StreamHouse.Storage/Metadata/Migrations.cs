@@ -14,7 +14,7 @@ internal static class Migrations
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
         DeletedObjects, Merging, SessionFaults, Usage, References, Access, PartitionTransactions,
         TransactionalIds, Compaction, OffsetTurns, Owner, Repairs, ImplicitTransactions, BrokerIds, RaftClusters, Quorums, Checkpoints,
-        Regions, Splits, Balancing,
+        Regions, Splits, Balancing, Registry,
     ];
 
     /// <summary>The schema version of this program.</summary>
@@ -582,6 +582,15 @@ internal static class Migrations
             opened_at    bigint,
             PRIMARY KEY (topic_id, partition))
         """,
+    ];
+
+    // See RegistrySql. A removed document keeps its row, so that other servers learn of the removal.
+    private static string[] Registry(SqlDialect d) =>
+    [
+        "CREATE TABLE registry_documents (id text PRIMARY KEY, revision bigint NOT NULL, document text)",
+        "CREATE INDEX registry_documents_by_revision ON registry_documents (revision)",
+        "CREATE TABLE registry (only_row integer PRIMARY KEY CHECK (only_row = 1), revision bigint NOT NULL, last_id bigint NOT NULL)",
+        "INSERT INTO registry (only_row, revision, last_id) VALUES (1, 0, 0)",
     ];
 
     // See BalanceSql. "action" is a BalanceAction.

@@ -23,6 +23,7 @@ internal static class RestoredNumbers
         session.Execute("UPDATE producer_ids SET next_id = next_id + @step", ("@step", eras * IdsPerEra));
         session.Execute("UPDATE group_ids SET next_id = next_id + @step", ("@step", eras * IdsPerEra));
         session.Execute("UPDATE recovery SET next_number = next_number + @step", ("@step", eras * IdsPerEra));
+        RegistrySql.SkipIds(session, eras);
         session.Execute("DELETE FROM replayed_objects");
     }
 }

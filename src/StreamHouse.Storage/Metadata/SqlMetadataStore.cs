@@ -5,6 +5,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Schemas;
 using StreamHouse.Contracts.Security;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Storage.Metadata.Postgres;
@@ -16,7 +17,7 @@ namespace StreamHouse.Storage.Metadata;
 /// Stores a cluster's metadata in an SQL database. The transactions of each port have their own file (<c>TopicSql</c>, <c>LeaseSql</c>, …). The
 /// dialect covers the differences between databases; the executor owns connections and threads.
 /// </summary>
-public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAccessStore, IAsyncDisposable
+public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAccessStore, ISchemaStore, IAsyncDisposable
 {
     // Null if other processes share the database.
     private readonly RecentTransactions? _recent;
@@ -196,6 +197,15 @@ public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAcc
     /// <inheritdoc/>
     public Task<bool> TryChangeAccessAsync(long knownVersion, IReadOnlyDictionary<string, string?> changes, CancellationToken ct) =>
         _sql.WriteAsync(s => AccessSql.TryChange(s, knownVersion, changes), ct);
+
+    /// <inheritdoc/>
+    public async Task<SchemaPage> ReadSchemasAsync(long afterRevision, CancellationToken ct) =>
+        await _sql.QueryAsync(RegistrySql.ReadHead, ct) is var head && head.Revision <= afterRevision
+            ? head : await _sql.ReadAsync(s => RegistrySql.Read(s, afterRevision), ct);
+
+    /// <inheritdoc/>
+    public Task<bool> TryChangeSchemasAsync(long knownRevision, long lastId, IReadOnlyList<SchemaDocument> changes, CancellationToken ct) =>
+        _sql.WriteAsync(s => RegistrySql.TryChange(s, knownRevision, lastId, changes), ct);
 
     /// <inheritdoc/>
     public Task AddUsageAsync(UsageReport report, CancellationToken ct) =>

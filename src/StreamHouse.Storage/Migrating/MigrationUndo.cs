@@ -71,6 +71,7 @@ public static class MigrationUndo
         IEnumerable<string> rules = AccessSql.Read(session).ById
             .Where(r => r.Key != "secret" && !r.Value.Contains("\"isSuper\":true", StringComparison.Ordinal)).Select(r => r.Value);
         values.Add("users, ACLs or quotas", string.Join('\n', rules.Order(StringComparer.Ordinal)));
+        values.Add("the schema registry", $"{RegistrySql.ReadLastChange(session)}");
         foreach (object?[] topic in session.Stream(
             """
             SELECT name, id, partitions, config, (SELECT CAST(sum(end_offset) AS bigint) FROM partition_leases l WHERE l.topic_id = t.id)

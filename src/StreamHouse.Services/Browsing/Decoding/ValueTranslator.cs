@@ -7,7 +7,8 @@ namespace StreamHouse.Services.Browsing.Decoding;
 /// <summary>Runs decoders within limits, and reuses its buffers. Not thread-safe.</summary>
 internal sealed class ValueTranslator
 {
-    private const int FrameBytes = 5;
+    private const int FrameBytes = SchemaFraming.IdBytes;
+    private const string TooLarge = "It is larger than 4 MiB.";
 
     private static readonly JsonWriterOptions Options = new()
     {
@@ -25,11 +26,9 @@ internal sealed class ValueTranslator
     {
         if (value.Length > BoundedBuffer.ValueBytesMax)
         {
-            return "It is larger than 4 MiB.";
+            return TooLarge;
         }
-        _input = _input.Length >= value.Length ? _input : new byte[2 * value.Length];
-        value.CopyTo(_input);
-        ArraySegment<byte> whole = new(_input, 0, value.Length);
+        ArraySegment<byte> whole = Copy(value);
         if (value is not [0, _, _, _, _, ..] || decoder is MessagePackDecoder)
         {
             return Try(decoder, whole, isFramed: false);
@@ -39,6 +38,17 @@ internal sealed class ValueTranslator
         bool isFramed = value[1] == 0;
         string? problem = Try(decoder, whole, isFramed);
         return problem is null || Try(decoder, whole, !isFramed) is null ? null : problem;
+    }
+
+    /// <summary>Like the other overload, for a payload without its framing.</summary>
+    public string? Translate(PayloadType type, ReadOnlySpan<byte> payload) =>
+        payload.Length > BoundedBuffer.ValueBytesMax ? TooLarge : Try(new OfType(type), Copy(payload), isFramed: false);
+
+    private ArraySegment<byte> Copy(ReadOnlySpan<byte> value)
+    {
+        _input = _input.Length >= value.Length ? _input : new byte[2 * value.Length];
+        value.CopyTo(_input);
+        return new(_input, 0, value.Length);
     }
 
     private string? Try(IValueDecoder decoder, ArraySegment<byte> value, bool isFramed)
@@ -55,5 +65,10 @@ internal sealed class ValueTranslator
             // Each library throws its own types, and their messages may quote masked bytes.
             return e is InvalidDataException ? e.Message : $"It does not fit the format, or has more than {JsonValues.DepthMax} levels.";
         }
+    }
+
+    private sealed class OfType(PayloadType type) : IValueDecoder
+    {
+        public void Decode(ArraySegment<byte> value, bool isFramed, Utf8JsonWriter json) => type.Decode(value, json);
     }
 }

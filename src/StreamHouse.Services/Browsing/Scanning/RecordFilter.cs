@@ -46,9 +46,9 @@ internal sealed class RecordFilter
     public long PartlySearched { get; private set; }
 
     public bool Matches(in Record record) => record.Timestamp >= _sinceMs && record.Timestamp <= _untilMs
-        && (_key.IsEmpty || (!record.IsKeyNull && (_key.Matches(_lens.KeyOf(record.Key.Span)) || _key.Matches(_lens.DecodedKeyOf(record.Key.Span)))))
+        && (_key.IsEmpty || (!record.IsKeyNull && (_key.Matches(_lens.KeyOf(record.Key.Span)) || _key.Matches(_lens.DecodedKeyOf(record)))))
         && (_headers.Length == 0 || MatchesHeader(record))
-        && ((_text.IsEmpty && _json is null && _regex.IsEmpty) || (!record.IsValueNull && MatchesValue(record.Value.Span)));
+        && ((_text.IsEmpty && _json is null && _regex.IsEmpty) || (!record.IsValueNull && MatchesValue(record)));
 
     private bool MatchesHeader(in Record record)
     {
@@ -65,9 +65,9 @@ internal sealed class RecordFilter
         return false;
     }
 
-    private bool MatchesValue(ReadOnlySpan<byte> stored)
+    private bool MatchesValue(in Record record)
     {
-        ReadOnlySpan<byte> value = _lens.ValueOf(stored);
+        ReadOnlySpan<byte> value = _lens.ValueOf(record);
         bool isMatch = _text.Matches(value) && (_json is null || _json.Matches(value)) && _regex.Matches(value);
         if (!isMatch && (_lens.WasTooLarge || _text.IsPartialIn(value) || _regex.IsPartialIn(value)))
         {

@@ -13,16 +13,25 @@ namespace StreamHouse.Services.Browsing.Showing;
 /// Decodes and masks records. Conditions and responses see a record only through this class, so a search cannot probe what is masked. Not
 /// thread-safe. A returned value is valid until the next call.
 /// </summary>
-internal sealed class RecordLens(CompiledRules rules, ShownDecoding wanted)
+internal sealed class RecordLens(CompiledRules rules, ShownDecoding wanted, string topic, IRegisteredSchemas? schemas)
 {
     // Counts for each header, because a record can have millions of empty ones.
     private const int HeaderBytesMin = 32;
+
+    private const int DecodedKeyBytesMin = 4096;
 
     // Another decoding would show masked bytes under other names.
     private readonly ShownDecoding _decoding = rules.Masks is { AppliesToValues: true } ? ShownDecoding.Unspecified : wanted;
     private readonly ValueTranslator _translator = new();
     private readonly KeyDecoder _keys = new();
     private readonly BoundedBuffer _masked = new();
+    private readonly RegisteredDecoder? _registeredKeys = schemas is null ? null : new(schemas, subject: null);
+
+    // The records of a topic with an uploaded schema may have the ids of another registry. Its masks are made for the uploaded names.
+    private readonly RegisteredDecoder? _registeredValues = schemas is null || rules is { Decoder: not null, Masks: not null }
+        ? null : new(schemas, rules.Decoder is null ? null : $"{topic}-value");
+
+    private int _keySchemaId, _valueSchemaId;
     private ShownFormat _format;
     private string? _problem;
     private bool _isMasked;
@@ -33,15 +42,28 @@ internal sealed class RecordLens(CompiledRules rules, ShownDecoding wanted)
     public ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> key) => rules.Masks is { } masks ? Note(key, masks.MaskKey(key)) : key;
 
     /// <summary>Returns a binary key as text, or nothing. Masks have not seen that text, so a topic with masks gets none.</summary>
-    public ReadOnlySpan<byte> DecodedKeyOf(ReadOnlySpan<byte> key) => rules.Masks is null && _decoding != ShownDecoding.None ? _keys.Decode(key) : [];
+    public ReadOnlySpan<byte> DecodedKeyOf(scoped in Record record)
+    {
+        _keySchemaId = 0;
+        if (rules.Masks is not null || _decoding == ShownDecoding.None)
+        {
+            return [];
+        }
+        if (_registeredKeys is null || !_registeredKeys.TryDecode(RecordFraming.Of(record, isKey: true), out string? problem) || problem is not null)
+        {
+            return _keys.Decode(record.Key.Span);
+        }
+        _keySchemaId = _registeredKeys.Id;
+        return _registeredKeys.Json;
+    }
 
     public ReadOnlySpan<byte> HeaderOf(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) =>
         rules.Masks is { } masks ? Note(value, masks.MaskHeader(name, value)) : value;
 
-    public ReadOnlySpan<byte> ValueOf(ReadOnlySpan<byte> stored)
+    public ReadOnlySpan<byte> ValueOf(scoped in Record record)
     {
-        (_format, _problem) = (ShownFormat.Unspecified, null);
-        ReadOnlySpan<byte> value = Decode(stored);
+        (_format, _problem, _valueSchemaId) = (ShownFormat.Unspecified, null, 0);
+        ReadOnlySpan<byte> stored = record.Value.Span, value = Decode(record);
         value = rules.Masks is { AppliesToValues: true } masks ? Mask(masks, value) : value;
         WasTooLarge = _problem is not null && stored.Length > BoundedBuffer.ValueBytesMax;
         return value;
@@ -55,7 +77,8 @@ internal sealed class RecordLens(CompiledRules rules, ShownDecoding wanted)
         bool isCut = false;
         if (!record.IsValueNull)
         {
-            ReadOnlySpan<byte> value = ValueOf(record.Value.Span);
+            ReadOnlySpan<byte> value = ValueOf(record);
+            shown.ValueSchemaId = _valueSchemaId;
             shown.Value = ByteString.CopyFrom(Cut(value, bytesMax, ref isCut));
             shown.Format = _format != ShownFormat.Unspecified ? _format : !Utf8.IsValid(value) ? ShownFormat.Binary
                 : value.Length <= BoundedBuffer.ValueBytesMax && JsonValues.IsJson(value) ? ShownFormat.Json : ShownFormat.Text;
@@ -68,7 +91,8 @@ internal sealed class RecordLens(CompiledRules rules, ShownDecoding wanted)
         if (!record.IsKeyNull)
         {
             shown.Key = ByteString.CopyFrom(Cut(KeyOf(record.Key.Span), bytesMax, ref isCut));
-            shown.DecodedKey = Encoding.UTF8.GetString(DecodedKeyOf(record.Key.Span));
+            shown.DecodedKey = Encoding.UTF8.GetString(Cut(DecodedKeyOf(record), Math.Max(bytesMax, DecodedKeyBytesMin), ref isCut));
+            shown.KeySchemaId = _keySchemaId;
         }
         int left = bytesMax;
         foreach (RecordHeaderView header in record.Headers)
@@ -106,8 +130,15 @@ internal sealed class RecordLens(CompiledRules rules, ShownDecoding wanted)
         return bytes[..end];
     }
 
-    private ReadOnlySpan<byte> Decode(ReadOnlySpan<byte> stored)
+    private ReadOnlySpan<byte> Decode(scoped in Record record)
     {
+        ReadOnlySpan<byte> stored = record.Value.Span;
+        if (_decoding == ShownDecoding.Unspecified && _registeredValues is { } registered
+            && registered.TryDecode(RecordFraming.Of(record, isKey: false), out _problem))
+        {
+            (_format, _valueSchemaId) = _problem is null ? (registered.Format, registered.Id) : default;
+            return _problem is null ? registered.Json : stored;
+        }
         bool isGuess = _decoding == ShownDecoding.Unspecified && rules.Decoder is null;
         if (_decoding == ShownDecoding.None || (isGuess && !MessagePackDecoder.Recognizes(stored)))
         {

@@ -58,6 +58,10 @@ internal enum AuditAction
     DeleteMirror,
     DeleteMirrorPattern,
     SplitTopic,
+    RegisterSchema,
+    ImportSchema,
+    DeleteSchema,
+    ChangeSchemaSettings,
 }
 
 /// <summary>How an action ended.</summary>

@@ -1,0 +1,14 @@
+using StreamHouse.Registry.Catalogs;
+using StreamHouse.Registry.Comparing;
+using StreamHouse.Registry.Parsing;
+using StreamHouse.Services.Security;
+
+namespace StreamHouse.Registry.Access;
+
+/// <summary>Gives each request its view of the registry.</summary>
+internal sealed record RegistryParts(CatalogKeeper Keeper, SchemaParser Parser, Comparison Comparison)
+{
+    public RegistryReads ReadsOf(Caller caller, CancellationToken ct) => new(Keeper, Parser, Comparison, caller, ct);
+
+    public RegistryWrites WritesOf(Caller caller, CancellationToken ct) => new(Keeper, ReadsOf(caller, ct), Comparison, caller, ct);
+}

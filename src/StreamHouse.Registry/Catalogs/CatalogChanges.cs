@@ -1,0 +1,90 @@
+using System.Globalization;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using StreamHouse.Contracts.Schemas;
+
+namespace StreamHouse.Registry.Catalogs;
+
+/// <summary>Changes that are stored together. This is the one place that knows the format of the documents.</summary>
+internal sealed class CatalogChanges(long lastId)
+{
+    private const string SchemaKind = "schema", VersionKind = "version", SettingsKind = "settings";
+
+    private static readonly DocumentJson Json = new(new JsonSerializerOptions(JsonSerializerDefaults.Web)
+    {
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    });
+
+    private readonly List<SchemaDocument> _documents = [];
+
+    public IReadOnlyList<SchemaDocument> Documents => _documents;
+
+    public long LastId { get; private set; } = lastId;
+
+    /// <summary>Applies documents. It skips the kinds that a newer program has stored.</summary>
+    public static Catalog Apply(Catalog catalog, IEnumerable<SchemaDocument> documents) => documents.Aggregate(catalog, Apply);
+
+    public void Put(StoredSchema schema)
+    {
+        LastId = Math.Max(LastId, schema.Id);
+        SchemaEntry entry = new(
+            schema.Format.Name(), schema.ReadText(), schema.References.Count == 0 ? null : schema.References, schema.Metadata, schema.RuleSet,
+            schema.Guid, schema.Fingerprint);
+        _documents.Add(new(KeyOf(schema.Id), JsonSerializer.Serialize(entry, Json.SchemaEntry)));
+    }
+
+    public void RemoveSchema(int id) => _documents.Add(new(KeyOf(id), null));
+
+    public void Put(SubjectVersion version) => _documents.Add(
+        new(KeyOf(version), JsonSerializer.Serialize(new VersionEntry(version.Id, version.IsDeleted, version.RegisteredAtMs), Json.VersionEntry)));
+
+    public void Remove(SubjectVersion version) => _documents.Add(new(KeyOf(version), null));
+
+    public void Put(string subject, SubjectSettings settings) => _documents.Add(new(
+        $"{SettingsKind}::{subject}",
+        settings == SubjectSettings.None ? null
+            : JsonSerializer.Serialize(new SettingsEntry(settings.Level?.Name(), settings.Mode?.Name(), settings.Normalize), Json.SettingsEntry)));
+
+    private static string KeyOf(int id) => string.Create(CultureInfo.InvariantCulture, $"{SchemaKind}:{id}:");
+
+    private static string KeyOf(SubjectVersion version) =>
+        string.Create(CultureInfo.InvariantCulture, $"{VersionKind}:{version.Number}:{version.Subject}");
+
+    private static int NumberOf(string text) => int.Parse(text, CultureInfo.InvariantCulture);
+
+    private static Catalog Apply(Catalog catalog, SchemaDocument document) => (document.Key.Split(':', 3), document.Json) switch
+    {
+        ([SchemaKind, var id, _], null) => catalog.WithoutSchema(NumberOf(id)),
+        ([SchemaKind, var id, _], { } json) => catalog.With(JsonSerializer.Deserialize(json, Json.SchemaEntry)!.ToSchema(NumberOf(id))),
+        ([VersionKind, var number, var subject], null) => catalog.WithoutVersion(subject, NumberOf(number)),
+        ([VersionKind, var number, var subject], { } json) =>
+            catalog.With(JsonSerializer.Deserialize(json, Json.VersionEntry)!.ToVersion(subject, NumberOf(number))),
+        ([SettingsKind, _, var subject], var json) =>
+            catalog.With(subject, json is null ? SubjectSettings.None : JsonSerializer.Deserialize(json, Json.SettingsEntry)!.ToSettings()),
+        _ => catalog,
+    };
+
+    internal sealed record SchemaEntry(
+        string Type, string Text, IReadOnlyList<SchemaLink>? References, string? Metadata, string? RuleSet, Guid Guid, Guid Fingerprint)
+    {
+        public StoredSchema ToSchema(int id) =>
+            new(id, Guid, Fingerprint, new(SettingNames.ParseFormat(Type), Text, References ?? []) { Metadata = Metadata, RuleSet = RuleSet });
+    }
+
+    internal sealed record VersionEntry(int Id, bool IsDeleted, long RegisteredAtMs)
+    {
+        public SubjectVersion ToVersion(string subject, int number) => new(subject, number, Id, IsDeleted, RegisteredAtMs);
+    }
+
+    internal sealed record SettingsEntry(string? Level, string? Mode, bool? Normalize)
+    {
+        public SubjectSettings ToSettings() =>
+            new(Level is null ? null : SettingNames.ParseLevel(Level), Mode is null ? null : SettingNames.ParseMode(Mode), Normalize);
+    }
+}
+
+[JsonSerializable(typeof(CatalogChanges.SchemaEntry))]
+[JsonSerializable(typeof(CatalogChanges.VersionEntry))]
+[JsonSerializable(typeof(CatalogChanges.SettingsEntry))]
+internal sealed partial class DocumentJson : JsonSerializerContext;

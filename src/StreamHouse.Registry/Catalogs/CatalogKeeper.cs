@@ -1,0 +1,182 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Schemas;
+
+namespace StreamHouse.Registry.Catalogs;
+
+/// <summary>Keeps this server's copy of the registry, and changes it. While the metadata is away, the last copy answers. Thread-safe.</summary>
+/// <param name="store">The metadata.</param>
+/// <param name="options">The limits.</param>
+/// <param name="isShared">Whether other servers change the registry too.</param>
+/// <param name="clock">The clock.</param>
+internal sealed class CatalogKeeper(ISchemaStore store, RegistryOptions options, bool isShared, TimeProvider clock) : IDisposable
+{
+    /// <summary>How long a request that only reads waits for the newest changes.</summary>
+    public static readonly TimeSpan ReadWaitMax = TimeSpan.FromSeconds(1);
+
+    private readonly SemaphoreSlim _changing = new(1);
+    private readonly Lock _gate = new();
+    private Catalog _current = Catalog.Empty;
+    private Task<Catalog> _running = Task.FromResult(Catalog.Empty);
+    private Task<Catalog>? _next;
+    private volatile bool _isLoaded;
+
+    // A change without a response may still be committed. It stays in doubt until a later one succeeds.
+    private volatile bool _isInDoubt;
+
+    // The metadata has failed or kept a request waiting. Requests do not wait for it until it answers again.
+    private volatile bool _isAway;
+
+    public Catalog Current => Volatile.Read(ref _current);
+
+    /// <summary>Whether <see cref="Current"/> is known to have every change.</summary>
+    public bool IsComplete => _isLoaded && !isShared && !_isInDoubt;
+
+    /// <summary>Returns a catalog with all changes that were committed before the call. Callers share their reads of the metadata.</summary>
+    /// <exception cref="BrokerException">The metadata did not respond.</exception>
+    public Task<Catalog> ReadAsync()
+    {
+        lock (_gate)
+        {
+            return _next ??= ReadAfterAsync(_running);
+        }
+    }
+
+    /// <summary>Like <see cref="ReadAsync"/>, but returns the last copy if the metadata is away. It fails only if there is none.</summary>
+    public async ValueTask<Catalog> ReadIfPossibleAsync(CancellationToken ct)
+    {
+        if (IsComplete)
+        {
+            return Current;
+        }
+        Task<Catalog> read = ReadAsync();
+        if (!_isLoaded)
+        {
+            return await read.WaitAsync(ct);
+        }
+        try
+        {
+            return _isAway ? Current : await read.WaitAsync(ReadWaitMax, clock, ct);
+        }
+        catch (Exception e) when (e is TimeoutException or BrokerException)
+        {
+            _isAway = true;
+            return Current;
+        }
+    }
+
+    /// <summary>Changes the registry. The change is in <see cref="Current"/> when the task completes.</summary>
+    /// <param name="change">Decides on the changes from the newest catalog. It is called again if another server changes that meanwhile.</param>
+    /// <param name="ct">Cancels the wait for earlier changes.</param>
+    /// <exception cref="BrokerException"><see cref="BrokerErrorCode.TimedOut"/> if the metadata did not respond. The outcome is unknown.</exception>
+    public async Task<T> ChangeAsync<T>(Func<Catalog, CatalogChanges, T> change, CancellationToken ct)
+    {
+        await _changing.WaitAsync(ct);
+        try
+        {
+            for (Catalog before = IsComplete ? Current : await ReadAsync(); ; before = await ReadAsync())
+            {
+                ct.ThrowIfCancellationRequested();
+                CatalogChanges changes = new(before.LastId);
+                T result = change(before, changes);
+                if (changes.Documents.Count == 0 || await TryStoreAsync(before, changes))
+                {
+                    return result;
+                }
+            }
+        }
+        finally
+        {
+            _changing.Release();
+        }
+    }
+
+    public void Dispose() => _changing.Dispose();
+
+    private async Task<bool> TryStoreAsync(Catalog before, CatalogChanges changes)
+    {
+        Catalog after = CatalogChanges.Apply(before, changes.Documents) with
+        {
+            Revision = before.Revision + changes.Documents.Count, LastId = changes.LastId,
+        };
+        if (after.Bytes > Math.Max(before.Bytes, options.BytesMax))
+        {
+            throw new RegistryException(
+                RegistryError.NotPermitted, "The registry is full. Delete versions permanently, or raise the setting Registry:BytesMax.");
+        }
+        try
+        {
+            if (!await store.TryChangeSchemasAsync(before.Revision, changes.LastId, changes.Documents, CancellationToken.None))
+            {
+                return false;
+            }
+        }
+        catch (Exception e) when (e is IOException or BrokerException)
+        {
+            _isInDoubt = true;
+            throw e as BrokerException ?? new BrokerException(BrokerErrorCode.TimedOut, $"The change may or may not be stored. {e.Message}", e);
+        }
+        Publish(before, after);
+        _isInDoubt = false;
+        return true;
+    }
+
+    // A read that is already running may have missed a change, so callers share the one that follows it.
+    private async Task<Catalog> ReadAfterAsync(Task running)
+    {
+        await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        lock (_gate)
+        {
+            (_running, _next) = (_next!, null);
+        }
+        try
+        {
+            Catalog known = Current;
+            Publish(known, await LoadAsync(known));
+            (_isLoaded, _isAway) = (true, false);
+            return Current;
+        }
+        catch (IOException e)
+        {
+            throw new BrokerException(BrokerErrorCode.TimedOut, $"The schema registry cannot be read now. {e.Message}", e);
+        }
+    }
+
+    // Only the last page completes a catalog: a version may come on another page than its schema.
+    private async Task<Catalog> LoadAsync(Catalog catalog)
+    {
+        while (true)
+        {
+            SchemaPage page = await store.ReadSchemasAsync(catalog.Revision, CancellationToken.None);
+            if (page.Revision < catalog.Revision)
+            {
+                // The metadata was restored.
+                catalog = Catalog.Empty;
+                continue;
+            }
+            if (page.Revision == catalog.Revision)
+            {
+                return catalog;
+            }
+            catalog = (page.Documents.Count == 0 ? catalog : CatalogChanges.Apply(catalog, page.Documents)) with
+            {
+                Revision = page.Through, LastId = page.LastId,
+            };
+            if (page.Through == page.Revision)
+            {
+                return catalog;
+            }
+        }
+    }
+
+    // A slow read must not undo a newer change. If nothing has changed since it began, an older revision counts too: it may be a restore.
+    private void Publish(Catalog known, Catalog next)
+    {
+        lock (_gate)
+        {
+            if (ReferenceEquals(_current, known) || _current.Revision < next.Revision)
+            {
+                Volatile.Write(ref _current, next);
+            }
+        }
+    }
+}

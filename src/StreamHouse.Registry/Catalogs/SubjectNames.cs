@@ -1,0 +1,40 @@
+namespace StreamHouse.Registry.Catalogs;
+
+/// <summary>The rules for the names of subjects.</summary>
+internal static class SubjectNames
+{
+    /// <summary>Stands for the whole registry, where settings are concerned.</summary>
+    public const string Global = "";
+
+    private const int CharsMax = 500;
+    private const string DefaultContext = ":.:";
+
+    /// <summary>Returns a client's name as it is stored.</summary>
+    /// <exception cref="RegistryException">The name is invalid.</exception>
+    public static string Check(string name)
+    {
+        string plain = WithoutDefaultContext(name);
+        return plain.Length is 0 or > CharsMax || plain.Any(char.IsControl) || plain is "__GLOBAL" or "__EMPTY" or "." or ".." or "*"
+            ? throw new RegistryException(
+                RegistryError.InvalidSubject,
+                $"The subject is invalid. It needs 1 to {CharsMax} characters, and no control character. __GLOBAL, __EMPTY, ., .. and * are reserved.")
+            : plain;
+    }
+
+    /// <summary>Returns a prefix of names as they are stored. Confluent's <c>:*:</c> selects all contexts.</summary>
+    public static string PrefixOf(string prefix) => prefix.StartsWith(":*:", StringComparison.Ordinal) ? prefix[3..] : WithoutDefaultContext(prefix);
+
+    /// <summary>Returns the context in a name such as <c>:.test:orders</c>, or a dot.</summary>
+    public static string ContextOf(string name) =>
+        name.StartsWith(":.", StringComparison.Ordinal) && name.IndexOf(':', 1) is > 0 and var end ? name[1..end] : ".";
+
+    private static string WithoutDefaultContext(string name)
+    {
+        ReadOnlySpan<char> rest = name;
+        while (rest.StartsWith(DefaultContext))
+        {
+            rest = rest[DefaultContext.Length..];
+        }
+        return rest.Length == name.Length ? name : rest.ToString();
+    }
+}

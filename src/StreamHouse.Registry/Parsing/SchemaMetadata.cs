@@ -1,0 +1,89 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
+using StreamHouse.Registry.Catalogs;
+
+namespace StreamHouse.Registry.Parsing;
+
+/// <summary>Handles Confluent's <c>metadata</c> and <c>ruleSet</c>. The registry stores them for the clients, and runs no rule.</summary>
+internal static class SchemaMetadata
+{
+    private const int CharsMax = 64 * 1024;
+
+    /// <summary>Returns an object with sorted members and without null ones, or null if it has no content.</summary>
+    public static string? Tidy(string? text)
+    {
+        if (string.IsNullOrEmpty(text))
+        {
+            return null;
+        }
+        try
+        {
+            using JsonDocument document = text.Length <= CharsMax ? JsonDocument.Parse(text) : throw new JsonException();
+            if (document.RootElement.EnumerateObject().All(static member => IsEmpty(member.Value)))
+            {
+                return null;
+            }
+            ArrayBufferWriter<byte> bytes = new();
+            using (Utf8JsonWriter json = new(bytes))
+            {
+                Write(json, document.RootElement);
+            }
+            return Encoding.UTF8.GetString(bytes.WrittenSpan);
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            throw new RegistryException(RegistryError.InvalidSchema, $"The metadata and the rule set must be JSON objects of up to {CharsMax} characters.");
+        }
+    }
+
+    /// <summary>Whether the metadata has all of these properties.</summary>
+    public static bool Has(string? metadata, IEnumerable<(string? Key, string? Value)> wanted)
+    {
+        using JsonDocument document = JsonDocument.Parse(metadata ?? "{}");
+        return document.RootElement.TryGetProperty("properties", out JsonElement all) && all.ValueKind == JsonValueKind.Object
+            && wanted.All(pair => all.TryGetProperty(pair.Key ?? "", out JsonElement value) && value.ToString() == pair.Value);
+    }
+
+    /// <summary>Returns the texts that a guid covers: the tags, the properties and the sensitive names.</summary>
+    public static List<string> TextsOf(string metadata)
+    {
+        using JsonDocument document = JsonDocument.Parse(metadata);
+        List<string> texts = [];
+        foreach (string name in (string[])["tags", "properties", "sensitive"])
+        {
+            texts.AddRange(document.RootElement.TryGetProperty(name, out JsonElement part) ? Flatten(part) : []);
+        }
+        return texts;
+    }
+
+    private static IEnumerable<string> Flatten(JsonElement element) => element.ValueKind switch
+    {
+        JsonValueKind.Object => element.EnumerateObject().SelectMany(static member => Flatten(member.Value).Prepend(member.Name)),
+        JsonValueKind.Array => element.EnumerateArray().SelectMany(Flatten),
+        _ => [element.ToString()],
+    };
+
+    private static bool IsEmpty(JsonElement element) => element.ValueKind switch
+    {
+        JsonValueKind.Object => element.GetPropertyCount() == 0,
+        JsonValueKind.Array => element.GetArrayLength() == 0,
+        _ => element.ValueKind == JsonValueKind.Null,
+    };
+
+    private static void Write(Utf8JsonWriter json, JsonElement element)
+    {
+        if (element.ValueKind != JsonValueKind.Object)
+        {
+            element.WriteTo(json);
+            return;
+        }
+        json.WriteStartObject();
+        foreach (JsonProperty member in element.EnumerateObject().Where(static m => !IsEmpty(m.Value)).OrderBy(static m => m.Name, StringComparer.Ordinal))
+        {
+            json.WritePropertyName(member.Name);
+            Write(json, member.Value);
+        }
+        json.WriteEndObject();
+    }
+}

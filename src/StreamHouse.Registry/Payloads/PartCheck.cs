@@ -1,0 +1,100 @@
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
+using StreamHouse.Registry.Catalogs;
+using StreamHouse.Registry.Parsing;
+using StreamHouse.Schemas.Model;
+using StreamHouse.Services.Browsing.Decoding;
+
+namespace StreamHouse.Registry.Payloads;
+
+/// <summary>Why a record is refused.</summary>
+/// <param name="Message">Continues the words "The record".</param>
+/// <param name="Missing">The schema whose registration would make the record acceptable, or null.</param>
+internal sealed record PartProblem(string Message, SchemaKey? Missing = null);
+
+/// <summary>Checks the keys, or the values, of one batch. It remembers the last schema, because most batches have only one.</summary>
+internal struct PartCheck(Catalog catalog, SchemaParser parser, string topic, SchemaDemand demand, bool isKey)
+{
+    private SchemaKey _key;
+    private StoredSchema? _schema;
+    private ParsedSchema? _parsed;
+    private PayloadType? _accepted;
+    private string? _topicSubject;
+
+    private readonly string Part => isKey ? "key" : "value";
+
+    public PartProblem? Check(in Record record)
+    {
+        SchemaFraming framing = RecordFraming.Of(record, isKey);
+        return framing.IsFramed && _schema is not null && framing.Key == _key && !demand.NeedsParsing ? null : CheckFully(framing);
+    }
+
+    private PartProblem? CheckFully(in SchemaFraming framing)
+    {
+        if (!framing.IsFramed)
+        {
+            return new PartProblem($"has a {Part} that names no schema. Topic '{topic}' demands one: write it with a serializer that uses the registry.");
+        }
+        if ((_schema is null || framing.Key != _key) && Choose(framing.Key) is { } unknown)
+        {
+            return unknown;
+        }
+        if (_parsed is null)
+        {
+            return null;
+        }
+        if (framing.Open(_parsed, out ReadOnlySpan<byte> payload) is not { } type)
+        {
+            return new PartProblem($"has a {Part} that names a message which schema {_schema!.Id} lacks.");
+        }
+        if (type != _accepted && demand.Strategy != SubjectStrategy.TopicName && CheckName(type) is { } misplaced)
+        {
+            return misplaced;
+        }
+        _accepted = type;
+        return demand.NeedsPayload && type.Check(payload) is { } fault
+            ? new PartProblem($"has a {Part} that does not fit schema {_schema!.Id} at {fault.Field}. {fault.Problem}") : null;
+    }
+
+    private PartProblem? Choose(SchemaKey key)
+    {
+        (_key, _schema, _parsed, _accepted) = (key, key.Id != 0 ? catalog.Find(key.Id) : null, null, null);
+        string? subject = demand.Strategy == SubjectStrategy.TopicName ? _topicSubject ??= string.Concat(topic, "-", Part) : null;
+        if (key.Id == 0)
+        {
+            foreach (StoredSchema found in catalog.FindAll(key))
+            {
+                _schema = _schema is null || (subject is not null && catalog.IsRegistered(found.Id, subject)) ? found : _schema;
+            }
+        }
+        if (_schema is null)
+        {
+            return new PartProblem($"has a {Part} with the schema {key}, which is not registered.", key);
+        }
+        if (subject is not null && !catalog.IsRegistered(_schema.Id, subject))
+        {
+            return NotIn(subject);
+        }
+        try
+        {
+            _parsed = demand.NeedsParsing ? parser.Of(catalog, _schema) : null;
+            return null;
+        }
+        catch (RegistryException e)
+        {
+            return new PartProblem($"has a {Part} with the schema {key}, which this server cannot use. {e.Message}");
+        }
+    }
+
+    private readonly PartProblem? CheckName(PayloadType type)
+    {
+        if (type.Name is not { } name)
+        {
+            return new PartProblem($"has a {Part} whose schema {_schema!.Id} has no record name. The subject name strategy of topic '{topic}' needs one.");
+        }
+        string subject = demand.Strategy == SubjectStrategy.RecordName ? name : $"{topic}-{name}";
+        return catalog.IsRegistered(_schema!.Id, subject) ? null : NotIn(subject);
+    }
+
+    private readonly PartProblem NotIn(string subject) => new($"has a {Part} with the schema {_key}, which is no version of subject '{subject}'.", _key);
+}

@@ -1,0 +1,57 @@
+using System.Diagnostics.Metrics;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
+using StreamHouse.Registry.Catalogs;
+using StreamHouse.Registry.Parsing;
+using StreamHouse.Services.Security.Audit;
+
+namespace StreamHouse.Registry.Payloads;
+
+/// <summary>Checks that produced records name registered schemas, and decode by them. Null keys and values always pass. Thread-safe.</summary>
+internal sealed class PayloadCheck(CatalogKeeper keeper, SchemaParser parser, Counter<long> refusals, TimeProvider clock) : IPayloadCheck
+{
+    // A batch can name any number of large schemas, or have values that are slow to match.
+    private static readonly TimeSpan BatchTimeMax = TimeSpan.FromSeconds(10);
+
+    private readonly MissedSchemas _missed = new(keeper, clock);
+
+    /// <inheritdoc/>
+    public AppendResult? Check(TopicPartition partition, string topic, TopicConfig config, RecordReader records)
+    {
+        Catalog catalog = keeper.Current;
+        PartCheck keys = new(catalog, parser, topic, config.KeySchemas, isKey: true), values = new(catalog, parser, topic, config.ValueSchemas, isKey: false);
+        (bool hasKeys, bool hasValues) = (config.KeySchemas.NeedsId, config.ValueSchemas.NeedsId);
+        bool mayBeSlow = config.KeySchemas.NeedsParsing || config.ValueSchemas.NeedsParsing;
+        long began = mayBeSlow ? clock.GetTimestamp() : 0;
+        for (int index = 0; records.Read(); index++)
+        {
+            ref readonly Record record = ref records.Current;
+            PartProblem? problem = (hasKeys && !record.IsKeyNull ? keys.Check(record) : null) ?? (hasValues && !record.IsValueNull ? values.Check(record) : null);
+            if (problem is null && mayBeSlow && index % 16 == 15 && clock.GetElapsedTime(began) > BatchTimeMax)
+            {
+                problem = new PartProblem($"was not reached within {BatchTimeMax.TotalSeconds} s of checking. Send smaller batches.");
+            }
+            if (problem is not null)
+            {
+                return Refuse(partition, index, problem, catalog);
+            }
+        }
+        return null;
+    }
+
+    private AppendResult Refuse(TopicPartition partition, int index, PartProblem problem, Catalog catalog)
+    {
+        if (problem.Missing is { } key && !_missed.IsCertain(partition, key, catalog))
+        {
+            return AppendResult.Refused(BrokerErrorCode.Overloaded, $"This server is looking for the schema with the {key}. Retry.");
+        }
+        refusals.Add(1);
+        string message = AuditEvent.Shorten(problem.Message, 1000);
+        return AppendResult.Refused(BrokerErrorCode.InvalidRecord, $"Record {index} of the batch {message}") with
+        {
+            InvalidRecords = [new InvalidRecord(index, message)],
+        };
+    }
+}
