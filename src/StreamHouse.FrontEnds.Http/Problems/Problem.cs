@@ -32,18 +32,25 @@ internal sealed record Problem(
             code.ToString(), code.IsRetriable());
     }
 
+    /// <summary>Adds the headers that the status of a response calls for.</summary>
+    public static void AddHeaders(HttpResponse response)
+    {
+        if (response.StatusCode is StatusCodes.Status429TooManyRequests or StatusCodes.Status503ServiceUnavailable
+            or StatusCodes.Status507InsufficientStorage)
+        {
+            response.Headers.RetryAfter = "1";
+        }
+        if (response.StatusCode is StatusCodes.Status401Unauthorized)
+        {
+            response.Headers.WWWAuthenticate = new(["Basic realm=\"StreamHouse\", charset=\"UTF-8\"", "Bearer realm=\"StreamHouse\""]);
+        }
+    }
+
     /// <summary>Sends the problem as the response.</summary>
     public Task WriteAsync(HttpContext context)
     {
         context.Response.StatusCode = Status;
-        if (Status is StatusCodes.Status429TooManyRequests or StatusCodes.Status503ServiceUnavailable or StatusCodes.Status507InsufficientStorage)
-        {
-            context.Response.Headers.RetryAfter = "1";
-        }
-        if (Status is StatusCodes.Status401Unauthorized)
-        {
-            context.Response.Headers.WWWAuthenticate = new(["Basic realm=\"StreamHouse\", charset=\"UTF-8\"", "Bearer realm=\"StreamHouse\""]);
-        }
+        AddHeaders(context.Response);
         return context.Response.WriteAsJsonAsync(this, ApiJson.Context.Problem, ContentType, context.RequestAborted);
     }
 
