@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using StreamHouse.Registry.Catalogs;
 using StreamHouse.Schemas.Avro;
-using StreamHouse.Schemas.Json;
 using StreamHouse.Schemas.Model;
 using StreamHouse.Schemas.Protobuf;
 
@@ -160,7 +159,7 @@ internal sealed class SchemaParser : IDisposable
                 {
                     SchemaFormat.Avro => AvroSchema.Parse(text, references),
                     SchemaFormat.Protobuf => ProtobufSchema.Parse(text, references),
-                    _ => JsonSchemaDocument.Parse(text, references),
+                    _ => Schemas.Json.JsonSchemaDocument.Parse(text, references),
                 };
             }
             catch (InvalidDataException e)
