@@ -1,7 +1,6 @@
 using StreamHouse.FrontEnds.Grpc;
 using StreamHouse.Registry.Calls;
 using StreamHouse.Registry.Catalogs;
-using StreamHouse.Registry.Payloads;
 using StreamHouse.Registry.Rest;
 using StreamHouse.Services.Features;
 using StreamHouse.Services.Listening;

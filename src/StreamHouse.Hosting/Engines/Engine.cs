@@ -13,6 +13,7 @@ using StreamHouse.Hosting.Peers;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Registry;
+using StreamHouse.Registry.Catalogs;
 using StreamHouse.Services.Health;
 using StreamHouse.Services.Insight;
 using StreamHouse.Services.Listening;

@@ -20,7 +20,7 @@ internal sealed class RegistryReads(CatalogKeeper keeper, SchemaParser parser, C
 
     public bool MayRead(string subject) => caller.May(Right.ReadSubject, subject);
 
-    /// <summary>Returns the newest catalog. Its reader must leave out what <see cref="MayRead"/> denies.</summary>
+    /// <summary>Returns the newest catalog. Its reader must leave out what <see cref="MayRead(string)"/> denies.</summary>
     public ValueTask<Catalog> ReadAsync() => keeper.ReadIfPossibleAsync(ct);
 
     /// <summary>Returns the newest catalog, for a request about one subject. Every user may see the settings that subjects inherit.</summary>

@@ -1,4 +1,3 @@
-using System.ComponentModel.DataAnnotations;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;

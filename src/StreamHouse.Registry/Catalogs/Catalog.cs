@@ -129,5 +129,5 @@ internal sealed record Catalog
         schema.References.Select(link => new SubjectVersion(link.Subject, link.Version, schema.Id));
 
     private IEnumerable<StoredSchema> WithHash(ImmutableSortedSet<(Guid Hash, int Id)> index, Guid hash) =>
-        index.From((hash, 0)).TakeWhile(item => item.Hash == hash).Select(item => Schemas[item.Id]);
+        index.From((Hash: hash, Id: 0)).TakeWhile(item => item.Hash == hash).Select(item => Schemas[item.Id]);
 }
