@@ -39,7 +39,8 @@ internal sealed class SchemaRegistry : IAsyncDisposable
         refusals.Add(0);
         Payloads = new PayloadCheck(Keeper, parser, refusals, clock);
         meter.CreateObservableGauge(
-            "streamhouse.registry.versions", () => (long)Keeper.Current.Versions.Count, null, "Versions in the schema registry, with soft-deleted ones.");
+            "streamhouse.registry.versions", () => (long)Keeper.Current.Versions.Count, null,
+            "Versions in the schema registry, with soft-deleted ones.");
         meter.CreateObservableGauge(
             "streamhouse.registry.size", () => Keeper.Current.Bytes, "By", "Size of the schema registry, as Registry:BytesMax counts it.");
     }

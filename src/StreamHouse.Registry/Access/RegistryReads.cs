@@ -15,6 +15,8 @@ internal sealed class RegistryReads(CatalogKeeper keeper, SchemaParser parser, C
     private const int NormalizedVersionsMax = 100;
     private const int NormalizedBytesMax = SchemaLimits.TextCharsMax;
 
+    private const CompatibilityLevel Both = CompatibilityLevel.Backward | CompatibilityLevel.Forward;
+
     /// <summary>The catalog as this server knows it, with its own changes.</summary>
     public Catalog Known => keeper.Current;
 
@@ -58,14 +60,16 @@ internal sealed class RegistryReads(CatalogKeeper keeper, SchemaParser parser, C
             throw new RegistryException(RegistryError.SchemaNotFound, $"Schema with the {key} not found.");
         }
         caller.Check(Right.ReadSubject, catalog.UsesOf(hidden.Id).First().Subject);
-        throw new BrokerException(BrokerErrorCode.SubjectNotAuthorized, $"User '{caller.Login.User}' may read no subject that has the schema with the {key}.");
+        throw new BrokerException(
+            BrokerErrorCode.SubjectNotAuthorized, $"User '{caller.Login.User}' may read no subject that has the schema with the {key}.");
 
         StoredSchema? Find() => catalog.FindAll(key).FirstOrDefault(found => MayRead(catalog, found));
     }
 
     /// <summary>Returns a schema's text, or its serialized form if it has one.</summary>
-    public ValueTask<string> TextOfAsync(Catalog catalog, StoredSchema schema, bool isSerialized) => isSerialized && schema.Format == SchemaFormat.Protobuf
-        ? new(parser.InTurnAsync(() => parser.Of(catalog, schema).SerializedText, ct)) : new(schema.ReadText());
+    public ValueTask<string> TextOfAsync(Catalog catalog, StoredSchema schema, bool isSerialized) =>
+        isSerialized && schema.Format == SchemaFormat.Protobuf
+            ? new(parser.InTurnAsync(() => parser.Of(catalog, schema).SerializedText, ct)) : new(schema.ReadText());
 
     /// <summary>Parses a caller's schema. The caller must be able to read what it refers to.</summary>
     public Task<SchemaDraft> ParseAsync(Catalog catalog, SchemaSource source, bool normalize)
@@ -121,7 +125,7 @@ internal sealed class RegistryReads(CatalogKeeper keeper, SchemaParser parser, C
     /// <summary>Compares two versions in both directions.</summary>
     public Task<(Verdict Verdict, IEnumerable<(char Sign, string Text)> Lines)> DiffAsync(Catalog catalog, SubjectVersion from, SubjectVersion to) =>
         parser.InTurnAsync(
-            () => (comparison.Compare(catalog, parser.Of(catalog, catalog.SchemaOf(to)), [from], CompatibilityLevel.Backward | CompatibilityLevel.Forward),
+            () => (comparison.Compare(catalog, parser.Of(catalog, catalog.SchemaOf(to)), [from], Both),
                 LineDiff.Of(catalog.SchemaOf(from), catalog.SchemaOf(to))),
             ct);
 }

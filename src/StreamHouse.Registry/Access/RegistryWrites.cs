@@ -33,7 +33,8 @@ internal sealed class RegistryWrites(CatalogKeeper keeper, RegistryReads reads, 
         {
             DemandIds();
         }
-        return await ChangeAsync(AuditAction.RegisterSchema, subject, (now, changes) => In(now, subject).Register(changes, draft, place, comparison), Describe);
+        return await ChangeAsync(
+            AuditAction.RegisterSchema, subject, (now, changes) => In(now, subject).Register(changes, draft, place, comparison), Describe);
     }
 
     /// <summary>Adds a version of another registry with its id, its number and its text.</summary>
@@ -59,7 +60,9 @@ internal sealed class RegistryWrites(CatalogKeeper keeper, RegistryReads reads, 
             return known is null;
         }
         draft = draft with { Source = draft.Source with { Text = source.Text } };
-        return (await ChangeAsync(AuditAction.ImportSchema, subject, (now, changes) => In(now, subject).Import(changes, draft, place), Describe)).IsNew;
+        Registered added = await ChangeAsync(
+            AuditAction.ImportSchema, subject, (now, changes) => In(now, subject).Import(changes, draft, place), Describe);
+        return added.IsNew;
     }
 
     /// <summary>Deletes a version, or the subject if the number is null. Returns the numbers of the deleted versions.</summary>

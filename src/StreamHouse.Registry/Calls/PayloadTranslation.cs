@@ -11,7 +11,8 @@ using V1 = StreamHouse.Rpc.V1;
 namespace StreamHouse.Registry.Calls;
 
 /// <summary>Converts payloads to and from JSON for one request, so that streamctl and the console need no parser of their own.</summary>
-internal sealed class PayloadTranslation(RegistryReads reads, SchemaParser parser, IRegisteredSchemas schemas, TimeProvider clock, CancellationToken ct)
+internal sealed class PayloadTranslation(
+    RegistryReads reads, SchemaParser parser, IRegisteredSchemas schemas, TimeProvider clock, CancellationToken ct)
 {
     private const int PayloadsMax = 1000;
     private const int ResponseBytesMax = 2 << 20;

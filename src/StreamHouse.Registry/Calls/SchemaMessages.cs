@@ -25,7 +25,7 @@ internal static class SchemaMessages
         Source = text is null ? new() { Type = TypeOf(schema.Format) } : new()
         {
             Type = TypeOf(schema.Format), Text = text, Metadata = schema.Metadata ?? "", RuleSet = schema.RuleSet ?? "",
-            References = { schema.References.Select(static link => new V1.SchemaReference { Name = link.Name, Subject = link.Subject, Version = link.Version }) },
+            References = { schema.References.Select(Of) },
         },
     };
 
@@ -39,6 +39,8 @@ internal static class SchemaMessages
     {
         Rule = found.Fault.Rule, Path = found.Fault.Path, Description = found.Fault.Description, Version = found.Version, IsForward = found.IsForward,
     };
+
+    private static V1.SchemaReference Of(SchemaLink link) => new() { Name = link.Name, Subject = link.Subject, Version = link.Version };
 
     private static SchemaFormat FormatOf(V1.SchemaType type) => type switch
     {

@@ -47,9 +47,10 @@ internal sealed class SchemaService(RegistryParts parts, SchemaTrial trial, IReg
     {
         string subject = SubjectNames.Check(request.Subject);
         Catalog catalog = await Reads(context).ReadAsync(subject);
+        List<SubjectVersion> versions = catalog.RequireVersions(subject, request.IncludeDeleted);
         return new()
         {
-            Versions = { catalog.RequireVersions(subject, request.IncludeDeleted).Select(v => SchemaMessages.Of(catalog.SchemaOf(v), v, text: null)) },
+            Versions = { versions.Select(v => SchemaMessages.Of(catalog.SchemaOf(v), v, text: null)) },
             Settings = SchemaMessages.SettingsOf(catalog, subject),
         };
     }
@@ -89,7 +90,8 @@ internal sealed class SchemaService(RegistryParts parts, SchemaTrial trial, IReg
         Placement place = new(schema.Id, schema.Version, GuidOf(schema.Guid), schema.IsDeleted);
         return new()
         {
-            IsNew = await Writes(context).ImportAsync(SubjectNames.Check(schema.Subject), SchemaMessages.SourceOf(schema.Source), place, request.ValidateOnly),
+            IsNew = await Writes(context)
+                .ImportAsync(SubjectNames.Check(schema.Subject), SchemaMessages.SourceOf(schema.Source), place, request.ValidateOnly),
         };
     }
 
@@ -119,15 +121,17 @@ internal sealed class SchemaService(RegistryParts parts, SchemaTrial trial, IReg
         (Verdict verdict, IEnumerable<(char Sign, string Text)> lines) = await reads.DiffAsync(catalog, from, to);
         return new()
         {
-            From = from.Number, To = to.Number, Lines = { lines.Select(static line => new V1.SchemaDiffLine { Sign = $"{line.Sign}", Text = line.Text }) },
+            From = from.Number, To = to.Number,
+            Lines = { lines.Select(static line => new V1.SchemaDiffLine { Sign = $"{line.Sign}", Text = line.Text }) },
             Faults = { verdict.Faults.Select(SchemaMessages.Of) }, Warnings = { verdict.Warnings.Select(SchemaMessages.Of) },
         };
     }
 
-    public override async Task<V1.DeleteSchemaResponse> DeleteSchema(V1.DeleteSchemaRequest request, ServerCallContext context) => new()
+    public override async Task<V1.DeleteSchemaResponse> DeleteSchema(V1.DeleteSchemaRequest request, ServerCallContext context)
     {
-        Versions = { await Writes(context).DeleteAsync(SubjectNames.Check(request.Subject), request.Version == 0 ? null : request.Version, request.Permanent) },
-    };
+        int? number = request.Version == 0 ? null : request.Version;
+        return new() { Versions = { await Writes(context).DeleteAsync(SubjectNames.Check(request.Subject), number, request.Permanent) } };
+    }
 
     public override async Task<V1.ConfigureSchemasResponse> ConfigureSchemas(V1.ConfigureSchemasRequest request, ServerCallContext context)
     {
@@ -139,7 +143,8 @@ internal sealed class SchemaService(RegistryParts parts, SchemaTrial trial, IReg
         CompatibilityLevel? level = request.Compatibility.Length == 0 ? null : SettingNames.ParseLevel(request.Compatibility);
         RegistryMode? mode = request.Mode.Length == 0 ? null : SettingNames.ParseMode(request.Mode);
         await Writes(context).ConfigureAsync(
-            subject, own => own with { Level = request.HasCompatibility ? level : own.Level, Mode = request.HasMode ? mode : own.Mode }, request.Force);
+            subject, own => own with { Level = request.HasCompatibility ? level : own.Level, Mode = request.HasMode ? mode : own.Mode },
+            request.Force);
         return new() { Settings = SchemaMessages.SettingsOf(parts.Keeper.Current, subject) };
     }
 
@@ -152,7 +157,8 @@ internal sealed class SchemaService(RegistryParts parts, SchemaTrial trial, IReg
     private static int OrLatest(int version) => version == 0 ? SubjectVersion.Latest : version;
 
     private static Guid? GuidOf(string text) => text.Length == 0 ? null
-        : Guid.TryParse(text, out Guid guid) ? guid : throw new BrokerException(BrokerErrorCode.InvalidRequest, "The guid of a schema must be a UUID.");
+        : Guid.TryParse(text, out Guid guid) ? guid
+        : throw new BrokerException(BrokerErrorCode.InvalidRequest, "The guid of a schema must be a UUID.");
 
     // The message can come long after the headers with the login.
     private static Caller CallerOf(ServerCallContext context)

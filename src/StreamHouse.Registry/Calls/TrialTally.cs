@@ -51,7 +51,8 @@ internal sealed class TrialTally(Catalog catalog, SchemaParser parser, ParsedSch
         V1.WrittenSchema[] shown = [.. _written.Values.OrderByDescending(static w => (w.NewestTimestampMs, w.Id)).Take(SchemasShownMax)];
         foreach (V1.WrittenSchema written in shown)
         {
-            SubjectVersion version = reads.Visible(catalog.UsesOf(written.Id, ownSubject).Reverse().Concat(catalog.UsesOf(written.Id)), withDeleted: true)
+            SubjectVersion version = reads.Visible(
+                catalog.UsesOf(written.Id, ownSubject).Reverse().Concat(catalog.UsesOf(written.Id)), withDeleted: true)
                 .FirstOrDefault(new SubjectVersion("", 0, 0));
             (written.Subject, written.Version) = (version.Subject, version.Number);
         }

@@ -121,7 +121,8 @@ internal sealed record Catalog
 
     public Catalog With(string subject, SubjectSettings settings)
     {
-        ImmutableDictionary<string, SubjectSettings> next = settings == SubjectSettings.None ? Settings.Remove(subject) : Settings.SetItem(subject, settings);
+        ImmutableDictionary<string, SubjectSettings> next =
+            settings == SubjectSettings.None ? Settings.Remove(subject) : Settings.SetItem(subject, settings);
         return this with { Settings = next, Bytes = Bytes + ((next.Count - Settings.Count) * new SubjectVersion(subject, 0, 0).Bytes) };
     }
 

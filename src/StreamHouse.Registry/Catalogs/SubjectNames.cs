@@ -17,7 +17,8 @@ internal static class SubjectNames
         return plain.Length is 0 or > CharsMax || plain.Any(char.IsControl) || plain is "__GLOBAL" or "__EMPTY" or "." or ".." or "*"
             ? throw new RegistryException(
                 RegistryError.InvalidSubject,
-                $"The subject is invalid. It needs 1 to {CharsMax} characters, and no control character. __GLOBAL, __EMPTY, ., .. and * are reserved.")
+                "The subject is invalid. "
+                + $"It needs 1 to {CharsMax} characters, and no control character. __GLOBAL, __EMPTY, ., .. and * are reserved.")
             : plain;
     }
 

@@ -54,7 +54,8 @@ internal static class SettingNames
 
     public static string Name(this SchemaFormat format) => Formats[(int)format];
 
-    public static CompatibilityLevel ParseLevel(string name) => (CompatibilityLevel)Find(Levels, name, RegistryError.InvalidLevel, "compatibility level");
+    public static CompatibilityLevel ParseLevel(string name) =>
+        (CompatibilityLevel)Find(Levels, name, RegistryError.InvalidLevel, "compatibility level");
 
     public static RegistryMode ParseMode(string name) => (RegistryMode)Find(Modes, name, RegistryError.InvalidMode, "mode");
 

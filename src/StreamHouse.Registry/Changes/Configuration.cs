@@ -11,7 +11,8 @@ internal static class Configuration
     /// <param name="subject">The subject, or <see cref="SubjectNames.Global"/>.</param>
     /// <param name="change">Makes the new settings from the former ones.</param>
     /// <param name="force">Whether the mode IMPORT may begin although there are versions.</param>
-    public static SubjectSettings Change(Catalog catalog, CatalogChanges changes, string subject, Func<SubjectSettings, SubjectSettings> change, bool force)
+    public static SubjectSettings Change(
+        Catalog catalog, CatalogChanges changes, string subject, Func<SubjectSettings, SubjectSettings> change, bool force)
     {
         SubjectSettings before = catalog.OwnSettingsOf(subject), after = change(before);
         if (after == before)

@@ -43,7 +43,8 @@ internal sealed class Registration(Catalog catalog, string subject, long nowMs)
         }
         if (place.Version != 0 && place.Version != NextNumber())
         {
-            throw new RegistryException(RegistryError.InvalidSchema, $"The next version of subject '{subject}' is {NextNumber()}, not {place.Version}.");
+            throw new RegistryException(
+                RegistryError.InvalidSchema, $"The next version of subject '{subject}' is {NextNumber()}, not {place.Version}.");
         }
         RequireReferences(draft, withDeleted: false);
         CompatibilityLevel level = catalog.LevelOf(subject);
@@ -122,7 +123,8 @@ internal sealed class Registration(Catalog catalog, string subject, long nowMs)
             {
                 throw new RegistryException(
                     RegistryError.InvalidSchema,
-                    $"The schema is invalid. The reference '{link.Name}' names version {link.Version} of subject '{link.Subject}', which is deleted.");
+                    "The schema is invalid. "
+                    + $"The reference '{link.Name}' names version {link.Version} of subject '{link.Subject}', which is deleted.");
             }
         }
     }

@@ -41,13 +41,15 @@ internal sealed class Comparison(SchemaParser parser, TimeProvider clock)
             {
                 throw new RegistryException(
                     RegistryError.TooLarge,
-                    $"The comparison with the versions of subject '{version.Subject}' takes too long. Delete old ones, or use a level without _TRANSITIVE.");
+                    $"The comparison with the versions of subject '{version.Subject}' takes too long. "
+                    + "Delete old ones, or use a level without _TRANSITIVE.");
             }
             StoredSchema stored = catalog.SchemaOf(version);
             compared++;
             if (stored.Format != schema.Format)
             {
-                SchemaFault other = new("SCHEMA_TYPE_CHANGED", "/", $"The version is {stored.Format.Name()}, and the new schema is {schema.Format.Name()}.");
+                SchemaFault other = new(
+                    "SCHEMA_TYPE_CHANGED", "/", $"The version is {stored.Format.Name()}, and the new schema is {schema.Format.Name()}.");
                 faults.Add(new(other, version.Number, IsForward: !level.HasFlag(CompatibilityLevel.Backward)));
                 continue;
             }

@@ -47,7 +47,8 @@ internal static class LineDiff
             while (i < from.Length && j < to.Length)
             {
                 bool isSame = from[i] == to[j];
-                lines.Add(isSame ? (' ', from[i++]) : common[((i + 1) * width) + j] >= common[(i * width) + j + 1] ? ('-', from[i++]) : ('+', to[j++]));
+                lines.Add(
+                    isSame ? (' ', from[i++]) : common[((i + 1) * width) + j] >= common[(i * width) + j + 1] ? ('-', from[i++]) : ('+', to[j++]));
                 j += isSame ? 1 : 0;
             }
         }

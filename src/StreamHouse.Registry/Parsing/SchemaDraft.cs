@@ -12,7 +12,8 @@ internal sealed record SchemaDraft(SchemaSource Source, ParsedSchema Parsed, IRe
     public Guid Fingerprint { get; } = SchemaHashes.FingerprintOf(Parsed, Source.References);
 
     /// <summary>Whether a stored schema has the same content, metadata and rules.</summary>
-    public bool IsSame(StoredSchema stored) => stored.Fingerprint == Fingerprint && stored.Metadata == Source.Metadata && stored.RuleSet == Source.RuleSet;
+    public bool IsSame(StoredSchema stored) =>
+        stored.Fingerprint == Fingerprint && stored.Metadata == Source.Metadata && stored.RuleSet == Source.RuleSet;
 
     /// <summary>Returns the version of a subject that has this schema. It prefers the newest that is not deleted.</summary>
     public SubjectVersion? FindIn(Catalog catalog, string subject, bool withDeleted)

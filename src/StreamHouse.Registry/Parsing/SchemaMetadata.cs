@@ -33,7 +33,8 @@ internal static class SchemaMetadata
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            throw new RegistryException(RegistryError.InvalidSchema, $"The metadata and the rule set must be JSON objects of up to {CharsMax} characters.");
+            throw new RegistryException(
+                RegistryError.InvalidSchema, $"The metadata and the rule set must be JSON objects of up to {CharsMax} characters.");
         }
     }
 
@@ -79,7 +80,8 @@ internal static class SchemaMetadata
             return;
         }
         json.WriteStartObject();
-        foreach (JsonProperty member in element.EnumerateObject().Where(static m => !IsEmpty(m.Value)).OrderBy(static m => m.Name, StringComparer.Ordinal))
+        foreach (JsonProperty member in element.EnumerateObject().Where(static m => !IsEmpty(m.Value))
+            .OrderBy(static m => m.Name, StringComparer.Ordinal))
         {
             json.WritePropertyName(member.Name);
             Write(json, member.Value);

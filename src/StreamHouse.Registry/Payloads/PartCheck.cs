@@ -33,7 +33,8 @@ internal struct PartCheck(Catalog catalog, SchemaParser parser, string topic, Sc
     {
         if (!framing.IsFramed)
         {
-            return new PartProblem($"has a {Part} that names no schema. Topic '{topic}' demands one: write it with a serializer that uses the registry.");
+            return new PartProblem(
+                $"has a {Part} that names no schema. Topic '{topic}' demands one: write it with a serializer that uses the registry.");
         }
         if ((_schema is null || framing.Key != _key) && Choose(framing.Key) is { } unknown)
         {
@@ -90,11 +91,13 @@ internal struct PartCheck(Catalog catalog, SchemaParser parser, string topic, Sc
     {
         if (type.Name is not { } name)
         {
-            return new PartProblem($"has a {Part} whose schema {_schema!.Id} has no record name. The subject name strategy of topic '{topic}' needs one.");
+            return new PartProblem(
+                $"has a {Part} whose schema {_schema!.Id} has no record name. The subject name strategy of topic '{topic}' needs one.");
         }
         string subject = demand.Strategy == SubjectStrategy.RecordName ? name : $"{topic}-{name}";
         return catalog.IsRegistered(_schema!.Id, subject) ? null : NotIn(subject);
     }
 
-    private readonly PartProblem NotIn(string subject) => new($"has a {Part} with the schema {_key}, which is no version of subject '{subject}'.", _key);
+    private readonly PartProblem NotIn(string subject) =>
+        new($"has a {Part} with the schema {_key}, which is no version of subject '{subject}'.", _key);
 }

@@ -21,14 +21,16 @@ internal sealed class PayloadCheck(CatalogKeeper keeper, SchemaParser parser, Co
     public AppendResult? Check(TopicPartition partition, string topic, TopicConfig config, RecordReader records)
     {
         Catalog catalog = keeper.Current;
-        PartCheck keys = new(catalog, parser, topic, config.KeySchemas, isKey: true), values = new(catalog, parser, topic, config.ValueSchemas, isKey: false);
+        PartCheck keys = new(catalog, parser, topic, config.KeySchemas, isKey: true),
+            values = new(catalog, parser, topic, config.ValueSchemas, isKey: false);
         (bool hasKeys, bool hasValues) = (config.KeySchemas.NeedsId, config.ValueSchemas.NeedsId);
         bool mayBeSlow = config.KeySchemas.NeedsParsing || config.ValueSchemas.NeedsParsing;
         long began = mayBeSlow ? clock.GetTimestamp() : 0;
         for (int index = 0; records.Read(); index++)
         {
             ref readonly Record record = ref records.Current;
-            PartProblem? problem = (hasKeys && !record.IsKeyNull ? keys.Check(record) : null) ?? (hasValues && !record.IsValueNull ? values.Check(record) : null);
+            PartProblem? problem = (hasKeys && !record.IsKeyNull ? keys.Check(record) : null)
+                ?? (hasValues && !record.IsValueNull ? values.Check(record) : null);
             if (problem is null && mayBeSlow && index % 16 == 15 && clock.GetElapsedTime(began) > BatchTimeMax)
             {
                 problem = new PartProblem($"was not reached within {BatchTimeMax.TotalSeconds} s of checking. Send smaller batches.");

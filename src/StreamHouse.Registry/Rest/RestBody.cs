@@ -45,7 +45,8 @@ internal sealed record RestBody
 
     /// <summary>Whether the body has a setting of Confluent's that this registry would not apply.</summary>
     public bool HasForeignSetting() => !string.IsNullOrEmpty(Alias) || !string.IsNullOrEmpty(CompatibilityGroup)
-        || new[] { DefaultMetadata, OverrideMetadata, DefaultRuleSet, OverrideRuleSet }.Any(static json => SchemaMetadata.Tidy(json?.GetRawText()) is not null);
+        || new[] { DefaultMetadata, OverrideMetadata, DefaultRuleSet, OverrideRuleSet }
+            .Any(static json => SchemaMetadata.Tidy(json?.GetRawText()) is not null);
 
     public SchemaSource ToSource() => new(
         string.IsNullOrEmpty(SchemaType) ? SchemaFormat.Avro : SettingNames.ParseFormat(SchemaType),

@@ -100,7 +100,8 @@ internal sealed class RestCall(HttpContext context, RegistryParts parts)
         catch (JsonException e)
         {
             throw new BadHttpRequestException(
-                e.Path is null or "$" ? "The body must be a JSON object." : $"The field {AuditEvent.Shorten(e.Path, 100)} of the body has the wrong type.");
+                e.Path is null or "$" ? "The body must be a JSON object."
+                    : $"The field {AuditEvent.Shorten(e.Path, 100)} of the body has the wrong type.");
         }
     }
 

@@ -24,7 +24,8 @@ internal static class RestErrors
             (int code, string message) = e switch
             {
                 RegistryException refusal => ((int)refusal.Error, e.Message),
-                BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } => ((int)RegistryError.TooLarge, "The request is too large."),
+                BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } =>
+                    ((int)RegistryError.TooLarge, "The request is too large."),
                 BadHttpRequestException bad => (bad.StatusCode, e.Message),
                 _ => (CodeOf(((BrokerException)e).Code), e.Message),
             };

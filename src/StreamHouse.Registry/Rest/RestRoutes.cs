@@ -37,7 +37,8 @@ internal static class RestRoutes
     {
         string sent = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
         string[] path = Array.ConvertAll(
-            (sent.StartsWith('/') ? sent : context.Request.Path.ToUriComponent()).Split('/', StringSplitOptions.RemoveEmptyEntries), Uri.UnescapeDataString);
+            (sent.StartsWith('/') ? sent : context.Request.Path.ToUriComponent()).Split('/', StringSplitOptions.RemoveEmptyEntries),
+            Uri.UnescapeDataString);
         if (Find(context.Request.Method, path) is { } handler)
         {
             return handler(new RestCall(context, parts));
@@ -85,7 +86,8 @@ internal static class RestRoutes
         (Get, ["metadata"]) => call => SubjectRoutes.FindByMetadataAsync(call, SubjectNames.Check(name)),
         (Get, ["versions"]) => call => SubjectRoutes.ListVersionsAsync(call, SubjectNames.Check(name)),
         (Post, ["versions"]) => call => SubjectRoutes.RegisterAsync(call, SubjectNames.Check(name)),
-        (Get, ["versions", var version]) => call => SubjectRoutes.GetAsync(call, SubjectNames.Check(name), RestCall.VersionOf(version), onlyText: false),
+        (Get, ["versions", var version]) => call =>
+            SubjectRoutes.GetAsync(call, SubjectNames.Check(name), RestCall.VersionOf(version), onlyText: false),
         (Delete, ["versions", var version]) => call => SubjectRoutes.DeleteAsync(call, SubjectNames.Check(name), RestCall.VersionOf(version)),
         (Get, ["versions", var version, "schema"]) =>
             call => SubjectRoutes.GetAsync(call, SubjectNames.Check(name), RestCall.VersionOf(version), onlyText: true),

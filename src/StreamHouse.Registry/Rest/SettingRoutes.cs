@@ -21,10 +21,12 @@ internal static class SettingRoutes
         string? name = body.Compatibility ?? body.CompatibilityLevel;
         if (body.HasForeignSetting() || (name is null && body.Normalize is null))
         {
-            throw new RegistryException(RegistryError.InvalidLevel, "The body must set 'compatibility' or 'normalize'. This registry has no other setting.");
+            throw new RegistryException(
+                RegistryError.InvalidLevel, "The body must set 'compatibility' or 'normalize'. This registry has no other setting.");
         }
         CompatibilityLevel? level = name is null ? null : SettingNames.ParseLevel(name);
-        await call.Writes.ConfigureAsync(subject, own => own with { Level = level ?? own.Level, Normalize = body.Normalize ?? own.Normalize }, force: false);
+        await call.Writes.ConfigureAsync(
+            subject, own => own with { Level = level ?? own.Level, Normalize = body.Normalize ?? own.Normalize }, force: false);
         await WriteAsync(call, "compatibility", level?.Name(), body.Normalize);
     });
 
@@ -61,7 +63,8 @@ internal static class SettingRoutes
 
     private static bool Inherits(RestCall call, string subject) => subject == SubjectNames.Global || call.Flag("defaultToGlobal");
 
-    private static RegistryException NoOwnLevel(string subject) => new(RegistryError.NoOwnLevel, $"Subject '{subject}' has no compatibility level of its own.");
+    private static RegistryException NoOwnLevel(string subject) =>
+        new(RegistryError.NoOwnLevel, $"Subject '{subject}' has no compatibility level of its own.");
 
     private static RegistryException NoOwnMode(string subject) => new(RegistryError.NoOwnMode, $"Subject '{subject}' has no mode of its own.");
 

@@ -13,7 +13,8 @@ internal static class SubjectRoutes
     {
         string prefix = SubjectNames.PrefixOf(call.Text("subjectPrefix"));
         return call.Reads.Visible(
-            catalog.Versions.From(new(prefix, 0, 0)).TakeWhile(version => version.Subject.StartsWith(prefix, StringComparison.Ordinal)), call.WithDeleted);
+            catalog.Versions.From(new(prefix, 0, 0)).TakeWhile(version => version.Subject.StartsWith(prefix, StringComparison.Ordinal)),
+            call.WithDeleted);
     }
 
     public static async Task ListAsync(RestCall call)
@@ -39,14 +40,16 @@ internal static class SubjectRoutes
     {
         Catalog catalog = await call.Reads.ReadAsync(subject);
         SubjectVersion version = catalog.RequireVersion(subject, number, call.WithDeleted);
-        await (onlyText ? call.WriteTextAsync(catalog, catalog.SchemaOf(version)) : call.WriteSchemaAsync(catalog, catalog.SchemaOf(version), version));
+        await (onlyText ? call.WriteTextAsync(catalog, catalog.SchemaOf(version))
+            : call.WriteSchemaAsync(catalog, catalog.SchemaOf(version), version));
     }
 
     public static async Task ListReferrersAsync(RestCall call, string subject, int number)
     {
         Catalog catalog = await call.Reads.ReadAsync(subject);
         await call.WriteListAsync(
-            catalog.ReferrersOf(catalog.RequireVersion(subject, number, call.WithDeleted)).Where(id => catalog.UsesOf(id).Any(static use => !use.IsDeleted)));
+            catalog.ReferrersOf(catalog.RequireVersion(subject, number, call.WithDeleted))
+                .Where(id => catalog.UsesOf(id).Any(static use => !use.IsDeleted)));
     }
 
     public static async Task FindByMetadataAsync(RestCall call, string subject)
@@ -54,10 +57,12 @@ internal static class SubjectRoutes
         Catalog catalog = await call.Reads.ReadAsync(subject);
         catalog.RequireSubject(subject, call.WithDeleted);
         (string?, string?)[] wanted = [.. call.Context.Request.Query["key"].Zip(call.Context.Request.Query["value"])];
-        SubjectVersion found = catalog.VersionsOf(subject, call.WithDeleted).FirstOrDefault(v => SchemaMetadata.Has(catalog.SchemaOf(v).Metadata, wanted));
+        SubjectVersion found = catalog.VersionsOf(subject, call.WithDeleted)
+            .FirstOrDefault(v => SchemaMetadata.Has(catalog.SchemaOf(v).Metadata, wanted));
         await call.WriteSchemaAsync(
             catalog,
-            catalog.Find(found.Id) ?? throw new RegistryException(RegistryError.SchemaNotFound, $"No version of subject '{subject}' has this metadata."), found);
+            catalog.Find(found.Id)
+                ?? throw new RegistryException(RegistryError.SchemaNotFound, $"No version of subject '{subject}' has this metadata."), found);
     }
 
     public static Task RegisterAsync(RestCall call, string subject) => call.WithBodyAsync(async body =>
