@@ -64,9 +64,11 @@ internal sealed partial class DescriptorPrinter(FileDraft draft, ImportedSymbols
     private void PrintOptions(IMessage owner) => _options.Print(owner).ForEach(option => Line($"option {option};"));
 
     private void PrintScope(
-        string scope, DescriptorProto? message, IList<DescriptorProto> messages, IList<EnumDescriptorProto> enums, IList<FieldDescriptorProto> extensions)
+        string scope, DescriptorProto? message, IList<DescriptorProto> messages, IList<EnumDescriptorProto> enums,
+        IList<FieldDescriptorProto> extensions)
     {
-        NestedMessages nested = new(scope, messages, [.. message?.Field ?? [], .. extensions], draft, type => PrintMessage(scope, type, $"message {type.Name}"));
+        NestedMessages nested = new(scope, messages, [.. message?.Field ?? [], .. extensions], draft, type =>
+            PrintMessage(scope, type, $"message {type.Name}"));
 
         // The fields of a oneof stand together, at the place of the first one.
         IEnumerable<FieldDescriptorProto> fields = Sorted(message?.Field ?? [], field => field.Number);
@@ -143,7 +145,8 @@ internal sealed partial class DescriptorPrinter(FileDraft draft, ImportedSymbols
         }
         else
         {
-            Line($"{(inline is null ? $"{label} {TypeOf(field)}" : $"map<{TypeOf(inline.Field[0])}, {TypeOf(inline.Field[1])}>")} {field.Name} {tail};");
+            string type = inline is null ? $"{label} {TypeOf(field)}" : $"map<{TypeOf(inline.Field[0])}, {TypeOf(inline.Field[1])}>";
+            Line($"{type} {field.Name} {tail};");
         }
     }
 
@@ -168,7 +171,8 @@ internal sealed partial class DescriptorPrinter(FileDraft draft, ImportedSymbols
             : $"{Number(r.First)} to {(r.Last == max ? "max" : Number(r.Last))}"));
 
     private void PrintReservedNames(IEnumerable<string> names) => PrintList(
-        "reserved", Sorted(names, name => name, StringComparer.Ordinal).Select(n => draft.IsEdition && ProtoNames.IsWord(n) ? n : ProtoConstant.Quote(n)));
+        "reserved", Sorted(names, name => name, StringComparer.Ordinal)
+            .Select(n => draft.IsEdition && ProtoNames.IsWord(n) ? n : ProtoConstant.Quote(n)));
 
     private void PrintList(string keyword, IEnumerable<string> items) =>
         Line(string.Join(", ", items) is { Length: > 0 } list ? $"{keyword} {list};" : "");

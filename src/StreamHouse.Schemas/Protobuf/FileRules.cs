@@ -52,7 +52,8 @@ internal static class FileRules
             { Options.Packed: true } when !field.IsRepeated || !field.IsNumeric => "cannot be packed, because it is not a repeated number",
             { HasDefaultValue: true } when field.Message is not null || field.Enum?.Numbers.ContainsKey(proto.DefaultValue) == false =>
                 "has a default that does not fit its type",
-            _ when field.IsMap && (!field.IsRepeated || field.Type == ProtoType.Group) => "has the entry of a map as its type, so it must be repeated",
+            _ when field.IsMap && (!field.IsRepeated || field.Type == ProtoType.Group) =>
+                "has the entry of a map as its type, so it must be repeated",
             _ => null,
         };
         draft.Require(problem is null, proto, "field", proto.Name, problem ?? "");

@@ -75,7 +75,8 @@ internal sealed class Linker
     }
 
     private List<ProtoMessage> DeclareAll(
-        Scope scope, IEnumerable<DescriptorProto> messages, IEnumerable<EnumDescriptorProto> enums, IEnumerable<FieldDescriptorProto> extensions, int depth)
+        Scope scope, IEnumerable<DescriptorProto> messages, IEnumerable<EnumDescriptorProto> enums, IEnumerable<FieldDescriptorProto> extensions,
+        int depth)
     {
         List<ProtoMessage> declared = [.. messages.Select(message => DeclareMessage(scope, message, depth + 1))];
         foreach (EnumDescriptorProto type in enums)
@@ -102,7 +103,8 @@ internal sealed class Linker
     private ProtoMessage DeclareMessage(Scope outer, DescriptorProto proto, int depth)
     {
         // The entry of a map adds a level that the text does not show.
-        _draft.Require(depth <= ProtoTokens.DepthMax + 1, proto, "message", proto.Name, $"is too deep. A schema may have {ProtoTokens.DepthMax} levels");
+        _draft.Require(
+            depth <= ProtoTokens.DepthMax + 1, proto, "message", proto.Name, $"is too deep. A schema may have {ProtoTokens.DepthMax} levels");
         ProtoMessage message = new(FullName(outer, proto, proto.Name)) { ExtensionRanges = FileRules.CheckNumbers(_draft, proto) };
         Scope scope = new(new Symbol(message.FullName) { Message = message }, outer);
         Declare(outer, proto, proto.Name, scope.Symbol);
@@ -124,7 +126,8 @@ internal sealed class Linker
         Symbol symbol = scope.Find(name, mayBeEnum ? s => s.Message is not null || s.Enum is not null : s => s.Message is not null)
             ?? throw _draft.Error(part, $"The {(mayBeEnum ? "type" : "message")} '{ProtoNames.Show(name)}' is unknown.");
         _resolvedChars += symbol.FullName.Length;
-        return _resolvedChars <= ResolvedCharsMax ? symbol : throw new InvalidDataException("The full names of the fields' types are too long in sum.");
+        return _resolvedChars <= ResolvedCharsMax ? symbol
+            : throw new InvalidDataException("The full names of the fields' types are too long in sum.");
     }
 
     private void ResolveFields(DescriptorProto message, Scope scope) => scope.Symbol.Message!.SetFields(
@@ -207,7 +210,8 @@ internal sealed class Linker
         {
             features.FieldPresence = source is { HasFieldPresence: true } ? source.FieldPresence : features.FieldPresence;
             features.MessageEncoding = source is { HasMessageEncoding: true } ? source.MessageEncoding : features.MessageEncoding;
-            features.RepeatedFieldEncoding = source is { HasRepeatedFieldEncoding: true } ? source.RepeatedFieldEncoding : features.RepeatedFieldEncoding;
+            features.RepeatedFieldEncoding = source is { HasRepeatedFieldEncoding: true } ? source.RepeatedFieldEncoding
+                : features.RepeatedFieldEncoding;
         }
         if (features.MessageEncoding == FeatureSet.Types.MessageEncoding.Delimited && field.Message is { IsMapEntry: false } && !isInEntry)
         {

@@ -5,7 +5,7 @@ internal sealed class MessageIndex
 {
     private readonly Dictionary<string, ProtobufPayloadType> _byFullName = [];
     private readonly List<ProtobufPayloadType> _all = [];
-    private readonly Node[] _top;
+    private readonly Node?[] _top;
 
     public MessageIndex(LinkedFile file) => _top = Build(file.Messages, []);
 
@@ -13,11 +13,11 @@ internal sealed class MessageIndex
     public ProtobufPayloadType? Select(ref ReadOnlySpan<byte> afterId)
     {
         ReadOnlySpan<byte> rest = afterId;
-        if (!TryRead(ref rest, out long count) || _top.Length == 0)
+        Node? node = _top.Length > 0 ? _top[0] : null;
+        if (!TryRead(ref rest, out long count) || node is null)
         {
             return null;
         }
-        Node? node = _top[0];
         for (Node?[] level = _top; count > 0; count--, level = node.Nested)
         {
             if (!TryRead(ref rest, out long index) || index >= level.Length || (node = level[index]) is null)
@@ -33,7 +33,10 @@ internal sealed class MessageIndex
 
     /// <summary>Of several messages with one short name, the outermost wins.</summary>
     public ProtobufPayloadType? Find(string name) => name.Length == 0 ? _all.FirstOrDefault()
-        : FindFull(name.TrimStart('.')) ?? _all.Where(type => type.Name.EndsWith("." + name, StringComparison.Ordinal)).MinBy(type => type.Name.Count('.'));
+        : FindFull(name.TrimStart('.')) ?? FindEnding("." + name);
+
+    private ProtobufPayloadType? FindEnding(string end) =>
+        _all.Where(type => type.Name.EndsWith(end, StringComparison.Ordinal)).MinBy(type => type.Name.Count('.'));
 
     private static bool TryRead(ref ReadOnlySpan<byte> rest, out long value)
     {
@@ -54,7 +57,7 @@ internal sealed class MessageIndex
 
     // Clients that use descriptors count the entries of maps. Java's does not, if it has parsed a text. No payload is an entry, so the index of
     // an entry is read in Java's way.
-    private Node[] Build(List<ProtoMessage> messages, int[] outer)
+    private Node?[] Build(List<ProtoMessage> messages, int[] outer)
     {
         var level = new Node?[messages.Count];
         List<Node> declared = [];
@@ -64,7 +67,7 @@ internal sealed class MessageIndex
             _all.Add(type);
             declared.Add(level[index] = new Node(type, Build(message.Nested, [.. outer, index])));
         }
-        return [.. level.Select((node, index) => (node ?? declared.ElementAtOrDefault(index))!)];
+        return [.. level.Select((node, index) => node ?? declared.ElementAtOrDefault(index))];
     }
 
     private sealed record Node(ProtobufPayloadType Type, Node?[] Nested);

@@ -15,7 +15,8 @@ internal sealed class NestedMessages
     private int _inlinePrinted;
 
     /// <param name="scope">The scope's full name, with a leading dot.</param>
-    public NestedMessages(string scope, IList<DescriptorProto> messages, FieldDescriptorProto[] fields, FileDraft draft, Action<DescriptorProto> print)
+    public NestedMessages(
+        string scope, IList<DescriptorProto> messages, FieldDescriptorProto[] fields, FileDraft draft, Action<DescriptorProto> print)
     {
         _print = print;
         Dictionary<string, DescriptorProto> free = messages.ToDictionary(message => $"{scope}.{message.Name}");

@@ -7,9 +7,10 @@ namespace StreamHouse.Schemas.Protobuf;
 /// <summary>Encodes the written options of one part of a descriptor. Equal values give equal bytes, however they were written.</summary>
 internal sealed class OptionEncoder(FileDraft draft, IMessage owner, Scope scope)
 {
-    private const int UninterpretedNumber = 999;
-
     private static readonly Comparer<byte[]> ByBytes = Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b));
+
+    // All elements of a list share one name, which may be long.
+    private readonly Dictionary<(ProtoMessage, string, bool), ProtoField?> _found = [];
 
     /// <summary>Returns the field <c>options</c> of a part of a descriptor, and its message.</summary>
     public static (FieldDescriptor Slot, ProtoMessage Message) OptionsOf(IMessage owner)
@@ -47,13 +48,23 @@ internal sealed class OptionEncoder(FileDraft draft, IMessage owner, Scope scope
         _ => value.Integer is { } integer ? field.BitsOf(integer) : null,
     };
 
-    private ProtoField? Find(ProtoMessage message, OptionNode node) => node.IsExtension
-        ? scope.Find(node.Name, symbol => symbol.Extension?.Extendee == message.FullName)?.Extension
-        : message.Find(node.Name) is { } field ? field.Name == node.Name && !IsUninterpreted(message, field) ? field : null
-        : message.Find(node.Name.ToLowerInvariant()) is { Type: ProtoType.Group } group ? group : null;
+    private ProtoField? Find(ProtoMessage message, OptionNode node)
+    {
+        (ProtoMessage, string, bool) key = (message, node.Name, node.IsExtension);
+        return _found.TryGetValue(key, out ProtoField? field) ? field : _found[key] = Resolve(message, node);
+    }
 
-    private static bool IsUninterpreted(ProtoMessage message, ProtoField field) =>
-        field.Number == UninterpretedNumber && message.FullName.StartsWith("google.protobuf.", StringComparison.Ordinal);
+    private ProtoField? Resolve(ProtoMessage message, OptionNode node)
+    {
+        if (node.IsExtension)
+        {
+            return scope.Find(node.Name, symbol => symbol.Extension?.Extendee == message.FullName)?.Extension;
+        }
+
+        // A group goes by the name of its message. Only protoc itself may set uninterpreted_option.
+        return message.Find(node.Name) is { Name: not "uninterpreted_option" } field && field.Name == node.Name ? field
+            : message.Find(node.Name.ToLowerInvariant()) is { Type: ProtoType.Group } group ? group : null;
+    }
 
     private bool IsKnown(ProtoMessage message, OptionNode node) => Find(message, node) is { } field
         && (field.Message is null || node.Children is null || node.Children.TrueForAll(child => IsKnown(field.Message, child)));

@@ -30,7 +30,8 @@ internal static class PayloadChecker
         Span<bool> seen = (rented ?? stackalloc bool[64])[..required.Length];
         seen.Clear();
         PayloadFault? fault = CheckFields(message, ref rest, group, depth, allowsUnknown, seen)
-            ?? (seen.IndexOf(false) is >= 0 and var missing ? new PayloadFault("." + required[missing].Name, "The required field is missing.") : null);
+            ?? (seen.IndexOf(false) is >= 0 and var missing ? new PayloadFault("." + required[missing].Name, "The required field is missing.")
+                : null);
         if (rented is not null)
         {
             ArrayPool<bool>.Shared.Return(rented);

@@ -52,7 +52,8 @@ internal sealed record ProtoConstant(string Text, bool IsNegative, byte[]? Bytes
             return new ProtoConstant("", false, bytes.WrittenSpan.ToArray());
         }
         bool isNegative = !tokens.Take("+") && tokens.Take("-");
-        return new ProtoConstant(tokens.Kind == TokenKind.Word ? tokens.ReadName() : tokens.Read(TokenKind.Number, "a value").ToString(), isNegative, null);
+        return new ProtoConstant(
+            tokens.Kind == TokenKind.Word ? tokens.ReadName() : tokens.Read(TokenKind.Number, "a value").ToString(), isNegative, null);
     }
 
     public static string ReadString(ProtoTokens tokens) => tokens.Kind != TokenKind.String ? throw tokens.Expected("a string")
@@ -100,7 +101,8 @@ internal sealed record ProtoConstant(string Text, bool IsNegative, byte[]? Bytes
     private static (Int128 Value, int Count) ReadDigits(ReadOnlySpan<char> text, int radix, int countMax)
     {
         (Int128 value, int count) = (0, 0);
-        while (count < Math.Min(text.Length, countMax) && "0123456789abcdef".AsSpan(0, radix).IndexOf(char.ToLowerInvariant(text[count])) is >= 0 and var digit)
+        while (count < Math.Min(text.Length, countMax)
+            && "0123456789abcdef".AsSpan(0, radix).IndexOf(char.ToLowerInvariant(text[count])) is >= 0 and var digit)
         {
             (value, count) = (value * radix + digit, count + 1);
         }

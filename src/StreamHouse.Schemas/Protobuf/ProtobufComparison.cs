@@ -31,7 +31,8 @@ internal sealed class ProtobufComparison
                 comparison.Add("MESSAGE_REMOVED", $"#/{written.FullName}", $"The reader lacks the message '{written.FullName}'.");
             }
         }
-        while (comparison._faults.Count < SchemaLimits.FaultsMax && comparison._pending.TryDequeue(out (ProtoMessage Reader, ProtoMessage Writer) pair))
+        while (comparison._faults.Count < SchemaLimits.FaultsMax
+            && comparison._pending.TryDequeue(out (ProtoMessage Reader, ProtoMessage Writer) pair))
         {
             comparison.CompareFields(pair.Reader, pair.Writer);
             comparison.CompareOneofs(pair.Reader, pair.Writer);

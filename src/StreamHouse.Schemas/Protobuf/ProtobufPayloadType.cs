@@ -14,9 +14,10 @@ internal sealed class ProtobufPayloadType(ProtoMessage message, byte[] indexes) 
 
     public override PayloadFault? Check(ReadOnlySpan<byte> payload) => PayloadChecker.Check(message, payload, allowsUnknown: false);
 
-    public override PayloadFault? CheckRead(ReadOnlySpan<byte> payload, ParsedSchema reader) => (reader as ProtobufSchema)?.FindMessage(Name) is { } read
-        ? PayloadChecker.Check(read, payload, allowsUnknown: true)
-        : new PayloadFault("$", $"The reader lacks the message '{Name}'.");
+    public override PayloadFault? CheckRead(ReadOnlySpan<byte> payload, ParsedSchema reader) =>
+        (reader as ProtobufSchema)?.FindMessage(Name) is { } read
+            ? PayloadChecker.Check(read, payload, allowsUnknown: true)
+            : new PayloadFault("$", $"The reader lacks the message '{Name}'.");
 
     public override void Decode(ArraySegment<byte> payload, Utf8JsonWriter json) => ProtobufDecoder.Write(message, payload, json);
 

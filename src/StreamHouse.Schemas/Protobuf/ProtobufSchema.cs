@@ -1,6 +1,5 @@
 using System.Buffers.Text;
 using Google.Protobuf;
-using Google.Protobuf.Reflection;
 using StreamHouse.Schemas.Model;
 
 namespace StreamHouse.Schemas.Protobuf;
@@ -80,7 +79,7 @@ internal sealed class ProtobufSchema : ParsedSchema
 
     private static string PrintDescriptor(string base64, Dictionary<string, LinkedFile> references)
     {
-        FileDraft draft = new(FileDescriptorProto.Parser.ParseFrom(Convert.FromBase64String(base64)));
+        var draft = FileDraft.Read(Convert.FromBase64String(base64));
         if (draft.Proto.Name.Length + draft.Proto.MessageType.Count + draft.Proto.EnumType.Count + draft.Proto.Syntax.Length == 0)
         {
             throw new FormatException();

@@ -181,8 +181,10 @@ internal sealed partial class TextParser
             return false;
         }
         _tokens.Expect("=");
-        _draft.Require(!field.HasDefaultValue && !_draft.IsProto3 && field.Label != Label.Repeated, field, "field", field.Name, "cannot have this default");
-        field.DefaultValue = DefaultOf(field, ProtoConstant.Read(_tokens)) ?? throw _tokens.Error($"The default of '{field.Name}' does not fit its type.");
+        _draft.Require(
+            !field.HasDefaultValue && !_draft.IsProto3 && field.Label != Label.Repeated, field, "field", field.Name, "cannot have this default");
+        field.DefaultValue = DefaultOf(field, ProtoConstant.Read(_tokens))
+            ?? throw _tokens.Error($"The default of '{field.Name}' does not fit its type.");
         return true;
     }
 }

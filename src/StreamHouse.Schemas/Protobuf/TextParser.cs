@@ -13,7 +13,8 @@ internal sealed partial class TextParser
     private TextParser(ProtoTokens tokens) => _tokens = tokens;
 
     /// <exception cref="InvalidDataException">The syntax is wrong.</exception>
-    public static FileDraft Parse(ProtoTokens tokens) => tokens.Count == 0 ? throw new InvalidDataException("It is empty.") : new TextParser(tokens).ReadFile();
+    public static FileDraft Parse(ProtoTokens tokens) =>
+        tokens.Count == 0 ? throw new InvalidDataException("It is empty.") : new TextParser(tokens).ReadFile();
 
     private FileDraft ReadFile()
     {
@@ -70,7 +71,7 @@ internal sealed partial class TextParser
         where T : IMessage
     {
         _draft.Lines[part] = _tokens.Line;
-        return part;
+        return _draft.Lines.Count <= FileDraft.PartsMax ? part : throw FileDraft.TooManyParts();
     }
 
     /// <summary>Reads an option or an empty statement, if one follows.</summary>

@@ -3,6 +3,7 @@ extern alias ProtoParser;
 using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using Google.Protobuf.Reflection;
+using LibraryFiles = ProtoParser::Google.Protobuf.Reflection.FileDescriptorSet;
 
 namespace StreamHouse.Schemas.Protobuf;
 
@@ -56,7 +57,7 @@ internal static partial class WellKnownFiles
             return "syntax = \"proto3\"; " + text;
         }
         Stream? resource = !GooglePath().IsMatch(path) ? null
-            : typeof(ProtoParser::Google.Protobuf.Reflection.FileDescriptorSet).Assembly.GetManifestResourceStream("ProtoBuf." + path.Replace('/', '.'));
+            : typeof(LibraryFiles).Assembly.GetManifestResourceStream("ProtoBuf." + path.Replace('/', '.'));
         using StreamReader? reader = resource is null ? null : new StreamReader(resource);
         return reader?.ReadToEnd();
     }

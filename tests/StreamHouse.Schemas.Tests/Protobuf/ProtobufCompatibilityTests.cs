@@ -41,9 +41,11 @@ public sealed class ProtobufCompatibilityTests
     [InlineData("int32 a = 1;", "oneof o { int32 a = 1; int32 b = 2; }", "", "")]
     [InlineData("int32 a = 1; int32 b = 2;", "oneof o { int32 a = 1; int32 b = 2; }", "MULTIPLE_FIELDS_MOVED_TO_ONEOF", "")]
     [InlineData("oneof o { int32 a = 1; }", "oneof o { int32 a = 1; int32 b = 2; }", "", "ONEOF_FIELD_REMOVED")]
-    [InlineData("oneof o { int32 a = 1; } int32 b = 2;", "oneof o { int32 a = 1; int32 b = 2; }", "FIELD_MOVED_TO_EXISTING_ONEOF", "ONEOF_FIELD_REMOVED")]
+    [InlineData("oneof o { int32 a = 1; } int32 b = 2;", "oneof o { int32 a = 1; int32 b = 2; }", "FIELD_MOVED_TO_EXISTING_ONEOF",
+        "ONEOF_FIELD_REMOVED")]
     [InlineData("oneof o { int32 a = 1; int32 b = 2; }", "oneof p { int32 a = 1; int32 b = 2; }", "", "")]
-    public void Change_in_proto3(string before, string after, string backward, string forward) => ShouldFind(Proto3, before, after, backward, forward);
+    public void Change_in_proto3(string before, string after, string backward, string forward) =>
+        ShouldFind(Proto3, before, after, backward, forward);
 
     [Theory]
     [InlineData("required int32 a = 1;", "required int64 a = 1; optional int32 b = 2;", "", "")]
@@ -51,10 +53,12 @@ public sealed class ProtobufCompatibilityTests
     [InlineData("optional int32 a = 1;", "required int32 a = 1;", "REQUIRED_FIELD_ADDED", "FIELD_NUMERIC_LABEL_CHANGED")]
     [InlineData("optional X a = 1;", "required X a = 1;", "REQUIRED_FIELD_ADDED", "")]
     [InlineData("optional group G = 1 {}", "message G {} optional G g = 1;", "FIELD_KIND_CHANGED", "FIELD_KIND_CHANGED")]
-    public void Change_in_proto2(string before, string after, string backward, string forward) => ShouldFind(Proto2, before, after, backward, forward);
+    public void Change_in_proto2(string before, string after, string backward, string forward) =>
+        ShouldFind(Proto2, before, after, backward, forward);
 
     [Fact]
-    public void Another_package_is_refused() => Rules(Parse("package a; message M {}"), Parse("package a.v2; message M {}")).ShouldBe("PACKAGE_CHANGED");
+    public void Another_package_is_refused() =>
+        Rules(Parse("package a; message M {}"), Parse("package a.v2; message M {}")).ShouldBe("PACKAGE_CHANGED");
 
     [Fact]
     public void Change_in_a_reference_is_found_and_explained()
@@ -64,17 +68,21 @@ public sealed class ProtobufCompatibilityTests
             "FIELD_SCALAR_KIND_CHANGED", "#/geo.Address/2", "The field 'zip' of 'geo.Address' is string for the reader, but int32 for the writer.")]);
 
         static ProtobufSchema Top(string type) => Parse(
-            Proto3 + "import 'a'; message M { geo.Address to = 1; }", ("a", Parse(Proto3 + $"package geo; message Address {{ Address next = 1; {type} zip = 2; }}")));
+            Proto3 + "import 'a'; message M { geo.Address to = 1; }",
+            ("a", Parse(Proto3 + $"package geo; message Address {{ Address next = 1; {type} zip = 2; }}")));
     }
 
     [Fact]
-    public void Faults_are_limited() => Parse("message M {}").FindFaults(Parse(string.Concat(Enumerable.Range(0, 50).Select(i => $"message M{i} {{}}"))))
+    public void Faults_are_limited() =>
+        Parse("message M {}").FindFaults(Parse(string.Concat(Enumerable.Range(0, 50).Select(i => $"message M{i} {{}}"))))
         .Count.ShouldBe(SchemaLimits.FaultsMax);
 
     private static ProtobufSchema Message(string syntax, string body) => Parse($"{syntax} message M {{ {body} }} {Others}");
 
-    private static string Rules(ProtobufSchema reader, ProtobufSchema writer) => string.Join(' ', reader.FindFaults(writer).Select(fault => fault.Rule));
+    private static string Rules(ProtobufSchema reader, ProtobufSchema writer) =>
+        string.Join(' ', reader.FindFaults(writer).Select(fault => fault.Rule));
 
     private static void ShouldFind(string syntax, string before, string after, string backward, string forward) =>
-        (Rules(Message(syntax, after), Message(syntax, before)), Rules(Message(syntax, before), Message(syntax, after))).ShouldBe((backward, forward));
+        (Rules(Message(syntax, after), Message(syntax, before)), Rules(Message(syntax, before), Message(syntax, after)))
+            .ShouldBe((backward, forward));
 }

@@ -12,7 +12,8 @@ public sealed partial class ProtobufSchemaTests
 
     [Fact]
     public void White_space_and_comments_do_not_change_the_text() =>
-        Parse("syntax=\"proto3\"; package a . b;  message Order { /* x */  int32 n=1; map < string,.a.b.Order > m=2[deprecated=true];} // y").Text.ShouldBe(
+        Parse("syntax=\"proto3\"; package a . b;  message Order { /* x */  int32 n=1; map < string,.a.b.Order > m=2[deprecated=true];} // y")
+            .Text.ShouldBe(
             "syntax = \"proto3\";\npackage a.b;\n\nmessage Order {\n  int32 n = 1;\n  map<string, .a.b.Order> m = 2 [deprecated = true];\n}\n");
 
     [Theory]
@@ -83,14 +84,16 @@ public sealed partial class ProtobufSchemaTests
         FileDescriptor file = FileDescriptor.BuildFromByteStrings(
         [
             DescriptorReflection.Descriptor.SerializedData, Google.Protobuf.WellKnownTypes.TimestampReflection.Descriptor.SerializedData,
-            Google.Protobuf.WellKnownTypes.WrappersReflection.Descriptor.SerializedData, meta.ToByteString(), ByteString.FromBase64(schema.SerializedText),
+            Google.Protobuf.WellKnownTypes.WrappersReflection.Descriptor.SerializedData, meta.ToByteString(),
+            ByteString.FromBase64(schema.SerializedText),
         ])[^1];
 
         file.Name.ShouldNotBeEmpty();
         file.MessageTypes.SelectMany(Names).ShouldBe(FileDescriptorProto.Parser.ParseFrom(Convert.FromBase64String(Case(name + ".base64")))
             .MessageType.SelectMany(ProtoNames));
 
-        static IEnumerable<string> Names(MessageDescriptor type) => [type.Name, .. type.Oneofs.Select(o => o.Name), .. type.NestedTypes.SelectMany(Names)];
+        static IEnumerable<string> Names(MessageDescriptor type) =>
+            [type.Name, .. type.Oneofs.Select(o => o.Name), .. type.NestedTypes.SelectMany(Names)];
         static IEnumerable<string> ProtoNames(DescriptorProto type) =>
             [type.Name, .. type.OneofDecl.Select(o => o.Name), .. type.NestedType.SelectMany(ProtoNames)];
     }
@@ -105,7 +108,8 @@ public sealed partial class ProtobufSchemaTests
     [InlineData("message A { int32 a = 1; }", "message A { int32 a = 1 [json_name = 'b']; }")]
     [InlineData("message A { int32 a = 1 [(unknown) = 1]; }", "message A { int32 a = 1 [(unknown) = 2]; }")]
     [InlineData("message A { int32 a = 1; }", "message A { optional int32 a = 1; }")]
-    public void Other_descriptors_have_other_identities(string one, string other) => Parse(Proto3 + one).Identity.ShouldNotBe(Parse(Proto3 + other).Identity);
+    public void Other_descriptors_have_other_identities(string one, string other) =>
+        Parse(Proto3 + one).Identity.ShouldNotBe(Parse(Proto3 + other).Identity);
 
     /// <summary>The registry stores the hash of an identity.</summary>
     [Fact]
@@ -151,7 +155,8 @@ public sealed partial class ProtobufSchemaTests
     public void Only_public_imports_are_passed_on()
     {
         ProtobufSchema bottom = Parse(Proto3 + "package a; message Bottom {}");
-        ProtobufSchema open = Parse(Proto3 + "import public 'bottom';", ("bottom", bottom)), closed = Parse(Proto3 + "import 'bottom';", ("bottom", bottom));
+        ProtobufSchema open = Parse(Proto3 + "import public 'bottom';", ("bottom", bottom));
+        ProtobufSchema closed = Parse(Proto3 + "import 'bottom';", ("bottom", bottom));
         const string Top = Proto3 + "package a.b; import 'left'; import 'right'; message Top { Bottom b = 1; }";
 
         Parse(Top, ("left", open), ("right", open)).NormalizedText.ShouldContain(".a.Bottom b = 1;");
@@ -203,7 +208,8 @@ public sealed partial class ProtobufSchemaTests
     [InlineData("message A { optional uint32 a = 1 [default = -1]; }", "does not fit")]
     public void Other_text_is_refused(string text, string words) => Refusal(text).ShouldContain(words);
 
-    private static FileDescriptorProto DescriptorOf(ProtobufSchema schema) => FileDescriptorProto.Parser.ParseFrom(Convert.FromBase64String(schema.SerializedText));
+    private static FileDescriptorProto DescriptorOf(ProtobufSchema schema) =>
+        FileDescriptorProto.Parser.ParseFrom(Convert.FromBase64String(schema.SerializedText));
 
     [GeneratedRegex("""
         "[^"]*"|\w+|\S
