@@ -9,18 +9,22 @@ internal sealed class AvroPrinter
 {
     private readonly StringBuilder _text = new();
     private readonly HashSet<AvroType> _unprinted;
+    private readonly HashSet<AvroType> _defined;
     private readonly bool _sorts;
+    private string? _sent;
+    private bool _qualifies;
     private int _depth;
 
-    private AvroPrinter(IEnumerable<AvroType> defined, bool sorts) => (_unprinted, _sorts) = ([.. defined], sorts);
+    private AvroPrinter(IEnumerable<AvroType> defined, bool sorts) => (_unprinted, _defined, _sorts) = ([.. defined], [.. defined], sorts);
 
     /// <param name="root">The type to print.</param>
     /// <param name="defined">The named types to define at their first use. Others stay names.</param>
     /// <param name="sorts">Whether to sort properties and aliases.</param>
+    /// <param name="sent">A text whose way of naming referenced types is kept: in full, or not. Null shortens the names as Java does.</param>
     /// <exception cref="InvalidDataException">The text gets too deep or too long, because definitions move to their first use.</exception>
-    public static string Print(AvroType root, IEnumerable<AvroType> defined, bool sorts)
+    public static string Print(AvroType root, IEnumerable<AvroType> defined, bool sorts, string? sent = null)
     {
-        AvroPrinter printer = new(defined, sorts);
+        AvroPrinter printer = new(defined, sorts) { _sent = sent };
         printer.Write(root, "");
         return printer._text.ToString();
     }
@@ -33,12 +37,23 @@ internal sealed class AvroPrinter
         }
         else if (type.IsNamed ? !_unprinted.Remove(type) : type is { Items: null, Properties: [] })
         {
-            _text.AppendQuoted(type.IsNamed ? type.Name.Within(space) : type.Keyword);
+            _text.AppendQuoted(type.IsNamed ? NameOf(type, space) : type.Keyword);
         }
         else
         {
             WriteDefinition(type, space);
         }
+    }
+
+    // The first referenced type decides for all, so that the text is searched only once.
+    private string NameOf(AvroType type, string space)
+    {
+        if (_defined.Contains(type) || type.Name.Space != space || space.Length == 0)
+        {
+            return type.Name.Within(space);
+        }
+        (_qualifies, _sent) = (_qualifies || _sent?.Contains($"\"{type.Name}\"", StringComparison.Ordinal) == true, null);
+        return _qualifies ? type.Name.ToString() : type.Name.Within(space);
     }
 
     private void WriteDefinition(AvroType type, string space)

@@ -10,16 +10,19 @@ internal sealed class AvroSchema : ParsedSchema
     private readonly AvroPayloadType _payload;
     private string? _normalizedText;
 
-    private AvroSchema(AvroType root, AvroType[] defined, AvroScope references)
+    private AvroSchema(AvroType root, AvroType[] defined, AvroScope references, string? sent)
     {
         (Root, _defined, _payload) = (root, defined, new AvroPayloadType(root));
-        Text = AvroPrinter.Print(root, defined, sorts: false);
+        Identity = AvroPrinter.Print(root, defined, sorts: false);
+        Text = sent is null ? Identity : AvroPrinter.Print(root, defined, sorts: false, sent);
         _scope = new AvroScope(references, defined);
     }
 
     public override SchemaFormat Format => SchemaFormat.Avro;
 
     public override string Text { get; }
+
+    public override string Identity { get; }
 
     public override string NormalizedText => _normalizedText ??= AvroPrinter.Print(Root, _defined, sorts: true);
 
@@ -33,7 +36,7 @@ internal sealed class AvroSchema : ParsedSchema
             ?? throw new InvalidDataException($"The reference {AvroName.Quote(reference.Name)} is not an Avro schema."))]);
         AvroParser parser = new(scope.Types, isLenient: false);
         AvroType root = parser.Parse(text);
-        return new AvroSchema(root, [.. parser.Defined.Values], scope);
+        return new AvroSchema(root, [.. parser.Defined.Values], scope, references.Count > 0 ? text : null);
     }
 
     public override IReadOnlyList<SchemaFault> FindFaults(ParsedSchema writer) => AvroComparison.FindFaults(Root, ((AvroSchema)writer).Root);

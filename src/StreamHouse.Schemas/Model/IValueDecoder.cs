@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace StreamHouse.Schemas.Model;
 
 /// <summary>
-/// Turns values into JSON. Thread-safe. The libraries' own deserializers allocate whatever a length field asks for, so the decoders use only their
-/// schema parsers and their readers of single fields (ADR 0025).
+/// Turns values into JSON. Thread-safe. The libraries' own deserializers allocate whatever a length field asks for, so the decoders read the fields
+/// themselves (ADR 0025).
 /// </summary>
 internal interface IValueDecoder
 {

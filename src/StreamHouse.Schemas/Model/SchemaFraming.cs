@@ -56,7 +56,10 @@ internal readonly ref struct SchemaFraming
     public PayloadType? Open(ParsedSchema schema, out ReadOnlySpan<byte> payload)
     {
         ReadOnlySpan<byte> rest = _afterId;
-        PayloadType? type = _isInHeader && rest.IsEmpty ? schema.Find("") : schema.Select(ref rest);
+        PayloadType? type = _isInHeader && rest.IsEmpty ? null : schema.Select(ref rest);
+
+        // The registry client of kafkajs writes no indexes, and means the first message. A message cannot begin with a byte below 8.
+        type ??= rest.IsEmpty || (!_isInHeader && rest[0] >= 8) ? schema.Find("") : null;
         payload = _isInHeader ? _stored : rest;
         return type;
     }

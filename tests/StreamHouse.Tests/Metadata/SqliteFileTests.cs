@@ -87,7 +87,7 @@ public sealed class SqliteFileTests : IDisposable
                 "DROP TABLE topic_usage", "DROP TABLE usage_reports", "DROP INDEX objects_shared", "DROP TABLE access_rules",
                 "DROP TABLE access_version", "DROP TABLE broker_ids", "DROP TABLE replayed_objects", "DROP TABLE replica_holders",
                 "DROP TABLE raft_cluster", "DROP TABLE raft_nodes", "DROP TABLE object_copies", "DROP TABLE control_objects",
-                "DROP TABLE splits", "DROP TABLE balance_steps",
+                "DROP TABLE splits", "DROP TABLE balance_steps", "DROP TABLE registry", "DROP TABLE registry_documents",
                 "DROP TABLE holds", "DROP TABLE recovery", "DROP TABLE mirror_patterns", .. MirrorSql.Tables.Select(table => $"DROP TABLE {table}"),
                 .. added.Select(column => column.Split('.')).Select(c => $"ALTER TABLE {c[0]} DROP COLUMN {c[1]}"),
                 "INSERT INTO consumer_groups (group_id, generation, protocol_type) VALUES ('g', 3, 'consumer')",
