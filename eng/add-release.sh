@@ -20,7 +20,7 @@ mkdir "$work/source"
 git archive "$commit" | tar -x -C "$work/source"
 
 build() { dotnet build "$1" --output "$2" --nologo --verbosity quiet -p:RunAnalyzers=false "-p:SourceRevisionId=$commit"; }
-for project in Server Cli Raft.Hosting Testing; do
+for project in Server Cli Raft.Hosting Testing Client.Schemas; do
   [ ! -d "$work/source/src/StreamHouse.$project" ] || build "$work/source/src/StreamHouse.$project" "$work/programs"
 done
 build eng/release-guard "$work/guard"

@@ -84,6 +84,7 @@ public sealed class Producer : IProducer, IDisposable
     /// <inheritdoc/>
     public async Task FlushAsync(CancellationToken ct = default)
     {
+        await Waits.UntilAsync(SendLine.EndOf(this), ct);
         await Waits.UntilAsync(FlushAllAsync(), ct);
         if (_core.Failures.Take() is { } failure)
         {
@@ -107,7 +108,9 @@ public sealed class Producer : IProducer, IDisposable
     public async Task<ProducerTransaction> BeginTransactionAsync(CancellationToken ct = default)
     {
         TransactionSession session = Session();
-        return new ProducerTransaction(session, await session.BeginAsync(ct));
+        // A record of an aborted transaction may still wait for its serializer. It must not join the next one.
+        await Waits.UntilAsync(SendLine.EndOf(this), ct);
+        return new ProducerTransaction(this, session, await session.BeginAsync(ct));
     }
 
     /// <summary>
@@ -116,6 +119,7 @@ public sealed class Producer : IProducer, IDisposable
     /// </summary>
     public async ValueTask DisposeAsync()
     {
+        await SendLine.EndOf(this);
         if (Interlocked.Exchange(ref _isClosed, true))
         {
             return;
@@ -131,6 +135,9 @@ public sealed class Producer : IProducer, IDisposable
 
     /// <summary>Names the line of the next records, so that an import can tell where a failed batch began.</summary>
     internal void NoteLine(long line) => _core.Line = line;
+
+    /// <summary>Notes that a record of the open transaction, if there is one, is lost.</summary>
+    internal void FailTransaction(Exception cause) => _core.Transaction?.Fail(cause);
 
     private static async ValueTask<RecordMetadata> WaitAsync(PendingRecord pending, ValueTask<RecordMetadata> acknowledged)
     {

@@ -1,4 +1,5 @@
 using StreamHouse.Client.Administration;
+using StreamHouse.Client.Async;
 using StreamHouse.Client.Transactions;
 using StreamHouse.Rpc.V1;
 
@@ -10,10 +11,12 @@ namespace StreamHouse.Client;
 /// </summary>
 public sealed class ProducerTransaction : IAsyncDisposable
 {
+    private readonly Producer _producer;
     private readonly TransactionSession _session;
     private readonly TransactionSession.Run _run;
 
-    internal ProducerTransaction(TransactionSession session, TransactionSession.Run run) => (_session, _run) = (session, run);
+    internal ProducerTransaction(Producer producer, TransactionSession session, TransactionSession.Run run) =>
+        (_producer, _session, _run) = (producer, session, run);
 
     /// <summary>
     /// Adds the positions of a consumer, including the record or batch just returned. They become its group's offsets if the transaction commits.
@@ -50,7 +53,8 @@ public sealed class ProducerTransaction : IAsyncDisposable
     /// <see cref="StreamHouseErrorCode.ProducerFenced"/>.
     /// </exception>
     /// <exception cref="InvalidOperationException">The transaction was aborted.</exception>
-    public Task CommitAsync(CancellationToken ct = default) => _session.CommitAsync(_run, ct);
+    public Task CommitAsync(CancellationToken ct = default) =>
+        SendLine.EndOf(_producer) is { IsCompleted: false } serializing ? CommitAfterAsync(serializing, ct) : _session.CommitAsync(_run, ct);
 
     /// <summary>Aborts the transaction. Aborting again does nothing. A consumer whose offsets were in it must seek back.</summary>
     /// <exception cref="StreamHouseException">
@@ -61,4 +65,10 @@ public sealed class ProducerTransaction : IAsyncDisposable
 
     /// <summary>Aborts the transaction unless it has ended or may have committed. It never throws.</summary>
     public async ValueTask DisposeAsync() => await _session.CloseAsync(_run);
+
+    private async Task CommitAfterAsync(Task serializing, CancellationToken ct)
+    {
+        await Waits.UntilAsync(serializing, ct);
+        await _session.CommitAsync(_run, ct);
+    }
 }

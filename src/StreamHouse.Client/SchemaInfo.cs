@@ -6,9 +6,9 @@ namespace StreamHouse.Client;
 /// <param name="Version">The version. In a request, -1 selects the latest.</param>
 public sealed record SchemaReferenceInfo(string Name, string Subject, int Version);
 
-/// <summary>The content of a schema.</summary>
+/// <summary>The content of a schema. In lists, it has only its type.</summary>
 /// <param name="Type">The language.</param>
-/// <param name="Text">At most 1,048,576 characters. Protobuf can also be a <c>FileDescriptorProto</c> in Base64. Empty in lists.</param>
+/// <param name="Text">At most 1,048,576 characters. Protobuf can also be a <c>FileDescriptorProto</c> in Base64.</param>
 public sealed record SchemaDefinition(SchemaType Type, string Text)
 {
     /// <summary>The schemas that this one uses.</summary>

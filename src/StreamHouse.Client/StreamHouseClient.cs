@@ -138,7 +138,11 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
     /// <summary>Closes the connections like <see cref="DisposeAsync"/>, but blocks the thread.</summary>
     public void Dispose() => BlockingDispose.Run(this);
 
-    internal IRecordSerializer SerializerOr(IRecordSerializer? own) => own ?? _options.Serializer ?? JsonRecordSerializer.Default;
+    internal IRecordSerializer SerializerOr(IRecordSerializer? own) => (own ?? _options.Serializer) switch
+    {
+        IAsyncRecordSerializer waiting => waiting.ForClient(this),
+        var other => other ?? JsonRecordSerializer.Default,
+    };
 
     private static RoutedTransport Connect(StreamHouseClientOptions options, ILogger log)
     {

@@ -9,17 +9,23 @@ public static class TypedConsuming
     /// <exception cref="UnreadableRecordException">
     /// The partition is paused at that record, so no commit passes it. Read again for the other partitions, or call <see cref="Skip"/> first.
     /// </exception>
+    /// <exception cref="StreamHouseException">A read has failed, perhaps that of a schema. Reading again continues at the same record.</exception>
     public static async IAsyncEnumerable<ConsumedRecord<T>> ReadAsync<T>(
         this IConsumer consumer, [EnumeratorCancellation] CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(consumer);
-        Func<ReadOnlySpan<byte>, T> read = consumer.Serializer.ReaderOf<T>();
+        ValueReader<T> reader = new(consumer.Serializer);
         await foreach (ConsumedRecord record in consumer.WithCancellation(ct))
         {
             T value;
             try
             {
-                value = record.Value is { } bytes ? read(bytes.Span) : default!;
+                value = await reader.ReadAsync(record.Value, new RecordPart(record.Topic, IsKey: false, record.Headers), ct);
+            }
+            catch (Exception e) when (reader.IsInterruption(e))
+            {
+                consumer.Seek(record.Topic, record.Partition, ConsumerStart.At(record.Offset));
+                throw;
             }
             catch (Exception e)
             {

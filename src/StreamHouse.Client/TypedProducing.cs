@@ -19,6 +19,11 @@ public static class TypedProducing
         this IProducer producer, string topic, TKey key, TValue value, ReadOnlySpan<RecordHeader> headers = default,
         DateTimeOffset? timestamp = null, int? partition = null, CancellationToken ct = default)
     {
+        ArgumentNullException.ThrowIfNull(producer);
+        if (producer.Serializer is IAsyncRecordSerializer serializer)
+        {
+            return SendInLineAsync(producer, serializer, topic, key, value, headers.ToArray(), timestamp, partition, ct);
+        }
         using Encoded record = Encode(producer, key, value);
         return producer.SendAsync(topic, record.Key, record.Value, headers, timestamp, partition, ct);
     }
@@ -52,6 +57,11 @@ public static class TypedProducing
         this IProducer producer, string topic, TKey key, TValue value, ReadOnlySpan<RecordHeader> headers = default,
         DateTimeOffset? timestamp = null, int? partition = null, CancellationToken ct = default)
     {
+        ArgumentNullException.ThrowIfNull(producer);
+        if (producer.Serializer is IAsyncRecordSerializer serializer)
+        {
+            return EnqueueInLineAsync(producer, serializer, topic, key, value, headers.ToArray(), timestamp, partition, ct);
+        }
         using Encoded record = Encode(producer, key, value);
         return producer.EnqueueAsync(topic, record.Key, record.Value, headers, timestamp, partition, ct);
     }
@@ -83,9 +93,21 @@ public static class TypedProducing
         this IProducer producer, string topic, TKey key, CancellationToken ct = default) =>
         producer.SendAsync<TKey, string?>(topic, key, null, ct);
 
+    private static async ValueTask<RecordMetadata> SendInLineAsync<TKey, TValue>(
+        IProducer producer, IAsyncRecordSerializer serializer, string topic, TKey key, TValue value, RecordHeader[] headers,
+        DateTimeOffset? timestamp, int? partition, CancellationToken ct) => await await SendLine.SendAsync(
+        producer, serializer, topic, key, value, (k, v) => producer.SendAsync(topic, BytesOf(k), BytesOf(v), headers, timestamp, partition, ct), ct);
+
+    private static async ValueTask EnqueueInLineAsync<TKey, TValue>(
+        IProducer producer, IAsyncRecordSerializer serializer, string topic, TKey key, TValue value, RecordHeader[] headers,
+        DateTimeOffset? timestamp, int? partition, CancellationToken ct) => await await SendLine.SendAsync(
+        producer, serializer, topic, key, value,
+        (k, v) => producer.EnqueueAsync(topic, BytesOf(k), BytesOf(v), headers, timestamp, partition, ct), ct);
+
+    private static OptionalBytes BytesOf(byte[]? bytes) => bytes is null ? OptionalBytes.Null : new(bytes.AsSpan());
+
     private static Encoded Encode<TKey, TValue>(IProducer producer, TKey key, TValue value)
     {
-        ArgumentNullException.ThrowIfNull(producer);
         // The buffer leaves its slot, because a serializer or a callback can send too.
         (ArrayBufferWriter<byte> buffer, _idle) = (_idle ?? new(), null);
         producer.Serializer.WriteKey(key, buffer);

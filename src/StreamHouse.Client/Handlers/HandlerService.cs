@@ -45,7 +45,7 @@ internal sealed class HandlerService<T> : BackgroundService, IRebalanceListener,
         _reading.Validate();
         _deadLetters = new DeadLetters(client, topic, group, options.DeadLetterTopic);
         _attempts = new(
-            group, handler, options, client.SerializerOr(given.Serializer).ReaderOf<T>(), services.GetRequiredService<IServiceScopeFactory>(),
+            group, handler, options, new(client.SerializerOr(given.Serializer)), services.GetRequiredService<IServiceScopeFactory>(),
             _deadLetters, _log);
     }
 

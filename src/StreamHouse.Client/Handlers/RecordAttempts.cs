@@ -11,7 +11,7 @@ namespace StreamHouse.Client.Handlers;
 
 /// <summary>Brings each record to an end: its handler succeeds, it becomes a dead letter, or its partition stops. Thread-safe.</summary>
 internal sealed class RecordAttempts<T>(
-    string group, Type handlerType, HandlerOptions options, Func<ReadOnlySpan<byte>, T> read, IServiceScopeFactory scopes, DeadLetters deadLetters,
+    string group, Type handlerType, HandlerOptions options, ValueReader<T> reader, IServiceScopeFactory scopes, DeadLetters deadLetters,
     ILogger log)
 {
     private const int CauseCharsMax = 1000;
@@ -19,6 +19,7 @@ internal sealed class RecordAttempts<T>(
     private enum Step
     {
         Reading,
+        Fetching,
         Creating,
         Handling,
     }
@@ -63,8 +64,9 @@ internal sealed class RecordAttempts<T>(
     private static ConsumedRecord StoredAt(PartitionProgress progress, RecordRun run, int index)
     {
         RecordRun.Entry entry = run[index];
+        OptionalBytes value = run.ValueOf(entry) is { } stored ? new(stored.Span) : OptionalBytes.Null;
         return new(
-            progress.Partition.Topic, progress.Partition.Partition, entry.Offset, Copy(run.KeyOf(entry)), Copy(run.ValueOf(entry)), entry.TimestampMs,
+            progress.Partition.Topic, progress.Partition.Partition, entry.Offset, Copy(run.KeyOf(entry)), Copy(value), entry.TimestampMs,
             entry.Headers);
 
         static ReadOnlyMemory<byte>? Copy(OptionalBytes bytes) => bytes.IsNull ? default(ReadOnlyMemory<byte>?) : bytes.ToArray();
@@ -86,9 +88,8 @@ internal sealed class RecordAttempts<T>(
         }
     }
 
-    // Each attempt reads the value again, because a handler may have changed it.
-    private ConsumedRecord<T> Read(TopicPartition partition, RecordRun run, in RecordRun.Entry entry, int attempt) =>
-        new(entry.ValueBytes < 0 ? default! : read(run.ValueOf(entry).Span))
+    private static ConsumedRecord<T> RecordOf(T value, TopicPartition partition, RecordRun run, in RecordRun.Entry entry, int attempt) =>
+        new(value)
         {
             Topic = partition.Topic,
             Partition = partition.Partition,
@@ -106,7 +107,10 @@ internal sealed class RecordAttempts<T>(
         Step step = Step.Reading;
         try
         {
-            ConsumedRecord<T> record = Read(progress.Partition, run, run[index], attempt);
+            // Each attempt reads the value again, because a handler may have changed it.
+            RecordPart part = new(progress.Partition.Topic, IsKey: false, run[index].Headers);
+            T value = await reader.ReadAsync(run.ValueOf(run[index]), part, progress.Cancelled);
+            ConsumedRecord<T> record = RecordOf(value, progress.Partition, run, run[index], attempt);
             step = Step.Creating;
             await using AsyncServiceScope scope = scopes.CreateAsyncScope();
             var handler = (IRecordHandler<T>)scope.ServiceProvider.GetRequiredService(handlerType);
@@ -119,6 +123,7 @@ internal sealed class RecordAttempts<T>(
         catch (Exception e)
         {
             span?.SetTag(MessagingTags.Error, MessagingTags.TypeOf(e)).SetStatus(ActivityStatusCode.Error, e.Message);
+            step = step == Step.Reading && reader.IsInterruption(e) ? Step.Fetching : step;
             return new Failure(step, step == Step.Reading ? new UnreadableRecordException(StoredAt(progress, run, index), typeof(T), e) : e);
         }
     }
@@ -138,7 +143,7 @@ internal sealed class RecordAttempts<T>(
             ClientMetrics.Handled(progress.Partition, group, "retried", 1);
             Log.Retrying(log, attempt, group, run[index].Offset, progress.Partition, CauseOf(error));
             await Task.Delay(backoff.Next(), progress.Leaving);
-            // A handler that cannot be created is no fault of the record. Otherwise a missing service would empty the topic into the dead letters.
+            // A missing service or an outage of the registry is no fault of the record. Otherwise it would empty the topic into the dead letters.
             attempt += step == Step.Handling ? 1 : 0;
         }
     }

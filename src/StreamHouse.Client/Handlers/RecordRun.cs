@@ -52,8 +52,8 @@ internal sealed class RecordRun : IDisposable
 
     public OptionalBytes KeyOf(in Entry entry) => entry.KeyBytes < 0 ? default : new(_bytes.AsSpan(entry.At, entry.KeyBytes));
 
-    public OptionalBytes ValueOf(in Entry entry) =>
-        entry.ValueBytes < 0 ? default : new(_bytes.AsSpan(entry.At + Math.Max(0, entry.KeyBytes), entry.ValueBytes));
+    public ReadOnlyMemory<byte>? ValueOf(in Entry entry) =>
+        entry.ValueBytes < 0 ? default(ReadOnlyMemory<byte>?) : _bytes.AsMemory(entry.At + Math.Max(0, entry.KeyBytes), entry.ValueBytes);
 
     /// <summary>Takes a record. It is a full fence: see <see cref="PartitionProgress.TryBegin"/>.</summary>
     public void Begin(long offset) => Interlocked.Exchange(ref _begun, offset);

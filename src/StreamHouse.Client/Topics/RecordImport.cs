@@ -74,6 +74,16 @@ internal sealed class RecordImport : IAsyncDisposable
         }
     });
 
+    /// <summary>Writes records that are parsed already: one for each line, and null for a blank line.</summary>
+    public Task RunAsync(IAsyncEnumerable<IncomingRecord?> records) => UntilFlushedAsync(async () =>
+    {
+        await using IAsyncEnumerator<IncomingRecord?> lines = records.GetAsyncEnumerator();
+        for (_line = 1; !_hasFailed && await lines.MoveNextAsync(); _line++)
+        {
+            await AddAsync(lines.Current);
+        }
+    });
+
     public ValueTask DisposeAsync() => _producer.DisposeAsync();
 
     private static string Were(long count, string noun) =>
