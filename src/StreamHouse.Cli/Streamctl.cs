@@ -12,6 +12,8 @@ using StreamHouse.Cli.Nodes;
 using StreamHouse.Cli.Offsets;
 using StreamHouse.Cli.Producing;
 using StreamHouse.Cli.Recovery;
+using StreamHouse.Cli.SchemaImport;
+using StreamHouse.Cli.Schemas;
 using StreamHouse.Cli.Security;
 using StreamHouse.Cli.Segments;
 using StreamHouse.Cli.Shell;
@@ -128,6 +130,7 @@ internal static class Streamctl
             ProduceCommand.Build(globals, terminal),
             ConsumeCommand.Build(globals, terminal),
             OffsetsCommand.Build(globals, terminal),
+            SchemaCommands.Build(globals, terminal, new ImportCommand(globals, terminal).Build()),
             GroupCommands.Build(globals, terminal),
             TransactionCommands.Build(globals, terminal),
             SegmentCommands.Build(globals, terminal),

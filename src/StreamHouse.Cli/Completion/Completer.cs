@@ -138,6 +138,7 @@ internal sealed class Completer(RootCommand root, Terminal terminal)
         "NODE" or "OLD" or "NEW" => ToCandidates(await ServerNames.NodesAsync(Connection, terminal, prefix, ct)),
         "MIRROR" => ToCandidates(await ServerNames.MirrorsAsync(Connection, terminal, prefix, ct)),
         "LINK" => ToCandidates(await ServerNames.LinksAsync(Connection, terminal, prefix, ct)),
+        "SUBJECT" or "SUBJECT[:VERSION]|ID" => ToCandidates(await ServerNames.SubjectsAsync(Connection, terminal, prefix, ct)),
         "PATH" or "DIR" or "OBJECT" => [Candidate.File],
         _ when kind.Contains('|', StringComparison.Ordinal) => ToCandidates(kind.Split('|').Where(value => Matches(value, prefix))),
         _ => [],

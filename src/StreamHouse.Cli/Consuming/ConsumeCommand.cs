@@ -56,6 +56,7 @@ internal static class ConsumeCommand
             Description = "With --output raw: write this text for a key or value that is null",
             HelpName = "TEXT",
         };
+        Option<bool> noDecode = new("--no-decode") { Description = "Do not decode keys and values that name a registered schema" };
         Option<OutputFormat> output = Output.Option(
             ["plain", "json", "raw"], "plain: partition, offset, time, key, value; json: one object per line; raw: one value per line");
         HelpfulCommand command = new(
@@ -68,7 +69,7 @@ internal static class ConsumeCommand
             "streamctl consume orders --group billing",
             "streamctl consume orders --output raw > orders.txt")
         {
-            topic, fromBeginning, fromEnd, offset, since, group, follow, limit, partitions, linearizable, separator, nullText, output,
+            topic, fromBeginning, fromEnd, offset, since, group, follow, limit, partitions, linearizable, separator, nullText, noDecode, output,
         };
         command.Check(
             parse => (parse.GetValue(fromBeginning) ? 1 : 0) + (parse.GetValue(fromEnd) ? 1 : 0)
@@ -107,7 +108,9 @@ internal static class ConsumeCommand
             };
             using RecordFormatter formatter = RecordFormatter.Of(
                 parse.GetValue(output), OptionValues.Separator(parse.GetValue(separator)), parse.GetValue(nullText));
-            bool isInterrupted = await new RecordPrinter(client, request, formatter, terminal).RunAsync(ct);
+            SchemaDecoder? decoder =
+                parse.GetValue(noDecode) || parse.GetValue(output) == OutputFormat.Raw ? null : new(client.Schemas, terminal.Error);
+            bool isInterrupted = await new RecordPrinter(client, request, formatter, decoder, terminal).RunAsync(ct);
 
             // With --follow, an interrupt is the normal end.
             return isInterrupted && !request.Follows ? ExitCode.Interrupted : ExitCode.Success;

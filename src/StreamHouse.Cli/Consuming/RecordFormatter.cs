@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using StreamHouse.Cli.Shell;
+using StreamHouse.Client;
 using StreamHouse.PlainText;
 using StreamHouse.Records;
 
@@ -24,7 +25,7 @@ internal abstract class RecordFormatter : IDisposable
     };
 
     /// <summary>Writes a record and a line end.</summary>
-    public abstract void Write(IBufferWriter<byte> output, string topic, int partition, in Record record);
+    public abstract void Write(IBufferWriter<byte> output, string topic, int partition, in Record record, in DecodedRecord decoded);
 
     /// <summary>Releases buffers.</summary>
     public virtual void Dispose()
@@ -38,7 +39,7 @@ internal sealed class RawFormatter(string? keySeparator, string? nullText) : Rec
     private readonly byte[] _null = Encoding.UTF8.GetBytes(nullText ?? "");
     private readonly byte[]? _separator = keySeparator is null ? null : Encoding.UTF8.GetBytes(keySeparator);
 
-    public override void Write(IBufferWriter<byte> output, string topic, int partition, in Record record)
+    public override void Write(IBufferWriter<byte> output, string topic, int partition, in Record record, in DecodedRecord decoded)
     {
         if (_separator is { } separator)
         {
@@ -55,13 +56,13 @@ internal sealed class RawFormatter(string? keySeparator, string? nullText) : Rec
 /// </summary>
 internal sealed class PlainFormatter : RecordFormatter
 {
-    public override void Write(IBufferWriter<byte> output, string topic, int partition, in Record record)
+    public override void Write(IBufferWriter<byte> output, string topic, int partition, in Record record, in DecodedRecord decoded)
     {
         Utf8.TryWrite(output.GetSpan(96), $"{partition}@{record.Offset}\t{TimeText.Format(record.Timestamp)}\t", out int written);
         output.Advance(written);
-        WriteOptional(output, record.Key);
+        WriteOptional(output, decoded.Key.Json.IsEmpty ? record.Key : new(decoded.Key.Json.Span));
         output.Write("\t"u8);
-        WriteOptional(output, record.Value);
+        WriteOptional(output, decoded.Value.Json.IsEmpty ? record.Value : new(decoded.Value.Json.Span));
         foreach (RecordHeaderView header in record.Headers)
         {
             output.Write("\t"u8);
@@ -88,7 +89,7 @@ internal sealed class JsonFormatter : RecordFormatter
 {
     private Utf8JsonWriter? _json;
 
-    public override void Write(IBufferWriter<byte> output, string topic, int partition, in Record record)
+    public override void Write(IBufferWriter<byte> output, string topic, int partition, in Record record, in DecodedRecord decoded)
     {
         if (_json is null)
         {
@@ -115,6 +116,12 @@ internal sealed class JsonFormatter : RecordFormatter
             _json.WriteEndObject();
         }
         _json.WriteEndArray();
+        WriteDecoded("keySchemaId"u8, "keyJson"u8, decoded.Key);
+        WriteDecoded("valueSchemaId"u8, "valueJson"u8, decoded.Value);
+        if ((decoded.Value.Problem ?? decoded.Key.Problem) is { } problem)
+        {
+            _json.WriteString("problem"u8, problem);
+        }
         _json.WriteEndObject();
         _json.Flush();
         output.Write("\n"u8);
@@ -124,6 +131,19 @@ internal sealed class JsonFormatter : RecordFormatter
     {
         _json?.Dispose();
         base.Dispose();
+    }
+
+    private void WriteDecoded(ReadOnlySpan<byte> idName, ReadOnlySpan<byte> name, in PayloadDecoding decoded)
+    {
+        if (decoded.SchemaId is { } id)
+        {
+            _json!.WriteNumber(idName, id);
+        }
+        if (!decoded.Json.IsEmpty)
+        {
+            _json!.WritePropertyName(name);
+            _json.WriteRawValue(decoded.Json.Span, skipInputValidation: true);
+        }
     }
 
     private void WriteBytes(ReadOnlySpan<byte> name, ReadOnlySpan<byte> base64Name, OptionalBytes bytes)

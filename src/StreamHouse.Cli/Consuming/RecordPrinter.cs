@@ -6,7 +6,8 @@ using StreamHouse.Records;
 namespace StreamHouse.Cli.Consuming;
 
 /// <summary>Reads records in batches and writes them to the output.</summary>
-internal sealed class RecordPrinter(StreamHouseClient client, ConsumeRequest request, RecordFormatter formatter, Terminal terminal)
+internal sealed class RecordPrinter(
+    StreamHouseClient client, ConsumeRequest request, RecordFormatter formatter, SchemaDecoder? decoder, Terminal terminal)
 {
     private const int FlushBytes = 128 * 1024;
 
@@ -57,7 +58,7 @@ internal sealed class RecordPrinter(StreamHouseClient client, ConsumeRequest req
         consumer.Assign(request.Topic, request.Start, ends is null ? request.Partitions : [.. ends.Unfinished]);
         await foreach (ConsumedBatch batch in consumer.ReadBatchesAsync(ct))
         {
-            Write(batch, ends?.Of(batch.Partition) ?? long.MaxValue, ct);
+            await WriteAsync(batch, ends?.Of(batch.Partition) ?? long.MaxValue, ct);
             ends?.Advance(batch.Partition, batch.NextOffset);
             if (ends?.Of(batch.Partition) == 0)
             {
@@ -135,7 +136,7 @@ internal sealed class RecordPrinter(StreamHouseClient client, ConsumeRequest req
     // Write records before committing them. If the group rebalances in between, another member may receive them again.
     private async Task WriteAndCommitAsync(Consumer consumer, ConsumedBatch batch, CancellationToken ct)
     {
-        long next = Write(batch, long.MaxValue, ct);
+        long next = await WriteAsync(batch, long.MaxValue, ct);
         Flush();
         if (next < batch.NextOffset)
         {
@@ -155,23 +156,46 @@ internal sealed class RecordPrinter(StreamHouseClient client, ConsumeRequest req
 
     /// <summary>Writes the records of a batch below an end offset, up to the limit.</summary>
     /// <returns>The offset after the last record written.</returns>
-    private long Write(ConsumedBatch batch, long end, CancellationToken ct)
+    private async ValueTask<long> WriteAsync(ConsumedBatch batch, long end, CancellationToken ct)
+    {
+        decoder?.Reset();
+        long next = batch.FirstOffset;
+        while (!TryWrite(batch, ref next, end, ct))
+        {
+            await decoder!.DecodeAsync(batch, next, _left, ct);
+        }
+        return next;
+    }
+
+    /// <summary>Writes records from <paramref name="next"/> on, and advances it. Returns false at a record that must be decoded first.</summary>
+    private bool TryWrite(ConsumedBatch batch, ref long next, long end, CancellationToken ct)
     {
         foreach (ref readonly Record record in batch)
         {
+            if (record.Offset < next)
+            {
+                continue;
+            }
+            next = record.Offset;
             if (record.Offset >= end || _left == 0)
             {
-                return record.Offset;
+                return true;
+            }
+            DecodedRecord decoded = default;
+            if (decoder?.TryGet(record, out decoded) == false)
+            {
+                return false;
             }
             _left--;
-            formatter.Write(_buffer, batch.Topic, batch.Partition, record);
+            formatter.Write(_buffer, batch.Topic, batch.Partition, record, decoded);
             if (_buffer.WrittenCount >= FlushBytes)
             {
                 Flush();
                 ct.ThrowIfCancellationRequested();
             }
         }
-        return batch.NextOffset;
+        next = batch.NextOffset;
+        return true;
     }
 
     private void Flush()

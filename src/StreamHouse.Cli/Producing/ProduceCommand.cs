@@ -56,10 +56,14 @@ internal static class ProduceCommand
             "streamctl produce orders --key alice --value '{\"amount\": 3}' --header source=web",
             "tail -F app.log | streamctl produce logs --compression zstd",
             "streamctl produce orders --file orders.txt --key-separator : --output json",
+            "streamctl produce orders --value-schema orders-value --file orders.jsonl",
             "streamctl consume orders --output json | streamctl produce orders-copy --input json")
         {
             topic, records, values, file, input, key, separator, nullText, headers, partition, partitioner, keep, acks, compression, output,
         };
+        SchemaChoice keySchema = new("key"), valueSchema = new("value");
+        keySchema.AddTo(command);
+        valueSchema.AddTo(command);
         command.Check(
             parse => parse.GetValue(key) is not null && parse.GetValue(separator) is not null,
             "Pass either --key or --key-separator.");
@@ -81,6 +85,9 @@ internal static class ProduceCommand
             await using Stream? opened = path is null ? null : File.OpenRead(HomePath.Expand(path));
             RetryReasons retries = new();
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct, producers: retries);
+            ChosenSchema? ofKeys = await keySchema.FindAsync(parse, client.Schemas, ct);
+            ChosenSchema? ofValues = await valueSchema.FindAsync(parse, client.Schemas, ct);
+            SchemaEncoder? encoder = (ofKeys ?? ofValues) is null ? null : new(client.Schemas, ofKeys, ofValues);
             DeliverySummary summary = new();
             ProducerOptions options = new()
             {
@@ -107,13 +114,12 @@ internal static class ProduceCommand
             {
                 terminal.Error.WriteLine("Type one record per line. Press Ctrl+D to finish.");
             }
-            bool isComplete = false;
+            bool isComplete = false, isRaw = parse.GetValue(input) == InputFormat.Raw;
             try
             {
                 await (arguments.Length > 0
-                    ? import.RunAsync([.. arguments.Select(Encoding.UTF8.GetBytes)], lines.ParseArgument, ct)
-                    : import.RunAsync(
-                        new LineReader(opened ?? terminal.Input, isRaw: parse.GetValue(input) == InputFormat.Raw), lines.ParseLine, ct));
+                    ? SendAsync(import, encoder, [.. arguments.Select(Encoding.UTF8.GetBytes)], lines, ct)
+                    : SendAsync(import, encoder, new LineReader(opened ?? terminal.Input, isRaw: isRaw), lines, ct));
                 isComplete = true;
                 return ExitCode.Success;
             }
@@ -145,6 +151,14 @@ internal static class ProduceCommand
         });
         return command;
     }
+
+    private static Task SendAsync(RecordImport import, SchemaEncoder? encoder, byte[][] arguments, InputLines lines, CancellationToken ct) =>
+        encoder is null ? import.RunAsync(arguments, lines.ParseArgument, ct)
+            : import.RunAsync(encoder.EncodeAsync(line => new(line <= arguments.Length), line => lines.ParseArgument(arguments[line - 1], line)));
+
+    private static Task SendAsync(RecordImport import, SchemaEncoder? encoder, LineReader reader, InputLines lines, CancellationToken ct) =>
+        encoder is null ? import.RunAsync(reader, lines.ParseLine, ct)
+            : import.RunAsync(encoder.EncodeAsync(_ => reader.ReadAsync(ct), line => lines.ParseLine(reader.Current, line)));
 
     private static Option<string[]> Headers() => new("--header", "-H")
     {

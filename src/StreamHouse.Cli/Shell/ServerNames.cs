@@ -49,6 +49,15 @@ internal static class ServerNames
         (await client.Mirrors.ListAsync(limit)).Links.Select(link => link.Name)
             .Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && ForeignText.Printable(name) == name).ToList(), ct);
 
+    /// <summary>Returns subjects whose names start with a text, at most 1,000.</summary>
+    public static Task<List<string>> SubjectsAsync(
+        ParseResult parse, Terminal terminal, string prefix, CancellationToken ct) => AskAsync(parse, terminal, async (client, limit) =>
+        (await client.Schemas.GetSubjectsAsync(new SubjectQuery { Contains = prefix }, limit)).Subjects.Select(subject => subject.Name)
+            .Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && name.All(IsSafeInShell)).ToList(), ct);
+
+    // Any user who may register chooses the name, and a shell inserts it without quotes.
+    private static bool IsSafeInShell(char c) => char.IsLetterOrDigit(c) || c is '.' or '_' or '-' or '/';
+
     private static async Task<List<string>> AskAsync(
         ParseResult parse, Terminal terminal, Func<StreamHouseClient, CancellationToken, Task<List<string>>> ask, CancellationToken ct) =>
         await SideQuestion.AskAsync<List<string>>(parse, terminal, ask!, ct) ?? [];

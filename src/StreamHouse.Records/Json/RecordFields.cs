@@ -16,7 +16,7 @@ internal struct RecordFields
     private enum Name
     {
         Value, Key, Headers, Partition, Offset, TimestampMs, Topic, Timestamp, Encoding, KeyEncoding, ValueEncoding, KeyBase64, ValueBase64,
-        StoredBase64, Format, ValueBytes, IsCut, IsMasked, DecodedKey, Problem,
+        StoredBase64, Format, ValueBytes, IsCut, IsMasked, DecodedKey, KeySchemaId, ValueSchemaId, KeyJson, ValueJson, Problem,
     }
 
     private readonly bool IsExport => this[Name.Offset].IsSet;

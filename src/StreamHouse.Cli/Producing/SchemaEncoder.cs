@@ -1,0 +1,111 @@
+using System.CommandLine;
+using StreamHouse.Cli.Schemas;
+using StreamHouse.Cli.Shell;
+using StreamHouse.Client;
+using StreamHouse.Records;
+using StreamHouse.Records.Json;
+
+namespace StreamHouse.Cli.Producing;
+
+/// <summary>The options of <c>produce</c> that choose the schema of keys, or of values.</summary>
+/// <param name="part">"key" or "value".</param>
+internal sealed class SchemaChoice(string part)
+{
+    private readonly Option<string?> _schema = new($"--{part}-schema")
+    {
+        Description = $"Each {part} is JSON: encode it with this registered schema. Default version: the latest",
+        HelpName = "SUBJECT[:VERSION]|ID",
+    };
+
+    private readonly Option<string?> _message = new($"--{part}-message")
+    {
+        Description = $"The Protobuf message of --{part}-schema. Default: the first",
+        HelpName = "NAME",
+    };
+
+    public void AddTo(HelpfulCommand command)
+    {
+        command.Add(_schema);
+        command.Add(_message);
+        command.Check(parse => parse.GetValue(_message) is not null && parse.GetValue(_schema) is null, $"{_message.Name} needs {_schema.Name}.");
+    }
+
+    /// <summary>Returns the chosen schema, or null if the option is not given.</summary>
+    public async Task<ChosenSchema?> FindAsync(ParseResult parse, SchemaAdmin registry, CancellationToken ct)
+    {
+        if (parse.GetValue(_schema) is not { } text)
+        {
+            return null;
+        }
+        SchemaInfo schema = await SchemaSelector.FindAsync(registry, text, ct);
+        return parse.GetValue(_message) is not null && schema.Definition.Type != SchemaType.Protobuf
+            ? throw new CommandException(ExitCode.Usage, $"{text} is no Protobuf schema.", $"Leave out {_message.Name}.")
+            : new ChosenSchema(part, schema.Id, parse.GetValue(_message));
+    }
+}
+
+/// <summary>The schema of keys, or of values.</summary>
+internal sealed record ChosenSchema(string Part, int Id, string? Message);
+
+/// <summary>Asks the server to encode the JSON of keys and values. It sends all lines that have arrived together, and never waits for more.</summary>
+internal sealed class SchemaEncoder(SchemaAdmin registry, ChosenSchema? keys, ChosenSchema? values)
+{
+    private const int LinesMax = 1000;
+
+    /// <summary>Returns a record or null for each line. It throws at the first bad line, after it has returned all lines before it.</summary>
+    /// <param name="advance">Moves to the line with a number, and returns false at the end.</param>
+    /// <param name="parse">Returns the record of that line, or null for a blank one.</param>
+    public async IAsyncEnumerable<IncomingRecord?> EncodeAsync(Func<long, ValueTask<bool>> advance, Func<long, IncomingRecord?> parse)
+    {
+        List<IncomingRecord?> waiting = [];
+        for (long line = 1; ; line++)
+        {
+            Task<(bool Exists, IncomingRecord? Record)> next = ReadAsync(line);
+            if (!next.IsCompletedSuccessfully || !(await next).Exists || waiting.Count == LinesMax)
+            {
+                Queue<PayloadEncoding> encodedKeys = await AskAsync(keys, waiting.Select(record => record?.Key));
+                Queue<PayloadEncoding> encodedValues = await AskAsync(values, waiting.Select(record => record?.Value));
+                foreach (IncomingRecord? parsed in waiting)
+                {
+                    yield return parsed is not { } record ? null : record with
+                    {
+                        Key = Take(keys, record.Key, encodedKeys, record.Line),
+                        Value = Take(values, record.Value, encodedValues, record.Line),
+                    };
+                }
+                waiting.Clear();
+            }
+            if (await next is not (true, var read))
+            {
+                yield break;
+            }
+            waiting.Add(read);
+        }
+
+        async Task<(bool, IncomingRecord?)> ReadAsync(long line) => await advance(line) ? (true, Copy(parse(line), line)) : (false, null);
+    }
+
+    // The reader reuses the memory of a line.
+    private static IncomingRecord? Copy(IncomingRecord? parsed, long line) => parsed is not { } record ? null : record with
+    {
+        Line = line,
+        Key = Copy(record.Key),
+        Value = Copy(record.Value),
+        Headers = Array.ConvertAll(record.Headers, header => new RecordHeader(header.Key, Copy(header.Value))),
+    };
+
+    private static ReadOnlyMemory<byte>? Copy(ReadOnlyMemory<byte>? bytes) => bytes is { } some ? some.ToArray() : default(ReadOnlyMemory<byte>?);
+
+    private static ReadOnlyMemory<byte>? Take(ChosenSchema? schema, ReadOnlyMemory<byte>? json, Queue<PayloadEncoding> encoded, long line) =>
+        schema is null || json is null ? json : encoded.Dequeue() switch
+        {
+            { Problem: null } payload => payload.Bytes,
+            var payload => throw new CommandException(
+                ExitCode.Usage, $"The {schema.Part} of line {line} does not fit schema {schema.Id}: {payload.Problem}",
+                $"The records before it were sent. 'streamctl schema get --id {schema.Id}' shows the schema."),
+        };
+
+    // Ctrl+C does not cancel the call, because the lines that were read are still delivered.
+    private async Task<Queue<PayloadEncoding>> AskAsync(ChosenSchema? schema, IEnumerable<ReadOnlyMemory<byte>?> documents) =>
+        new(schema is null ? [] : await registry.EncodeAsync(schema.Id, [.. documents.OfType<ReadOnlyMemory<byte>>()], schema.Message));
+}
