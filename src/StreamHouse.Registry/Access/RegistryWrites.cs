@@ -83,13 +83,14 @@ internal sealed class RegistryWrites(CatalogKeeper keeper, RegistryReads reads, 
         caller.Demand(isGlobal ? Right.AlterClusterSettings : Right.AlterSubjectSettings, isGlobal ? Acl.ClusterName : subject);
         return ChangeAsync(
             AuditAction.ChangeSchemaSettings, subject, (now, changes) => Configuration.Change(now, changes, subject, change, force),
-            before => $"from {Describe(before)} to {Describe(change(before))}");
+            before => Describe(change(before)));
     }
 
     private static string Describe(Registered added) => $"version {added.Version.Number}, id {added.Schema.Id}";
 
-    private static string Describe(SubjectSettings own) =>
-        $"level={own.Level?.Name()} mode={own.Mode?.Name()}{(own.Normalize is { } normalize ? $" normalize={normalize}" : "")}";
+    private static string Describe(SubjectSettings own) => own == SubjectSettings.None ? "no own settings" : string.Join(
+        ", ",
+        new[] { $"compatibility={own.Level?.Name()}", $"mode={own.Mode?.Name()}", $"normalize={own.Normalize}" }.Where(static s => s[^1] != '='));
 
     // Ids belong to all subjects. A chosen one would change how the records of other users are read.
     private void DemandIds() => caller.Demand(Right.AlterCluster);
