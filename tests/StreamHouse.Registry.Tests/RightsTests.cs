@@ -152,7 +152,7 @@ public sealed class RightsTests
 
     private static async Task<Rig> StartAsync()
     {
-        Rig rig = await Rig.StartAsync("Security:Logins=true", "Security:AdminPassword=admin-secret");
+        Rig rig = await Rig.StartAsync("Security:CreateAdmin=true", "Security:AdminPassword=admin-secret");
         await rig.Client.Security.AddUserAsync("alice", "alice-secret");
         await rig.Rest.RegisterAsync("s", One);
         return rig;

@@ -70,7 +70,9 @@ internal static class SubjectRoutes
         // Some clients send -1 for "none".
         Placement place = new(Math.Max(0, body.Id ?? 0), Math.Max(0, body.Version ?? 0));
         Registered added = await call.Writes.RegisterAsync(subject, body.ToSource(), call.Flag("normalize"), place);
-        await call.WriteSchemaAsync(call.Reads.Known, added.Schema, added.Version);
+
+        // Python's client keeps this text for its deserializers, which need Protobuf in the form that it was sent in.
+        await call.WriteAsync(json => RestResponse.WriteSchema(json, added.Schema, body.Schema!, added.Version));
     });
 
     public static Task LookupAsync(RestCall call, string subject) => call.WithBodyAsync(async body =>

@@ -13,6 +13,7 @@ public enum Workload
     Regions,
     DiskCache,
     Splits,
+    Registry,
 
     /// <summary>One forced order instead of random pauses. See <see cref="Workloads.WriterChange"/>.</summary>
     WriterChange,

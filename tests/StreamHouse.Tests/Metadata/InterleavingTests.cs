@@ -56,6 +56,8 @@ public sealed class InterleavingTests
         new("register a newer process of an agent", s => SessionSql.Register(s, Process(Id(6), "a"), Ttl)),
         new("change access rules", s => AccessSql.TryChange(s, 0, new Dictionary<string, string?> { ["a"] = "1", ["b"] = "2" })),
         new("change them in another way", s => AccessSql.TryChange(s, 0, new Dictionary<string, string?> { ["b"] = "3", ["a"] = null })),
+        new("register a schema", s => RegistrySql.TryChange(s, 0, 1, [new("a", "1"), new("b", "2")])),
+        new("register another schema", s => RegistrySql.TryChange(s, 0, 1, [new("b", "3"), new("a", "4")])),
         new("number an agent", s => SessionSql.NumberAgent(s, "new")),
         new("renew a session", s => SessionSql.Renew(s, Alive, Ttl, SessionReport.None)),
         new("revive a session", s => SessionSql.Renew(s, Expired, Ttl, SessionReport.None), Lane: "renewal"),

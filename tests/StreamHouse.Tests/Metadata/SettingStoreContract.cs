@@ -1,5 +1,6 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Schemas;
 using StreamHouse.Contracts.Security;
 
 namespace StreamHouse.Tests.Metadata;
@@ -35,6 +36,23 @@ public abstract class SettingStoreContract : MetadataStoreContract
         stored.Version.ShouldBe(3);
         stored.ById.ShouldBe(new Dictionary<string, string> { ["a"] = "3" });
         (await rules.ReadAccessAsync(3, Ct)).ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task Schemas_change_only_from_the_known_revision_and_are_read_in_pages_with_their_removals()
+    {
+        var schemas = (ISchemaStore)Store;
+        string large = new('ü', 600_000);
+
+        (await schemas.TryChangeSchemasAsync(0, 2, [new("a", "1"), new("b", large), new("c", "3")], Ct)).ShouldBeTrue();
+        (await schemas.TryChangeSchemasAsync(0, 9, [new("d", "late")], Ct)).ShouldBeFalse();
+        (await schemas.TryChangeSchemasAsync(3, 2, [new("a", null)], Ct)).ShouldBeTrue();
+
+        SchemaPage first = await schemas.ReadSchemasAsync(0, Ct), second = await schemas.ReadSchemasAsync(first.Through, Ct);
+        first.Documents.ShouldBe([new("b", large)]);
+        second.Documents.ShouldBe([new("c", "3"), new("a", null)]);
+        (second.Revision, second.Through, second.LastId).ShouldBe((4, 4, 2));
+        (await schemas.ReadSchemasAsync(4, Ct)).Documents.ShouldBeEmpty();
     }
 
     [Fact]

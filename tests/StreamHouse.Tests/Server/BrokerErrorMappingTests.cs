@@ -45,6 +45,11 @@ public sealed class BrokerErrorMappingTests
     [InlineData(BrokerErrorCode.TopicReadOnly, StatusCode.FailedPrecondition)]
     [InlineData(BrokerErrorCode.UnknownMirror, StatusCode.NotFound)]
     [InlineData(BrokerErrorCode.KeyMoved, StatusCode.FailedPrecondition)]
+    [InlineData(BrokerErrorCode.SubjectNotAuthorized, StatusCode.PermissionDenied)]
+    [InlineData(BrokerErrorCode.SchemaNotFound, StatusCode.NotFound)]
+    [InlineData(BrokerErrorCode.InvalidSchema, StatusCode.InvalidArgument)]
+    [InlineData(BrokerErrorCode.IncompatibleSchema, StatusCode.FailedPrecondition)]
+    [InlineData(BrokerErrorCode.SchemaChangeRefused, StatusCode.FailedPrecondition)]
     [InlineData(BrokerErrorCode.LinkFailed, StatusCode.Unavailable)]
     public void Status_is_what_the_protocol_promises(BrokerErrorCode code, StatusCode status) => BrokerErrors.StatusOf(code).ShouldBe(status);
 
