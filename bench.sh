@@ -28,6 +28,7 @@
 #   backups    5 GB beside rclone, and the memory at 1 and 10 GB; needs rclone and 21 GB of disk
 #   regions    mirrors and active-active topics beside a librdkafka loop and JetStream; bench/regions.sh says what it needs
 #   split      a split under 20,000 records/s of librdkafka, beside CreatePartitions; ten rounds take about four minutes
+#   registry   look-ups of schemas, the checks of produced records, and the memory of 100,000 versions; needs wrk
 # --against measures the servers of other checkouts in turn with this one, and compares each row with the best of them.
 # The groups of its rows are requests, writing, reading, coordinating, idle, tls and dotnet. It needs 3 GB of disk for each checkout.
 # The groups disk (a long write alone) and bucket (reading from an S3 server) run only on request.
@@ -54,7 +55,7 @@ case $only in
   '') ;;
   native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | raft | cluster | console | search)
     parts=("$only") ;;
-  balance | quorum | everyday | checkpoints | backups | cold | regions | split) parts=("$only") ;;
+  balance | quorum | everyday | checkpoints | backups | cold | regions | split | registry) parts=("$only") ;;
   *) usage ;;
 esac
 
