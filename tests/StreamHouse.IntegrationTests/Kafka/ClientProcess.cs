@@ -56,6 +56,9 @@ internal sealed partial class ClientProcess : IAsyncDisposable
         [Path.Combine(Folder, script), bootstrap],
         libraries is null ? null : Path.Combine(Folder, libraries));
 
+    /// <summary>Starts a driver that needs its own interpreter or folder.</summary>
+    public static ClientProcess StartProgram(string program, params string[] arguments) => Start(program, arguments);
+
     /// <summary>Starts kcat. Its messages about the group are turned into events like those of the drivers.</summary>
     public static ClientProcess StartKcat(IEnumerable<string> arguments) => Start("kcat", arguments);
 

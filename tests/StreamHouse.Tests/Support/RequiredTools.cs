@@ -31,7 +31,7 @@ internal static class RequiredTools
         Assert.Skip(what);
     }
 
-    private static bool IsInstalled(string tool) => Path.IsPathRooted(tool)
+    public static bool IsInstalled(string tool) => Path.IsPathRooted(tool)
         ? File.Exists(tool)
         : (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Any(folder => File.Exists(Path.Combine(folder, tool)));
 }
