@@ -49,7 +49,8 @@ public abstract class SchemaCommandRig : RegistryRig
             IsErrorInteractive = isInteractive,
             Environment = Variables.GetValueOrDefault,
         };
-        string[] args = [.. line.Split(' ').Select(word => word is ['@', ..] ? Path.Combine(Folder, word[1..]) : word), "--addr", Server.GrpcAddress];
+        string[] args = [.. line.Split(' ').Select(word => word is ['@', ..] ? Path.Combine(Folder, word[1..]) : word)];
+        Variables.TryAdd("STREAMHOUSE_ADDR", Server.GrpcAddress);
         return new CommandRun(await Streamctl.RunAsync(args, terminal, Ct), Encoding.UTF8.GetString(output.ToArray()), error.ToString()).Exits(exits);
     }
 }

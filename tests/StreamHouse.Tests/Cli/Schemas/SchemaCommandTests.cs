@@ -25,6 +25,17 @@ public sealed class SchemaCommandTests : SchemaCommandRig
     }
 
     [Fact]
+    public async Task Completion_offers_subjects_that_a_shell_takes_as_one_word()
+    {
+        foreach (string subject in (string[])["orders-value", "orders; x", "old-orders"])
+        {
+            await RegisterAsync(subject, Avro("Order", Id));
+        }
+
+        (await RunAsync("complete -- schema get orders")).Lines.Select(line => line.Split('\t')[0]).ShouldBe(["orders-value"]);
+    }
+
+    [Fact]
     public async Task Mistakes_have_their_exit_codes()
     {
         Save("order.txt", "\"int\"");

@@ -4,6 +4,7 @@ using StreamHouse.Cli.Consuming;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.Records;
+using StreamHouse.Testing;
 using StreamHouse.Tests.Client.Schemas;
 
 namespace StreamHouse.Tests.Cli.Schemas;
@@ -80,6 +81,27 @@ public sealed class SchemaRecordTests : SchemaCommandRig
         run.Error.ShouldContain($"the value of 0@3 does not fit schema {avro}");
         (await RunAsync("consume orders -o json")).Lines.Select(line => JsonNode.Parse(line)!["problem"] is not null)
             .ShouldBe([false, false, false, true, false]);
+    }
+
+    [Fact]
+    public async Task A_user_who_may_not_read_the_schema_gets_the_stored_bytes()
+    {
+        await using TestServer server = await TestServer.StartAsync(new TestServerOptions
+        {
+            Topics = { ["orders"] = 1 },
+            Settings = { ["Security:CreateAdmin"] = "true", ["Security:AdminPassword"] = "long-secret" },
+        });
+        await using StreamHouseClient admin = new(
+            new StreamHouseClientOptions { Addresses = [server.GrpcAddress], Login = new() { User = "admin", Password = "long-secret" } });
+        await admin.Security.AddUserAsync("ann", "long-secret");
+        await admin.Security.AddAclsAsync([new("User:ann", AccessOperation.Read, AccessResource.Topic, "orders")]);
+        await admin.Schemas.RegisterAsync("private", Avro("Order", Id));
+        (Variables["STREAMHOUSE_ADDR"], Variables["STREAMHOUSE_PASSWORD"]) = (server.GrpcAddress, "long-secret");
+        await RunAsync("produce orders --value-schema private --user admin", """{"id":1}""");
+
+        (await RunAsync("consume orders --user ann")).Output.ShouldEndWith(@"\u{1}\u{2}" + "\n");
+        (await RunAsync("consume orders --user admin")).Output.ShouldEndWith("{\"id\":1}\n");
+        await RunAsync("schema get private --user ann", exits: ExitCode.NotAllowed);
     }
 
     [Fact]
