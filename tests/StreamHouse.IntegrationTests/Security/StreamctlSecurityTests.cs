@@ -74,7 +74,7 @@ public sealed class StreamctlSecurityTests : IAsyncLifetime
         (await RunAsync("acl list erin -o json")).Json.EnumerateArray()
             .Select(acl => $"{acl.GetProperty("resource")} {acl.GetProperty("name")} {acl.GetProperty("prefix")}")
             .ShouldBe(["subject shop. True", "subject shop/größe.proto False"]);
-        (await FailAsync($"acl add erin write --subject {new string('s', 256)}")).ShouldContain("255");
+        (await FailAsync($"acl add erin write --subject {new string('s', 501)}")).ShouldContain("at most 500");
         await FailAsync("acl remove erin describe --topic shop. --prefix");
         await RunAsync("acl remove erin describe --subject shop. --prefix");
         await RunAsync("acl remove erin write --subject shop/größe.proto");

@@ -16,17 +16,21 @@ internal sealed class NodeServer(StreamHouseServer server, string folder) : IAsy
 
     /// <param name="nodes">Null for a server that is not part of a Raft cluster.</param>
     /// <param name="settings">More settings, as <c>key=value</c>.</param>
-    public static async Task<NodeServer> StartAsync(INodeAdmin? nodes, params string[] settings)
+    public static Task<NodeServer> StartAsync(INodeAdmin? nodes, params string[] settings) =>
+        StartWithAsync(ProgramFeatures.Settings, nodes, settings);
+
+    /// <summary>Starts a server with other features than the program's.</summary>
+    public static async Task<NodeServer> StartWithAsync(SettingCatalog catalog, INodeAdmin? nodes, params string[] settings)
     {
         string folder = Directory.CreateTempSubdirectory("streamhouse-nodes-").FullName;
         string[] all = [$"DataDir={folder}", "KafkaPort=0", "GrpcPort=0", "HttpPort=0", "NodeLog:FileBytes=4194304", .. settings];
-        SettingValues values = new(ProgramFeatures.Settings);
+        SettingValues values = new(catalog);
         foreach (string[] setting in all.Select(s => s.Split('=', 2)))
         {
             values.Add(setting[0], new SettingValue(setting[1], "test"));
         }
         Surroundings host = new(values.Bind(), NullLoggerFactory.Instance) { Nodes = nodes };
-        return new(await StreamHouseServer.StartAsync(ProgramFeatures.Settings.Features, host, TestContext.Current.CancellationToken), folder);
+        return new(await StreamHouseServer.StartAsync(catalog.Features, host, TestContext.Current.CancellationToken), folder);
     }
 
     public async ValueTask DisposeAsync()

@@ -67,7 +67,7 @@ public sealed class SubjectAclTests : IAsyncLifetime
         [
             new("User:alice", AccessOperation.Write, AccessResource.Subject, "a/b <ü> ") { IsPrefix = true },
             new("User:alice", AccessOperation.All, AccessResource.Subject, "a/b <ü> secret") { IsDenial = true },
-            new("User:alice", AccessOperation.Describe, AccessResource.Subject, new string('é', 255)),
+            new("User:alice", AccessOperation.Describe, AccessResource.Subject, new string('é', 500)),
         ];
         Caller alice = _rig.CallerOf("alice");
 
@@ -86,7 +86,7 @@ public sealed class SubjectAclTests : IAsyncLifetime
     public async Task Name_that_no_subject_can_have_is_refused()
     {
         SecurityAdmin security = _rig.ClientOf("admin").Security;
-        foreach (string name in new[] { "", "a\nb", "a\u0085", new string('s', 256) })
+        foreach (string name in new[] { "", "a\nb", "a\u0085", new string('s', 501) })
         {
             AccessRule rule = new("User:alice", AccessOperation.Write, AccessResource.Subject, name);
 

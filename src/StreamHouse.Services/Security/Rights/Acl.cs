@@ -86,7 +86,8 @@ internal sealed record Acl(
     /// <summary>The beginning of the principal of a user.</summary>
     public const string UserPrefix = "User:";
 
-    private const int SubjectLengthMax = 255;
+    /// <summary>The longest name of a subject.</summary>
+    public const int SubjectLengthMax = 500;
 
     /// <summary>Whether Kafka has the type of resource. Its protocol and mirrors handle no other ACLs.</summary>
     [JsonIgnore]
