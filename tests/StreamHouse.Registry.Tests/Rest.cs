@@ -36,13 +36,14 @@ internal sealed class Rest(string address, string? user = null) : IDisposable
 
     public static object[] Link(string name, string subject, int version = 1) => [new { name, subject, version }];
 
-    /// <summary>Sends a line such as <c>GET /subjects</c>. A string is sent as it is, and any other body as JSON.</summary>
+    /// <summary>Sends a line such as <c>GET /subjects</c>. Strings and bytes are sent as they are, and any other body as JSON.</summary>
     public async Task<Answer> SendAsync(string line, object? body = null, string type = Type)
     {
         string[] words = line.Split(' ', 2);
         using HttpRequestMessage request = new(new HttpMethod(words[0]), address.TrimEnd('/') + words[1])
         {
-            Content = body is null ? null : new StringContent(body as string ?? JsonSerializer.Serialize(body), Encoding.UTF8, type),
+            Content = body is null ? null : body is byte[] bytes ? new ByteArrayContent(bytes)
+                : new StringContent(body as string ?? JsonSerializer.Serialize(body), Encoding.UTF8, type),
         };
         using HttpResponseMessage response = await _http.SendAsync(request);
         return new Answer((int)response.StatusCode, await response.Content.ReadAsStringAsync(), response.Headers);

@@ -61,6 +61,8 @@ public sealed class RouteTests
         await rig.Rest.ExpectAsync(42201, Register, new { schema = One, references = Rest.Link("Order", "s") });
         await rig.Rest.ExpectAsync(42201, Register, new { schema = One, references = new object?[] { null } });
         await rig.Rest.ExpectAsync(42201, Register, new { schema = One, metadata = 5 });
+        await rig.Rest.ExpectAsync(42201, Register, new { schema = One, metadata = new { properties = 7 } });
+        await rig.Rest.ExpectAsync(400, Register, Encoding.Latin1.GetBytes("""{"schema":"\"int\"","metadata":{"properties":{"a":"é"}}}"""));
         await rig.Rest.ExpectAsync(400, Register, new { schema = new { type = "string" } });
         await rig.Rest.ExpectAsync(400, Register, """{"schema":"\ud800"}""");
         await rig.Rest.ExpectAsync(42202, "GET /subjects/s/versions/2147483648");
@@ -188,6 +190,18 @@ public sealed class RouteTests
         (await rig.Rest.SendAsync("POST /subjects/s?normalize=True", reordered))["id"].GetInt32().ShouldBe(id);
         await rig.Rest.ExpectAsync(200, "PUT /config", new { normalize = true });
         (await rig.Rest.SendAsync("POST /subjects/s/versions", reordered))["id"].GetInt32().ShouldBe(id);
+        await rig.Rest.ExpectAsync(200, "DELETE /subjects/s");
+        await rig.Rest.ExpectAsync(200, "POST /subjects/s?deleted=true", reordered);
+    }
+
+    [Theory]
+    [InlineData("""{"type":"bytes","logicalType":"decimal","precision":4}""", """{"precision":4,"logicalType":"decimal","type":"bytes"}""")]
+    [InlineData("""{"type":"fixed","name":"db-1.Größe","size":1}""", """{"type":"fixed","name":"Größe","namespace":"db-1","size":1}""")]
+    public async Task Avro_schemas_of_other_libraries_have_one_id(string one, string other)
+    {
+        await using Rig rig = await Rig.StartAsync();
+
+        (await rig.Rest.RegisterAsync("s", one)).ShouldBe(await rig.Rest.RegisterAsync("s", other));
     }
 
     [Fact]

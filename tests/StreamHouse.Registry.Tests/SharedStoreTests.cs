@@ -119,7 +119,22 @@ public sealed class SharedStoreTests : IAsyncLifetime
 
         IsCertain().ShouldBeFalse("The producer may have registered the schema after its refusal.");
 
-        bool IsCertain() => missed.IsCertain(default, new SchemaKey(7, default), keeper.Current);
+        bool IsCertain() => missed.IsCertain(new Miss(default, new SchemaKey(7, default), null), keeper.Current);
+    }
+
+    [Fact]
+    public async Task Resolved_miss_does_not_make_one_in_another_subject_certain()
+    {
+        using CatalogKeeper leader = Keeper(_store), other = Keeper(_store);
+        MissedSchemas missed = new(leader, _clock);
+        await RegisterAsync(other, "a", "\"int\"");
+        missed.IsCertain(new Miss(default, new SchemaKey(1, default), null), leader.Current).ShouldBeFalse();
+        await leader.ReadAsync();
+        await leader.ReadAsync();
+
+        await RegisterAsync(other, "b", "\"int\"");
+
+        missed.IsCertain(new Miss(default, new SchemaKey(1, default), "b"), leader.Current).ShouldBeFalse();
     }
 
     [Fact]

@@ -24,7 +24,12 @@ public sealed class StoredRecordTests
 
         await rig.Client.Records.SetMasksAsync("t", new() { Paths = ["$.city"] });
         all = await SearchAsync(rig, new("t") { Order = RecordOrder.Oldest });
+        all[0].Format.ShouldBe(ValueFormat.Hidden, "The id may be that of another registry.");
+        await rig.Rest.RegisterAsync("t-value", Order);
+        all = await SearchAsync(rig, new("t") { Order = RecordOrder.Oldest });
+        TextOf(all[0]).ShouldStartWith("""{"n":1,""");
         TextOf(all[0]).ShouldNotContain("Oslo");
+        (await Should.ThrowAsync<StreamHouseException>(rig.Client.Schemas.TryAsync("t", new(SchemaType.Avro, Order)))).Message.ShouldContain("masks");
         all[1].Format.ShouldBe(ValueFormat.Hidden);
         (await SearchAsync(rig, new("t") { Text = "Oslo" })).ShouldBeEmpty();
     }

@@ -72,6 +72,18 @@ public sealed class ValidationTests
     }
 
     [Fact]
+    public async Task Guid_with_two_imported_ids_counts_under_the_subjects_of_both()
+    {
+        await using Rig rig = await Rig.StartAsync();
+        await rig.CreateTopicAsync("t", Payloads, "confluent.value.subject.name.strategy=RecordNameStrategy");
+        await rig.Rest.ExpectAsync(200, "PUT /mode", new { mode = "IMPORT" });
+        await rig.Rest.ExpectAsync(200, "POST /subjects/old/versions", new { schema = Rest.Record("Order"), id = 1 });
+        Answer second = await rig.Rest.ExpectAsync(200, "POST /subjects/Order/versions", new { schema = Rest.Record("Order"), id = 2 });
+
+        (await rig.ProduceAsync("t", (null, [1, .. second["guid"].GetGuid().ToByteArray(bigEndian: true)]))).ShouldBeNull();
+    }
+
+    [Fact]
     public async Task Kafka_producer_gets_error_87_inside_a_compressed_batch_and_goes_on()
     {
         await using Rig rig = await Rig.StartAsync();

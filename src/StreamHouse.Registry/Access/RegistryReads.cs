@@ -89,16 +89,17 @@ internal sealed class RegistryReads(CatalogKeeper keeper, SchemaParser parser, C
         catalog.RequireSubject(subject, withDeleted);
         normalize |= catalog.Normalizes(subject);
         SchemaDraft draft = await ParseAsync(catalog, source, normalize);
-        return (catalog, draft.FindIn(catalog, subject, withDeleted) ?? (normalize ? await FindNormalizedAsync(catalog, subject, draft) : null)
+        return (catalog, draft.FindIn(catalog, subject, withDeleted)
+            ?? (normalize ? await FindNormalizedAsync(catalog, subject, draft, withDeleted) : null)
             ?? throw new RegistryException(RegistryError.SchemaNotFound, $"Schema not found in subject '{subject}'."));
     }
 
     /// <summary>Finds a version that was registered without normalization, and equals a normalized draft once it is normalized too.</summary>
-    public Task<SubjectVersion?> FindNormalizedAsync(Catalog catalog, string subject, SchemaDraft draft) => parser.InTurnAsync(
+    public Task<SubjectVersion?> FindNormalizedAsync(Catalog catalog, string subject, SchemaDraft draft, bool withDeleted) => parser.InTurnAsync(
         () =>
         {
             long bytes = 0;
-            return catalog.VersionsOf(subject, withDeleted: false).Take(NormalizedVersionsMax)
+            return catalog.VersionsOf(subject, withDeleted).Take(NormalizedVersionsMax)
                 .TakeWhile(version => (bytes += catalog.SchemaOf(version).Utf8.Length) <= NormalizedBytesMax)
                 .Select(static version => (SubjectVersion?)version).FirstOrDefault(version => IsEqual(catalog.SchemaOf(version!.Value)));
 

@@ -25,7 +25,7 @@ internal sealed class RegistryWrites(CatalogKeeper keeper, RegistryReads reads, 
         {
             return known;
         }
-        if (normalize && place == default && await reads.FindNormalizedAsync(catalog, subject, draft) is { } equal)
+        if (normalize && place == default && await reads.FindNormalizedAsync(catalog, subject, draft, withDeleted: false) is { } equal)
         {
             return new Registered(equal, catalog.SchemaOf(equal), IsNew: false);
         }

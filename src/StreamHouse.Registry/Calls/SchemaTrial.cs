@@ -29,6 +29,11 @@ internal sealed class SchemaTrial(IBroker broker, RegistryParts parts, BrowsingT
             throw BrowsingServices.Invalid($"The number of records must be from 1 to {RecordsMax}.");
         }
         TopicDescription topic = await broker.RequireBrowsedAsync(request.Topic);
+        if (caller.Access.Rules.Current.Records.GetValueOrDefault(topic.Name)?.Masks is not null)
+        {
+            throw BrowsingServices.Invalid(
+                $"Topic '{topic.Name}' has masks. Its records cannot be tried, because a schema could probe masked fields.");
+        }
         RegistryReads reads = parts.ReadsOf(caller, ct);
         SchemaDraft draft = await reads.ParseAsync(await reads.ReadAsync(), SchemaMessages.SourceOf(request.Source), normalize: false);
         using BrowsingTurns.Turn turn = await turns.TakeAsync(isSearch: true, ct);

@@ -16,6 +16,7 @@ internal sealed class TrialTally(Catalog catalog, SchemaParser parser, ParsedSch
     private const int SchemasShownMax = 1000;
 
     private readonly Dictionary<int, V1.WrittenSchema> _written = [];
+    private readonly UsedSchemas _used = new(parser);
     private readonly List<V1.UnreadableRecord> _examples = [];
 
     public bool Add(int partition, in Record record)
@@ -73,6 +74,6 @@ internal sealed class TrialTally(Catalog catalog, SchemaParser parser, ParsedSch
 
     private PayloadFault? Read(in SchemaFraming framing, StoredSchema writer) =>
         writer.Format != reader.Format ? Whole($"It is {writer.Format.Name()}, and the new schema is {reader.Format.Name()}.")
-        : framing.Open(parser.Of(catalog, writer), out ReadOnlySpan<byte> payload) is { } type ? type.CheckRead(payload, reader)
+        : framing.Open(_used.Of(catalog, writer), out ReadOnlySpan<byte> payload) is { } type ? type.CheckRead(payload, reader)
         : Whole("It names a message that its own schema lacks.");
 }

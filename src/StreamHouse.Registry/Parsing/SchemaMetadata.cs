@@ -24,6 +24,11 @@ internal static class SchemaMetadata
             {
                 return null;
             }
+            if (!document.RootElement.EnumerateObject().All(HasKnownShape))
+            {
+                throw new RegistryException(
+                    RegistryError.InvalidSchema, "The metadata's tags and properties must be objects. The rules must be lists.");
+            }
             ArrayBufferWriter<byte> bytes = new();
             using (Utf8JsonWriter json = new(bytes))
             {
@@ -63,6 +68,14 @@ internal static class SchemaMetadata
         JsonValueKind.Object => element.EnumerateObject().SelectMany(static member => Flatten(member.Value).Prepend(member.Name)),
         JsonValueKind.Array => element.EnumerateArray().SelectMany(Flatten),
         _ => [element.ToString()],
+    };
+
+    // Clients fail at a schema whose metadata has another shape.
+    private static bool HasKnownShape(JsonProperty member) => member.Value.ValueKind == JsonValueKind.Null || member.Name switch
+    {
+        "tags" or "properties" => member.Value.ValueKind == JsonValueKind.Object,
+        "sensitive" or "migrationRules" or "domainRules" or "encodingRules" => member.Value.ValueKind == JsonValueKind.Array,
+        _ => true,
     };
 
     private static bool IsEmpty(JsonElement element) => element.ValueKind switch

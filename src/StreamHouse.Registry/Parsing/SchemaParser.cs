@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using StreamHouse.Registry.Catalogs;
 using StreamHouse.Schemas.Avro;
 using StreamHouse.Schemas.Model;
@@ -13,16 +12,11 @@ internal sealed class SchemaParser : IDisposable
     private const int ReferenceDepthMax = 100;
     private const int NameCharsMax = 1000;
 
-    // A parsed schema takes about twenty times the memory of its text.
-    private const long KeptBytesMax = 2 * 1024 * 1024;
-    private const int EntryBytes = 100;
+    // Text says little about work: a short pattern unfolds, and each schema copies from those that it refers to.
+    private const long ReferencedCostMax = 128L << 20;
 
     private readonly SemaphoreSlim _turns = new(Environment.ProcessorCount);
-    private readonly Lock _gate = new();
-
-    // When the recent ones are too many, they become the older ones, and the former older ones are dropped.
-    private ConcurrentDictionary<StoredSchema, ParsedSchema> _recent = new(), _older = new();
-    private long _recentBytes;
+    private readonly ParsedCache _cache = new();
 
     /// <summary>Runs work that parses or compares schemas. The number of such runs is limited, and so is their memory.</summary>
     public async Task<T> InTurnAsync<T>(Func<T> work, CancellationToken ct)
@@ -55,7 +49,7 @@ internal sealed class SchemaParser : IDisposable
         {
             throw Invalid($"Two references have the name '{repeated}'.");
         }
-        Closure closure = new(this, catalog, source.Format, source.Text.Length);
+        Closure closure = new(_cache, catalog, source.Format, source.Text.Length, ReferencedCostMax);
         closure.Measure(links, depth: 0);
         ParsedSchema parsed = closure.Parse(source.Text, links);
         parsed = normalize ? closure.Parse(parsed.NormalizedText, links) : parsed;
@@ -70,7 +64,8 @@ internal sealed class SchemaParser : IDisposable
 
     /// <summary>Returns a stored schema, parsed.</summary>
     /// <exception cref="RegistryException">This program cannot parse what another one has stored.</exception>
-    public ParsedSchema Of(Catalog catalog, StoredSchema schema) => Recall(schema) ?? new Closure(this, catalog, schema.Format, 0).Of(schema);
+    public ParsedSchema Of(Catalog catalog, StoredSchema schema) =>
+        (_cache.Find(schema) ?? new Closure(_cache, catalog, schema.Format, 0, costMax: long.MaxValue).Of(schema)).Parsed;
 
     public void Dispose() => _turns.Dispose();
 
@@ -87,30 +82,12 @@ internal sealed class SchemaParser : IDisposable
         catalog.Find(link.Subject, link.Version)
             ?? throw Invalid($"The reference '{link.Name}' names version {link.Version} of subject '{link.Subject}', which does not exist."));
 
-    private ParsedSchema? Recall(StoredSchema schema) =>
-        Volatile.Read(ref _recent).TryGetValue(schema, out ParsedSchema? parsed) ? parsed : null;
-
-    // An entry keeps alive the schemas that it refers to, so they count too.
-    private ParsedSchema Keep(StoredSchema schema, ParsedSchema parsed, long bytes)
-    {
-        lock (_gate)
-        {
-            if (_recentBytes >= KeptBytesMax)
-            {
-                (_older, _recentBytes) = (_recent, 0);
-                Volatile.Write(ref _recent, new());
-            }
-            _recentBytes += _recent.TryAdd(schema, parsed) ? EntryBytes + bytes : 0;
-            return _recent[schema];
-        }
-    }
-
     /// <summary>The schemas that one schema refers to, directly or not. Each is parsed once, however many paths lead to it.</summary>
-    private sealed class Closure(SchemaParser parser, Catalog catalog, SchemaFormat format, long chars)
+    private sealed class Closure(ParsedCache cache, Catalog catalog, SchemaFormat format, long chars, long costMax)
     {
-        private readonly Dictionary<StoredSchema, ParsedSchema> _parsed = [];
+        private readonly Dictionary<StoredSchema, CachedSchema> _parsed = [];
         private readonly Dictionary<StoredSchema, int> _heights = [];
-        private long _chars = chars;
+        private long _chars = chars, _cost;
 
         /// <summary>Checks the limits before anything is parsed. Returns the length of the longest chain of references.</summary>
         public int Measure(IReadOnlyList<SchemaLink> links, int depth)
@@ -139,20 +116,33 @@ internal sealed class SchemaParser : IDisposable
             return highest;
         }
 
-        public ParsedSchema Of(StoredSchema schema)
+        public CachedSchema Of(StoredSchema schema)
         {
-            if (!_parsed.TryGetValue(schema, out ParsedSchema? parsed))
+            if (_parsed.TryGetValue(schema, out CachedSchema? found))
             {
-                parsed = _parsed[schema] = parser.Recall(schema) ?? parser.Keep(
-                    schema, Volatile.Read(ref parser._older).GetValueOrDefault(schema) ?? Parse(schema.ReadText(), schema.References),
-                    schema.Utf8.Length + schema.References.Sum(link => (long)SchemaOf(catalog, link).Utf8.Length));
+                return found;
             }
-            return parsed;
+            long referenced = schema.References.Sum(link => Of(SchemaOf(catalog, link)).CostWithReferences);
+            if (_cost > costMax)
+            {
+                throw TooLarge("The schemas that it refers to are too complex together.");
+            }
+            if ((found = cache.Find(schema)) is null)
+            {
+                long before = GC.GetAllocatedBytesForCurrentThread();
+                ParsedSchema parsed = Parse(schema.ReadText(), schema.References);
+                long cost = GC.GetAllocatedBytesForCurrentThread() - before;
+
+                // Both sums are too high: the first counts a schema for each path to it, and the second counts unrelated ones.
+                found = cache.Keep(schema, new CachedSchema(parsed, cost, cost + Math.Min(referenced, _cost)));
+            }
+            _cost += found.Cost;
+            return _parsed[schema] = found;
         }
 
         public ParsedSchema Parse(string text, IReadOnlyList<SchemaLink> links)
         {
-            NamedSchema[] references = [.. links.Select(link => new NamedSchema(link.Name, Of(SchemaOf(catalog, link))))];
+            NamedSchema[] references = [.. links.Select(link => new NamedSchema(link.Name, Of(SchemaOf(catalog, link)).Parsed))];
             try
             {
                 return format switch

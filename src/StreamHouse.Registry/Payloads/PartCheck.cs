@@ -10,7 +10,8 @@ namespace StreamHouse.Registry.Payloads;
 /// <summary>Why a record is refused.</summary>
 /// <param name="Message">Continues the words "The record".</param>
 /// <param name="Missing">The schema whose registration would make the record acceptable, or null.</param>
-internal sealed record PartProblem(string Message, SchemaKey? Missing = null);
+/// <param name="Subject">The subject that lacks it. Null if all do.</param>
+internal sealed record PartProblem(string Message, SchemaKey? Missing = null, string? Subject = null);
 
 /// <summary>Checks the keys, or the values, of one batch. It remembers the last schema, because most batches have only one.</summary>
 internal struct PartCheck(Catalog catalog, SchemaParser parser, string topic, SchemaDemand demand, bool isKey)
@@ -20,6 +21,10 @@ internal struct PartCheck(Catalog catalog, SchemaParser parser, string topic, Sc
     private ParsedSchema? _parsed;
     private PayloadType? _accepted;
     private string? _topicSubject;
+    private UsedSchemas? _used;
+
+    /// <summary>How often the schema has changed from one record to the next.</summary>
+    public int Switches { get; private set; }
 
     private readonly string Part => isKey ? "key" : "value";
 
@@ -59,26 +64,20 @@ internal struct PartCheck(Catalog catalog, SchemaParser parser, string topic, Sc
 
     private PartProblem? Choose(SchemaKey key)
     {
-        (_key, _schema, _parsed, _accepted) = (key, key.Id != 0 ? catalog.Find(key.Id) : null, null, null);
+        (_key, _schema, _parsed, _accepted) = (key, key.Id != 0 ? catalog.Find(key.Id) : catalog.FindAll(key).FirstOrDefault(), null, null);
+        Switches++;
         string? subject = demand.Strategy == SubjectStrategy.TopicName ? _topicSubject ??= string.Concat(topic, "-", Part) : null;
-        if (key.Id == 0)
-        {
-            foreach (StoredSchema found in catalog.FindAll(key))
-            {
-                _schema = _schema is null || (subject is not null && catalog.IsRegistered(found.Id, subject)) ? found : _schema;
-            }
-        }
         if (_schema is null)
         {
             return new PartProblem($"has a {Part} with the schema {key}, which is not registered.", key);
         }
-        if (subject is not null && !catalog.IsRegistered(_schema.Id, subject))
+        if (subject is not null && !IsIn(subject))
         {
             return NotIn(subject);
         }
         try
         {
-            _parsed = demand.NeedsParsing ? parser.Of(catalog, _schema) : null;
+            _parsed = demand.NeedsParsing ? (_used ??= new(parser)).Of(catalog, _schema) : null;
             return null;
         }
         catch (RegistryException e)
@@ -95,9 +94,26 @@ internal struct PartCheck(Catalog catalog, SchemaParser parser, string topic, Sc
                 $"has a {Part} whose schema {_schema!.Id} has no record name. The subject name strategy of topic '{topic}' needs one.");
         }
         string subject = demand.Strategy == SubjectStrategy.RecordName ? name : $"{topic}-{name}";
-        return catalog.IsRegistered(_schema!.Id, subject) ? null : NotIn(subject);
+        return IsIn(subject) ? null : NotIn(subject);
+    }
+
+    // An import can give one guid several ids.
+    private readonly bool IsIn(string subject)
+    {
+        if (_key.Id != 0)
+        {
+            return catalog.IsRegistered(_key.Id, subject);
+        }
+        foreach (StoredSchema schema in catalog.FindAll(_key))
+        {
+            if (catalog.IsRegistered(schema.Id, subject))
+            {
+                return true;
+            }
+        }
+        return false;
     }
 
     private readonly PartProblem NotIn(string subject) =>
-        new($"has a {Part} with the schema {_key}, which is no version of subject '{subject}'.", _key);
+        new($"has a {Part} with the schema {_key}, which is no version of subject '{subject}'.", _key, subject);
 }

@@ -29,11 +29,13 @@ internal sealed class PayloadCheck(CatalogKeeper keeper, SchemaParser parser, Co
         for (int index = 0; records.Read(); index++)
         {
             ref readonly Record record = ref records.Current;
+            int switches = keys.Switches + values.Switches;
             PartProblem? problem = (hasKeys && !record.IsKeyNull ? keys.Check(record) : null)
                 ?? (hasValues && !record.IsValueNull ? values.Check(record) : null);
-            if (problem is null && mayBeSlow && index % 16 == 15 && clock.GetElapsedTime(began) > BatchTimeMax)
+            if (problem is null && mayBeSlow && (index % 16 == 15 || switches != keys.Switches + values.Switches)
+                && clock.GetElapsedTime(began) > BatchTimeMax)
             {
-                problem = new PartProblem($"was not reached within {BatchTimeMax.TotalSeconds} s of checking. Send smaller batches.");
+                problem = new PartProblem($"was not checked within {BatchTimeMax.TotalSeconds} s. Send smaller batches.");
             }
             if (problem is not null)
             {
@@ -45,7 +47,7 @@ internal sealed class PayloadCheck(CatalogKeeper keeper, SchemaParser parser, Co
 
     private AppendResult Refuse(TopicPartition partition, int index, PartProblem problem, Catalog catalog)
     {
-        if (problem.Missing is { } key && !_missed.IsCertain(partition, key, catalog))
+        if (problem.Missing is { } key && !_missed.IsCertain(new Miss(partition, key, problem.Subject), catalog))
         {
             return AppendResult.Refused(BrokerErrorCode.Overloaded, $"This server is looking for the schema with the {key}. Retry.");
         }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 using StreamHouse.FrontEnds.Http;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Registry.Access;
@@ -85,6 +86,10 @@ internal sealed class RestCall(HttpContext context, RegistryParts parts)
     private static RestBody Parse(ReadOnlySpan<byte> body)
     {
         body = body.StartsWith(Encoding.UTF8.Preamble) ? body[Encoding.UTF8.Preamble.Length..] : body;
+        if (!Utf8.IsValid(body))
+        {
+            throw new BadHttpRequestException("The body must be UTF-8.");
+        }
         try
         {
             Utf8JsonReader reader = new(body);

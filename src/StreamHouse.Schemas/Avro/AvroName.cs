@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace StreamHouse.Schemas.Avro;
 
 /// <summary>The name of a type. The parts stay apart, so that many names can share the text of one namespace.</summary>
@@ -9,13 +7,12 @@ internal readonly record struct AvroName(string Space, string Short)
 {
     public const int CharsMax = 250;
 
-    private static readonly SearchValues<char> Allowed = SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_");
-
     /// <summary>Splits a full name. A short name gets the namespace <paramref name="space"/>.</summary>
     public static AvroName Of(string name, string space) =>
         name.LastIndexOf('.') is >= 0 and int dot ? new AvroName(name[..dot], name[(dot + 1)..]) : new AvroName(space, name);
 
-    public static bool IsIdentifier(string text) => text is [not (>= '0' and <= '9'), ..] && !text.AsSpan().ContainsAnyExcept(Allowed);
+    /// <summary>Letters beyond ASCII count, as they do for Java.</summary>
+    public static bool IsIdentifier(string text) => text.Length > 0 && !char.IsDigit(text[0]) && text.All(c => c == '_' || char.IsLetterOrDigit(c));
 
     /// <summary>Quotes a user's text for a message, and shortens it.</summary>
     public static string Quote(string text) =>

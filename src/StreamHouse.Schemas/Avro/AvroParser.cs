@@ -130,7 +130,8 @@ internal sealed class AvroParser(IReadOnlyDictionary<AvroName, AvroType> referen
         }
         if (name.Space != "" && name.Space != space)
         {
-            Array.ForEach(name.Space.Split('.'), part => CheckName(part, "part of a namespace"));
+            // Java checked no namespace before Avro 1.12, so registries have many with hyphens.
+            Array.ForEach(name.Space.Replace('-', '_').Split('.'), part => CheckName(part, "part of a namespace"));
         }
         if (!isLenient && name.Space == "" && AvroType.KindOf(name.Short) <= AvroKind.String)
         {

@@ -13,8 +13,7 @@ internal sealed class AvroSchema : ParsedSchema
     private AvroSchema(AvroType root, AvroType[] defined, AvroScope references, string? sent)
     {
         (Root, _defined, _payload) = (root, defined, new AvroPayloadType(root));
-        Identity = AvroPrinter.Print(root, defined, sorts: false);
-        Text = sent is null ? Identity : AvroPrinter.Print(root, defined, sorts: false, sent);
+        Text = AvroPrinter.Print(root, defined, sorts: false, sent);
         _scope = new AvroScope(references, defined);
     }
 
@@ -22,7 +21,7 @@ internal sealed class AvroSchema : ParsedSchema
 
     public override string Text { get; }
 
-    public override string Identity { get; }
+    public override string Identity => NormalizedText;
 
     public override string NormalizedText => _normalizedText ??= AvroPrinter.Print(Root, _defined, sorts: true);
 

@@ -167,7 +167,8 @@ internal sealed partial class SchemaComparer
         }
 
         return keyword == "oneOf" && candidates.Length > 1
-            ? [new("SUM_TYPE_AMBIGUOUS", reader, keyword, "A value of the writer may fit several alternatives of the reader, which oneOf refuses")]
+            ? [new("SUM_TYPE_AMBIGUOUS", reader, keyword,
+                "Use anyOf, or a required tag. A value of the writer may fit several alternatives of the reader, which oneOf refuses")]
             : [];
     }
 

@@ -8,8 +8,11 @@ namespace StreamHouse.Services.Browsing.Decoding;
 /// <param name="subject">The subject whose schemas count, or null for all.</param>
 internal sealed class RegisteredDecoder(IRegisteredSchemas schemas, string? subject)
 {
+    // The records may alternate between more large schemas than the registry keeps parsed.
+    private const int KeptMax = 16;
+
     private readonly ValueTranslator _translator = new();
-    private SchemaKey _key;
+    private readonly Dictionary<SchemaKey, (int, ParsedSchema)?> _kept = [];
     private (int Id, ParsedSchema Schema)? _found;
 
     /// <summary>The id of the last payload's schema.</summary>
@@ -29,9 +32,13 @@ internal sealed class RegisteredDecoder(IRegisteredSchemas schemas, string? subj
     public bool TryDecode(in SchemaFraming framing, out string? problem)
     {
         problem = null;
-        if (framing.IsFramed && framing.Key != _key)
+        if (framing.IsFramed && !_kept.TryGetValue(framing.Key, out _found))
         {
-            (_key, _found) = (framing.Key, schemas.Find(framing.Key, subject));
+            _found = schemas.Find(framing.Key, subject);
+            if (_kept.Count < KeptMax)
+            {
+                _kept.Add(framing.Key, _found);
+            }
         }
         if (!framing.IsFramed || _found is not var (id, schema))
         {

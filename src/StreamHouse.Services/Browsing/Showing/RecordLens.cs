@@ -27,9 +27,9 @@ internal sealed class RecordLens(CompiledRules rules, ShownDecoding wanted, stri
     private readonly BoundedBuffer _masked = new();
     private readonly RegisteredDecoder? _registeredKeys = schemas is null ? null : new(schemas, subject: null);
 
-    // The records of a topic with an uploaded schema may have the ids of another registry. Its masks are made for the uploaded names.
+    // Records may have the ids of another registry. A wrong schema must not replace an uploaded one, or show masked fields under other names.
     private readonly RegisteredDecoder? _registeredValues = schemas is null || rules is { Decoder: not null, Masks: not null }
-        ? null : new(schemas, rules.Decoder is null ? null : $"{topic}-value");
+        ? null : new(schemas, rules is { Decoder: null, Masks: null } ? null : $"{topic}-value");
 
     private int _keySchemaId, _valueSchemaId;
     private ShownFormat _format;
