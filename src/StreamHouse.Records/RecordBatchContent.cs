@@ -19,6 +19,9 @@ public readonly record struct RecordBatchContent(
     /// <summary>Whether any record has a header.</summary>
     public bool HasHeaders { get; init; }
 
+    /// <summary>Whether the records are known to name one schema id for their keys, and one for their values, as far as a topic demands them.</summary>
+    internal bool HasOneSchema { get; init; }
+
     /// <summary>Leaves out <see cref="MinTimestamp"/>.</summary>
     [Obsolete("Take MinTimestamp too.")]
     public void Deconstruct(out long MaxTimestamp, out long OffsetOfMaxTimestamp, out int KeylessRecords, out int PayloadBytes) =>

@@ -66,6 +66,15 @@ public static class RecordBatchValidator
     public static RecordBatchError CheckRecords(
         ReadOnlySpan<byte> batch, RecordBatchOrigin origin, RecordReader records, out RecordBatchContent content)
     {
+        NoWatch none = default;
+        return CheckRecords(batch, origin, records, ref none, out content);
+    }
+
+    /// <summary>Checks opened records, and shows each to a watch.</summary>
+    internal static RecordBatchError CheckRecords<TWatch>(
+        ReadOnlySpan<byte> batch, RecordBatchOrigin origin, RecordReader records, ref TWatch watch, out RecordBatchContent content)
+        where TWatch : struct, IRecordWatch
+    {
         content = default;
         var view = new RecordBatchView(batch);
         long next = view.BaseOffset;
@@ -86,6 +95,7 @@ public static class RecordBatchValidator
             next = record.Offset + 1;
             keyless += record.IsKeyNull ? 1 : 0;
             headers |= record.HeaderCount;
+            watch.See(record);
             if (record.Timestamp < minTimestamp && record.Timestamp != NoTimestamp)
             {
                 minTimestamp = record.Timestamp;

@@ -60,7 +60,9 @@ internal sealed class SchemaRegistry : IAsyncDisposable
         {
             _following = loops.RepeatAsync(BackgroundLoop.Schemas, static () => PollInterval, PollAsync, _stop.Token);
         }
-        await PollAsync(ct);
+
+        // A large registry must not hold up the other topics. Its own requests wait until it is loaded.
+        await Task.WhenAny(PollAsync(_stop.Token), Task.Delay(CatalogKeeper.ReadWaitMax, ct));
     }
 
     public async ValueTask DisposeAsync()
@@ -78,7 +80,7 @@ internal sealed class SchemaRegistry : IAsyncDisposable
         {
             await Keeper.ReadAsync().WaitAsync(ct);
         }
-        catch (BrokerException)
+        catch (Exception e) when (e is BrokerException || ct.IsCancellationRequested)
         {
             // The health checks report failures of the metadata.
         }

@@ -92,7 +92,10 @@ public sealed class ParsingCostTests : IDisposable
     private SchemaLink Add(SchemaFormat format, string subject, string text, params SchemaLink[] links)
     {
         StoredSchema schema = new(_catalog.Versions.Count + 1, default, default, new(format, text, links));
-        _catalog = _catalog.With(schema).With(new SubjectVersion(subject, 1, schema.Id));
+        Catalog.Builder builder = new(_catalog);
+        builder.Set(schema.Id, schema);
+        builder.Set(subject, 1, new SubjectVersion(subject, 1, schema.Id));
+        _catalog = builder.Build(0, schema.Id);
         return new SchemaLink(subject, subject, 1);
     }
 }

@@ -35,6 +35,27 @@ public sealed class ValidationTests
         (await rig.ProduceAsync("t", (null, [1]))).ShouldBeNull();
     }
 
+    [Fact]
+    public async Task Later_record_does_not_pass_with_the_first_one_of_its_batch()
+    {
+        await using Rig rig = await Rig.StartAsync();
+        await rig.CreateTopicAsync("t", Ids, "confluent.key.schema.validation=true");
+        byte[] key = Rig.Framed(await rig.Rest.RegisterAsync("t-key", "\"int\"")), value = Rig.Framed(await rig.Rest.RegisterAsync("t-value", Order));
+        byte[] byGuid = [1, .. (await rig.Client.Schemas.GetAsync(2)).Fingerprint.ToByteArray(bigEndian: true)];
+
+        (await rig.ProduceAsync("t", (null, value), (key, null), (key, value))).ShouldBeNull();
+        foreach ((byte[]? Key, byte[]? Value)[] batch in new (byte[]?, byte[]?)[][]
+        {
+            [(null, value), (value, value)], [(key, null), (key, key)], [(key, value), (key, value[..4])],
+            [(key, value), (key, [9, .. value[1..]])], [(key, byGuid), (key, [.. byGuid[..^1], (byte)~byGuid[^1]])],
+        })
+        {
+            (await rig.ProduceAsync("t", batch))!.ShouldContain("Record 1 of the batch");
+        }
+        object[] records = [new { value }, new { value, headers = new[] { new { key = "__value_schema_id", value = key } } }];
+        (await rig.Rest.SendAsync("POST /v1/topics/t/records?encoding=base64", new { records }, "application/json")).Text.ShouldContain("Record 1 of");
+    }
+
     [Theory]
     [InlineData("AVRO", "020261", "0202FF", "$.city")]
     [InlineData("PROTOBUF", "000A0161", "000A01FF", "$.s")]

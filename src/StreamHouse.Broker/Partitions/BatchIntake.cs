@@ -43,7 +43,7 @@ internal sealed class BatchIntake(BatchValidator validator, BufferPool buffers, 
         try
         {
             AppendResult? refusal = validator.Check(batch.Span, config, bench.Reader, out RecordReader records, out RecordBatchContent content);
-            refusal ??= config.DemandsSchemas ? Payloads?.Check(request.Partition, topic, config, records) : null;
+            refusal ??= config.DemandsSchemas ? Payloads?.Check(request.Partition, topic, config, records, content.HasOneSchema) : null;
             prepared = request with
             {
                 UncompressedBytes = RecordBatchLayout.Records + records.PayloadBytes,

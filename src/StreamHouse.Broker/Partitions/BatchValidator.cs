@@ -27,7 +27,9 @@ internal sealed class BatchValidator(TimeProvider clock, int decompressedBytesMa
         content = default;
         if (error == RecordBatchError.None)
         {
-            error = RecordBatchValidator.CheckRecords(batch, RecordBatchOrigin.Producer, records, out content);
+            error = config.DemandsSchemas
+                ? CheckWithIds(batch, config, records, out content)
+                : RecordBatchValidator.CheckRecords(batch, RecordBatchOrigin.Producer, records, out content);
         }
         if (error != RecordBatchError.None)
         {
@@ -50,6 +52,15 @@ internal sealed class BatchValidator(TimeProvider clock, int decompressedBytesMa
             RecordBatchStamp.SetMaxTimestamp(batch, content.MaxTimestamp);
         }
         return null;
+    }
+
+    // A header can name another schema than the first bytes do.
+    private static RecordBatchError CheckWithIds(ReadOnlySpan<byte> batch, TopicConfig config, RecordReader records, out RecordBatchContent content)
+    {
+        SchemaIdWatch ids = new(config.KeySchemas.NeedsId, config.ValueSchemas.NeedsId);
+        RecordBatchError error = RecordBatchValidator.CheckRecords(batch, RecordBatchOrigin.Producer, records, ref ids, out content);
+        content = content with { HasOneSchema = ids.AreAlike && !content.HasHeaders };
+        return error;
     }
 
     private AppendResult? CheckRules(RecordBatchView batch, in RecordBatchContent content, TopicConfig config, RecordReader records)

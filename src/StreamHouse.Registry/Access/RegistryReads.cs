@@ -40,7 +40,7 @@ internal sealed class RegistryReads(CatalogKeeper keeper, SchemaParser parser, C
         versions.Where(version => (withDeleted || !version.IsDeleted) && MayRead(version.Subject));
 
     /// <summary>Whether the caller may read a subject that has this schema.</summary>
-    public bool MayRead(Catalog catalog, StoredSchema schema) => Visible(catalog.UsesOf(schema.Id), withDeleted: true).Any();
+    public bool MayRead(Catalog catalog, StoredSchema schema) => caller.IsSuper || Visible(catalog.UsesOf(schema.Id), withDeleted: true).Any();
 
     /// <summary>Returns a schema by its id or guid. These never change, so only an unknown one makes the server ask the metadata.</summary>
     public async ValueTask<(Catalog Catalog, StoredSchema Schema)> GetAsync(SchemaKey key)

@@ -4,7 +4,7 @@ using StreamHouse.Schemas.Model;
 namespace StreamHouse.Registry.Catalogs;
 
 /// <summary>The whole registry at one revision. Immutable. A changed catalog shares almost all of its memory with the former one.</summary>
-internal sealed record Catalog
+internal sealed partial record Catalog
 {
     // One sorted set for all subjects takes less memory than a collection for each.
     private static readonly Comparer<SubjectVersion> BySubject = Comparer<SubjectVersion>.Create(
@@ -18,10 +18,10 @@ internal sealed record Catalog
 
     public static Catalog Empty { get; } = new();
 
-    public long Revision { get; init; }
+    public long Revision { get; private init; }
 
     /// <summary>The highest id that was ever given out.</summary>
-    public long LastId { get; init; }
+    public long LastId { get; private init; }
 
     /// <summary>Roughly the memory that the catalog takes.</summary>
     public long Bytes { get; private init; }
@@ -36,9 +36,10 @@ internal sealed record Catalog
 
     private ImmutableSortedDictionary<int, StoredSchema> Schemas { get; init; } = ImmutableSortedDictionary<int, StoredSchema>.Empty;
 
-    private ImmutableSortedSet<(Guid Hash, int Id)> Guids { get; init; } = [];
+    // These two have only a part of each hash, which saves memory.
+    private ImmutableSortedSet<(int Key, int Id)> Guids { get; init; } = [];
 
-    private ImmutableSortedSet<(Guid Hash, int Id)> Fingerprints { get; init; } = [];
+    private ImmutableSortedSet<(int Key, int Id)> Fingerprints { get; init; } = [];
 
     private ImmutableDictionary<string, SubjectSettings> Settings { get; init; } = [];
 
@@ -46,9 +47,11 @@ internal sealed record Catalog
 
     /// <summary>Returns the schemas that a key names. An import can give one guid several ids.</summary>
     public IEnumerable<StoredSchema> FindAll(SchemaKey key) =>
-        key.Id == 0 ? WithHash(Guids, key.Guid) : Find(key.Id) is { } schema ? [schema] : [];
+        key.Id == 0 ? WithHash(Guids, key.Guid).Where(found => found.Guid == key.Guid)
+        : Find(key.Id) is { } schema ? [schema] : [];
 
-    public IEnumerable<StoredSchema> FindEqual(Guid fingerprint) => WithHash(Fingerprints, fingerprint);
+    public IEnumerable<StoredSchema> FindEqual(Guid fingerprint) =>
+        WithHash(Fingerprints, fingerprint).Where(found => found.Fingerprint == fingerprint);
 
     public StoredSchema SchemaOf(SubjectVersion version) => Schemas[version.Id];
 
@@ -93,42 +96,8 @@ internal sealed record Catalog
     public RegistryMode ModeOf(string subject) => OwnSettingsOf(SubjectNames.Global).Mode is var global && global == RegistryMode.ReadOnlyOverride
         ? RegistryMode.ReadOnlyOverride : OwnSettingsOf(subject).Mode ?? global ?? RegistryMode.ReadWrite;
 
-    public Catalog With(StoredSchema schema)
-    {
-        Catalog c = WithoutSchema(schema.Id);
-        return c with
-        {
-            Schemas = c.Schemas.Add(schema.Id, schema), Guids = c.Guids.Add((schema.Guid, schema.Id)), Bytes = c.Bytes + schema.Bytes,
-            Fingerprints = c.Fingerprints.Add((schema.Fingerprint, schema.Id)),
-            Referrers = schema.References.Count == 0 ? c.Referrers : c.Referrers.Union(LinksOf(schema)),
-        };
-    }
+    private static int KeyOf(Guid hash) => hash.GetHashCode();
 
-    public Catalog WithoutSchema(int id) => Find(id) is not { } schema ? this : this with
-    {
-        Schemas = Schemas.Remove(id), Guids = Guids.Remove((schema.Guid, id)), Fingerprints = Fingerprints.Remove((schema.Fingerprint, id)),
-        Referrers = Referrers.Except(LinksOf(schema)), Bytes = Bytes - schema.Bytes,
-    };
-
-    public Catalog With(SubjectVersion version)
-    {
-        Catalog c = WithoutVersion(version.Subject, version.Number);
-        return c with { Versions = c.Versions.Add(version), Uses = c.Uses.Add(version), Bytes = c.Bytes + version.Bytes };
-    }
-
-    public Catalog WithoutVersion(string subject, int number) => Find(subject, number) is not { } version ? this
-        : this with { Versions = Versions.Remove(version), Uses = Uses.Remove(version), Bytes = Bytes - version.Bytes };
-
-    public Catalog With(string subject, SubjectSettings settings)
-    {
-        ImmutableDictionary<string, SubjectSettings> next =
-            settings == SubjectSettings.None ? Settings.Remove(subject) : Settings.SetItem(subject, settings);
-        return this with { Settings = next, Bytes = Bytes + ((next.Count - Settings.Count) * new SubjectVersion(subject, 0, 0).Bytes) };
-    }
-
-    private static IEnumerable<SubjectVersion> LinksOf(StoredSchema schema) =>
-        schema.References.Select(link => new SubjectVersion(link.Subject, link.Version, schema.Id));
-
-    private IEnumerable<StoredSchema> WithHash(ImmutableSortedSet<(Guid Hash, int Id)> index, Guid hash) =>
-        index.From((Hash: hash, Id: 0)).TakeWhile(item => item.Hash == hash).Select(item => Schemas[item.Id]);
+    private IEnumerable<StoredSchema> WithHash(ImmutableSortedSet<(int Key, int Id)> index, Guid hash) =>
+        index.From((Key: KeyOf(hash), Id: 0)).TakeWhile(item => item.Key == KeyOf(hash)).Select(item => Schemas[item.Id]);
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using StreamHouse.Contracts.Schemas;
 
 namespace StreamHouse.Registry.Catalogs;
@@ -23,7 +24,24 @@ internal sealed class CatalogChanges(long lastId)
     public long LastId { get; private set; } = lastId;
 
     /// <summary>Applies documents. It skips the kinds that a newer program has stored.</summary>
-    public static Catalog Apply(Catalog catalog, IEnumerable<SchemaDocument> documents) => documents.Aggregate(catalog, Apply);
+    public static void Apply(Catalog.Builder catalog, IEnumerable<SchemaDocument> documents)
+    {
+        foreach ((string key, string? json) in documents)
+        {
+            switch (key.Split(':', 3))
+            {
+                case [SchemaKind, var id, _]:
+                    catalog.Set(NumberOf(id), Read(json, Json.SchemaEntry)?.ToSchema(NumberOf(id)));
+                    break;
+                case [VersionKind, var number, var subject]:
+                    catalog.Set(subject, NumberOf(number), Read(json, Json.VersionEntry)?.ToVersion(subject, NumberOf(number)));
+                    break;
+                case [SettingsKind, _, var subject]:
+                    catalog.Set(subject, Read(json, Json.SettingsEntry)?.ToSettings() ?? SubjectSettings.None);
+                    break;
+            }
+        }
+    }
 
     public void Put(StoredSchema schema)
     {
@@ -53,17 +71,7 @@ internal sealed class CatalogChanges(long lastId)
 
     private static int NumberOf(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 
-    private static Catalog Apply(Catalog catalog, SchemaDocument document) => (document.Key.Split(':', 3), document.Json) switch
-    {
-        ([SchemaKind, var id, _], null) => catalog.WithoutSchema(NumberOf(id)),
-        ([SchemaKind, var id, _], { } json) => catalog.With(JsonSerializer.Deserialize(json, Json.SchemaEntry)!.ToSchema(NumberOf(id))),
-        ([VersionKind, var number, var subject], null) => catalog.WithoutVersion(subject, NumberOf(number)),
-        ([VersionKind, var number, var subject], { } json) =>
-            catalog.With(JsonSerializer.Deserialize(json, Json.VersionEntry)!.ToVersion(subject, NumberOf(number))),
-        ([SettingsKind, _, var subject], var json) =>
-            catalog.With(subject, json is null ? SubjectSettings.None : JsonSerializer.Deserialize(json, Json.SettingsEntry)!.ToSettings()),
-        _ => catalog,
-    };
+    private static T? Read<T>(string? json, JsonTypeInfo<T> type) => json is null ? default : JsonSerializer.Deserialize(json, type);
 
     internal sealed record SchemaEntry(
         string Type, string Text, IReadOnlyList<SchemaLink>? References, string? Metadata, string? RuleSet, Guid Guid, Guid Fingerprint)

@@ -94,10 +94,9 @@ internal sealed class CatalogKeeper(ISchemaStore store, RegistryOptions options,
 
     private async Task<bool> TryStoreAsync(Catalog before, CatalogChanges changes)
     {
-        Catalog after = CatalogChanges.Apply(before, changes.Documents) with
-        {
-            Revision = before.Revision + changes.Documents.Count, LastId = changes.LastId,
-        };
+        Catalog.Builder builder = new(before);
+        CatalogChanges.Apply(builder, changes.Documents);
+        Catalog after = builder.Build(before.Revision + changes.Documents.Count, changes.LastId);
         if (after.Bytes > Math.Max(before.Bytes, options.BytesMax))
         {
             throw new RegistryException(
@@ -142,30 +141,22 @@ internal sealed class CatalogKeeper(ISchemaStore store, RegistryOptions options,
     }
 
     // Only the last page completes a catalog: a version may come on another page than its schema.
-    private async Task<Catalog> LoadAsync(Catalog catalog)
+    private async Task<Catalog> LoadAsync(Catalog known)
     {
-        while (true)
+        SchemaPage page = await store.ReadSchemasAsync(known.Revision, CancellationToken.None);
+        if (page.Revision <= known.Revision)
         {
-            SchemaPage page = await store.ReadSchemasAsync(catalog.Revision, CancellationToken.None);
-            if (page.Revision < catalog.Revision)
-            {
-                // The metadata was restored.
-                catalog = Catalog.Empty;
-                continue;
-            }
-            if (page.Revision == catalog.Revision)
-            {
-                return catalog;
-            }
-            catalog = (page.Documents.Count == 0 ? catalog : CatalogChanges.Apply(catalog, page.Documents)) with
-            {
-                Revision = page.Through, LastId = page.LastId,
-            };
-            if (page.Through == page.Revision)
-            {
-                return catalog;
-            }
+            // An older revision means that the metadata was restored.
+            return page.Revision == known.Revision ? known : await LoadAsync(Catalog.Empty);
         }
+        Catalog.Builder builder = new(known);
+        CatalogChanges.Apply(builder, page.Documents);
+        while (page.Through < page.Revision)
+        {
+            page = await store.ReadSchemasAsync(page.Through, CancellationToken.None);
+            CatalogChanges.Apply(builder, page.Documents);
+        }
+        return builder.Build(page.Revision, page.LastId);
     }
 
     // A slow read must not undo a newer change. If nothing has changed since it began, an older revision counts too: it may be a restore.

@@ -18,7 +18,7 @@ internal sealed class PayloadCheck(CatalogKeeper keeper, SchemaParser parser, Co
     private readonly MissedSchemas _missed = new(keeper, clock);
 
     /// <inheritdoc/>
-    public AppendResult? Check(TopicPartition partition, string topic, TopicConfig config, RecordReader records)
+    public AppendResult? Check(TopicPartition partition, string topic, TopicConfig config, RecordReader records, bool hasOneSchema)
     {
         Catalog catalog = keeper.Current;
         PartCheck keys = new(catalog, parser, topic, config.KeySchemas, isKey: true),
@@ -26,7 +26,7 @@ internal sealed class PayloadCheck(CatalogKeeper keeper, SchemaParser parser, Co
         (bool hasKeys, bool hasValues) = (config.KeySchemas.NeedsId, config.ValueSchemas.NeedsId);
         bool mayBeSlow = config.KeySchemas.NeedsParsing || config.ValueSchemas.NeedsParsing;
         long began = mayBeSlow ? clock.GetTimestamp() : 0;
-        for (int index = 0; records.Read(); index++)
+        for (int index = 0; (hasKeys || hasValues) && records.Read(); index++)
         {
             ref readonly Record record = ref records.Current;
             int switches = keys.Switches + values.Switches;
@@ -40,6 +40,10 @@ internal sealed class PayloadCheck(CatalogKeeper keeper, SchemaParser parser, Co
             if (problem is not null)
             {
                 return Refuse(partition, index, problem, catalog);
+            }
+            if (hasOneSchema && !mayBeSlow)
+            {
+                (hasKeys, hasValues) = (hasKeys && record.IsKeyNull, hasValues && record.IsValueNull);
             }
         }
         return null;

@@ -232,7 +232,7 @@ internal sealed class AvroParser(IReadOnlyDictionary<AvroName, AvroType> referen
         if (!isLenient && !AvroName.IsIdentifier(name))
         {
             throw new InvalidDataException(
-                $"{AvroName.Quote(name)} is not a valid {role}. Use the letters A to Z, digits and underscores, and no digit at the start.");
+                $"{AvroName.Quote(name)} is not a valid {role}. Use letters, digits and underscores, and no digit at the start.");
         }
     }
 

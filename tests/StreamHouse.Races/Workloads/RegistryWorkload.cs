@@ -63,6 +63,7 @@ internal static class RegistryWorkload
         using RecordBatchBuilder builder = new();
         builder.Add(0, default, value);
         ReadOnlySpan<byte> batch = builder.Build(new RecordBatchOptions()).Span;
-        return registry.Payloads.Check(default, topic, Config, new RecordReader(new RecordBatchView(batch), batch[RecordBatchLayout.Records..]));
+        RecordReader records = new(new RecordBatchView(batch), batch[RecordBatchLayout.Records..]);
+        return registry.Payloads.Check(default, topic, Config, records, hasOneSchema: false);
     }
 }
