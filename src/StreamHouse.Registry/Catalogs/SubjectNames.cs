@@ -1,3 +1,5 @@
+using StreamHouse.Services.Security.Rights;
+
 namespace StreamHouse.Registry.Catalogs;
 
 /// <summary>The rules for the names of subjects.</summary>
@@ -6,7 +8,7 @@ internal static class SubjectNames
     /// <summary>Stands for the whole registry, where settings are concerned.</summary>
     public const string Global = "";
 
-    private const int CharsMax = 500;
+    private const int CharsMax = Acl.SubjectLengthMax;
     private const string DefaultContext = ":.:";
 
     /// <summary>Returns a client's name as it is stored.</summary>

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using StreamHouse.Schemas.Avro;
-using StreamHouse.Services.Browsing.Decoding;
 
 namespace StreamHouse.Tests.Browsing;
 
