@@ -6,7 +6,7 @@ using System.Text.Json;
 using Confluent.Kafka;
 using Microsoft.Extensions.Logging;
 using StreamHouse.Hosting.Running;
-using StreamHouse.Services.Browsing.Decoding;
+using StreamHouse.Schemas.Protobuf;
 using StreamHouse.Services.Security.Audit;
 
 namespace StreamHouse.Testing.Tests;

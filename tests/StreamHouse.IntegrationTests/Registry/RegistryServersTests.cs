@@ -23,7 +23,7 @@ public sealed class RegistryServersTests(S3Gateway gateway)
         await cluster.StopAsync("a");
 
         (await b.Schemas.GetAsync(ids[0])).Definition.Text.ShouldBe(SchemaOf(0));
-        (await c.Schemas.RegisterAsync("later", new(Client.SchemaType.Avro, "\"int\""))).Schema.Id.ShouldBe(ids.Length + 1);
+        (await c.Schemas.RegisterAsync("later", new(SchemaType.Avro, "\"int\""))).Schema.Id.ShouldBe(ids.Length + 1);
     }
 
     [Fact]
