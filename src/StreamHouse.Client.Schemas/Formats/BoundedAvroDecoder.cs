@@ -16,9 +16,14 @@ internal sealed class BoundedAvroDecoder(ReadOnlyMemory<byte> payload) : Avro.IO
     private int _depth;
 
     /// <summary>Reads one level deeper. The library recurses for each level of a payload, and a stack overflow would end the program.</summary>
-    public object Nested(Func<object> read)
+    public static object Nested(Avro.IO.Decoder decoder, Func<object> read)
     {
-        if (++_depth > DepthMax || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        // The library reads the default of a field with a decoder of its own.
+        if (decoder is not BoundedAvroDecoder bounded)
+        {
+            return read();
+        }
+        if (++bounded._depth > DepthMax || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
         {
             throw new InvalidDataException("The payload is nested too deeply.");
         }
@@ -26,7 +31,7 @@ internal sealed class BoundedAvroDecoder(ReadOnlyMemory<byte> payload) : Avro.IO
         try
         {
             object value = read();
-            _depth--;
+            bounded._depth--;
             return value;
         }
         catch (Exception e)
