@@ -40,6 +40,11 @@ internal sealed class ImportCommand(GlobalOptions globals, Terminal terminal)
         string prefix = parse.GetValue(_prefix) ?? "";
         terminal.Error.WriteLine($"Reading {connection.Address}.");
         SourceContent content = await new SourceRegistry(connection).ReadAsync(prefix, ct);
+        foreach (string subject in content.EmptySubjects)
+        {
+            // The subject may have only a level. But a proxy that decodes a slash in its name also causes this.
+            terminal.Error.WriteLine($"streamctl: warning: the source lists the subject {subject}, but no version of it. None is copied.");
+        }
         ImportPlan plan = await ImportPlan.MakeAsync(content, client.Schemas, ct);
         if (prefix.Length > 0 && plan.Levels.Find(change => change.Subject is null) is { } global)
         {

@@ -9,7 +9,9 @@ namespace StreamHouse.Cli.SchemaImport;
 /// <param name="Versions">The versions of the chosen subjects, and all versions that they refer to.</param>
 /// <param name="Levels">The subjects that have a level of their own.</param>
 /// <param name="GlobalLevel">The registry's level, or null if it does not tell.</param>
-internal sealed record SourceContent(IReadOnlyList<SchemaVersionInfo> Versions, IReadOnlyDictionary<string, string> Levels, string? GlobalLevel);
+/// <param name="EmptySubjects">The chosen subjects of which the registry returns no version.</param>
+internal sealed record SourceContent(
+    IReadOnlyList<SchemaVersionInfo> Versions, IReadOnlyDictionary<string, string> Levels, string? GlobalLevel, IReadOnlyList<string> EmptySubjects);
 
 /// <summary>Reads another registry subject by subject, because Karapace and Redpanda may lack the route <c>/schemas</c>.</summary>
 internal sealed class SourceRegistry(RestConnection source)
@@ -26,11 +28,12 @@ internal sealed class SourceRegistry(RestConnection source)
     {
         string[] subjects = await source.GetAsync<string[]>("/subjects?deleted=true", json => [.. json.EnumerateArray().Select(TextOf)], ct)
             ?? throw new CommandException(ExitCode.Failure, $"{source.Address} is no schema registry: it has no route /subjects.", "Check --from.");
+        string[] chosen = [.. subjects.Where(subject => subject.StartsWith(prefix, StringComparison.Ordinal)).Distinct()];
         await Parallel.ForEachAsync(
-            subjects.Where(subject => subject.StartsWith(prefix, StringComparison.Ordinal)).Distinct(),
-            new ParallelOptions { MaxDegreeOfParallelism = RequestsAtOnce, CancellationToken = ct }, ReadSubjectAsync);
+            chosen, new ParallelOptions { MaxDegreeOfParallelism = RequestsAtOnce, CancellationToken = ct }, ReadSubjectAsync);
         await ReadReferencesAsync(ct);
-        return new SourceContent([.. _versions.Values], _levels, await source.GetAsync("/config", LevelOf, ct));
+        string[] empty = [.. chosen.Except(_versions.Keys.Select(key => key.Subject))];
+        return new SourceContent([.. _versions.Values], _levels, await source.GetAsync("/config", LevelOf, ct), empty);
     }
 
     private static string TextOf(JsonElement json) => json.GetString() ?? throw new FormatException("A text is null.");

@@ -66,6 +66,16 @@ public sealed class SchemaImportTests : SchemaCommandRig
     }
 
     [Fact]
+    public async Task A_listed_subject_whose_versions_are_not_found_gets_a_warning()
+    {
+        Serve(("fine", 10, "\"int\"", null), ("lost", 11, "\"long\"", null));
+        _routes.Remove("/subjects/lost/versions");
+        await using WebApplication source = await MockHttp.StartAsync(RespondAsync);
+
+        (await RunAsync($"schema import --from {source.Urls.Single()}")).Error.ShouldContain("lists the subject lost, but no version");
+    }
+
+    [Fact]
     public async Task A_busy_source_below_a_path_gets_its_login_over_tls()
     {
         using TestAuthority authority = new(Folder, "authority") { Address = IPAddress.Loopback };
