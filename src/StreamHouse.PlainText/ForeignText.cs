@@ -32,6 +32,13 @@ internal static class ForeignText
         return shown.ToString();
     }
 
+    /// <summary>Escapes JSON or a schema so that it stays valid. In both, such a character can stand only in a string or a comment.</summary>
+    /// <param name="text">The text.</param>
+    /// <param name="kept">The white space that belongs to the layout.</param>
+    public static string PrintableCode(string text, string kept = "") => !text.AsSpan().ContainsAnyExceptInRange(' ', '~') ? text : string.Concat(
+        text.EnumerateRunes().Select(rune => !IsUnsafe(rune) || kept.Contains(rune.ToString(), StringComparison.Ordinal) ? rune.ToString()
+            : rune.Value is '\t' or '\r' or '\n' ? " " : string.Concat(rune.ToString().Select(unit => $"\\u{(int)unit:X4}"))));
+
     /// <summary>Escapes the bytes of a record. It also writes a backslash as <c>\\</c>, and a byte that is not UTF-8 as <c>\x…</c>.</summary>
     public static void Write(IBufferWriter<byte> output, ReadOnlySpan<byte> bytes)
     {

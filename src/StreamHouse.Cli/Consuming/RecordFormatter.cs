@@ -60,9 +60,9 @@ internal sealed class PlainFormatter : RecordFormatter
     {
         Utf8.TryWrite(output.GetSpan(96), $"{partition}@{record.Offset}\t{TimeText.Format(record.Timestamp)}\t", out int written);
         output.Advance(written);
-        WriteOptional(output, decoded.Key.Json.IsEmpty ? record.Key : new(decoded.Key.Json.Span));
+        WritePart(output, record.Key, decoded.Key.Json.Span);
         output.Write("\t"u8);
-        WriteOptional(output, decoded.Value.Json.IsEmpty ? record.Value : new(decoded.Value.Json.Span));
+        WritePart(output, record.Value, decoded.Value.Json.Span);
         foreach (RecordHeaderView header in record.Headers)
         {
             output.Write("\t"u8);
@@ -71,6 +71,17 @@ internal sealed class PlainFormatter : RecordFormatter
             WriteOptional(output, header.Value);
         }
         output.Write("\n"u8);
+    }
+
+    // Decoded JSON stays valid, so that it can be produced again.
+    private static void WritePart(IBufferWriter<byte> output, OptionalBytes stored, ReadOnlySpan<byte> json)
+    {
+        if (json.IsEmpty)
+        {
+            WriteOptional(output, stored);
+            return;
+        }
+        Encoding.UTF8.GetBytes(ForeignText.PrintableCode(Encoding.UTF8.GetString(json)), output);
     }
 
     private static void WriteOptional(IBufferWriter<byte> output, OptionalBytes bytes)

@@ -102,7 +102,9 @@ internal sealed class SchemaEncoder(SchemaAdmin registry, ChosenSchema? keys, Ch
             { Problem: null } payload => payload.Bytes,
             var payload => throw new CommandException(
                 ExitCode.Usage, $"The {schema.Part} of line {line} does not fit schema {schema.Id}: {payload.Problem}",
-                $"The records before it were sent. 'streamctl schema get --id {schema.Id}' shows the schema."),
+                "The records before it were sent. " + (json.Value.Span is [0 or 1, ..]
+                    ? $"This {schema.Part} seems to be encoded already: leave out --{schema.Part}-schema."
+                    : $"'streamctl schema get --id {schema.Id}' shows the schema.")),
         };
 
     // Ctrl+C does not cancel the call, because the lines that were read are still delivered.

@@ -92,6 +92,7 @@ internal sealed class ChangeCommands(GlobalOptions globals, Terminal terminal)
             string? name = parse.GetValue(subject);
             SchemaSettingsChange change = new() { Compatibility = SettingOf(level), Mode = SettingOf(mode), Force = parse.GetValue(force) };
             SchemaSettingsInfo settings = await client.Schemas.ConfigureAsync(name, change, ct);
+            await WarnIfEmptyAsync(client.Schemas, name, ct);
             if (parse.GetValue(output) == OutputFormat.Json)
             {
                 Output.Json(terminal, SchemaOutput.ToJson(name, settings));
@@ -107,6 +108,23 @@ internal sealed class ChangeCommands(GlobalOptions globals, Terminal terminal)
                 Default.Equals(parse.GetValue(option), StringComparison.OrdinalIgnoreCase) ? "" : parse.GetValue(option);
         });
         return command;
+    }
+
+    // Settings may precede the first version, but the name may also be a typo.
+    private async Task WarnIfEmptyAsync(SchemaAdmin registry, string? subject, CancellationToken ct)
+    {
+        try
+        {
+            await (subject is null ? Task.CompletedTask : registry.GetVersionAsync(subject, ct: ct));
+        }
+        catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.SchemaNotFound)
+        {
+            await terminal.Error.WriteLineAsync("streamctl: warning: this subject has no version yet. Check its name.");
+        }
+        catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.SubjectNotAuthorized)
+        {
+            // A user may change the settings without the right to read the versions.
+        }
     }
 
     private void Write(OutputFormat format, JsonObject json, string sentence)

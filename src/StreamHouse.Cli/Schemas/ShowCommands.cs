@@ -139,7 +139,7 @@ internal sealed class ShowCommands(GlobalOptions globals, Terminal terminal)
         string place = schema is SchemaVersionInfo version ? $"Version {version.Version} of {version.Subject}, id" : "Id";
         string references = ReferencesOf(schema) is { Length: > 0 } some ? $" It refers to {some}." : "";
         terminal.Error.WriteLine($"{place} {schema.Id}, {SchemaOutput.NameOf(schema.Definition.Type)}.{references}");
-        Output.Text(terminal, TextInput.Clean(schema.Definition.Text).TrimEnd('\n') + "\n");
+        Output.Text(terminal, ForeignText.PrintableCode(TextInput.Clean(schema.Definition.Text).TrimEnd('\n'), kept: "\n\t") + "\n");
     }
 
     private void WriteDiff(string subject, SchemaDiffInfo diff, OutputFormat format)

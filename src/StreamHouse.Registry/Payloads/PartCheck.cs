@@ -39,7 +39,8 @@ internal struct PartCheck(Catalog catalog, SchemaParser parser, string topic, Sc
         if (!framing.IsFramed)
         {
             return new PartProblem(
-                $"has a {Part} that names no schema. Topic '{topic}' demands one: write it with a serializer that uses the registry.");
+                $"has a {Part} that names no schema. Topic '{topic}' demands one. "
+                + $"Use a serializer of the registry, or 'streamctl produce --{Part}-schema'.");
         }
         if ((_schema is null || framing.Key != _key) && Choose(framing.Key) is { } unknown)
         {

@@ -13,6 +13,8 @@ internal sealed class AvroComparison
     private readonly Dictionary<(AvroType, AvroType), Fault[]> _known = [];
     private readonly List<Fault> _warnings = [];
     private Fault? _refusal;
+    private bool _checksDefaults;
+    private long _defaultStepsLeft = StepsMax;
     private int _steps;
     private int _depth;
 
@@ -25,7 +27,7 @@ internal sealed class AvroComparison
 
     public static IReadOnlyList<SchemaFault> FindWarnings(AvroType later, AvroType earlier)
     {
-        AvroComparison comparison = new();
+        AvroComparison comparison = new() { _checksDefaults = true };
         comparison.Compare(later, earlier, new Place(null));
         return [.. comparison._warnings.Select(warning => warning.Describe(warning.Place.Path()))];
     }
@@ -133,6 +135,11 @@ internal sealed class AvroComparison
                     ? ("READER_FIELD_MISSING_DEFAULT_VALUE", place)
                     : ("TYPE_MISMATCH", new Place(place, "type"));
                 faults = Join(faults, Report(rule, at, $"The reader's field has no default, and the writer's {writer} lacks it."));
+            }
+            else if (_checksDefaults && _warnings.Count < SchemaLimits.FaultsMax && !AvroEncoder.HasValidDefault(field, ref _defaultStepsLeft)
+                && _defaultStepsLeft >= 0)
+            {
+                _warnings.AddRange(Report("INVALID_DEFAULT", place, $"The default does not fit the field's type, so old records cannot be read."));
             }
         }
         return faults;

@@ -80,7 +80,8 @@ internal sealed class AvroEncoder(long stepsLeft)
     private bool WriteScalar(AvroType type, JsonElement json, Dialect dialect)
     {
         _stepsLeft -= json.ValueKind is JsonValueKind.String or JsonValueKind.Number ? JsonMarshal.GetRawUtf8Value(json).Length / BytesPerStep : 0;
-        return AvroScalars.Write(type, json, dialect == Dialect.Plain, _output) is not { } problem || _trail.Fail(problem);
+        return AvroScalars.Write(type, json, dialect == Dialect.Plain, dialect == Dialect.Default, _output) is not { } problem
+            || _trail.Fail(problem);
     }
 
     private OrderedDictionary<string, JsonElement> MembersOf(JsonElement json)

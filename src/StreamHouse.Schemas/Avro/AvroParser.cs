@@ -19,6 +19,8 @@ internal sealed class AvroParser(IReadOnlyDictionary<AvroName, AvroType> referen
 
     // The types that were used before their definition. The definition fills the same node.
     private readonly Dictionary<AvroName, AvroType> _awaited = [];
+    private readonly Dictionary<AvroName, string?> _firstUses = [];
+    private string? _field;
 
     /// <summary>The named types that the text defines.</summary>
     public Dictionary<AvroName, AvroType> Defined { get; } = [];
@@ -27,8 +29,14 @@ internal sealed class AvroParser(IReadOnlyDictionary<AvroName, AvroType> referen
     public AvroType Parse(string text)
     {
         AvroType root = ReadType(AvroJson.Parse(Encoding.UTF8.GetBytes(text), AvroJson.DepthMax), "");
-        return _awaited.Count == 0 ? root : throw new InvalidDataException(
-            $"A type is unknown: {AvroName.Quote(_awaited.Keys.First().ToString())}. Neither the schema nor a reference defines it.");
+        if (_awaited.Count == 0)
+        {
+            return root;
+        }
+        AvroName unknown = _awaited.Keys.First();
+        string place = _firstUses[unknown] is { } field ? $", in the field {AvroName.Quote(field)}" : "";
+        throw new InvalidDataException(
+            $"A type is unknown: {AvroName.Quote(unknown.ToString())}{place}. Neither the schema nor a reference defines it.");
     }
 
     private AvroType ReadType(JsonElement json, string space) => json.ValueKind switch
@@ -47,7 +55,12 @@ internal sealed class AvroParser(IReadOnlyDictionary<AvroName, AvroType> referen
             return new AvroType { Kind = primitive };
         }
         AvroName name = Qualify(AvroName.Of(text, space), space);
-        return Known(name) ?? Known(AvroName.Of(text, "")) ?? _awaited.GetValueOrDefault(name) ?? (_awaited[name] = new AvroType { Name = name });
+        if ((Known(name) ?? Known(AvroName.Of(text, "")) ?? _awaited.GetValueOrDefault(name)) is { } known)
+        {
+            return known;
+        }
+        _firstUses[name] = _field;
+        return _awaited[name] = new AvroType { Name = name };
     }
 
     // The library for .NET takes an empty namespace for the enclosing one.
@@ -170,7 +183,9 @@ internal sealed class AvroParser(IReadOnlyDictionary<AvroName, AvroType> referen
             {
                 throw new InvalidDataException($"The {record} has the field {AvroName.Quote(name)} twice.");
             }
+            (string? outer, _field) = (_field, name);
             AvroType type = ReadType(Required(field, "type", $"The field '{name}'"), record.Name.Space);
+            _field = outer;
             fields.Add(isLenient ? new AvroField(name, type) : new AvroField(name, type)
             {
                 Doc = field.TextOf("doc"), Default = DefaultOf(field, type, name), Order = OrderOf(field, name),

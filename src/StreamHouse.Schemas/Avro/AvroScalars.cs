@@ -12,7 +12,8 @@ internal static partial class AvroScalars
     private static readonly string[] TimeFormats = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", AvroLogicalType.DateFormat];
 
     /// <param name="isPlain">Whether bytes are in Base64. Otherwise each character is a byte, as in Avro's own JSON.</param>
-    public static string? Write(AvroType type, JsonElement json, bool isPlain, AvroOutput output)
+    /// <param name="isDefault">Whether the value is a default of the schema, and not a user's input.</param>
+    public static string? Write(AvroType type, JsonElement json, bool isPlain, bool isDefault, AvroOutput output)
     {
         string? text = json.AsText();
         switch (type.Kind)
@@ -41,7 +42,7 @@ internal static partial class AvroScalars
             case AvroKind.Enum:
                 return "The value must be a symbol of the enum.";
             default:
-                return WriteBinary(type, json, text, isPlain, output);
+                return WriteBinary(type, json, text, isPlain, isDefault, output);
         }
     }
 
@@ -91,10 +92,10 @@ internal static partial class AvroScalars
         return rest == 0 ? null : "The time is more precise than its type.";
     }
 
-    private static string? WriteBinary(AvroType type, JsonElement json, string? text, bool isPlain, AvroOutput output)
+    private static string? WriteBinary(AvroType type, JsonElement json, string? text, bool isPlain, bool isDefault, AvroOutput output)
     {
         AvroForm form = type.Logical?.Form ?? AvroForm.Stored;
-        if (form == AvroForm.Decimal && (json.ValueKind == JsonValueKind.Number || (isPlain && text is not null && Fraction().IsMatch(text))))
+        if (form == AvroForm.Decimal && (json.ValueKind == JsonValueKind.Number || (!isDefault && text is not null && Number().IsMatch(text))))
         {
             return WriteDecimal(type, text ?? json.GetRawText(), output);
         }
@@ -102,8 +103,11 @@ internal static partial class AvroScalars
             : form == AvroForm.Uuid && Guid.TryParseExact(text, "D", out Guid uuid) ? uuid.ToByteArray(bigEndian: true)
             : isPlain ? (json.TryGetBytesFromBase64(out byte[]? decoded) && Convert.ToBase64String(decoded) == text ? decoded : null)
             : text.AsSpan().ContainsAnyExceptInRange('\0', '\u00ff') ? null : Encoding.Latin1.GetBytes(text);
+
+        // Avro's own JSON has a decimal as its bytes. A text that a person can type, such as "12,34", would become a wrong amount.
         if (form == AvroForm.Decimal
-            && (bytes is null || (isPlain && bytes.Length <= AvroLogicalType.DecimalBytesMax && type.Logical!.Scale <= AvroLogicalType.ScaleMax)))
+            && (bytes is null || (!isPlain && !isDefault && !text!.Any(char.IsControl))
+                || (isPlain && bytes.Length <= AvroLogicalType.DecimalBytesMax && type.Logical!.Scale <= AvroLogicalType.ScaleMax)))
         {
             return "The value must be a number.";
         }
@@ -143,6 +147,6 @@ internal static partial class AvroScalars
         return bytes.Length == type.Size ? null : $"The value must have {type.Size} bytes.";
     }
 
-    [GeneratedRegex(@"^-?[0-9]+\.[0-9]+\z")]
-    private static partial Regex Fraction();
+    [GeneratedRegex(@"^-?[0-9]+(\.[0-9]+)?\z")]
+    private static partial Regex Number();
 }

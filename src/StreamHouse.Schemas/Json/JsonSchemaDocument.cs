@@ -44,7 +44,9 @@ internal sealed class JsonSchemaDocument : ParsedSchema
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or EncoderFallbackException)
         {
-            throw new InvalidDataException($"The JSON schema is not valid JSON: {e.Message[..Math.Min(e.Message.Length, 300)]}", e);
+            // The parser counts lines from 0.
+            string problem = e.Message.Split(" LineNumber:")[0], place = e is JsonException { LineNumber: { } line } ? $" See line {line + 1}." : "";
+            throw new InvalidDataException($"The JSON schema is not valid JSON: {problem[..Math.Min(problem.Length, 300)]}{place}", e);
         }
 
         return new(text, new SchemaSource(root, [.. references.Select(reference => (reference.Name, SourceOf(reference)))]));

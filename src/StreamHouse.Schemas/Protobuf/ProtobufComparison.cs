@@ -7,18 +7,24 @@ namespace StreamHouse.Schemas.Protobuf;
 internal sealed class ProtobufComparison
 {
     private readonly List<SchemaFault> _faults = [];
+    private readonly List<SchemaFault> _warnings = [];
     private readonly HashSet<(ProtoMessage, ProtoMessage)> _seen = [];
 
     // Fields lead from message to message without a bound, so the comparison does not recurse.
     private readonly Queue<(ProtoMessage Reader, ProtoMessage Writer)> _pending = [];
 
-    public static IReadOnlyList<SchemaFault> FindFaults(LinkedFile reader, LinkedFile writer)
+    public static IReadOnlyList<SchemaFault> FindFaults(LinkedFile reader, LinkedFile writer) => Run(reader, writer)._faults;
+
+    public static IReadOnlyList<SchemaFault> FindWarnings(LinkedFile later, LinkedFile earlier) => Run(later, earlier)._warnings;
+
+    private static ProtobufComparison Run(LinkedFile reader, LinkedFile writer)
     {
+        ProtobufComparison comparison = new();
         if (reader.Package != writer.Package)
         {
-            return [new SchemaFault("PACKAGE_CHANGED", "#/", $"The reader's package is '{reader.Package}', but the writer's is '{writer.Package}'.")];
+            comparison.Add("PACKAGE_CHANGED", "#/", $"The reader's package is '{reader.Package}', but the writer's is '{writer.Package}'.");
+            return comparison;
         }
-        ProtobufComparison comparison = new();
         Dictionary<string, ProtoMessage> known = reader.AllMessages.ToDictionary(message => message.FullName);
         foreach (ProtoMessage written in writer.AllMessages.Where(message => !message.IsMapEntry))
         {
@@ -37,7 +43,7 @@ internal sealed class ProtobufComparison
             comparison.CompareFields(pair.Reader, pair.Writer);
             comparison.CompareOneofs(pair.Reader, pair.Writer);
         }
-        return comparison._faults;
+        return comparison;
     }
 
     /// <summary>Returns one type for all that share an encoding. An enum is a number on the wire.</summary>
@@ -50,6 +56,10 @@ internal sealed class ProtobufComparison
         ProtoType.Sfixed64 => ProtoType.Fixed64,
         _ => type,
     };
+
+    private static bool KeepsValues(ProtoType read, ProtoType written) => read == written || (read, written)
+        is (_, ProtoType.Bool) or (ProtoType.Int64, ProtoType.Int32 or ProtoType.Uint32 or ProtoType.Enum) or (ProtoType.Uint64, ProtoType.Uint32)
+        or (ProtoType.Int32, ProtoType.Enum) or (ProtoType.Sint64, ProtoType.Sint32) or (ProtoType.Bytes, ProtoType.String);
 
     private static string KindOf(ProtoField field) =>
         field.IsMap ? "a map" : field.Type == ProtoType.Group ? "a group" : field.Message is not null ? "a message" : "a scalar";
@@ -112,6 +122,13 @@ internal sealed class ProtobufComparison
         else if (read.IsNumeric && LabelOf(read) != LabelOf(written))
         {
             AddChange("FIELD_NUMERIC_LABEL_CHANGED", LabelOf(read), LabelOf(written));
+        }
+        else if (!KeepsValues(read.Type, written.Type) && _warnings.Count < SchemaLimits.FaultsMax)
+        {
+            _warnings.Add(new SchemaFault(
+                "FIELD_TYPE_NARROWED", $"#/{message.FullName}/{read.Number}",
+                $"The field '{read.Name}' of '{message.FullName}' changes from {written.TypeName} to {read.TypeName}, "
+                + "which cannot hold every value."));
         }
 
         void AddChange(string rule, string forReader, string forWriter) =>

@@ -67,6 +67,9 @@ internal sealed class ProtobufSchema : ParsedSchema
 
     public override IReadOnlyList<SchemaFault> FindFaults(ParsedSchema writer) => ProtobufComparison.FindFaults(File, ((ProtobufSchema)writer).File);
 
+    public override IReadOnlyList<SchemaFault> FindWarnings(ParsedSchema earlier) =>
+        ProtobufComparison.FindWarnings(File, ((ProtobufSchema)earlier).File);
+
     public override PayloadType? Select(ref ReadOnlySpan<byte> afterId) => _index.Value.Select(ref afterId);
 
     public override PayloadType? Find(string name) => _index.Value.Find(name);

@@ -29,6 +29,7 @@ public sealed class AvroParserTests
     [InlineData("{'type':'record','name':'','fields':[]}", "valid name")]
     [InlineData("{'type':'record','name':'1R','fields':[]}", "valid name")]
     [InlineData("{'type':'record','name':'int','fields':[]}", "primitive")]
+    [InlineData("{'type':'record','name':'R','fields':[{'name':'city','type':['strng']}]}", "'strng', in the field 'city'")]
     [InlineData("{'type':'record','name':'R','namespace':'a..b','fields':[]}", "namespace")]
     [InlineData("{'type':'record','name':'R','aliases':'A','fields':[]}", "'aliases'")]
     [InlineData("{'type':'record','name':'R','fields':['int']}", "with a 'name'")]

@@ -67,12 +67,28 @@ public sealed class AvroPayloadTests
     [InlineData("['int','string']", "true", "$: The value fits no branch")]
     [InlineData(Letters, "'C'", "$: The value must be a symbol")]
     [InlineData(Money, "0.001", "$: The number has more decimal places")]
+    [InlineData(Money, "'100'", "$: The number has more digits")]
+    [InlineData(Money, "'12.345'", "$: The number has more decimal places")]
+    [InlineData(Money, "'12,34'", "$: The value must be a number")]
+    [InlineData(Money, "'£1'", "$: The value must be a number")]
+    [InlineData(Money, "''", "$: The value must be a number")]
     [InlineData(Money, "100", "$: The number has more digits")]
     [InlineData(Money, "1e999999999999999", "$: The number has more digits")]
     [InlineData(Millis, "'1970-01-01T00:00:00.0001Z'", "$: The time is more precise")]
     [InlineData("{'type':'fixed','name':'F','size':2000000000}", "'AQI='", "$: The value must have")]
     public void JSON_that_does_not_fit_is_refused_with_its_field(string schema, string json, string start) =>
         Should.Throw<InvalidDataException>(() => TypeOf(schema).Encode(json)).Message.ShouldStartWith(start);
+
+    [Theory]
+    [InlineData("{'a':'12','b':'x'}")]
+    [InlineData("{'a':'12.00','b':{'string':'x'}}")]
+    [InlineData(@"{'a':'\u0004\u00b0','b':{'string':'x'}}")]
+    public void A_decimal_in_quotes_keeps_its_amount(string json)
+    {
+        PayloadType type = TypeOf($"{{'type':'record','name':'R','fields':[{{'name':'a','type':{Money}}},{{'name':'b','type':['null','string']}}]}}");
+
+        type.Encode(json).ShouldBe(type.Encode("{'a':12,'b':'x'}"));
+    }
 
     [Theory]
     [InlineData(Order, "", "$.id", "incomplete")]

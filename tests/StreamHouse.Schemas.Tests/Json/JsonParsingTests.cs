@@ -16,7 +16,7 @@ public sealed class JsonParsingTests
     }
 
     [Theory]
-    [InlineData("{'type':", "not valid JSON")]
+    [InlineData("{'type':", "See line 1.")]
     [InlineData("{'type':'null','type':'string'}", "not valid JSON")]
     [InlineData(@"{'title':'\ud800'}", "not valid JSON")]
     [InlineData("[]", "an object or a boolean")]

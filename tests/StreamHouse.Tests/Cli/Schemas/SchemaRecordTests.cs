@@ -26,6 +26,21 @@ public sealed class SchemaRecordTests : SchemaCommandRig
     }
 
     [Fact]
+    public async Task Printed_values_and_schemas_stay_valid_json_without_hidden_characters()
+    {
+        const string Text = "say \"hi\"\n\u202e \\";
+        await RegisterAsync("orders-value", new(SchemaType.Json, "{\"title\":\"a\u00adb\"}"));
+        await RunAsync("produce orders --value-schema orders-value", "{\"s\":\t\"say \\\"hi\\\"\\n\u202e \\\\\"}");
+
+        string value = (await RunAsync("consume orders")).Lines[0].Split('\t')[3], schema = (await RunAsync("schema get orders-value")).Output;
+
+        ((string?)JsonNode.Parse(value)!["s"], (string?)JsonNode.Parse(schema)!["title"]).ShouldBe((Text, "a\u00adb"));
+        (value + schema).All(char.IsAscii).ShouldBeTrue();
+        (await RunAsync("consume orders -o template={{valueJson|json}}")).Output.ShouldStartWith("{\"s\":");
+        (await RunAsync("schema config ordrs-value --level full")).Error.ShouldContain("no version yet");
+    }
+
+    [Fact]
     public async Task A_line_that_does_not_fit_stops_after_the_lines_before_it()
     {
         int id = await RegisterAsync("orders-value", Avro("Order", Id));
