@@ -22,7 +22,7 @@ public static class TypedProducing
         ArgumentNullException.ThrowIfNull(producer);
         if (producer.Serializer is IAsyncRecordSerializer serializer)
         {
-            return SendInLineAsync(producer, serializer, topic, key, value, headers.ToArray(), timestamp, partition, ct);
+            return SendInLineAsync(producer, serializer, topic, key, value, CopyOf(headers), timestamp, partition, ct);
         }
         using Encoded record = Encode(producer, key, value);
         return producer.SendAsync(topic, record.Key, record.Value, headers, timestamp, partition, ct);
@@ -60,7 +60,7 @@ public static class TypedProducing
         ArgumentNullException.ThrowIfNull(producer);
         if (producer.Serializer is IAsyncRecordSerializer serializer)
         {
-            return EnqueueInLineAsync(producer, serializer, topic, key, value, headers.ToArray(), timestamp, partition, ct);
+            return EnqueueInLineAsync(producer, serializer, topic, key, value, CopyOf(headers), timestamp, partition, ct);
         }
         using Encoded record = Encode(producer, key, value);
         return producer.EnqueueAsync(topic, record.Key, record.Value, headers, timestamp, partition, ct);
@@ -103,6 +103,10 @@ public static class TypedProducing
         DateTimeOffset? timestamp, int? partition, CancellationToken ct) => await await SendLine.SendAsync(
         producer, serializer, topic, key, value,
         (k, v) => producer.EnqueueAsync(topic, BytesOf(k), BytesOf(v), headers, timestamp, partition, ct), ct);
+
+    // The caller may reuse the memory of a header while its record waits.
+    private static RecordHeader[] CopyOf(ReadOnlySpan<RecordHeader> headers) => headers.IsEmpty ? []
+        : Array.ConvertAll(headers.ToArray(), static header => header.Value is { } bytes ? header with { Value = bytes.ToArray() } : header);
 
     private static OptionalBytes BytesOf(byte[]? bytes) => bytes is null ? OptionalBytes.Null : new(bytes.AsSpan());
 

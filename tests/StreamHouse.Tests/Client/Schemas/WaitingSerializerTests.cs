@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using StreamHouse.Client;
 using StreamHouse.Client.Schemas;
+using StreamHouse.Records;
 using StreamHouse.Testing;
 
 namespace StreamHouse.Tests.Client.Schemas;
@@ -24,6 +25,24 @@ public sealed class WaitingSerializerTests : RegistryRig
 
         (await StoredAsync()).Select(record => (int)record.Value!.Value.Span[0]).ShouldBe(Enumerable.Range(0, 50));
         await Task.WhenAll(sends);
+    }
+
+    [Fact]
+    public async Task The_headers_of_a_waiting_record_are_copied_at_once()
+    {
+        Gated serializer = new();
+        await using Producer producer = Client.CreateProducer(new() { Serializer = serializer });
+        byte[] reused = [1];
+        RecordHeader[] headers = [new("trace", reused), new("empty", null)];
+        Task enqueued = producer.EnqueueAsync("orders", "key", new Numbered(0), headers).AsTask();
+        Task sent = producer.SendAsync("orders", "key", new Numbered(1), headers).AsTask();
+
+        reused[0] = 9;
+        serializer.Gate.SetResult();
+        await Task.WhenAll(enqueued, sent);
+
+        (await StoredAsync()).Select(record => ((int)record.Headers[0].Value!.Value.Span[0], record.Headers[1].Value.HasValue))
+            .ShouldBe([(1, false), (1, false)]);
     }
 
     [Theory]
