@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Reading;
 using StreamHouse.FrontEnds.Kafka;
+using StreamHouse.Registry;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Security;
@@ -14,7 +15,7 @@ namespace StreamHouse.Tests.Metrics;
 public sealed class MetricsDocumentationTests
 {
     [Fact]
-    public void The_guide_lists_exactly_the_servers_metrics()
+    public async Task The_guide_lists_exactly_the_servers_metrics()
     {
         using BrokerMetrics metrics = new();
         foreach (BrokerGauge gauge in Enum.GetValues<BrokerGauge>())
@@ -30,6 +31,7 @@ public sealed class MetricsDocumentationTests
         _ = new SecurityMetrics(metrics.Meter);
         _ = new NodeMetrics(metrics.Meter, new ScriptedNodes());
         _ = new DiskCacheMetrics(metrics.Meter, () => 0, 1, () => false);
+        await using SchemaRegistry registry = new(store: null!, new(), isShared: false, metrics.Meter, TimeProvider.System);
         ColdRedirects.CreateCounter(metrics.Meter);
         ReplicaMetrics.Observe(metrics.Meter, () => [], 1);
         ServerTls.ObserveExpiry(metrics.Meter, []);

@@ -30,9 +30,13 @@ public sealed class AuditTests
         await ActAsync(rig);
         await EngineRig.UntilAsync(() => rig.Audit.Any(e => Text(e, "action") == "remove_user"));
 
-        // The rest needs streamctl and a whole server. BackupTests and RebuildTests find it in the log.
+        // The rest needs streamctl and a whole server. BackupTests and RebuildTests find it in the log, and so do the registry's RightsTests.
         Enum.GetNames<AuditAction>().Select(JsonNamingPolicy.SnakeCaseLower.ConvertName).Except(rig.Audit.Select(e => Text(e, "action")))
-            .ShouldBe(["begin_backup", "end_backup", "restore_cluster", "rebuild_cluster"]);
+            .ShouldBe(
+            [
+                "begin_backup", "end_backup", "restore_cluster", "rebuild_cluster", "register_schema", "import_schema", "delete_schema",
+                "change_schema_settings",
+            ]);
         string[] lines = [.. rig.Audit.Select(e => $"{Text(e, "protocol")} {Text(e, "user")} {Text(e, "action")} {Text(e, "resource")} "
             + $"{Text(e, "outcome")} {Text(e, "details")}")];
         lines.ShouldContain("kafka alice login Password failed The user name or the password is wrong.");

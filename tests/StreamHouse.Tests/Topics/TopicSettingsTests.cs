@@ -28,7 +28,8 @@ public sealed class TopicSettingsTests
             [.. KafkasDefaults.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries).Select(s => s.Split('='))
                 .Select(s => KeyValuePair.Create(s[0], s[1]))];
 
-        TopicConfig.Default.Effective().Where(s => !s.Key.StartsWith("streamhouse.", StringComparison.Ordinal)).ShouldBe(kafka.OrderBy(s => s.Key, StringComparer.Ordinal));
+        TopicConfig.Default.Effective().Where(s => s.Key.Split('.')[0] is not ("streamhouse" or "confluent"))
+            .ShouldBe(kafka.OrderBy(s => s.Key, StringComparer.Ordinal));
         TopicConfig.Parse(kafka).Effective().ShouldBe(TopicConfig.Default.Effective());
         TopicConfig.Parse(kafka).Overrides.Count.ShouldBe(kafka.Length);
     }
