@@ -37,7 +37,14 @@ internal sealed class CatalogKeeper(ISchemaStore store, RegistryOptions options,
     {
         lock (_gate)
         {
-            return _next ??= ReadAfterAsync(_running);
+            if (_next is null)
+            {
+                // All callers may stop waiting. The host must not get the failure as an unobserved exception.
+                _next = ReadAfterAsync(_running);
+                _ = _next.ContinueWith(
+                    static read => read.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+            }
+            return _next;
         }
     }
 
