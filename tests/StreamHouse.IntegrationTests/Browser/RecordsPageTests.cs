@@ -71,6 +71,9 @@ public sealed class RecordsPageTests(ConsoleFixture fixture) : BrowserTest(fixtu
     public async Task Live_tail_shows_produced_records_and_escapes_them()
     {
         await CreateAsync("records.live", 1, 0, Payment);
+
+        // With a subject to choose, the dialog reaches down to the messages.
+        await Client.Schemas.RegisterAsync("records.other", new(SchemaType.Avro, "\"int\""));
         ConsoleTab tab = await OpenAsync("/topics/records.live/records");
         await Expect(tab.Main).ToContainTextAsync("No records");
         await tab.Button("Live").ClickAsync();
