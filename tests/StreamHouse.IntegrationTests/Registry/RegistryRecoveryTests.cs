@@ -6,10 +6,31 @@ using StreamHouse.IntegrationTests.Support;
 
 namespace StreamHouse.IntegrationTests.Registry;
 
-/// <summary>Backups, rebuilds and migrations carry the schemas.</summary>
+/// <summary>The schemas survive kills. Backups, rebuilds and migrations carry them.</summary>
 public sealed class RegistryRecoveryTests(S3Gateway gateway)
 {
     private static readonly SchemaDefinition Kept = new(SchemaType.Avro, "\"int\""), Lost = new(SchemaType.Avro, "\"long\"");
+
+    [Fact]
+    public async Task Registration_and_deletion_survive_a_kill_right_after_their_response()
+    {
+        await using ServerProcess first = await ServerProcess.StartAsync();
+        await using StreamHouseClient before = new(first.Grpc.ToString());
+        int id = (await before.Schemas.RegisterAsync("s", Kept)).Schema.Id;
+        await first.KillAsync();
+
+        await using ServerProcess second = await ServerProcess.StartAsync(first.DataFolder);
+        await using StreamHouseClient between = new(second.Grpc.ToString());
+        (await between.Schemas.GetAsync(id)).Definition.Text.ShouldBe(Kept.Text);
+        await between.Schemas.DeleteSubjectAsync("s");
+        await between.Schemas.DeleteSubjectAsync("s", permanent: true);
+        await second.KillAsync();
+
+        await using ServerProcess third = await ServerProcess.StartAsync(first.DataFolder);
+        await using StreamHouseClient after = new(third.Grpc.ToString());
+        SchemaVersionInfo next = (await after.Schemas.RegisterAsync("s", Lost)).Schema;
+        (next.Version, next.Id).ShouldBe((1, id + 1));
+    }
 
     [Theory]
     [InlineData(true)]

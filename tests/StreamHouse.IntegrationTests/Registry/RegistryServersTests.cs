@@ -31,7 +31,9 @@ public sealed class RegistryServersTests(S3Gateway gateway)
     {
         await using S3Server s3 = new(gateway);
         await s3.InitializeAsync();
-        await using TestFleet fleet = await TestFleet.StartAsync(s3, nodes: 1, apiServers: 1);
+
+        // An append by reference would pass the leader's check.
+        await using TestFleet fleet = await TestFleet.StartWithAsync(["Cluster:AppendsByReference=true"], s3, nodes: 1, apiServers: 1);
         (FleetNode leader, FleetNode api) = (fleet.Nodes[0], fleet.Nodes[1]);
         await using StreamHouseClient client = new(api.Grpc);
         await client.Admin.CreateTopicAsync(
