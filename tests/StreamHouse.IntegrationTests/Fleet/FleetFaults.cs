@@ -167,10 +167,10 @@ internal static class FleetFaults
     private static async Task WithoutMovesAsync(TestFleet fleet, Func<Task> outage)
     {
         await fleet.UntilSettledAsync();
-        List<long> before = await fleet.LeaderEpochsAsync(FleetAudit.KafkaTopic);
+        long[] before = await fleet.LeaderEpochsAsync(FleetAudit.KafkaTopic);
         await outage();
         await Task.Delay(TestFleet.SessionTimeToLive);
-        (await fleet.LeaderEpochsAsync(FleetAudit.KafkaTopic)).ShouldBe(before, "Partitions have moved.");
+        (await fleet.LeaderEpochsAsync(FleetAudit.KafkaTopic)).ShouldBe(before, $"Partitions have moved.\n{fleet.Logs()}");
     }
 
     private static FleetNode Pick(TestFleet fleet, Random random) => fleet.Nodes[random.Next(fleet.Nodes.Count)];

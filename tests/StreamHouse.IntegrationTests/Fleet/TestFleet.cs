@@ -137,11 +137,9 @@ internal sealed class TestFleet : IAsyncDisposable
             && (await admin.RebalanceAsync(dryRun: true)).Count == 0);
 
     /// <summary>The leader epochs of a topic's partitions. An unchanged epoch shows that the partition has not moved.</summary>
-    public async Task<List<long>> LeaderEpochsAsync(string topic)
-    {
-        await using StreamHouseClient client = new(Nodes[0].Grpc);
-        return [.. (await client.Admin.GetTopicAsync(topic)).Partitions.Select(p => p.LeaderEpoch)];
-    }
+    /// <remarks>They come from the database. A server that has handed a partition over tells its own epoch until it has seen the successor.</remarks>
+    public async Task<long[]> LeaderEpochsAsync(string topic) => (long[])(await QueryAsync(
+        $"SELECT array_agg(l.epoch ORDER BY l.partition) FROM partition_leases l JOIN topics t ON t.id = l.topic_id WHERE t.name = '{topic}'"))!;
 
     /// <summary>The logs of all servers, for messages of failed tests.</summary>
     public string Logs() => string.Join('\n', Nodes.Select(n => $"--- {n.Name}\n{n.Log}"));
