@@ -25,6 +25,7 @@ def until_answered(call, *arguments):
         except KafkaException as e:
             if not e.args[0].retriable():
                 raise
+            print(f"repeating {call.__name__}: {e}", file=sys.stderr)
 
 
 def copy_until_abort(producer, source, target):
