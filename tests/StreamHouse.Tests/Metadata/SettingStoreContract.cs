@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Schemas;
@@ -53,6 +54,22 @@ public abstract class SettingStoreContract : MetadataStoreContract
         second.Documents.ShouldBe([new("c", "3"), new("a", null)]);
         (second.Revision, second.Through, second.LastId).ShouldBe((4, 4, 2));
         (await schemas.ReadSchemasAsync(4, Ct)).Documents.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Each_change_of_the_schemas_calls_for_a_checkpoint()
+    {
+        List<ChangeMarks> marks = [await ReadMarksAsync()];
+        foreach (string? document in new[] { "1", "2", null })
+        {
+            (await ((ISchemaStore)Store).TryChangeSchemasAsync(marks.Count - 1, 1, [new("a", document)], Ct)).ShouldBeTrue();
+            marks.Add(await ReadMarksAsync());
+        }
+
+        marks.ShouldBeUnique();
+        (await ReadMarksAsync()).ShouldBe(marks[^1]);
+
+        async Task<ChangeMarks> ReadMarksAsync() => (await Store.ReadRecoveryAsync(withChanges: true, Ct)).Changes!.Marks;
     }
 
     [Fact]

@@ -45,6 +45,21 @@ public sealed class StewardTests : IAsyncLifetime
         (await SetAsync(Retention, "1")).Config[Retention].ShouldBe("1");
     }
 
+    // The registry of this cluster may lack the source's schemas, so a promoted mirror would refuse all records.
+    [Fact]
+    public async Task Mirror_does_not_take_the_demands_for_schemas_and_has_its_own()
+    {
+        const string OfValues = "confluent.value.schema.validation", OfKeys = "confluent.key.schema.validation";
+        await RestartAsync(TimeSpan.FromMinutes(10));
+        _source.Settings = new Dictionary<string, string> { [Retention] = "77000", [OfValues] = "true", [OfKeys] = "false" };
+        await CreateAsync("t");
+
+        await SetAsync(OfKeys, "true");
+        await PromoteAsync(Promotion.Planned);
+
+        (Topic.Config[Retention], Topic.Config[OfValues], Topic.Config[OfKeys]).ShouldBe(("77000", "false", "true"));
+    }
+
     [Fact]
     public async Task Restore_does_not_replace_a_mirror()
     {
