@@ -10,7 +10,7 @@ internal sealed class BoundSerializer : IAsyncRecordSerializer
     private readonly PayloadFormat _format;
     private readonly RegistrySerializerOptions _options;
     private readonly BoundedCache<(string Topic, bool IsKey, OwnSchema Schema), Target> _targets;
-    private readonly BoundedCache<SchemaFraming, WriterSchema> _writers;
+    private readonly BoundedCache<SchemaKey, WriterSchema> _writers;
 
     public BoundSerializer(SchemaAdmin registry, PayloadFormat format, RegistrySerializerOptions options)
     {
@@ -30,33 +30,35 @@ internal sealed class BoundSerializer : IAsyncRecordSerializer
         (OwnSchema schema, ReadOnlyMemory<byte> payload) = _format.Write(value);
         Target target = await _targets.GetAsync((part.Topic, part.IsKey, schema), ct);
         payload = target.Convert?.Invoke(payload) ?? payload;
-        byte[] framed = new byte[SchemaFraming.BytesWithId + payload.Length];
-        SchemaFraming.Write(framed, target.Id);
-        payload.CopyTo(framed.AsMemory(SchemaFraming.BytesWithId));
+        byte[] framed = new byte[SchemaKey.IdBytes + payload.Length];
+        SchemaKey.WriteId(framed, target.Id);
+        payload.CopyTo(framed.AsMemory(SchemaKey.IdBytes));
         return framed;
     }
 
     public async ValueTask<T> DeserializeAsync<T>(ReadOnlyMemory<byte> bytes, RecordPart part, CancellationToken ct = default)
     {
         ReadOnlyMemory<byte> header = HeaderOf(part);
-        if (SchemaFraming.TryRead(header.Span, out SchemaFraming framing))
+        int keyBytes = SchemaKey.Read(header.Span, out SchemaKey key);
+        if (key.IsPossible)
         {
             // The header also has Protobuf's message indexes.
-            bytes = header.Length > framing.Bytes ? (byte[])[.. header.Span[framing.Bytes..], .. bytes.Span] : bytes;
+            bytes = header.Length > keyBytes ? (byte[])[.. header.Span[keyBytes..], .. bytes.Span] : bytes;
         }
         else
         {
-            bytes = SchemaFraming.TryRead(bytes.Span, out framing) ? bytes[framing.Bytes..]
+            keyBytes = SchemaKey.Read(bytes.Span, out key);
+            bytes = key.IsPossible ? bytes[keyBytes..]
                 : throw new InvalidDataException("It names no schema: it does not begin with byte 0 and an id.");
         }
-        return (await _writers.GetAsync(framing, ct)).Read<T>(bytes);
+        return (await _writers.GetAsync(key, ct)).Read<T>(bytes);
     }
 
     private static ReadOnlyMemory<byte> HeaderOf(RecordPart part)
     {
         for (int at = (part.Headers?.Count ?? 0) - 1; at >= 0; at--)
         {
-            if (part.Headers![at] is RecordHeader header && header.Key == SchemaFraming.HeaderOf(part.IsKey))
+            if (part.Headers![at] is RecordHeader header && header.Key == SchemaKey.HeaderOf(part.IsKey))
             {
                 return header.Value ?? default;
             }
@@ -99,17 +101,17 @@ internal sealed class BoundSerializer : IAsyncRecordSerializer
             : (await _registry.RegisterAsync(subject, definition, _options.Normalize)).Schema;
     }
 
-    private async Task<WriterSchema> FindWriterAsync(SchemaFraming framing)
+    private async Task<WriterSchema> FindWriterAsync(SchemaKey key)
     {
         try
         {
-            return await ParseAsync(await (framing.Id != 0
-                ? _registry.GetAsync(framing.Id, serialized: true) : _registry.GetAsync(framing.Fingerprint, serialized: true)));
+            return await ParseAsync(await (key.Id != 0
+                ? _registry.GetAsync(key.Id, serialized: true) : _registry.GetAsync(key.Guid, serialized: true)));
         }
         catch (StreamHouseException e) when (e.Code is StreamHouseErrorCode.SchemaNotFound or StreamHouseErrorCode.InvalidSchema)
         {
             // The registry has answered, so the record is at fault. Otherwise one bad record would hold up its partition for ever.
-            throw new InvalidDataException($"It names schema {framing}. {e.Message}", e);
+            throw new InvalidDataException($"It names schema {(key.Id != 0 ? $"{key.Id}" : $"{key.Guid}")}. {e.Message}", e);
         }
     }
 

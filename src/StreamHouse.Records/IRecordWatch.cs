@@ -20,8 +20,6 @@ internal readonly struct NoWatch : IRecordWatch
 /// <summary>Finds out whether all keys, or all values, that are not null begin with a zero and the same schema id.</summary>
 internal struct SchemaIdWatch(bool ofKeys, bool ofValues) : IRecordWatch
 {
-    private const int IdBytes = 5;
-
     // The bits that any id has, and those that any id lacks. They overlap if two ids differ.
     private (uint Set, uint Clear) _keys, _values;
 
@@ -43,12 +41,12 @@ internal struct SchemaIdWatch(bool ofKeys, bool ofValues) : IRecordWatch
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static void Add(ref (uint Set, uint Clear) bits, ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length < IdBytes || bytes[0] != 0)
+        if (bytes.Length < SchemaKey.IdBytes || bytes[0] != 0)
         {
             bits = (uint.MaxValue, uint.MaxValue);
             return;
         }
-        uint id = BinaryPrimitives.ReadUInt32LittleEndian(bytes[1..IdBytes]);
+        uint id = BinaryPrimitives.ReadUInt32LittleEndian(bytes[1..SchemaKey.IdBytes]);
         bits.Set |= id;
         bits.Clear |= ~id;
     }

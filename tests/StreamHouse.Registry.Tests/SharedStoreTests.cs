@@ -1,5 +1,8 @@
+using System.Diagnostics.Metrics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Schemas;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 using StreamHouse.Registry.Catalogs;
 using StreamHouse.Registry.Changes;
 using StreamHouse.Registry.Comparing;
@@ -16,6 +19,7 @@ public sealed class SharedStoreTests : IAsyncLifetime
 {
     private readonly ManualTimeProvider _clock = new();
     private readonly SchemaParser _parser = new();
+    private readonly Meter _meter = new("test");
     private SqlMetadataStore _store = null!;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -25,6 +29,7 @@ public sealed class SharedStoreTests : IAsyncLifetime
     public ValueTask DisposeAsync()
     {
         _parser.Dispose();
+        _meter.Dispose();
         return _store.DisposeAsync();
     }
 
@@ -104,37 +109,44 @@ public sealed class SharedStoreTests : IAsyncLifetime
     {
         Link link = new(_store) { AfterRead = () => throw new IOException("away") };
         using CatalogKeeper keeper = Keeper(link);
-        MissedSchemas missed = new(keeper, _clock);
+        PayloadCheck check = new(keeper, _parser, _meter.CreateCounter<long>("refusals"), _clock);
         for (int retry = 0; retry < 5; retry++)
         {
-            IsCertain().ShouldBeFalse();
-            await Should.ThrowAsync<BrokerException>(keeper.ReadAsync());
+            (await CheckAsync(check, "t", id: 7)).ShouldBe(BrokerErrorCode.Overloaded);
         }
 
         link.AfterRead = null;
-        while (!IsCertain())
-        {
-            await keeper.ReadAsync().WaitAsync(Ct);
-        }
 
-        IsCertain().ShouldBeFalse("The producer may have registered the schema after its refusal.");
-
-        bool IsCertain() => missed.IsCertain(new Miss(default, new SchemaKey(7, default), null), keeper.Current);
+        (await CheckAsync(check, "t", id: 7)).ShouldBe(BrokerErrorCode.InvalidRecord);
     }
 
     [Fact]
-    public async Task Resolved_miss_does_not_make_one_in_another_subject_certain()
+    public async Task Leader_finds_each_registration_of_another_server_also_after_a_refusal_and_in_another_subject()
     {
         using CatalogKeeper leader = Keeper(_store), other = Keeper(_store);
-        MissedSchemas missed = new(leader, _clock);
-        await RegisterAsync(other, "a", "\"int\"");
-        missed.IsCertain(new Miss(default, new SchemaKey(1, default), null), leader.Current).ShouldBeFalse();
-        await leader.ReadAsync();
-        await leader.ReadAsync();
+        PayloadCheck check = new(leader, _parser, _meter.CreateCounter<long>("refusals"), _clock);
+        foreach (string topic in new[] { "a", "b" })
+        {
+            (await CheckAsync(check, topic, id: 1)).ShouldBe(BrokerErrorCode.InvalidRecord);
 
-        await RegisterAsync(other, "b", "\"int\"");
+            await RegisterAsync(other, $"{topic}-value", "\"int\"");
 
-        missed.IsCertain(new Miss(default, new SchemaKey(1, default), "b"), leader.Current).ShouldBeFalse();
+            (await CheckAsync(check, topic, id: 1)).ShouldBe(BrokerErrorCode.None);
+        }
+    }
+
+    [Fact]
+    public async Task Only_the_first_batch_waits_for_metadata_that_hangs()
+    {
+        using CatalogKeeper keeper = Keeper(new Link(_store) { AfterRead = () => new TaskCompletionSource().Task });
+        PayloadCheck check = new(keeper, _parser, _meter.CreateCounter<long>("refusals"), _clock);
+
+        Task<BrokerErrorCode> first = CheckAsync(check, "t", id: 7);
+        first.IsCompleted.ShouldBeFalse();
+        _clock.Advance(PayloadCheck.CatchUpTimeMax);
+
+        (await first).ShouldBe(BrokerErrorCode.Overloaded);
+        CheckAsync(check, "t", id: 7).IsCompletedSuccessfully.ShouldBeTrue();
     }
 
     [Fact]
@@ -177,6 +189,20 @@ public sealed class SharedStoreTests : IAsyncLifetime
             """schema:1: {"type":"AVRO","text":"\"int\"","guid":"ef524ea1-b91e-7317-3d93-8ade36c1db32","fingerprint":"6acd034b-baa7-f71d-fbb3-be106ff0854c"}""",
             """version:1:a:b {"id":1,"isDeleted":false,"registeredAtMs":5}""", """settings:: {"level":"NONE"}""",
         ]);
+    }
+
+    // Checks a batch as the engine does.
+    private static async Task<BrokerErrorCode> CheckAsync(PayloadCheck check, string topic, byte id)
+    {
+        using RecordBatchBuilder builder = new();
+        using RecordBatchReader reader = new();
+        builder.Add(0, default, new byte[] { 0, 0, 0, 0, id });
+        byte[] batch = builder.Build(new RecordBatchOptions()).ToArray();
+        TopicConfig config = TopicConfig.Default.With("confluent.value.schema.validation", "true");
+        return Check(hasCaughtUp: false) is var first && first.IsRetriable() ? Check(await check.TryCatchUpAsync()) : first;
+
+        BrokerErrorCode Check(bool hasCaughtUp) =>
+            check.Check(topic, config, reader.Open(batch), hasOneSchema: false, hasCaughtUp)?.Error ?? BrokerErrorCode.None;
     }
 
     private CatalogKeeper Keeper(ISchemaStore store, bool isShared = true) => new(store, new RegistryOptions(), isShared, _clock);

@@ -4,8 +4,8 @@ using StreamHouse.Records;
 namespace StreamHouse.Broker.Partitions;
 
 /// <summary>
-/// Appends of one partition that wait for space, for producer state or for the check of their transaction, in arrival order. The bytes of all waiting
-/// appends of the process are limited, and so is the wait. Not safe for concurrent use: the partition's lock guards it.
+/// Appends of one partition that wait for space, for producer state, for the check of their transaction or for a schema, in arrival order. The bytes of
+/// all waiting appends of the process are limited, and so is the wait. Not safe for concurrent use: the partition's lock guards it.
 /// </summary>
 internal sealed class AppendQueue(PartitionWriter partition, TailMemory memory, AppendTimeouts timeouts, TimeProvider clock)
 {
@@ -32,8 +32,8 @@ internal sealed class AppendQueue(PartitionWriter partition, TailMemory memory, 
     }
 
     /// <summary>
-    /// Finds the append to sequence next, or null. The check of a transaction holds back only the batches of its producer. It must not hold back
-    /// markers, because it may itself wait for one.
+    /// Finds the append to sequence next, or null. A check holds back only the batches of its producer. All producers without idempotence count as one.
+    /// A check must not hold back markers, because it may itself wait for one.
     /// </summary>
     public LinkedListNode<Waiting>? FindNext()
     {
@@ -42,7 +42,7 @@ internal sealed class AppendQueue(PartitionWriter partition, TailMemory memory, 
         {
             AppendRequest request = node.Value.Request;
             RecordBatchView batch = new(request.Batch.Span);
-            if (request.Verdict is { IsCompleted: false })
+            if (request.AwaitsCheck)
             {
                 (held ??= []).Add(batch.ProducerId);
             }

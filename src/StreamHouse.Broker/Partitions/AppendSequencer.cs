@@ -49,9 +49,14 @@ internal sealed partial class AppendSequencer(PartitionWriter partition, Partiti
             producers.RequestLoad();
             return false;
         }
-        if (request.Verdict is { IsCompleted: false })
+        if (request.AwaitsCheck)
         {
             return false;
+        }
+        if (request.Recheck?.Task.Result is { } unfit)
+        {
+            answer = unfit.Error.IsRetriable() ? partition.RefuseForNow(request, unfit) : partition.Refuse(unfit with { LogStartOffset = log.Start });
+            return true;
         }
         if (!partition.IsPlain && AnswerAtGate(request, view, idempotent ? stamp : null) is { } stopped)
         {
@@ -77,7 +82,8 @@ internal sealed partial class AppendSequencer(PartitionWriter partition, Partiti
         {
             answer = partition.RefuseForNow(request, AppendResult.Refused(
                 BrokerErrorCode.NotEnoughReplicas,
-                $"Too few replicas of {partition.Name} are in sync for min.insync.replicas={partition.Config.MinInSyncReplicas}. Nothing was written. "
+                $"Too few replicas of {partition.Name} are in sync for min.insync.replicas={partition.Config.MinInSyncReplicas}. "
+                + "Nothing was written. "
                 + "Start the missing servers, or lower the setting."));
             return true;
         }

@@ -23,7 +23,8 @@ internal sealed class BatchIntake(BatchValidator validator, BufferPool buffers, 
     /// <param name="request">The producer's request. The header of its batch is corrected in place.</param>
     /// <param name="config">The topic's settings.</param>
     /// <param name="prepared">
-    /// The request to append. Its batch is the same, or a converted copy. A copy has its own buffer, on which the caller owns one reference.
+    /// The request to append. Its batch is the same, or a converted copy. A copy has its own buffer, on which the caller owns one reference. If the
+    /// batch names a schema that this server lacks, the caller must complete its <see cref="AppendRequest.Recheck"/>.
     /// </param>
     /// <param name="moved">The keys that splits move out of the partition, or null.</param>
     /// <param name="topic">The topic's name, from which its subjects get theirs.</param>
@@ -36,16 +37,17 @@ internal sealed class BatchIntake(BatchValidator validator, BufferPool buffers, 
         {
             return wrongSize;
         }
-        if (!_idle.TryTake(out Workbench? bench))
-        {
-            bench = new Workbench(decompressedBytesMax);
-        }
+        Workbench bench = Rent();
         try
         {
             AppendResult? refusal = validator.Check(batch.Span, config, bench.Reader, out RecordReader records, out RecordBatchContent content);
-            refusal ??= config.DemandsSchemas ? Payloads?.Check(request.Partition, topic, config, records, content.HasOneSchema) : null;
+            AppendResult? unfit = refusal is null && config.DemandsSchemas
+                ? Payloads?.Check(topic, config, records, content.HasOneSchema, hasCaughtUp: false) : null;
+            bool lacksSchema = unfit is { } missed && missed.Error.IsRetriable();
+            refusal ??= lacksSchema ? null : unfit;
             prepared = request with
             {
+                Recheck = lacksSchema ? new() : null,
                 UncompressedBytes = RecordBatchLayout.Records + records.PayloadBytes,
                 Trace = tracer?.StartAppend(request, content.HasHeaders ? records : default),
                 KeysCheckedFor = moved?.Last ?? 0,
@@ -67,14 +69,30 @@ internal sealed class BatchIntake(BatchValidator validator, BufferPool buffers, 
         }
         finally
         {
-            bench.Clear();
-            _idle.Add(bench);
+            Return(bench);
+        }
+    }
+
+    /// <summary>Learns the newest schemas, and checks a prepared batch again. Its buffer must stay retained meanwhile.</summary>
+    /// <returns>The refusal, or null if the batch is acceptable.</returns>
+    public async Task<AppendResult?> RecheckAsync(BufferSlice batch, TopicConfig config, string topic)
+    {
+        bool hasCaughtUp = await Payloads!.TryCatchUpAsync();
+        Workbench bench = Rent();
+        try
+        {
+            return Payloads.Check(topic, config, bench.Reader.Open(batch.Span), hasOneSchema: false, hasCaughtUp);
+        }
+        finally
+        {
+            Return(bench);
         }
     }
 
     /// <summary>Refuses a batch that is too large for its topic, or too short to be one. Null if its size is acceptable.</summary>
     public static AppendResult? RefuseSize(int bytes, TopicConfig config) =>
-        bytes < RecordBatchLayout.Records ? AppendResult.Refused(BrokerErrorCode.CorruptBatch, RecordFormatException.Describe(RecordBatchError.Truncated))
+        bytes < RecordBatchLayout.Records
+            ? AppendResult.Refused(BrokerErrorCode.CorruptBatch, RecordFormatException.Describe(RecordBatchError.Truncated))
         : bytes > Math.Min(config.MaxMessageBytes, BufferPool.RentBytesMax) ? TooLarge(config, $"The batch has {bytes} bytes")
         : null;
 
@@ -82,6 +100,14 @@ internal sealed class BatchIntake(BatchValidator validator, BufferPool buffers, 
         BrokerErrorCode.BatchTooLarge, config.MaxMessageBytes <= BufferPool.RentBytesMax
             ? $"{what}, but the topic's max.message.bytes is {config.MaxMessageBytes}. Send smaller batches or raise the setting."
             : $"{what}, but this server stores at most {BufferPool.RentBytesMax}. Send smaller batches.");
+
+    private Workbench Rent() => _idle.TryTake(out Workbench? bench) ? bench : new Workbench(decompressedBytesMax);
+
+    private void Return(Workbench bench)
+    {
+        bench.Clear();
+        _idle.Add(bench);
+    }
 
     /// <summary>The tools for one batch at a time. They keep their memory, because creating them is expensive.</summary>
     private sealed class Workbench(int decompressedBytesMax)

@@ -7,6 +7,13 @@ namespace StreamHouse.Broker.Partitions;
 /// <content>Refuses appends that cannot be stored, and closes the partition.</content>
 internal sealed partial class PartitionWriter
 {
+    /// <summary>Refuses a batch for good.</summary>
+    public Task<AppendResult> Refuse(in AppendResult refusal)
+    {
+        _services.Metrics.BatchRefused(refusal.Error);
+        return Task.FromResult(refusal);
+    }
+
     /// <summary>Refuses a batch for a reason that may pass, and remembers it for the batches that follow.</summary>
     public Task<AppendResult> RefuseForNow(in AppendRequest request, in AppendResult refusal)
     {

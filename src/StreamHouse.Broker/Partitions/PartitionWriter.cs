@@ -146,8 +146,7 @@ internal sealed partial class PartitionWriter : IReadablePartition
         if (_services.Intake.Prepare(request, Config, out AppendRequest prepared, _splits?.Moved, Topic) is { } refusal)
         {
             prepared.Trace?.EndWith(Task.FromResult(refusal));
-            return refusal.Error.IsRetriable() ? RefuseForNow(request, refusal)
-                : Refuse(refusal.Error is BrokerErrorCode.InvalidRecord or BrokerErrorCode.InvalidTimestamp ? WithLogStart(refusal) : refusal);
+            return Refuse(refusal.Error is BrokerErrorCode.InvalidRecord or BrokerErrorCode.InvalidTimestamp ? WithLogStart(refusal) : refusal);
         }
 
         // If a failover lost an acknowledged batch, the next leader would commit half a transaction.
@@ -179,12 +178,6 @@ internal sealed partial class PartitionWriter : IReadablePartition
         }
     }
 
-    private Task<AppendResult> Refuse(in AppendResult refusal)
-    {
-        _services.Metrics.BatchRefused(refusal.Error);
-        return Task.FromResult(refusal);
-    }
-
     private Task<AppendResult> AppendPrepared(in AppendRequest request)
     {
         if (_services.Admission.RefuseSize(Durability, request.Batch.Length) is { } tooLarge)
@@ -211,6 +204,10 @@ internal sealed partial class PartitionWriter : IReadablePartition
         if (request.Verdict is { IsCompleted: false } verdict)
         {
             _ = SequenceAfterAsync(verdict);
+        }
+        if (request.Recheck is { Task.IsCompleted: false } recheck)
+        {
+            _ = RecheckAsync(request.Batch, recheck);
         }
         SequenceWaiting();
         return answer;

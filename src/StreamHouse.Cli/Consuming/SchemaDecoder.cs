@@ -55,9 +55,11 @@ internal sealed class SchemaDecoder(SchemaAdmin registry, TextWriter error)
         OptionalBytes part = isKey ? record.Key : record.Value;
         foreach (RecordHeaderView candidate in record.Headers)
         {
-            header = SchemaFraming.IsHeader(candidate.Key, isKey) ? candidate.Value : header;
+            header = SchemaKey.IsHeader(candidate.Key, isKey) ? candidate.Value : header;
         }
-        return !part.IsNull && (SchemaFraming.TryRead(header.Span, out _) || SchemaFraming.TryRead(part.Span, out _));
+        return !part.IsNull && (NamesSchema(header.Span) || NamesSchema(part.Span));
+
+        static bool NamesSchema(ReadOnlySpan<byte> bytes) => SchemaKey.Read(bytes, out SchemaKey key) > 0 && key.IsPossible;
     }
 
     private static (List<StoredPayload>, List<(long, bool)>) Collect(ConsumedBatch batch, long from, long recordsMax)

@@ -53,6 +53,12 @@ public readonly record struct AppendRequest(TopicPartition Partition, BufferSlic
     /// <summary>The check of <see cref="Transaction"/>. The leader starts it unless the transaction is already open in the partition.</summary>
     internal Task<ClaimVerdict>? Verdict { get; init; }
 
+    /// <summary>The second check of a batch that names a schema which the leader lacked. Its result is the refusal, or null.</summary>
+    internal TaskCompletionSource<AppendResult?>? Recheck { get; init; }
+
+    /// <summary>Whether one of the two checks has no result yet.</summary>
+    internal bool AwaitsCheck => Verdict is { IsCompleted: false } || Recheck is { Task.IsCompleted: false };
+
     /// <summary>When the batch reached its partition, as a timestamp of the engine's clock.</summary>
     internal long? ArrivedAt { get; init; }
 

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using StreamHouse.Contracts;
+using StreamHouse.Records;
 using StreamHouse.Registry.Access;
 using StreamHouse.Registry.Catalogs;
 using StreamHouse.Registry.Parsing;

@@ -1,11 +1,11 @@
 using Grpc.Core;
 using StreamHouse.Contracts;
 using StreamHouse.FrontEnds.Grpc.Security;
+using StreamHouse.Records;
 using StreamHouse.Registry.Access;
 using StreamHouse.Registry.Catalogs;
 using StreamHouse.Registry.Changes;
 using StreamHouse.Registry.Comparing;
-using StreamHouse.Schemas.Model;
 using StreamHouse.Services.Browsing.Decoding;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Web;

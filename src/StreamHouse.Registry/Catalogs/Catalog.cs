@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using StreamHouse.Schemas.Model;
+using StreamHouse.Records;
 
 namespace StreamHouse.Registry.Catalogs;
 

@@ -10,8 +10,7 @@ namespace StreamHouse.Registry.Payloads;
 /// <summary>Why a record is refused.</summary>
 /// <param name="Message">Continues the words "The record".</param>
 /// <param name="Missing">The schema whose registration would make the record acceptable, or null.</param>
-/// <param name="Subject">The subject that lacks it. Null if all do.</param>
-internal sealed record PartProblem(string Message, SchemaKey? Missing = null, string? Subject = null);
+internal sealed record PartProblem(string Message, SchemaKey? Missing = null);
 
 /// <summary>Checks the keys, or the values, of one batch. It remembers the last schema, because most batches have only one.</summary>
 internal struct PartCheck(Catalog catalog, SchemaParser parser, string topic, SchemaDemand demand, bool isKey)
@@ -116,5 +115,5 @@ internal struct PartCheck(Catalog catalog, SchemaParser parser, string topic, Sc
     }
 
     private readonly PartProblem NotIn(string subject) =>
-        new($"has a {Part} with the schema {_key}, which is no version of subject '{subject}'.", _key, subject);
+        new($"has a {Part} with the schema {_key}, which is no version of subject '{subject}'.", _key);
 }

@@ -12,14 +12,19 @@ namespace StreamHouse.Registry.Payloads;
 /// <summary>Checks that produced records name registered schemas, and decode by them. Null keys and values always pass. Thread-safe.</summary>
 internal sealed class PayloadCheck(CatalogKeeper keeper, SchemaParser parser, Counter<long> refusals, TimeProvider clock) : IPayloadCheck
 {
+    /// <summary>How long a batch waits for a read of the metadata. The default of Tail:WaitTimeout is longer.</summary>
+    public static readonly TimeSpan CatchUpTimeMax = TimeSpan.FromSeconds(3);
+
     // A batch can name any number of large schemas, or have values that are slow to match.
     private static readonly TimeSpan BatchTimeMax = TimeSpan.FromSeconds(10);
 
-    private readonly MissedSchemas _missed = new(keeper, clock);
+    private volatile Task _overdue = Task.CompletedTask;
 
     /// <inheritdoc/>
-    public AppendResult? Check(TopicPartition partition, string topic, TopicConfig config, RecordReader records, bool hasOneSchema)
+    public AppendResult? Check(string topic, TopicConfig config, RecordReader records, bool hasOneSchema, bool hasCaughtUp)
     {
+        // In this order: a catalog from before the keeper was complete may lack schemas.
+        bool isComplete = hasCaughtUp || keeper.IsComplete;
         Catalog catalog = keeper.Current;
         PartCheck keys = new(catalog, parser, topic, config.KeySchemas, isKey: true),
             values = new(catalog, parser, topic, config.ValueSchemas, isKey: false);
@@ -39,7 +44,7 @@ internal sealed class PayloadCheck(CatalogKeeper keeper, SchemaParser parser, Co
             }
             if (problem is not null)
             {
-                return Refuse(partition, index, problem, catalog);
+                return Refuse(index, problem, isComplete);
             }
             if (hasOneSchema && !mayBeSlow)
             {
@@ -49,11 +54,33 @@ internal sealed class PayloadCheck(CatalogKeeper keeper, SchemaParser parser, Co
         return null;
     }
 
-    private AppendResult Refuse(TopicPartition partition, int index, PartProblem problem, Catalog catalog)
+    /// <inheritdoc/>
+    public async Task<bool> TryCatchUpAsync()
     {
-        if (problem.Missing is { } key && !_missed.IsCertain(new Miss(partition, key, problem.Subject), catalog))
+        // While the metadata hangs, more waiting batches would only hold back those behind them.
+        if (!_overdue.IsCompleted)
         {
-            return AppendResult.Refused(BrokerErrorCode.Overloaded, $"This server is looking for the schema with the {key}. Retry.");
+            return false;
+        }
+        Task read = keeper.ReadAsync();
+        try
+        {
+            await read.WaitAsync(CatchUpTimeMax, clock);
+            return true;
+        }
+        catch (Exception e) when (e is TimeoutException or BrokerException)
+        {
+            _overdue = read;
+            return false;
+        }
+    }
+
+    private AppendResult Refuse(int index, PartProblem problem, bool isComplete)
+    {
+        if (problem.Missing is { } key && !isComplete)
+        {
+            return AppendResult.Refused(
+                BrokerErrorCode.Overloaded, $"This server cannot look up the schema with the {key}, because the metadata does not respond. Retry.");
         }
         refusals.Add(1);
         string message = AuditEvent.Shorten(problem.Message, 1000);

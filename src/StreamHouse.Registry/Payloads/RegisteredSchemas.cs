@@ -1,4 +1,5 @@
 using StreamHouse.Contracts;
+using StreamHouse.Records;
 using StreamHouse.Registry.Catalogs;
 using StreamHouse.Registry.Parsing;
 using StreamHouse.Schemas.Model;

@@ -3,9 +3,9 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.Metadata;
 using StreamHouse.FrontEnds.Http;
 using StreamHouse.FrontEnds.Http.Requests;
+using StreamHouse.Records;
 using StreamHouse.Registry.Access;
 using StreamHouse.Registry.Catalogs;
-using StreamHouse.Schemas.Model;
 
 namespace StreamHouse.Registry.Rest;
 

@@ -1,5 +1,5 @@
+using StreamHouse.Records;
 using StreamHouse.Registry.Catalogs;
-using StreamHouse.Schemas.Model;
 
 namespace StreamHouse.Registry.Rest;
 

@@ -6,7 +6,7 @@ namespace StreamHouse.Services.Security;
 
 /// <summary>
 /// Appends the batches of one request for a client that does not know about splits. A batch for a closed child waits here until the child opens.
-/// A batch also waits while its leader looks for a new schema. For one caller at a time.
+/// For one caller at a time.
 /// </summary>
 internal sealed class HeldAppends(CheckedProduce produce, Acks acks, TimeProvider clock, CancellationToken ct)
 {
@@ -14,8 +14,6 @@ internal sealed class HeldAppends(CheckedProduce produce, Acks acks, TimeProvide
 
     // A parent accepts moved keys for 30 s at most, and then uploads its tail.
     private static readonly TimeSpan HoldTimeMax = TimeSpan.FromSeconds(45);
-
-    private static readonly TimeSpan SchemaHoldTimeMax = TimeSpan.FromSeconds(2);
 
     private readonly long _startedAt = clock.GetTimestamp();
     private Dictionary<int, Task<Task<AppendResult>>>? _lastHeld;
@@ -27,26 +25,23 @@ internal sealed class HeldAppends(CheckedProduce produce, Acks acks, TimeProvide
     public Task<AppendResult> Append(int partition, ReadOnlyMemory<byte> batch)
     {
         Task<Task<AppendResult>>? before = _lastHeld?.GetValueOrDefault(partition);
-        bool mayBeClosed = SplitPlacement.MayBeClosed(produce.Topic!, partition, clock.GetUtcNow());
-        if (before is null && !mayBeClosed && !produce.Topic!.Config.DemandsSchemas)
+        if (before is null && !SplitPlacement.MayBeClosed(produce.Topic!, partition, clock.GetUtcNow()))
         {
             return produce.AppendCopy(partition, batch.Span, acks);
         }
-        TimeSpan holdTime = mayBeClosed ? HoldTimeMax : SchemaHoldTimeMax;
-        return ((_lastHeld ??= [])[partition] = before is null ? OpenAsync(partition, batch, holdTime)
-            : mayBeClosed ? FollowAsync(before, partition, batch) : FollowCheckedAsync(before, partition, batch)).Unwrap();
+        return ((_lastHeld ??= [])[partition] = before is null ? OpenAsync(partition, batch) : FollowAsync(before, partition, batch)).Unwrap();
     }
 
     private static bool IsClosed(Task<AppendResult> append) => append is { IsCompletedSuccessfully: true, Result.Error: BrokerErrorCode.Overloaded };
 
     // Only the first batch tries. Otherwise the child could open between two batches, and store the second one first.
-    private async Task<Task<AppendResult>> OpenAsync(int partition, ReadOnlyMemory<byte> batch, TimeSpan holdTime)
+    private async Task<Task<AppendResult>> OpenAsync(int partition, ReadOnlyMemory<byte> batch)
     {
         while (true)
         {
             Task<AppendResult> append = produce.AppendCopy(partition, batch.Span, acks);
             await ((Task)append).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!IsClosed(append) || ct.IsCancellationRequested || clock.GetElapsedTime(_startedAt) >= holdTime)
+            if (!IsClosed(append) || ct.IsCancellationRequested || clock.GetElapsedTime(_startedAt) >= HoldTimeMax)
             {
                 return append;
             }
@@ -56,8 +51,4 @@ internal sealed class HeldAppends(CheckedProduce produce, Acks acks, TimeProvide
 
     private async Task<Task<AppendResult>> FollowAsync(Task<Task<AppendResult>> before, int partition, ReadOnlyMemory<byte> batch) =>
         await before is var earlier && IsClosed(earlier) ? earlier : produce.AppendCopy(partition, batch.Span, acks);
-
-    // Any batch may name a new schema.
-    private async Task<Task<AppendResult>> FollowCheckedAsync(Task<Task<AppendResult>> before, int partition, ReadOnlyMemory<byte> batch) =>
-        await before is var earlier && IsClosed(earlier) ? earlier : await OpenAsync(partition, batch, SchemaHoldTimeMax);
 }

@@ -3,6 +3,7 @@ using Confluent.Kafka;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Fleet;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Clusters;
 
 namespace StreamHouse.IntegrationTests.Registry;
@@ -74,6 +75,75 @@ public sealed class RegistryServersTests(S3Gateway gateway)
                 new { records = new[] { new { value = new byte[] { 0, 0, 0, 0, (byte)id, 7 } } } });
             return (int)response.StatusCode;
         }
+    }
+
+    [Fact]
+    public async Task Fleet_stores_a_batch_with_a_new_id_in_its_place_although_its_producer_never_retries()
+    {
+        await using S3Server s3 = new(gateway);
+        await s3.InitializeAsync();
+
+        // With acks=0, a change of the leader loses records. A busy machine must not cause one.
+        await using TestFleet fleet = await TestFleet.StartWithAsync(["Cluster:SessionTimeToLive=60s"], s3, nodes: 2, apiServers: 0);
+        await fleet.UntilSettledAsync();
+        await using StreamHouseClient client = new(fleet.Nodes[0].Grpc);
+        await client.Admin.CreateTopicAsync(
+            new(Topic) { Partitions = 1, Config = new Dictionary<string, string> { ["confluent.value.schema.validation"] = "true" } });
+        await client.Schemas.ConfigureAsync($"{Topic}-value", new() { Compatibility = "NONE" });
+        await fleet.UntilSettledAsync();
+        ProducerConfig config = new() { BootstrapServers = fleet.Bootstrap, Acks = Confluent.Kafka.Acks.None, BatchNumMessages = 1, LingerMs = 0 };
+        using IProducer<Null, byte[]> producer = new ProducerBuilder<Null, byte[]>(config).SetLogHandler((_, _) => { }).Build();
+        using HttpClient http = new();
+        List<int> sent = [];
+
+        // Every second id is registered at the server that does not lead.
+        for (int round = 0; round < 10; round++)
+        {
+            int[] ids = [await RegisterAsync(http, fleet.Nodes[round % 2].Http, $"{Topic}-value", round), 1];
+            await Task.WhenAll(ids.Select(id => producer.ProduceAsync(Topic, new() { Value = [0, 0, 0, 0, (byte)id, 7] })));
+            sent.AddRange(ids);
+        }
+
+        await using Consumer consumer = client.CreateConsumer(new());
+        consumer.Assign(Topic, ConsumerStart.Earliest);
+        (await TestCluster.ReadAsync(consumer, sent.Count)).Select(value => (int)value[4]).ShouldBe(sent);
+    }
+
+    [Fact]
+    public async Task Registration_in_a_fleet_survives_a_kill_of_its_server_and_of_PostgreSQL_right_after_the_response()
+    {
+        await using S3Server s3 = new(gateway);
+        await s3.InitializeAsync();
+        await using TestFleet fleet = await TestFleet.StartAsync(s3, nodes: 1);
+        FleetNode node = fleet.Nodes[0];
+        using HttpClient before = new(), after = new();
+
+        int id = await RegisterAsync(before, node.Http, "s", 1);
+        await Task.WhenAll(node.KillAsync(), fleet.RestartDatabaseAsync());
+
+        await node.StartAsync();
+        (await after.GetStringAsync(new Uri(node.Http, $"/schemas/ids/{id}/schema"))).ShouldBe(SchemaOf(1));
+        (await RegisterAsync(after, node.Http, "t", 2)).ShouldBe(id + 1);
+    }
+
+    [Fact]
+    public async Task Registration_in_a_cluster_survives_a_kill_of_all_nodes_right_after_the_response_and_the_loss_of_the_one_that_answered()
+    {
+        using ClusterSite site = new(voters: 3);
+        using HttpClient http = new();
+        await using ServerProcess a = Launch("a"), b = Launch("b"), c = Launch("c");
+        await Task.WhenAll(a.WaitUntilReadyAsync(), b.WaitUntilReadyAsync(), c.WaitUntilReadyAsync());
+
+        int id = await RegisterAsync(http, a.Http, "s", 1);
+        await Task.WhenAll(a.KillAsync(), b.KillAsync(), c.KillAsync());
+
+        await using ServerProcess nextB = Launch("b"), nextC = Launch("c");
+        await Task.WhenAll(nextB.WaitUntilReadyAsync(), nextC.WaitUntilReadyAsync());
+        (await http.GetStringAsync(new Uri(nextB.Http, $"/schemas/ids/{id}/schema"))).ShouldBe(SchemaOf(1));
+        (await RegisterAsync(http, nextC.Http, "t", 2)).ShouldBe(id + 1);
+
+        ServerProcess Launch(string name) => ServerProcess.Launch(
+            site.PathOf(name), site.OptionsOf(name, "DataDir").Settings.SelectMany(s => new[] { "--set", $"{s.Key}={s.Value}" }));
     }
 
     private static string SchemaOf(int number) => $$"""{"type":"fixed","name":"F{{number}}","size":1}""";

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using StreamHouse.Contracts;
@@ -35,10 +34,10 @@ internal static class RegistryWorkload
                 int number = Interlocked.Increment(ref last), id = await RegisterAsync(writer, number);
                 numbers.TryAdd(id, number).ShouldBeTrue("One id has two schemas.");
                 writer.Keeper.Current.IsRegistered(id, $"t{number}-value").ShouldBeTrue("A slow read has undone a change.");
-                while (!reads && Check(reader, $"t{number}", id) is { } refusal)
+                for (bool hasCaughtUp = false; !reads && Check(reader, $"t{number}", id, hasCaughtUp) is { } refusal;)
                 {
                     refusal.Error.ShouldBe(BrokerErrorCode.Overloaded, refusal.Message);
-                    await Task.Delay(1);
+                    hasCaughtUp = await reader.Payloads.TryCatchUpAsync();
                 }
                 (await reader.Keeper.ReadAsync()).IsRegistered(id, $"t{number}-value").ShouldBeTrue("A read has missed an earlier change.");
             });
@@ -56,14 +55,14 @@ internal static class RegistryWorkload
             CancellationToken.None);
     }
 
-    private static AppendResult? Check(SchemaRegistry registry, string topic, int id)
+    private static AppendResult? Check(SchemaRegistry registry, string topic, int id, bool hasCaughtUp)
     {
-        byte[] value = new byte[SchemaFraming.IdBytes + 1];
-        BinaryPrimitives.WriteInt32BigEndian(value.AsSpan(1), id);
+        byte[] value = new byte[SchemaKey.IdBytes + 1];
+        SchemaKey.WriteId(value, id);
         using RecordBatchBuilder builder = new();
         builder.Add(0, default, value);
         ReadOnlySpan<byte> batch = builder.Build(new RecordBatchOptions()).Span;
         RecordReader records = new(new RecordBatchView(batch), batch[RecordBatchLayout.Records..]);
-        return registry.Payloads.Check(default, topic, Config, records, hasOneSchema: false);
+        return registry.Payloads.Check(topic, Config, records, hasOneSchema: false, hasCaughtUp);
     }
 }

@@ -45,6 +45,7 @@ internal sealed record DeliberateBreak(string Name, string Rule, string Scenario
         Engine(EngineBreak.TrustLogFiles, "start without asking which log files must exist", "lost log files", 1, 10),
         Engine(EngineBreak.ForgetRefusedSequences, "forget what was refused", "refusals", 14, 300),
         Engine(EngineBreak.ForgetRefusedSequencesWithTheLease, "forget with the lease what was refused", "refusals", 17, 60),
+        Engine(EngineBreak.OvertakeLateSchema, "overtake a batch that waits for a schema", "late schemas", 1, 10),
         Engine(EngineBreak.CheckSequenceBeforeAdmission, "check the sequence before the space", "refusals", 1, 20),
         Engine(EngineBreak.CallSequencedBatchesRefused, "call a batch refused that may be stored", "refusals", 7, 60),
         Engine(EngineBreak.StartSequencesAtZero, "unknown producers start at sequence 0", "forgotten producers", 1, 10),

@@ -108,6 +108,9 @@ internal enum EngineBreak
     /// <summary>Ignores earlier refusals when it checks the sequence of a batch.</summary>
     ForgetRefusedSequences,
 
+    /// <summary>Lets a producer's later batches pass one that waits for a schema.</summary>
+    OvertakeLateSchema,
+
     /// <summary>Forgets refused sequences when the lease changes hands.</summary>
     ForgetRefusedSequencesWithTheLease,
 

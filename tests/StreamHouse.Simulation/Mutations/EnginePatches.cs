@@ -30,6 +30,7 @@ internal static class EnginePatches
         new(ForgetRefusedSequencesWithTheLease, "LedPartitions", "«»PartitionWriter next = Create(", "_refused.TryRemove(lease.Partition, out _);"),
         new(ForgetRefusedSequencesWithTheLease, "InheritedGaps", "stamp.FirstSequence <= 0", "true"),
         new(ForgetRefusedSequences, "InheritedGaps", "_refused?.Contains(stamp.ProducerId) == true", "true"),
+        new(OvertakeLateSchema, "AppendQueue", "«»(held ??= []).Add(", "if (request.Recheck is not null) { continue; }"),
         new(CheckSequenceBeforeAdmission, "AppendSequencer", "check != SequenceCheck.OldEpoch", "false"),
         new(CallSequencedBatchesRefused, "PartitionWriter.Refusing", "error == BrokerErrorCode.UnknownTopic", "true"),
         new(StartSequencesAtZero, "AppendSequencer", "request is { Verdict: not null, Transaction.AddsPartition: true }", "true"),

@@ -19,7 +19,7 @@ internal sealed class Moves : Scenario
     {
         await SharedCluster.StartAsync(run, nodes: 3);
         TopicDescription topic = await run.World.Nodes[0].Broker!.TopicAdmin.CreateAsync(
-            "topic", 6, Durability.Object, EngineOptions.Topic, CancellationToken.None);
+            "topic", 6, Durability.Object, run.Topic, CancellationToken.None);
         run.Model.Topics.Add(new TopicModel(topic));
 
         // Until then, other processes may not know the topic.

@@ -22,7 +22,7 @@ internal sealed class Refusals(ProducerClient? client = null) : Scenario
     {
         await SharedCluster.StartAsync(run, nodes: 2);
         TopicDescription topic = await run.World.Nodes[0].Broker!.TopicAdmin.CreateAsync(
-            "topic", 2, Durability.Object, EngineOptions.Topic, CancellationToken.None);
+            "topic", 2, Durability.Object, run.Topic, CancellationToken.None);
         run.Model.Topics.Add(new TopicModel(topic));
         for (int i = 0; i < 6; i++)
         {

@@ -1,4 +1,5 @@
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Actors;
 using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.Kernel;
@@ -24,6 +25,9 @@ internal sealed class SimRun(SimWorld world, SimRandom random, IReadOnlySet<int>
     public SimRandom Random => random;
 
     public LogModel Model { get; } = new();
+
+    /// <summary>The settings of the topic, in those scenarios that <see cref="LateSchemas"/> varies.</summary>
+    public TopicConfig Topic { get; set; } = EngineOptions.Topic;
 
     /// <summary>Models of the consumer groups.</summary>
     public List<GroupModel> Groups { get; } = [];

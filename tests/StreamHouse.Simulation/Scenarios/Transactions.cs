@@ -32,7 +32,7 @@ internal sealed class Transactions(bool isLocal) : Scenario
             await SharedCluster.StartAsync(run, nodes: 2, others: run.Random.Between(0, 1));
         }
         TopicDescription topic = await run.World.Nodes[0].Broker!.TopicAdmin.CreateAsync(
-            "topic", Partitions, isLocal ? Durability.Local : Durability.Object, EngineOptions.Topic, CancellationToken.None);
+            "topic", Partitions, isLocal ? Durability.Local : Durability.Object, run.Topic, CancellationToken.None);
         run.Model.Topics.Add(new TopicModel(topic));
         TopicPartition[] partitions = [.. Enumerable.Range(0, Partitions).Select(p => new TopicPartition(topic.Id, p))];
 

@@ -1,5 +1,6 @@
 using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
+using StreamHouse.Contracts.Partitions;
 using StreamHouse.Simulation.Kernel;
 using StreamHouse.Simulation.Mutations;
 using StreamHouse.Simulation.World.Disk;
@@ -39,6 +40,9 @@ internal sealed class SimWorld : IAsyncDisposable
 
     /// <summary>The nodes that clients connect to: those without partitions, if there are any.</summary>
     public IReadOnlyList<SimNode> Servers => _nodes.Exists(n => !n.Leads) ? _nodes.FindAll(n => !n.Leads) : _nodes;
+
+    /// <summary>Makes the check of schemas for each process, or null.</summary>
+    public Func<SimProcess, IPayloadCheck>? Payloads { get; set; }
 
     /// <summary>Sets the clocks of each process before it starts.</summary>
     public Action<SimProcess> Clocks { get; set; } = static _ => { };

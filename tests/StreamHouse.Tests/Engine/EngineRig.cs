@@ -50,6 +50,9 @@ internal sealed class EngineRig : IAsyncDisposable
     /// <summary>The tracer for the next start.</summary>
     public ITracer? NextTracer { get; set; }
 
+    /// <summary>The check of schemas for the next start.</summary>
+    public IPayloadCheck? NextPayloads { get; set; }
+
     /// <summary>What exports the metadata after the next start. Without it there are no checkpoints.</summary>
     public ITableExports? NextExports { get; set; }
 
@@ -223,7 +226,7 @@ internal sealed class EngineRig : IAsyncDisposable
         Broker = await LocalBroker.StartAsync(
             new BrokerPorts((IMetadataStore)(object)Metadata, Objects, Log, _clock, new SystemRandom(), _metrics, _loggers)
             {
-                Exports = NextExports, Tracer = NextTracer, Links = NextLinks,
+                Exports = NextExports, Tracer = NextTracer, Links = NextLinks, Payloads = NextPayloads,
             },
             NextOptions, CancellationToken.None);
     }

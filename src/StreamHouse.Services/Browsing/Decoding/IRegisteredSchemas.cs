@@ -1,3 +1,4 @@
+using StreamHouse.Records;
 using StreamHouse.Schemas.Model;
 
 namespace StreamHouse.Services.Browsing.Decoding;

@@ -15,7 +15,7 @@ internal static class RecordFraming
         {
             foreach (RecordHeaderView header in record.Headers)
             {
-                named = header.Key.SequenceEqual(SchemaFraming.HeaderName(isKey)) ? header.Value.Span : named;
+                named = SchemaKey.IsHeader(header.Key, isKey) ? header.Value.Span : named;
             }
         }
         return new SchemaFraming(isKey ? record.Key.Span : record.Value.Span, named);

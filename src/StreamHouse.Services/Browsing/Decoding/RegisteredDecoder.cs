@@ -1,3 +1,4 @@
+using StreamHouse.Records;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Schemas.Model;
 

@@ -1,5 +1,6 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using StreamHouse.Records;
 using StreamHouse.Schemas.Model;
 
 namespace StreamHouse.Services.Browsing.Decoding;
@@ -7,7 +8,7 @@ namespace StreamHouse.Services.Browsing.Decoding;
 /// <summary>Runs decoders within limits, and reuses its buffers. Not thread-safe.</summary>
 internal sealed class ValueTranslator
 {
-    private const int FrameBytes = SchemaFraming.IdBytes;
+    private const int FrameBytes = SchemaKey.IdBytes;
     private const string TooLarge = "It is larger than 4 MiB.";
 
     private static readonly JsonWriterOptions Options = new()
