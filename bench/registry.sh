@@ -63,7 +63,7 @@ check_all() {
   local producer size
   DOTNET_TieredCompilation=0 DOTNET_ReadyToRun=0 start_server "$registry_folder/checks"
   check payload streamhouse.value.payload.validation replay 150
-  for producer in replay kcat; do
+  for producer in single kcat; do
     for size in 100 1000; do check "${producer}_$size" confluent.value.schema.validation "$producer" "$size"; done
   done
   stop_server
@@ -112,7 +112,7 @@ table_registry() {
   echo
   echo "| check (target for ids: a rate above 0.98) | records/s without | ratio of the rates | server's ns a record without | with | ratio |"
   echo "| --- | --- | --- | --- | --- | --- |"
-  for producer in kcat replay; do
+  for producer in kcat single; do
     for size in 100 1000; do row_check "ids, $size bytes, $producer" "${producer}_$size"; done
   done
   row_check "Avro payloads, 150 bytes, replay" payload

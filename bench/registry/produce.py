@@ -1,8 +1,9 @@
 """Sends the same framed orders to the topics NAME-off and NAME-on in alternating pairs. Only the second has a check.
 
-produce.py KAFKA HTTP SERVER_PID NAME kcat|replay RECORD_BYTES
+produce.py KAFKA HTTP SERVER_PID NAME kcat|replay|single RECORD_BYTES
 
 "replay" sends a finished request again and again. It takes almost no processor time, so the server limits the rate.
+"single" does the same, but changes the topic after each response. Its many short pairs show small differences.
 Prints for each topic: the median records/s, the server's median processor time for a record in ns, and MB of payload for a second of all its time.
 """
 import json
@@ -24,6 +25,7 @@ from kafka.record.default_records import DefaultRecordBatchBuilder
 BATCH_BYTES, FRAMING_BYTES, IN_FLIGHT, PATIENCE, INVALID_RECORD = 900_000, 5, 5, 120, 87
 # The server uploads after 32 MiB, or 37 batches. So both turns of a pair have equally many uploads.
 KCAT_BATCHES, KCAT_PAIRS, REPLAY_BATCHES, REPLAY_PAIRS = 74, 2, 37, 8
+SINGLE_PAIRS = 592
 DELIMITER = "~end~"
 
 
@@ -79,6 +81,9 @@ def main(kafka: str, http: str, server: int, name: str, producer: str, size: int
         replay(connection, responses, request(topics[1], [b"not framed"]), 1, INVALID_RECORD)
         if producer == "replay":
             measure(server, topics, lambda to: replay(connection, responses, requests[to], REPLAY_BATCHES), REPLAY_PAIRS, records * REPLAY_BATCHES)
+            return
+        if producer == "single":
+            measure(server, topics, lambda to: replay(connection, responses, requests[to], 1), SINGLE_PAIRS, records)
             return
     with tempfile.NamedTemporaryFile() as file:
         file.write(b"".join(record + DELIMITER.encode() for record in records) * KCAT_BATCHES)
