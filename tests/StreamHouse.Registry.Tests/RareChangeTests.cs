@@ -5,15 +5,17 @@ namespace StreamHouse.Registry.Tests;
 /// <summary>Shared guids, imports over deleted versions, and changes of several settings at once.</summary>
 public sealed class RareChangeTests
 {
-    [Fact]
-    public async Task Record_with_a_guid_is_checked_by_the_schema_of_its_own_subject()
+    [Theory]
+    [InlineData("TopicNameStrategy", "t-value")]
+    [InlineData("TopicRecordNameStrategy", "t-Name")]
+    public async Task Record_with_a_guid_is_checked_by_the_schema_of_its_own_subject(string strategy, string subject)
     {
         // The text is valid in both formats, and the guid does not depend on the format.
         const string Text = """{"type":"string","title":"Name"}""";
         await using Rig rig = await Rig.StartAsync();
-        await rig.CreateTopicAsync("t", "streamhouse.value.payload.validation=true");
+        await rig.CreateTopicAsync("t", "streamhouse.value.payload.validation=true", $"confluent.value.subject.name.strategy={strategy}");
         await rig.Rest.RegisterAsync("other", Text);
-        int id = await rig.Rest.RegisterAsync("t-value", Text, "JSON");
+        int id = await rig.Rest.RegisterAsync(subject, Text, "JSON");
         byte[] guid = (await rig.Client.Schemas.GetAsync(id)).Fingerprint.ToByteArray(bigEndian: true);
         (await rig.ProduceAsync("t", (null, Rig.Framed(id, [.. "\"Ann\""u8])))).ShouldBeNull();
 
@@ -24,16 +26,16 @@ public sealed class RareChangeTests
     }
 
     [Fact]
-    public async Task Import_over_a_soft_deleted_version_is_refused_or_shows_it_again()
+    public async Task Import_over_a_soft_deleted_version_shows_it_again()
     {
         await using Rig rig = await Rig.StartAsync();
         int id = await rig.Rest.RegisterAsync("s", "\"int\"");
         await rig.Rest.ExpectAsync(200, "DELETE /subjects/s");
         await rig.Rest.ExpectAsync(200, "PUT /mode/s", new { mode = "IMPORT" });
 
-        Answer imported = await rig.Rest.SendAsync("POST /subjects/s/versions", new { schema = "\"int\"", id, version = 1 });
+        await rig.Rest.ExpectAsync(200, "POST /subjects/s/versions", new { schema = "\"int\"", id, version = 1 });
 
-        await rig.Rest.ExpectAsync(imported.Code == 200 ? 200 : 40401, "GET /subjects/s/versions/1");
+        await rig.Rest.ExpectAsync(200, "GET /subjects/s/versions/1");
     }
 
     [Fact]

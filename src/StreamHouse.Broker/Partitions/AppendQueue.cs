@@ -17,6 +17,9 @@ internal sealed class AppendQueue(PartitionWriter partition, TailMemory memory, 
     /// <summary>The oldest append, or null.</summary>
     public LinkedListNode<Waiting>? First => _waiting.First;
 
+    /// <summary>Whether the oldest append waits for a schema.</summary>
+    public bool AwaitsSchema => First?.Value.Request.Recheck is { Task.IsCompleted: false };
+
     /// <summary>Adds an append and retains its buffer.</summary>
     /// <returns>The pending answer, or null if too many bytes wait already.</returns>
     public Task<AppendResult>? TryAdd(in AppendRequest request)
@@ -52,6 +55,22 @@ internal sealed class AppendQueue(PartitionWriter partition, TailMemory memory, 
             }
         }
         return null;
+    }
+
+    /// <summary>
+    /// Whether an append need not wait behind the queue, because checks hold back all of that, and none of it has the same producer.
+    /// </summary>
+    public bool LetsPass(in AppendRequest request)
+    {
+        long producer = new RecordBatchView(request.Batch.Span).ProducerId;
+        for (LinkedListNode<Waiting>? node = First; node is not null; node = node.Next)
+        {
+            if (new RecordBatchView(node.Value.Request.Batch.Span).ProducerId == producer)
+            {
+                return false;
+            }
+        }
+        return !IsEmpty && FindNext() is null;
     }
 
     /// <summary>Removes an append and completes its answer with <paramref name="answer"/>.</summary>

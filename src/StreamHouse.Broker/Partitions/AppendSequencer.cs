@@ -55,7 +55,7 @@ internal sealed partial class AppendSequencer(PartitionWriter partition, Partiti
         }
         if (request.Recheck?.Task.Result is { } unfit)
         {
-            answer = unfit.Error.IsRetriable() ? partition.RefuseForNow(request, unfit) : partition.Refuse(unfit with { LogStartOffset = log.Start });
+            answer = unfit.Error.IsRetriable() ? partition.RefuseForNow(request, unfit) : partition.RefuseRecords(request, unfit);
             return true;
         }
         if (!partition.IsPlain && AnswerAtGate(request, view, idempotent ? stamp : null) is { } stopped)

@@ -1,17 +1,29 @@
+using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Partitions;
 
 /// <content>Refuses appends that cannot be stored, and closes the partition.</content>
 internal sealed partial class PartitionWriter
 {
-    /// <summary>Refuses a batch for good.</summary>
-    public Task<AppendResult> Refuse(in AppendResult refusal)
+    private const string SchemaIsLate = "The metadata did not tell a batch's schema";
+
+    /// <summary>Refuses a batch for good, because of its records. It will not come back, so later batches must not wait for it.</summary>
+    public Task<AppendResult> RefuseRecords(in AppendRequest request, in AppendResult refusal)
     {
-        _services.Metrics.BatchRefused(refusal.Error);
-        return Task.FromResult(refusal);
+        if (ProducerStamp.TryRead(new RecordBatchView(request.Batch.Span), out ProducerStamp stamp))
+        {
+            _ = Refused.Find(stamp);
+        }
+
+        // Kafka adds the log start to errors of records and sequences, so that producers can tell whether their earlier records have been deleted.
+        lock (_lock)
+        {
+            return Refuse(refusal with { LogStartOffset = _log.Start });
+        }
     }
 
     /// <summary>Refuses a batch for a reason that may pass, and remembers it for the batches that follow.</summary>
@@ -25,11 +37,16 @@ internal sealed partial class PartitionWriter
     /// <summary>See <see cref="IPartitions.Withdraw"/>.</summary>
     public bool Withdraw(Task<AppendResult> append)
     {
-        AppendResult refusal = _services.Admission.RefuseWaiting("There was no space for the batch within the time that the request allows");
         lock (_lock)
         {
-            return _queue.TryRefuse(append, refusal);
+            string what = _queue.AwaitsSchema ? SchemaIsLate : "There was no space for the batch";
+            if (!_queue.TryRefuse(append, _services.Admission.RefuseWaiting($"{what} within the time that the request allows")))
+            {
+                return false;
+            }
         }
+        SequenceWaiting();
+        return true;
     }
 
     /// <summary>Refuses appends that have waited too long. <see cref="AppendTimeouts"/> calls it after <see cref="Watch"/>.</summary>
@@ -39,6 +56,7 @@ internal sealed partial class PartitionWriter
         {
             _watched = false;
             string what = _producers.LoadRequested ? "The state of the partition's producers could not be read"
+                : _queue.AwaitsSchema ? SchemaIsLate
                 : Config.Merge != MergeKind.None && Merges is null ? "The state of the partition's keys was not loaded"
                 : "There was no space for the batch";
             AppendResult refusal = _services.Admission.RefuseWaiting($"{what} within {_services.AppendTimeouts.WaitMax.TotalSeconds:0.#} s");

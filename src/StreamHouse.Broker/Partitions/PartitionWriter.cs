@@ -146,7 +146,8 @@ internal sealed partial class PartitionWriter : IReadablePartition
         if (_services.Intake.Prepare(request, Config, out AppendRequest prepared, _splits?.Moved, Topic) is { } refusal)
         {
             prepared.Trace?.EndWith(Task.FromResult(refusal));
-            return Refuse(refusal.Error is BrokerErrorCode.InvalidRecord or BrokerErrorCode.InvalidTimestamp ? WithLogStart(refusal) : refusal);
+            return refusal.Error is BrokerErrorCode.InvalidRecord or BrokerErrorCode.InvalidTimestamp
+                ? RefuseRecords(request, refusal) : Refuse(refusal);
         }
 
         // If a failover lost an acknowledged batch, the next leader would commit half a transaction.
@@ -169,13 +170,10 @@ internal sealed partial class PartitionWriter : IReadablePartition
         }
     }
 
-    // Kafka adds the log start to errors of records and sequences, so that producers can tell whether their earlier records have been deleted.
-    private AppendResult WithLogStart(in AppendResult refusal)
+    private Task<AppendResult> Refuse(in AppendResult refusal)
     {
-        lock (_lock)
-        {
-            return refusal with { LogStartOffset = _log.Start };
-        }
+        _services.Metrics.BatchRefused(refusal.Error);
+        return Task.FromResult(refusal);
     }
 
     private Task<AppendResult> AppendPrepared(in AppendRequest request)
@@ -196,6 +194,10 @@ internal sealed partial class PartitionWriter : IReadablePartition
                 return answer;
             }
             answer = _queue.TryAdd(request);
+            if (answer is null && _queue.LetsPass(request) && TrySequence(request, out Task<AppendResult> passed))
+            {
+                return passed;
+            }
         }
         if (answer is null)
         {

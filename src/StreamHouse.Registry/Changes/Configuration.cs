@@ -19,8 +19,10 @@ internal static class Configuration
         {
             return before;
         }
-        if (after.Mode == before.Mode || (subject != SubjectNames.Global && catalog.ModeOf(SubjectNames.Global) == RegistryMode.ReadOnlyOverride
-            && after with { Mode = before.Mode } != before))
+        RegistryMode inherited = subject == SubjectNames.Global ? RegistryMode.ReadWrite : catalog.ModeOf(SubjectNames.Global);
+        bool endsReadOnly = inherited == RegistryMode.ReadOnlyOverride
+            || (after.Mode ?? inherited) is RegistryMode.ReadOnly or RegistryMode.ReadOnlyOverride;
+        if (endsReadOnly && after with { Mode = before.Mode } != before)
         {
             catalog.RequireWritable(subject);
         }

@@ -37,6 +37,11 @@ internal sealed class Registration(Catalog catalog, string subject, long nowMs)
                 RegistryError.NotPermitted,
                 isImport ? $"Subject '{subject}' is in the mode IMPORT. Name an id." : $"Subject '{subject}' takes an id only in the mode IMPORT.");
         }
+        if (isImport && CheckImport(place, draft.IsSame) is { IsDeleted: true } hidden)
+        {
+            RequireReferences(draft, withDeleted: false);
+            return Add(changes, catalog.SchemaOf(hidden), hidden.Number, isDeleted: false);
+        }
         if (isImport)
         {
             return Import(changes, draft, place);

@@ -64,20 +64,21 @@ internal struct PartCheck(Catalog catalog, SchemaParser parser, string topic, Sc
 
     private PartProblem? Choose(SchemaKey key)
     {
-        (_key, _schema, _parsed, _accepted) = (key, key.Id != 0 ? catalog.Find(key.Id) : catalog.FindAll(key).FirstOrDefault(), null, null);
+        (_key, _schema, _parsed, _accepted) = (key, null, null, null);
         Switches++;
         string? subject = demand.Strategy == SubjectStrategy.TopicName ? _topicSubject ??= string.Concat(topic, "-", Part) : null;
-        if (_schema is null)
-        {
-            return new PartProblem($"has a {Part} with the schema {key}, which is not registered.", key);
-        }
-        if (subject is not null && !IsIn(subject))
-        {
-            return NotIn(subject);
-        }
         try
         {
-            _parsed = demand.NeedsParsing ? (_used ??= new(parser)).Of(catalog, _schema) : null;
+            _schema = key.Id != 0 ? catalog.Find(key.Id) : FindByGuid(subject);
+            if (_schema is null)
+            {
+                return new PartProblem($"has a {Part} with the schema {key}, which is not registered.", key);
+            }
+            if (subject is not null && !IsIn(subject))
+            {
+                return NotIn(subject);
+            }
+            _parsed = demand.NeedsParsing ? Parse(_schema) : null;
             return null;
         }
         catch (RegistryException e)
@@ -86,18 +87,31 @@ internal struct PartCheck(Catalog catalog, SchemaParser parser, string topic, Sc
         }
     }
 
-    private readonly PartProblem? CheckName(PayloadType type)
+    // A guid does not depend on the format, so one text can be two schemas. The subject decides between them.
+    private StoredSchema? FindByGuid(string? subject)
     {
-        if (type.Name is not { } name)
+        StoredSchema? first = null;
+        foreach (StoredSchema schema in catalog.FindAll(_key))
         {
-            return new PartProblem(
-                $"has a {Part} whose schema {_schema!.Id} has no record name. The subject name strategy of topic '{topic}' needs one.");
+            if ((subject ?? SubjectOf(Parse(schema).Find(""))) is { } wanted && catalog.IsRegistered(schema.Id, wanted))
+            {
+                return schema;
+            }
+            first ??= schema;
         }
-        string subject = demand.Strategy == SubjectStrategy.RecordName ? name : $"{topic}-{name}";
-        return IsIn(subject) ? null : NotIn(subject);
+        return first;
     }
 
-    // An import can give one guid several ids.
+    private ParsedSchema Parse(StoredSchema schema) => (_used ??= new(parser)).Of(catalog, schema);
+
+    private readonly string? SubjectOf(PayloadType? type) =>
+        type?.Name is not { } name ? null : demand.Strategy == SubjectStrategy.RecordName ? name : $"{topic}-{name}";
+
+    private readonly PartProblem? CheckName(PayloadType type) => SubjectOf(type) is not { } subject
+        ? new PartProblem($"has a {Part} whose schema {_schema!.Id} has no record name. The subject name strategy of topic '{topic}' needs one.")
+        : IsIn(subject) ? null : NotIn(subject);
+
+    // An import can give one schema several ids.
     private readonly bool IsIn(string subject)
     {
         if (_key.Id != 0)
@@ -106,7 +120,7 @@ internal struct PartCheck(Catalog catalog, SchemaParser parser, string topic, Sc
         }
         foreach (StoredSchema schema in catalog.FindAll(_key))
         {
-            if (catalog.IsRegistered(schema.Id, subject))
+            if (schema.Format == _schema!.Format && catalog.IsRegistered(schema.Id, subject))
             {
                 return true;
             }
