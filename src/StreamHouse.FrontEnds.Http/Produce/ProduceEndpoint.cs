@@ -52,7 +52,10 @@ internal sealed class ProduceEndpoint(
             TopicDescription topic = broker.RequireTopic(topicName);
             using var batches = new OutgoingBatches(topic);
             Task<AppendResult>[] answers = await AppendAsync(context, topic, parameters, batches);
-            if (parameters.Acks == Acks.None)
+
+            // acks=0 spares the wait, but a refusal that is known already must not look like a success.
+            if (parameters.Acks == Acks.None
+                && !Array.Exists(answers, static a => a is { IsCompletedSuccessfully: true, Result.Error: not BrokerErrorCode.None }))
             {
                 code = BrokerErrorCode.None;
                 return Results.Json(
@@ -123,7 +126,8 @@ internal sealed class ProduceEndpoint(
         }
         if (parameters.Key is not null || parameters.Partition is not null || parameters.Timestamp is not null)
         {
-            throw Arguments.Invalid("In the query, 'key', 'partition' and 'timestamp' need application/octet-stream. For JSON, set them in the records.");
+            throw Arguments.Invalid(
+                "In the query, 'key', 'partition' and 'timestamp' need application/octet-stream. For JSON, set them in the records.");
         }
         return type?.ToLowerInvariant() switch
         {

@@ -32,7 +32,8 @@ public sealed class FleetTopicTests : IAsyncLifetime
         {
             await _asked.Cluster.ReadAsync(isFresh: true);
             _here = [.. _asked.Partitions.Describe(topic.Id).Where(p => p.Online).Select(p => p.Partition.Partition)];
-            _elsewhere = [.. Enumerable.Range(0, Partitions).Where(p => _asked.Cluster.View!.LeaderOf(new TopicPartition(topic.Id, p)).Node?.AgentId == "a")];
+            _elsewhere = [.. Enumerable.Range(0, Partitions)
+                .Where(p => _asked.Cluster.View!.LeaderOf(new TopicPartition(topic.Id, p)).Node?.AgentId == "a")];
             return _here.Length == Partitions / 2 && _elsewhere.Length == Partitions / 2;
         });
         _server = await HttpTestServer.StartAsync(_asked);
@@ -53,7 +54,8 @@ public sealed class FleetTopicTests : IAsyncLifetime
         JsonArray offsets = answer.Json["offsets"]!.AsArray();
         offsets.Select(o => (int)o!["partition"]!).ShouldBe(Enumerable.Range(0, Partitions));
         _here.ShouldAllBe(p => (long?)offsets[p]!["offset"] == 0 && offsets[p]!["leader"] == null);
-        _elsewhere.ShouldAllBe(p => offsets[p]!["offset"] == null && (string?)offsets[p]!["code"] == "NotLeader" && (string?)offsets[p]!["leader"] == "a:8080");
+        _elsewhere.ShouldAllBe(
+            p => offsets[p]!["offset"] == null && (string?)offsets[p]!["code"] == "NotLeader" && (string?)offsets[p]!["leader"] == "a:8080");
         (await _server.GetAsync($"/v1/topics/t/offsets?partition={_elsewhere[0]}"))
             .ShouldBeProblem(HttpStatusCode.MisdirectedRequest, BrokerErrorCode.NotLeader, "");
     }
@@ -91,6 +93,16 @@ public sealed class FleetTopicTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Records_with_acks_0_for_a_partition_elsewhere_are_refused_with_their_leader()
+    {
+        Answer refusal = await _server.PostAsync(
+            "/v1/topics/t/records?acks=0", $$"""{"records":[{"value":"v","partition":{{_elsewhere[0]}}}]}""");
+
+        refusal.ShouldBeProblem(HttpStatusCode.MisdirectedRequest, BrokerErrorCode.NotLeader, "");
+        ((string?)refusal.Json["records"]![0]!["leader"]).ShouldBe("a:8080");
+    }
+
+    [Fact]
     public async Task Event_stream_of_partitions_elsewhere_is_refused_with_their_leader()
     {
         Answer refusal = await _server.GetAsync($"/v1/topics/t/events?partitions={string.Join(',', _elsewhere)}");
@@ -102,7 +114,8 @@ public sealed class FleetTopicTests : IAsyncLifetime
     private static void ShouldName(ServerEvent? told, int[] partitions)
     {
         told.ShouldNotBeNull().Kind.ShouldBe("elsewhere", told.Data);
-        told.Json["partitions"]!.AsArray().Select(p => ((int)p!["partition"]!, (string?)p["leader"])).ShouldBe(partitions.Select(p => (p, (string?)"a:8080")));
+        told.Json["partitions"]!.AsArray().Select(p => ((int)p!["partition"]!, (string?)p["leader"]))
+            .ShouldBe(partitions.Select(p => (p, (string?)"a:8080")));
     }
 
     private async Task ProduceAsync(string value)
