@@ -54,6 +54,8 @@ public sealed class RouteTests
         await rig.Rest.ExpectAsync(42208, "POST /subjects/a%0Ab/versions", new { schema = One });
         await rig.Rest.ExpectAsync(42208, $"POST /subjects/{new string('x', 501)}/versions", new { schema = One });
         await rig.Rest.ExpectAsync(42208, "POST /subjects/__GLOBAL/versions", new { schema = One });
+        await rig.Rest.ExpectAsync(42208, "POST /subjects/:*:a/versions", new { schema = One });
+        await rig.Rest.ExpectAsync(42208, "PUT /config/:.test:", new { compatibility = "NONE" });
         await rig.Rest.ExpectAsync(42209, Register, new { schema = new string(' ', 1 << 20) + One });
         await rig.Rest.ExpectAsync(42209, Register, $$"""{"references":[{{string.Join(',', Enumerable.Repeat("{}", 200_000))}}]}""");
         await rig.Rest.ExpectAsync(42201, Register, new { schema = new string('[', 100_000) });

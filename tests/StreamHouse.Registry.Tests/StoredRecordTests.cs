@@ -35,6 +35,20 @@ public sealed class StoredRecordTests
     }
 
     [Fact]
+    public async Task Narrower_number_gets_a_warning_also_at_the_level_NONE_and_its_trial_names_the_record()
+    {
+        await using Rig rig = await Rig.StartAsync();
+        await rig.CreateTopicAsync("t");
+        await rig.Client.Schemas.ConfigureAsync("t-value", new() { Compatibility = "NONE" });
+        int id = await rig.Rest.RegisterAsync("t-value", """syntax = "proto3"; message A { uint64 u = 1; }""", "PROTOBUF");
+        await rig.ProduceAsync("t", (null, Rig.Framed(id, 0, 0x08, 1)), (null, Rig.Framed(id, 0, 0x08, 0x80, 0x80, 0x80, 0x80, 0x10)));
+        SchemaDefinition narrow = new(SchemaType.Protobuf, """syntax = "proto3"; message A { uint32 u = 1; }""");
+
+        (await rig.Client.Schemas.CheckAsync("t-value", narrow)).Warnings.ShouldHaveSingleItem().Rule.ShouldBe("FIELD_TYPE_NARROWED");
+        (await rig.Client.Schemas.TryAsync("t", narrow)).Examples.Select(record => (record.Position.Offset, record.Field)).ShouldBe([(1, "$.u")]);
+    }
+
+    [Fact]
     public async Task Uploaded_schema_keeps_decoding_the_ids_of_another_registry()
     {
         await using Rig rig = await Rig.StartAsync();

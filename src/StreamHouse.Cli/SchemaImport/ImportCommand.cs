@@ -45,6 +45,10 @@ internal sealed class ImportCommand(GlobalOptions globals, Terminal terminal)
             // The subject may have only a level. But a proxy that decodes a slash in its name also causes this.
             terminal.Error.WriteLine($"streamctl: warning: the source lists the subject {subject}, but no version of it. None is copied.");
         }
+        foreach (string route in content.Normalizing)
+        {
+            terminal.Error.WriteLine($"streamctl: warning: the setting normalize is not copied. To set it, PUT {{\"normalize\":true}} to {route}.");
+        }
         ImportPlan plan = await ImportPlan.MakeAsync(content, client.Schemas, ct);
         if (prefix.Length > 0 && plan.Levels.Find(change => change.Subject is null) is { } global)
         {

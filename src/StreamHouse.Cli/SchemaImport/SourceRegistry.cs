@@ -11,7 +11,11 @@ namespace StreamHouse.Cli.SchemaImport;
 /// <param name="GlobalLevel">The registry's level, or null if it does not tell.</param>
 /// <param name="EmptySubjects">The chosen subjects of which the registry returns no version.</param>
 internal sealed record SourceContent(
-    IReadOnlyList<SchemaVersionInfo> Versions, IReadOnlyDictionary<string, string> Levels, string? GlobalLevel, IReadOnlyList<string> EmptySubjects);
+    IReadOnlyList<SchemaVersionInfo> Versions, IReadOnlyDictionary<string, string> Levels, string? GlobalLevel, IReadOnlyList<string> EmptySubjects)
+{
+    /// <summary>The routes of the settings in which <c>normalize</c> is on.</summary>
+    public IReadOnlyList<string> Normalizing { get; init; } = [];
+}
 
 /// <summary>Reads another registry subject by subject, because Karapace and Redpanda may lack the route <c>/schemas</c>.</summary>
 internal sealed class SourceRegistry(RestConnection source)
@@ -21,6 +25,7 @@ internal sealed class SourceRegistry(RestConnection source)
 
     private readonly ConcurrentDictionary<(string Subject, int Version), SchemaVersionInfo> _versions = new();
     private readonly ConcurrentDictionary<string, string> _levels = new();
+    private readonly ConcurrentQueue<string> _normalizing = new();
     private long _chars;
 
     /// <summary>Reads the subjects whose names begin with a text. Call it once.</summary>
@@ -33,7 +38,10 @@ internal sealed class SourceRegistry(RestConnection source)
             chosen, new ParallelOptions { MaxDegreeOfParallelism = RequestsAtOnce, CancellationToken = ct }, ReadSubjectAsync);
         await ReadReferencesAsync(ct);
         string[] empty = [.. chosen.Except(_versions.Keys.Select(key => key.Subject))];
-        return new SourceContent([.. _versions.Values], _levels, await source.GetAsync("/config", LevelOf, ct), empty);
+        return new SourceContent([.. _versions.Values], _levels, await ReadLevelAsync("/config", ct), empty)
+        {
+            Normalizing = [.. _normalizing.Order(StringComparer.Ordinal)],
+        };
     }
 
     private static string TextOf(JsonElement json) => json.GetString() ?? throw new FormatException("A text is null.");
@@ -73,11 +81,23 @@ internal sealed class SourceRegistry(RestConnection source)
                 ExitCode.Failure, $"{source.Address} lists version {number} of {subject}, but does not return it.",
                 "If it was deleted meanwhile, run the import again.");
         }
-        if (await source.GetAsync($"/config/{Uri.EscapeDataString(subject)}", LevelOf, ct) is { } level)
+        if (await ReadLevelAsync($"/config/{Uri.EscapeDataString(subject)}", ct) is { } level)
         {
             _levels[subject] = level;
         }
     }
+
+    private Task<string?> ReadLevelAsync(string route, CancellationToken ct) => source.GetAsync(
+        route,
+        json =>
+        {
+            if (Optional(json, "normalize")?.ValueKind == JsonValueKind.True)
+            {
+                _normalizing.Enqueue(route);
+            }
+            return LevelOf(json);
+        },
+        ct);
 
     // A prefix can leave out the subjects that the chosen ones need.
     private async Task ReadReferencesAsync(CancellationToken ct)

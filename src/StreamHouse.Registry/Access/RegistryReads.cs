@@ -121,13 +121,13 @@ internal sealed class RegistryReads(CatalogKeeper keeper, SchemaParser parser, C
         IEnumerable<SubjectVersion> versions = number is null
             ? Comparison.VersionsFor(catalog, subject, applied) : [catalog.RequireVersion(subject, number.Value, withDeleted: false)];
         SchemaDraft draft = await ParseAsync(catalog, source, normalize: false);
-        return await parser.InTurnAsync(() => comparison.Compare(catalog, draft.Parsed, versions, applied), ct);
+        return await parser.InTurnAsync(() => comparison.Explain(catalog, draft.Parsed, versions, applied), ct);
     }
 
     /// <summary>Compares two versions in both directions.</summary>
     public Task<(Verdict Verdict, IEnumerable<(char Sign, string Text)> Lines)> DiffAsync(Catalog catalog, SubjectVersion from, SubjectVersion to) =>
         parser.InTurnAsync(
-            () => (comparison.Compare(catalog, parser.Of(catalog, catalog.SchemaOf(to)), [from], Both),
+            () => (comparison.Explain(catalog, parser.Of(catalog, catalog.SchemaOf(to)), [from], Both),
                 LineDiff.Of(catalog.SchemaOf(from), catalog.SchemaOf(to))),
             ct);
 }

@@ -74,6 +74,7 @@ internal sealed class TrialTally(Catalog catalog, SchemaParser parser, ParsedSch
 
     private PayloadFault? Read(in SchemaFraming framing, StoredSchema writer) =>
         writer.Format != reader.Format ? Whole($"It is {writer.Format.Name()}, and the new schema is {reader.Format.Name()}.")
-        : framing.Open(_used.Of(catalog, writer), out ReadOnlySpan<byte> payload) is { } type ? type.CheckRead(payload, reader)
+        : framing.Open(_used.Of(catalog, writer), out ReadOnlySpan<byte> payload) is { } type
+            ? type.CheckRead(payload, reader) ?? type.FindChangedValue(payload, reader)
         : Whole("It names a message that its own schema lacks.");
 }

@@ -9,7 +9,7 @@ internal static class SubjectNames
     public const string Global = "";
 
     private const int CharsMax = Acl.SubjectLengthMax;
-    private const string DefaultContext = ":.:";
+    private const string DefaultContext = ":.:", AllContexts = ":*:";
 
     /// <summary>Returns a client's name as it is stored.</summary>
     /// <exception cref="RegistryException">The name is invalid.</exception>
@@ -17,15 +17,18 @@ internal static class SubjectNames
     {
         string plain = WithoutDefaultContext(name);
         return plain.Length is 0 or > CharsMax || plain.Any(char.IsControl) || plain is "__GLOBAL" or "__EMPTY" or "." or ".." or "*"
+            || plain.StartsWith(AllContexts, StringComparison.Ordinal) || plain == $":{ContextOf(plain)}:"
             ? throw new RegistryException(
                 RegistryError.InvalidSubject,
                 "The subject is invalid. "
-                + $"It needs 1 to {CharsMax} characters, and no control character. __GLOBAL, __EMPTY, ., .. and * are reserved.")
+                + $"It needs 1 to {CharsMax} characters, and no control character. A context alone is no subject. "
+                + "__GLOBAL, __EMPTY, ., .., * and the prefix :*: are reserved.")
             : plain;
     }
 
     /// <summary>Returns a prefix of names as they are stored. Confluent's <c>:*:</c> selects all contexts.</summary>
-    public static string PrefixOf(string prefix) => prefix.StartsWith(":*:", StringComparison.Ordinal) ? prefix[3..] : WithoutDefaultContext(prefix);
+    public static string PrefixOf(string prefix) =>
+        prefix.StartsWith(AllContexts, StringComparison.Ordinal) ? prefix[AllContexts.Length..] : WithoutDefaultContext(prefix);
 
     /// <summary>Returns the context in a name such as <c>:.test:orders</c>, or a dot.</summary>
     public static string ContextOf(string name) =>

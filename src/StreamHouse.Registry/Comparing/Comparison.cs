@@ -33,7 +33,7 @@ internal sealed class Comparison(SchemaParser parser, TimeProvider clock)
     public Verdict Compare(Catalog catalog, ParsedSchema schema, IEnumerable<SubjectVersion> versions, CompatibilityLevel level)
     {
         long began = clock.GetTimestamp();
-        List<VersionFault> faults = [], warnings = [];
+        List<VersionFault> faults = [];
         int compared = 0;
         foreach (SubjectVersion version in versions.TakeWhile(_ => faults.Count == 0 && level != CompatibilityLevel.None))
         {
@@ -56,9 +56,19 @@ internal sealed class Comparison(SchemaParser parser, TimeProvider clock)
             ParsedSchema earlier = parser.Of(catalog, stored);
             Add(faults, level.HasFlag(CompatibilityLevel.Backward) ? schema.FindFaults(earlier) : [], version, isForward: false);
             Add(faults, level.HasFlag(CompatibilityLevel.Forward) ? earlier.FindFaults(schema) : [], version, isForward: true);
-            Add(warnings, compared == 1 ? schema.FindWarnings(earlier) : [], version, isForward: false);
         }
-        return new Verdict(level, faults, warnings, compared);
+        return new Verdict(level, faults, Warnings: [], compared);
+    }
+
+    /// <summary>Like <see cref="Compare"/>, with the warnings about the first version. The level NONE has them too.</summary>
+    public Verdict Explain(Catalog catalog, ParsedSchema schema, IEnumerable<SubjectVersion> versions, CompatibilityLevel level)
+    {
+        Verdict verdict = Compare(catalog, schema, versions, level);
+        foreach (SubjectVersion version in versions.Take(1).Where(first => catalog.SchemaOf(first).Format == schema.Format))
+        {
+            Add(verdict.Warnings, schema.FindWarnings(parser.Of(catalog, catalog.SchemaOf(version))), version, isForward: false);
+        }
+        return verdict;
     }
 
     // Names in schemas can be long.

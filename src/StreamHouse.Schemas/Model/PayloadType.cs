@@ -8,7 +8,9 @@ namespace StreamHouse.Schemas.Model;
 /// </summary>
 internal abstract class PayloadType
 {
-    /// <summary>The name that the record name strategies use: the full name of a record or message, or a JSON schema's title. Null without one.</summary>
+    /// <summary>
+    /// The name that the record name strategies use: the full name of a record or message, or a JSON schema's title. Null without one.
+    /// </summary>
     public abstract string? Name { get; }
 
     /// <summary>The bytes that select this type after a schema's id. Only Protobuf has any.</summary>
@@ -21,6 +23,11 @@ internal abstract class PayloadType
     /// <param name="payload">A payload of this type.</param>
     /// <param name="reader">A schema of the same format.</param>
     public abstract PayloadFault? CheckRead(ReadOnlySpan<byte> payload, ParsedSchema reader);
+
+    /// <summary>Returns a value that <paramref name="reader"/> silently reads as another one, or null.</summary>
+    /// <param name="payload">A payload that has passed <see cref="CheckRead"/>.</param>
+    /// <param name="reader">A schema of the same format.</param>
+    public virtual PayloadFault? FindChangedValue(ReadOnlySpan<byte> payload, ParsedSchema reader) => null;
 
     /// <summary>Writes a payload as JSON, by the rules of <see cref="IValueDecoder.Decode"/>.</summary>
     public abstract void Decode(ArraySegment<byte> payload, Utf8JsonWriter json);

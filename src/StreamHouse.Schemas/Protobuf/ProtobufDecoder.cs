@@ -80,6 +80,11 @@ internal sealed class ProtobufDecoder(ProtoFile file, ProtoMessage? named) : IVa
 
     private static string KeyOf(ProtoField field, Part? key)
     {
+        if (field.Type == ProtoType.Bool)
+        {
+            ReadOnlySpan<byte> bytes = key is null ? [] : key.Bytes;
+            return WireReader.TryVarint(ref bytes, out ulong bits) && bits != 0 ? "true" : "false";
+        }
         if (key is null || field.Type == ProtoType.String)
         {
             return key is not null ? JsonValues.TextOf(key.Bytes) : field.Type == ProtoType.String ? "" : "0";

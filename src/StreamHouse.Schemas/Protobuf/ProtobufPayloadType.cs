@@ -19,6 +19,10 @@ internal sealed class ProtobufPayloadType(ProtoMessage message, byte[] indexes) 
             ? PayloadChecker.Check(read, payload, allowsUnknown: true)
             : new PayloadFault("$", $"The reader lacks the message '{Name}'.");
 
+    public override PayloadFault? FindChangedValue(ReadOnlySpan<byte> payload, ParsedSchema reader) =>
+        (reader as ProtobufSchema)?.FindMessage(Name) is { } read && ChangedNumbers.Find(message, read, payload, depth: 1) is { } fault
+            ? fault with { Field = "$" + fault.Field } : null;
+
     public override void Decode(ArraySegment<byte> payload, Utf8JsonWriter json) => ProtobufDecoder.Write(message, payload, json);
 
     public override byte[] Encode(ReadOnlyMemory<byte> json) => PayloadEncoder.Encode(message, json);

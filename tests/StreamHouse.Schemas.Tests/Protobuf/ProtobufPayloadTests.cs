@@ -58,7 +58,7 @@ public sealed class ProtobufPayloadTests
 
     [Theory]
     [InlineData("""{"small":-1,"full_name":"a","items":[{},{"steps":[-9223372036854775808,0]}],"codes":[4294967295],"raw":"AP8="}""")]
-    [InlineData("""{"state":"PAID","rates":{"0":0,"1":"NaN"},"large":18446744073709551615,"rate":0.1,"cash":false}""")]
+    [InlineData("""{"state":"PAID","rates":{"false":0,"true":"NaN"},"large":18446744073709551615,"rate":0.1,"cash":false}""")]
     [InlineData("""{"state":"-7","card":-2,"at":{"seconds":5},"count":{"value":1},"extra":{"fields":{"k":{"null_value":"NULL_VALUE"}}}}""")]
     public void Decoded_JSON_encodes_again(string json)
     {
@@ -85,7 +85,7 @@ public sealed class ProtobufPayloadTests
     [InlineData("""{"fullName":"a","small":"1e2","state":1,"raw":"-_8","items":null}""",
         """{"small":100,"full_name":"a","raw":"+/8=","state":"PAID"}""")]
     [InlineData("""{"at":"1970-01-01T01:00:01.5+01:00","took":"-2s"}""", """{"at":{"seconds":1,"nanos":500000000},"took":{"seconds":-2}}""")]
-    [InlineData("""{"count":"7","large":"9","rates":{"true":"-Infinity"}}""", """{"rates":{"1":"-Infinity"},"large":9,"count":{"value":7}}""")]
+    [InlineData("""{"count":"7","large":"9","rates":{"true":"-Infinity"}}""", """{"rates":{"true":"-Infinity"},"large":9,"count":{"value":7}}""")]
     [InlineData("""{"extra":{"fields":1}}""", """{"extra":{"fields":{"fields":{"number_value":1}}}}""")]
     public void Mapping_of_proto3_is_accepted(string json, string decoded) => All.ToJson(All.FromJson(json)).ShouldBe(decoded);
 
@@ -207,6 +207,35 @@ public sealed class ProtobufPayloadTests
     [InlineData("message Other {}", "$")]
     public void Reader_uses_its_message_of_the_same_name(string reader, string? field) =>
         (All.CheckRead(All.FromJson("""{"small":1,"full_name":"a"}"""), Parse(reader))?.Field).ShouldBe(field);
+
+    [Theory]
+    [InlineData("optional uint64 n = 1;", "5000000000", "optional uint32 n = 1;", "$.in.n")]
+    [InlineData("optional uint64 n = 1;", "4000000000", "optional uint32 n = 1;", null)]
+    [InlineData("optional int32 n = 1;", "-1", "optional uint64 n = 1;", "$.in.n")]
+    [InlineData("optional int32 n = 1;", "-1", "optional int64 n = 1;", null)]
+    [InlineData("optional sint64 n = 1;", "-2147483648", "optional sint32 n = 1;", null)]
+    [InlineData("optional sint64 n = 1;", "-2147483649", "optional sint32 n = 1;", "$.in.n")]
+    [InlineData("optional fixed32 n = 1;", "3000000000", "optional sfixed32 n = 1;", "$.in.n")]
+    [InlineData("optional float n = 1;", "1", "optional fixed32 n = 1;", "$.in.n")]
+    [InlineData("repeated int32 n = 1 [packed = true];", "[0,1]", "repeated bool n = 1;", null)]
+    [InlineData("repeated int32 n = 1 [packed = true];", "[0,1,2]", "repeated bool n = 1;", "$.in.n")]
+    [InlineData("map<string, int64> n = 1;", """{"a":5000000000}""", "map<string, int32> n = 1;", "$.in.n.value")]
+    public void Number_that_the_reader_gets_as_another_is_found(string written, string value, string read, string? field)
+    {
+        const string Outer = "message M { optional In in = 1; } message In";
+        PayloadType type = Parse($"{Outer} {{ {written} }}").Find("")!;
+
+        (type.FindChangedValue(type.FromJson($"{{\"in\":{{\"n\":{value}}}}}"), Parse($"{Outer} {{ {read} }}"))?.Field).ShouldBe(field);
+    }
+
+    [Fact]
+    public void Boolean_keys_of_a_map_are_words()
+    {
+        PayloadType type = Parse("message M { map<bool, int32> m = 1; }").Find("")!;
+
+        // The second entry has no key.
+        type.ToJson([0x0a, 4, 0x08, 1, 0x10, 7, 0x0a, 2, 0x10, 8]).ShouldBe("""{"m":{"true":7,"false":8}}""");
+    }
 
     [Fact]
     public void Uploaded_file_of_a_topic_keeps_its_lenient_parser_and_its_output()

@@ -66,6 +66,19 @@ public sealed class SchemaImportTests : SchemaCommandRig
     }
 
     [Fact]
+    public async Task Each_setting_that_normalizes_gets_a_warning()
+    {
+        Serve(("plain", 10, "\"int\"", null), ("sorted", 11, "\"long\"", null));
+        _routes["/config"] = _routes["/config/sorted"] = new { compatibilityLevel = "BACKWARD", normalize = true };
+        await using WebApplication source = await MockHttp.StartAsync(RespondAsync);
+
+        CommandRun run = await RunAsync($"schema import --from {source.Urls.Single()}");
+
+        run.Error.Split('\n').Where(line => line.Contains("normalize is not copied")).Select(line => line.Split(' ')[^1])
+            .ShouldBe(["/config.", "/config/sorted."]);
+    }
+
+    [Fact]
     public async Task A_listed_subject_whose_versions_are_not_found_gets_a_warning()
     {
         Serve(("fine", 10, "\"int\"", null), ("lost", 11, "\"long\"", null));
