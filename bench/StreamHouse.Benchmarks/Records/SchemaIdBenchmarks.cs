@@ -3,7 +3,7 @@ using StreamHouse.Records;
 
 namespace StreamHouse.Benchmarks.Records;
 
-/// <summary>What the comparison of schema ids adds to the check of a record. A whole server's noise hides it.</summary>
+/// <summary>What the comparison of schema ids adds to the check of a record.</summary>
 public class SchemaIdBenchmarks
 {
     private const int Count = 1000;
