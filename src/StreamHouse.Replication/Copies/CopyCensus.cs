@@ -1,3 +1,4 @@
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Replication.Rosters;
 
 namespace StreamHouse.Replication.Copies;
@@ -15,6 +16,13 @@ internal sealed class CopyCensus(IReadOnlyDictionary<int, NodeStatus> nodes)
 
     /// <summary>The objects for which repair can do something now.</summary>
     public long Work { get; private set; }
+
+    /// <summary>Whether the census has counted exactly these nodes, in their present states.</summary>
+    public bool Knows(IReadOnlyDictionary<int, NodeStatus> present) => present.Count == nodes.Count && present.Values.All(n => Of(n.Entry) is not null);
+
+    /// <summary>Like <see cref="Missing"/>, with the copies of the nodes that have left since, or begun to leave.</summary>
+    public long MissingIn(Roster roster) =>
+        Missing + nodes.Values.Where(n => n.Stays && roster.Find(n.Id)?.State != NodeState.Member).Sum(n => _counts[n.Id].Copies);
 
     /// <summary>Returns null for a node that has joined or changed its state since.</summary>
     public NodeCounts? Of(RosterEntry node) => nodes.GetValueOrDefault(node.Id)?.Entry.State == node.State ? _counts[node.Id] : null;

@@ -31,6 +31,7 @@ internal sealed class CopyRepair(
     private readonly AsyncSignal _wake = new(tasks.Clock);
     private readonly AsyncGate _counting = new(1);
     private (long At, TimeSpan Took) _counted;
+    private long _nodesChangedAt;
 
     /// <summary>The last census. Null before the first.</summary>
     public CopyCensus? Census { get; private set; }
@@ -58,6 +59,7 @@ internal sealed class CopyRepair(
             }
             long began = tasks.Clock.GetTimestamp();
             IReadOnlyDictionary<int, NodeStatus> nodes = listNodes();
+            _nodesChangedAt = Census?.Knows(nodes) == true ? _nodesChangedAt : began;
             CopyCensus census = new(nodes);
             for (string after = ""; await ReadPageAsync(after, ct) is [.., CopyRow[] last] page; after = last[0].Key)
             {
@@ -78,7 +80,9 @@ internal sealed class CopyRepair(
         await CountAsync(TimeSpan.Zero, ct);
         if (Census!.Work == 0)
         {
-            return listNodes().Values.All(n => n.Entry.State == Contracts.Cluster.NodeState.Member) ? IdleInterval : BusyInterval;
+            // A census that was too recent for its cost may be outdated.
+            IReadOnlyDictionary<int, NodeStatus> nodes = listNodes();
+            return Census.Knows(nodes) && nodes.Values.All(n => n.Entry.State == Contracts.Cluster.NodeState.Member) ? IdleInterval : BusyInterval;
         }
         HashSet<int> failed = [];
         bool hasProgressed = false;
@@ -139,7 +143,10 @@ internal sealed class CopyRepair(
     private CopyPlan PlanOf(CopyRow[] copies, IReadOnlyDictionary<int, NodeStatus> nodes)
     {
         long age = tasks.Clock.GetUtcNow().ToUnixTimeMilliseconds() - copies[0].StoredAt;
-        bool isYoung = copies[0].Put != 0 && age >= 0 && age < SettleTime.TotalMilliseconds && copies.Length < Wanted;
+
+        // A PUT from before a change of the nodes may have lost a copy with that change.
+        bool isYoung = copies[0].Put != 0 && age >= 0 && age < SettleTime.TotalMilliseconds && copies.Length < Wanted
+            && age < tasks.Clock.GetElapsedTime(_nodesChangedAt).TotalMilliseconds;
         return isYoung ? default : CopyPlan.For(copies, nodes, Wanted);
     }
 

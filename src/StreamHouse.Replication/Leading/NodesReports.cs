@@ -20,7 +20,7 @@ internal sealed class NodesReports(Roster roster, GroupStatus raft, SeatPlan? pl
         VotersWanted = roster.Shape.Voters,
         CopiesWanted = roster.Shape.Copies,
         Objects = census?.Objects ?? 0,
-        MissingCopies = census?.Missing ?? 0,
+        MissingCopies = census?.MissingIn(roster) ?? 0,
         LostObjects = census?.Lost ?? 0,
     };
 

@@ -2,6 +2,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Calls;
+using StreamHouse.Replication.Copies;
 using StreamHouse.Replication.Nodes;
 using StreamHouse.Replication.Recordings;
 using StreamHouse.Replication.Routing;
@@ -52,6 +53,7 @@ internal sealed class NodeIncident(string name, int machines, int copies, Func<S
         new NodeIncident("moved objects", 4, 1, LeaveAsync),
         new NodeIncident("old log", 3, 3, RollBackLogAsync),
         new NodeIncident("wiped founder", 3, 3, WipeFounderAsync),
+        new NodeIncident("hasty replacement", 3, 3, ReplaceHastilyAsync),
         new NodeIncident("slow image", 3, 3, DelayImageAsync),
         new NodeIncident("slow founding", 3, 3, (_, _) => Task.CompletedTask) { CopyTime = Seconds(45) },
         new NodeIncident("rolling upgrade", 3, 3, UpgradeAsync),
@@ -128,6 +130,27 @@ internal sealed class NodeIncident(string name, int machines, int copies, Func<S
         nodes.Objects.FlipBits(nodes.Cluster.Machines[0]);
         nodes.Cluster.Machines[1].Wipe();
         await nodes.SettleAsync();
+    }
+
+    // Operators stop the next node when no copy is missing. That figure must include the objects that were written a moment before the loss.
+    private static async Task ReplaceHastilyAsync(SimRun run, ClusterRun nodes)
+    {
+        SimMachine leader = nodes.Cluster.Leader!, lost = nodes.Cluster.Machines.First(m => m != leader);
+        await ClusterRun.OnAsync(leader, node => nodes.Objects.PutNewAsync(node.Objects, run.Random));
+        await run.Kernel.DelayAsync(Seconds(0.1));
+        string[] whole = [.. lost.Folder.Files.Stored.Keys.Where(key => CopiesOf(key) == 3)];
+        lost.Wipe();
+        lost.Start();
+        for (int look = 0; look < 500; look++)
+        {
+            await run.Kernel.DelayAsync(Seconds(0.01));
+            Require(
+                leader.Node!.Admin.Current is not { MissingCopies: 0 } report || report.Nodes.All(n => n.State != NodeState.Left)
+                    || whole.All(key => CopiesOf(key) is 0 or 3),
+                "The leader reports no missing copies, although objects lack those of the replaced node.");
+        }
+
+        int CopiesOf(string key) => CopySql.Find(nodes.Cluster.Truth, key).Count(row => row.State == CopyState.Sound);
     }
 
     private static async Task PlantAsync(SimRun run, ClusterRun nodes)
