@@ -82,8 +82,7 @@ internal sealed partial class AppendSequencer(PartitionWriter partition, Partiti
         {
             answer = partition.RefuseForNow(request, AppendResult.Refused(
                 BrokerErrorCode.NotEnoughReplicas,
-                $"Too few replicas of {partition.Name} are in sync for min.insync.replicas={partition.Config.MinInSyncReplicas}. "
-                + "Nothing was written. "
+                $"Too few replicas of {partition.Name} are in sync for min.insync.replicas={partition.Config.MinInSyncReplicas}. Nothing was written. "
                 + "Start the missing servers, or lower the setting."));
             return true;
         }

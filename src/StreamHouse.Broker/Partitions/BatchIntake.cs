@@ -91,8 +91,7 @@ internal sealed class BatchIntake(BatchValidator validator, BufferPool buffers, 
 
     /// <summary>Refuses a batch that is too large for its topic, or too short to be one. Null if its size is acceptable.</summary>
     public static AppendResult? RefuseSize(int bytes, TopicConfig config) =>
-        bytes < RecordBatchLayout.Records
-            ? AppendResult.Refused(BrokerErrorCode.CorruptBatch, RecordFormatException.Describe(RecordBatchError.Truncated))
+        bytes < RecordBatchLayout.Records ? AppendResult.Refused(BrokerErrorCode.CorruptBatch, RecordFormatException.Describe(RecordBatchError.Truncated))
         : bytes > Math.Min(config.MaxMessageBytes, BufferPool.RentBytesMax) ? TooLarge(config, $"The batch has {bytes} bytes")
         : null;
 

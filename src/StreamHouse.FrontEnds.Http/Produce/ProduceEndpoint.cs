@@ -126,8 +126,7 @@ internal sealed class ProduceEndpoint(
         }
         if (parameters.Key is not null || parameters.Partition is not null || parameters.Timestamp is not null)
         {
-            throw Arguments.Invalid(
-                "In the query, 'key', 'partition' and 'timestamp' need application/octet-stream. For JSON, set them in the records.");
+            throw Arguments.Invalid("In the query, 'key', 'partition' and 'timestamp' need application/octet-stream. For JSON, set them in the records.");
         }
         return type?.ToLowerInvariant() switch
         {

@@ -32,8 +32,7 @@ public sealed class FleetTopicTests : IAsyncLifetime
         {
             await _asked.Cluster.ReadAsync(isFresh: true);
             _here = [.. _asked.Partitions.Describe(topic.Id).Where(p => p.Online).Select(p => p.Partition.Partition)];
-            _elsewhere = [.. Enumerable.Range(0, Partitions)
-                .Where(p => _asked.Cluster.View!.LeaderOf(new TopicPartition(topic.Id, p)).Node?.AgentId == "a")];
+            _elsewhere = [.. Enumerable.Range(0, Partitions).Where(p => _asked.Cluster.View!.LeaderOf(new TopicPartition(topic.Id, p)).Node?.AgentId == "a")];
             return _here.Length == Partitions / 2 && _elsewhere.Length == Partitions / 2;
         });
         _server = await HttpTestServer.StartAsync(_asked);
@@ -54,8 +53,7 @@ public sealed class FleetTopicTests : IAsyncLifetime
         JsonArray offsets = answer.Json["offsets"]!.AsArray();
         offsets.Select(o => (int)o!["partition"]!).ShouldBe(Enumerable.Range(0, Partitions));
         _here.ShouldAllBe(p => (long?)offsets[p]!["offset"] == 0 && offsets[p]!["leader"] == null);
-        _elsewhere.ShouldAllBe(
-            p => offsets[p]!["offset"] == null && (string?)offsets[p]!["code"] == "NotLeader" && (string?)offsets[p]!["leader"] == "a:8080");
+        _elsewhere.ShouldAllBe(p => offsets[p]!["offset"] == null && (string?)offsets[p]!["code"] == "NotLeader" && (string?)offsets[p]!["leader"] == "a:8080");
         (await _server.GetAsync($"/v1/topics/t/offsets?partition={_elsewhere[0]}"))
             .ShouldBeProblem(HttpStatusCode.MisdirectedRequest, BrokerErrorCode.NotLeader, "");
     }
@@ -114,8 +112,7 @@ public sealed class FleetTopicTests : IAsyncLifetime
     private static void ShouldName(ServerEvent? told, int[] partitions)
     {
         told.ShouldNotBeNull().Kind.ShouldBe("elsewhere", told.Data);
-        told.Json["partitions"]!.AsArray().Select(p => ((int)p!["partition"]!, (string?)p["leader"]))
-            .ShouldBe(partitions.Select(p => (p, (string?)"a:8080")));
+        told.Json["partitions"]!.AsArray().Select(p => ((int)p!["partition"]!, (string?)p["leader"])).ShouldBe(partitions.Select(p => (p, (string?)"a:8080")));
     }
 
     private async Task ProduceAsync(string value)
