@@ -32,6 +32,9 @@ public sealed class ThreeBrokers : IAsyncLifetime
         // Long ticks keep a busy machine from causing an election.
         Cluster.Site.Shared.AddRange(["Cluster:Tick=200ms", "Cluster:ReplicaTick=50ms", "Cluster:ReplicaPause=10s", "ShutdownTimeout=10s"]);
         Cluster.Site.Shared.AddRange(["Security:CreateAdmin=true", $"Security:AdminPassword={Password}"]);
+
+        // A throttle holds a move only while its partition has a tail to copy.
+        Cluster.Site.Shared.AddRange(ClusterSite.NoUploads);
         await Task.WhenAll(Cluster.Site.Seeds.Select(StartAsync));
         using RawClient first = await ConnectAsync("a", "admin");
         MetadataResponse metadata = new();
