@@ -96,7 +96,9 @@ public sealed class OperationsTests(OperatedFleet shared, S3Server emptyBucket)
 
         await Fleet.Nodes[0].KillAsync();
 
-        (await FindCauseAsync("A partition has no leader")).ShouldMatch(@"orders +3 +offline +none +\d{4}-\S+Z +Its last leader was 'node-1'");
+        // The column LOAD appears with the agents' first report, which depends on the fleet's age.
+        (await FindCauseAsync("A partition has no leader"))
+            .ShouldMatch(@"orders +3 +offline +none +\d{4}-\S+Z +([\d.]+ \w*B/s +)?Its last leader was 'node-1'");
 
         await UntilEventAsync(ClusterEventKind.Lost);
         await _client.Admin.DrainAgentAsync("node-2", undo: true, Ct);
