@@ -67,7 +67,7 @@ public sealed class AppHostTests : IDisposable
     [Fact]
     public async Task Data_folder_outlives_a_run_and_its_topics_follow_the_next()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1", "It starts two AppHosts: --long runs it.");
+        Assert.SkipUnless(Tier.IsLong, "It starts two AppHosts: --long runs it.");
         await RunAsync(
             static kept => kept.WithTopic("grown", 1).WithTopic("shrunk", 3).WithTopic("forgotten", 1),
             app => app.ResourceNotifications.WaitForResourceHealthyAsync("kept", Ct));

@@ -9,7 +9,7 @@ public sealed class RaceTests(WidenedProduct product, ITestOutputHelper output) 
 {
     private const int SecondsToFind = 60;
 
-    private static readonly bool IsLong = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") is not null;
+    private static readonly bool IsLong = Tier.IsLong;
 
     // A lost wake-up shows only after a long wait, so the short round leaves those races out.
     public static TheoryData<string> Planted =>

@@ -51,7 +51,7 @@ public sealed class CrashAuditTests(ITestOutputHelper output)
 
     private async Task AuditAsync(Dictionary<string, string> environment)
     {
-        int rounds = Setting("STREAMHOUSE_AUDIT_ROUNDS") ?? (Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 200 : 5);
+        int rounds = Setting("STREAMHOUSE_AUDIT_ROUNDS") ?? (Tier.IsLong ? 200 : 5);
         int seed = AuditSeed.Next();
         output.WriteLine(await new CrashAudit(seed, environment).RunAsync(rounds));
     }

@@ -18,7 +18,7 @@ public sealed class PortableAuditTests(ITestOutputHelper output)
     [Fact]
     public async Task Killed_portable_server_keeps_everything_acknowledged()
     {
-        bool isLong = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1";
+        bool isLong = Tier.IsLong;
         CrashAudit audit = new(isLong ? Random.Shared.Next() : 1, Settings, server =>
         {
             // The setting has taken effect: there is no event loop.

@@ -9,7 +9,7 @@ public sealed class ConsoleTlsTests(ConsoleFixture fixture, S3Server s3) : Brows
     [Fact]
     public async Task Console_reaches_other_agents_when_all_ports_have_tls_and_grpc_demands_certificates()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1", "Runs with STREAMHOUSE_TEST_LONG=1.");
+        Assert.SkipUnless(Tier.IsLong, "Runs with STREAMHOUSE_TEST_LONG=1.");
         string folder = Directory.CreateTempSubdirectory("streamhouse-console-").FullName;
         using TestAuthority servers = new(folder, "servers"), clients = new(folder, "clients");
         string database = await PostgresServer.CreateDatabaseAsync();

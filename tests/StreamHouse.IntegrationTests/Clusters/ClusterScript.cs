@@ -8,7 +8,7 @@ namespace StreamHouse.IntegrationTests.Clusters;
 /// <summary>Runs a script of the folder <c>faults</c> in new namespaces.</summary>
 internal static class ClusterScript
 {
-    public static readonly bool IsLong = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1";
+    public static readonly bool IsLong = Tier.IsLong;
 
     private static readonly string[] Namespaces = ["--net", "--mount", "--pid", "--mount-proc", "--kill-child"];
 

@@ -26,7 +26,7 @@ public sealed class TypedHandlersSampleTests
     [InlineData("native")]
     public async Task Sample_is_published_without_a_warning_and_runs(string shape)
     {
-        Assert.SkipWhen(Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") is null, "Publishing takes minutes. ./test.sh --long runs it.");
+        Assert.SkipWhen(!Tier.IsLong, "Publishing takes minutes. ./test.sh --long runs it.");
         DirectoryInfo work = Directory.CreateTempSubdirectory("streamhouse-publish-");
         try
         {

@@ -22,7 +22,7 @@ internal sealed class FleetAudit(TestFleet fleet, int seed)
     private const int NativeProducers = 2;
 
     /// <summary>Far shorter than an upload, so records are in flight at every fault. Only the long run has the processor time for the full load.</summary>
-    private static readonly int PauseMsMax = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 8 : 40;
+    private static readonly int PauseMsMax = Tier.IsLong ? 8 : 40;
 
     private readonly Random _random = new(seed);
     private readonly AuditLedger _kafka = new();

@@ -36,7 +36,7 @@ public sealed class FleetAuditTests(S3Gateway gateway, ITestOutputHelper output)
     [Fact]
     public async Task Agents_and_API_servers_lose_each_store_in_every_way_and_no_client_notices()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1", "It takes minutes: ./test.sh --long runs it.");
+        Assert.SkipUnless(Tier.IsLong, "It takes minutes: ./test.sh --long runs it.");
         await KafkaTools.RequireAsync();
         await using S3Server s3 = new(gateway);
         await s3.InitializeAsync();
@@ -59,7 +59,7 @@ public sealed class FleetAuditTests(S3Gateway gateway, ITestOutputHelper output)
     {
         (string Name, Func<TestFleet, Random, Task> Run)[] faults = [.. FleetFaults.All];
         random.Shuffle(faults);
-        faults = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? random.GetItems(faults, LongRounds)
+        faults = Tier.IsLong ? random.GetItems(faults, LongRounds)
             : AuditSeed.IsFixed ? [.. FixedFaults.Select(name => faults.Single(f => f.Name == name))]
             : faults[..ShortRounds];
         await fleet.UntilSettledAsync();

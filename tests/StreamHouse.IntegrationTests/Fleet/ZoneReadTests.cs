@@ -61,7 +61,7 @@ public sealed class ZoneReadTests(S3Gateway gateway)
     [InlineData(false)]
     public async Task Consumer_leaves_the_server_of_its_zone_when_that_loses_a_store(bool isBucket)
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1", "It waits for timeouts: ./test.sh --long runs it.");
+        Assert.SkipUnless(Tier.IsLong, "It waits for timeouts: ./test.sh --long runs it.");
         await using S3Server s3 = new(gateway);
         await s3.InitializeAsync();
         await using TestFleet fleet = await TestFleet.StartAsync(s3, nodes: 2, apiServers: 0, "a", "b");

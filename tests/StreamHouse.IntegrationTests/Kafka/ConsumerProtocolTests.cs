@@ -97,7 +97,7 @@ public sealed class ConsumerProtocolTests(S3Server s3) : IClassFixture<S3Server>
     [Fact]
     public async Task Members_behind_an_api_server_keep_their_partitions_when_their_coordinator_stops()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1", "Runs with ./test.sh --long.");
+        Assert.SkipUnless(Tier.IsLong, "Runs with ./test.sh --long.");
         await KafkaTools.RequireAsync();
         await using TestFleet fleet = await TestFleet.StartWithAsync([Interval], s3, nodes: 2, apiServers: 1);
         await fleet.UntilSettledAsync();

@@ -21,7 +21,7 @@ public sealed class CoordinatorDeathTests(S3Server s3) : IClassFixture<S3Server>
 
     // Longer than a server needs to start on a busy machine.
     private const int SessionMs = 30_000;
-    private static readonly int Kills = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 3 : 1;
+    private static readonly int Kills = Tier.IsLong ? 3 : 1;
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     private readonly GroupLedger _group = new();

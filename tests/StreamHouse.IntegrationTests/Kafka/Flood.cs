@@ -12,7 +12,7 @@ internal sealed class Flood : IAsyncDisposable
     public static readonly TimeSpan Never = TimeSpan.FromMinutes(10);
 
     /// <summary>The pause after each burst of records. Only the long run has the processor time for the full load.</summary>
-    private static readonly int PauseMs = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 30 : 90;
+    private static readonly int PauseMs = Tier.IsLong ? 30 : 90;
 
     private readonly ClientProcess _process;
     private readonly AuditLedger _ledger;

@@ -16,7 +16,7 @@ public sealed class KafkaCrashAuditTests(S3Server s3, ITestOutputHelper output) 
     {
         await KafkaTools.RequireAsync();
         int rounds = Setting("STREAMHOUSE_AUDIT_ROUNDS")
-            ?? (Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 200 : Enum.GetValues<StoreFault>().Length);
+            ?? (Tier.IsLong ? 200 : Enum.GetValues<StoreFault>().Length);
         output.WriteLine(await new KafkaCrashAudit(s3, AuditSeed.Next()).RunAsync(rounds));
     }
 

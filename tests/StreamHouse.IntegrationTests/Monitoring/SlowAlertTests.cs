@@ -12,7 +12,7 @@ public sealed class SlowAlertTests(S3Server s3) : IClassFixture<S3Server>
     private const string SharedBucket = "Broker:AllowOtherClusters=true";
     private const string ThreeRecords = """{"records":[{"value":"a"},{"value":"b"},{"value":"c"}]}""";
 
-    public static bool IsLong => Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1";
+    public static bool IsLong => Tier.IsLong;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 

@@ -31,7 +31,7 @@ public sealed class AzureServerTests(Azurite azurite, ITestOutputHelper output) 
             ["STREAMHOUSE_LOCAL_UPLOADS__FLUSH_INTERVAL"] = "200ms",
             ["STREAMHOUSE_TAIL__RETAINED_BYTES_MAX"] = "0",
         };
-        int rounds = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 30 : 3;
+        int rounds = Tier.IsLong ? 30 : 3;
 
         string summary = await new CrashAudit(AuditSeed.Next(), environment) { Bucket = container }.RunAsync(rounds);
 

@@ -19,7 +19,7 @@ public sealed class InstallTests
     [Fact]
     public Task Packages_and_archives_of_a_clone_work_with_an_empty_cache()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1", "It builds for six systems: --long runs it.");
+        Assert.SkipUnless(Tier.IsLong, "It builds for six systems: --long runs it.");
         return TryAsync("--long");
     }
 

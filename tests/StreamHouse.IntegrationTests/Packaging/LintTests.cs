@@ -27,7 +27,7 @@ public sealed class LintTests
     [Fact]
     public async Task Each_linter_finds_a_fault_in_a_new_file_and_skips_a_moved_one()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1", "It installs the linters again: --long runs it.");
+        Assert.SkipUnless(Tier.IsLong, "It installs the linters again: --long runs it.");
 
         ToolRun run = await Tool.RunAsync("bash", ["-c", Script, "bash", GuidePages.Root], "", patience: TimeSpan.FromMinutes(10));
 

@@ -11,7 +11,7 @@ internal static class AuditSeed
         int.TryParse(Environment.GetEnvironmentVariable("STREAMHOUSE_AUDIT_SEED"), CultureInfo.InvariantCulture, out int seed) ? seed : null;
 
     /// <summary>Whether this is a normal run without <c>STREAMHOUSE_AUDIT_SEED</c>.</summary>
-    public static bool IsFixed { get; } = Given is null && Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") != "1";
+    public static bool IsFixed { get; } = Given is null && !Tier.IsLong;
 
     public static int Next() => IsFixed ? Fixed : Given ?? Random.Shared.Next();
 }

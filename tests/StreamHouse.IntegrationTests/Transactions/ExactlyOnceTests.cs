@@ -19,7 +19,7 @@ public sealed class ExactlyOnceTests(S3Server s3) : IClassFixture<S3Server>
     // kafkajs has no static members, so its successor waits for the end of its session.
     private const string ShortSessions = "Groups:SessionTimeoutMin=1s";
 
-    private static readonly int Rounds = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 100 : 3;
+    private static readonly int Rounds = Tier.IsLong ? 100 : 3;
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -14,7 +14,7 @@ internal sealed class Choices(byte[] bytes)
     public static void ForAll(Action<Choices> property)
     {
         Config config = Config.QuickThrowOnFailure.WithQuietOnSuccess(true).WithStartSize(50).WithEndSize(300);
-        config = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1"
+        config = Tier.IsLong
             ? config.WithMaxTest(5000)
             : config.WithMaxTest(300).WithReplay(17, 1);
         Prop.ForAll<byte[]>(bytes => property(new Choices(bytes))).Check(config);

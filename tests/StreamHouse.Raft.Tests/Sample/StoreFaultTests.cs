@@ -36,7 +36,7 @@ public sealed class StoreFaultTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task History_is_linearizable_under_kills_pauses_and_cuts()
     {
-        int rounds = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") is { Length: > 0 } ? 100 : 3;
+        int rounds = Tier.IsLong ? 100 : 3;
         Array.ForEach(Nodes, Start);
         using StoreClients clients = new(_http);
         await UntilAllServeAsync(clients);

@@ -15,7 +15,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
     public void Every_seed_keeps_all_invariants_and_recovers()
     {
         string range = Environment.GetEnvironmentVariable("STREAMHOUSE_RAFT_SEEDS")
-            ?? (Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? "1-10000" : "1-200");
+            ?? (Tier.IsLong ? "1-10000" : "1-200");
         int[] ends = [.. range.Split('-').Select(n => int.Parse(n, CultureInfo.InvariantCulture))];
         int seeds = ends[^1] - ends[0] + 1;
         SortedDictionary<string, long> totals = new(StringComparer.Ordinal);

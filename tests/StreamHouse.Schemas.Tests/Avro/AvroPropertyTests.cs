@@ -10,7 +10,7 @@ namespace StreamHouse.Schemas.Tests.Avro;
 /// <summary>Random schemas and records with fixed seeds. Apache's library for .NET is the independent writer and reader.</summary>
 public sealed partial class AvroPropertyTests
 {
-    private static readonly int Factor = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 30 : 1;
+    private static readonly int Factor = Tier.IsLong ? 30 : 1;
 
     private static readonly string[] Splinters =
     [

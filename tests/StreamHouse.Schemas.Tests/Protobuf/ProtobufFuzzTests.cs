@@ -10,7 +10,7 @@ namespace StreamHouse.Schemas.Tests.Protobuf;
 
 public sealed partial class ProtobufFuzzTests
 {
-    private static readonly int Rounds = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 40_000 : 1000;
+    private static readonly int Rounds = Tier.IsLong ? 40_000 : 1000;
 
     private readonly Random _random = new(36);
 

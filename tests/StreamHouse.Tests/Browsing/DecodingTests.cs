@@ -140,7 +140,7 @@ public sealed class DecodingTests(BrowsingRig rig)
             (AvroDecoder.Parse(Order), AvroOrder()), (ProtobufDecoder.Parse(Shop, "shop.Outer.Order"), ProtoOrder()),
             (MessagePackDecoder.Instance, MessagePackSerializer.ConvertFromJson(OrderJson)),
         ];
-        int rounds = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 100_000 : 900, decoded = 0;
+        int rounds = Tier.IsLong ? 100_000 : 900, decoded = 0;
         for (int round = 0; round < rounds; round++)
         {
             (IValueDecoder decoder, byte[] value) = valid[round % 3];

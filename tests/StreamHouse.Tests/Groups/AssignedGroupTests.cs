@@ -293,7 +293,7 @@ public sealed class AssignedGroupTests : IAsyncDisposable
     [Fact]
     public async Task Random_histories_never_give_a_partition_two_owners_and_end_balanced()
     {
-        for (int seed = 0; seed < (Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") is null ? 30 : 3000); seed++)
+        for (int seed = 0; seed < (!Tier.IsLong ? 30 : 3000); seed++)
         {
             await using GroupRig rig = new();
             Random random = new(seed);

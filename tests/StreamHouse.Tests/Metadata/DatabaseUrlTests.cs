@@ -161,7 +161,7 @@ public sealed class DatabaseUrlTests(DatabaseUrlTests.Server server) : IClassFix
 
         public async ValueTask InitializeAsync()
         {
-            if (RequiredTools.AreLeftOut)
+            if (Tier.IsQuick)
             {
                 return;
             }
@@ -197,7 +197,7 @@ public sealed class DatabaseUrlTests(DatabaseUrlTests.Server server) : IClassFix
 
         public async ValueTask DisposeAsync()
         {
-            if (!RequiredTools.AreLeftOut)
+            if (!Tier.IsQuick)
             {
                 await PostgresServer.ScriptAsync("remove", Fill("{dir}/pg"));
             }

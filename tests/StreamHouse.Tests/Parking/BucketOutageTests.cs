@@ -12,7 +12,7 @@ public sealed class BucketOutageTests
     private const int TailBytes = 16 << 20;
     private const int RecordBytes = 512 << 10;
 
-    private static readonly TimeSpan OutageMin = TimeSpan.FromMinutes(Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 10 : 0);
+    private static readonly TimeSpan OutageMin = TimeSpan.FromMinutes(Tier.IsLong ? 10 : 0);
 
     /// <summary>The store's client repeats a request after status 503, so that upload stands still. After 403 it fails at once.</summary>
     [Theory]

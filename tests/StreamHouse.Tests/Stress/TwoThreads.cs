@@ -34,7 +34,7 @@ internal sealed class TwoThreads : IDisposable
     public static IEnumerable<int> Rounds(double seconds)
     {
         var time = Stopwatch.StartNew();
-        bool isLong = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") is not null;
+        bool isLong = Tier.IsLong;
         var limit = TimeSpan.FromSeconds(isLong ? 60 * seconds : seconds);
         for (int round = 1; time.Elapsed < limit; round++)
         {

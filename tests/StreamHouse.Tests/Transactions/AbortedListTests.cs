@@ -17,7 +17,7 @@ public sealed class AbortedListTests
     // The responses that kafkajs would misread if their list were ordered by first offset.
     private int _delicate;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 30 : 3)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.IsLong ? 30 : 3)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -15,7 +15,7 @@ public sealed class ChaosTests(S3Server s3, ITestOutputHelper output) : IClassFi
     [Fact]
     public async Task Clients_with_default_settings_get_through_an_upgrade_and_every_fault()
     {
-        bool isLong = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1";
+        bool isLong = Tier.IsLong;
         int? asked = Number("STREAMHOUSE_CHAOS_MINUTES");
         Assert.SkipUnless(isLong || asked is not null, "It takes minutes: ./test.sh --long runs it.");
         RequiredTools.Require("prlimit", ChaosFleet.FakeTime);

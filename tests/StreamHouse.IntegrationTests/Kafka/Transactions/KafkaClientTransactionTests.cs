@@ -46,7 +46,7 @@ public sealed class KafkaClientTransactionTests(S3Gateway gateway)
     [InlineData(1)]
     public async Task Open_transaction_survives_its_coordinator_in_a_fleet(int apiServers)
     {
-        Assert.SkipWhen(apiServers > 0 && Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") != "1", "Runs with --long.");
+        Assert.SkipWhen(apiServers > 0 && !Tier.IsLong, "Runs with --long.");
         await using S3Server s3 = new(gateway);
         await s3.InitializeAsync();
         await using TestFleet fleet = await TestFleet.StartAsync(s3, nodes: 2, apiServers);

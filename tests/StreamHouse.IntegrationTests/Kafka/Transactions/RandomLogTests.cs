@@ -19,7 +19,7 @@ public sealed class RandomLogTests
             isRecorded: false, "Compaction:Interval=100ms", "LocalUploads:FlushInterval=100ms", "Groups:InitialRebalanceDelay=1ms");
         await using ClientProcess kafkajs = ClientProcess.StartScript("committed-read.cjs", server.Bootstrap);
         using IAdminClient admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = server.Bootstrap }).Build();
-        for (int seed = Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_LONG") == "1" ? 10 : 1; seed > 0; seed--)
+        for (int seed = Tier.IsLong ? 10 : 1; seed > 0; seed--)
         {
             Random random = new(seed);
             string topic = $"log-{seed}";
