@@ -48,8 +48,7 @@ while [ $# -gt 0 ]; do
 done
 
 if [ ${#others[@]} -gt 0 ] || [[ $only =~ ^(tail|growth|disk|bucket)$ ]]; then
-  . bench/against.sh
-  exit
+  exec bench/against.sh "$rounds" "$only" "${others[@]}"
 fi
 case $only in
   '') ;;
@@ -59,33 +58,5 @@ case $only in
   *) usage ;;
 esac
 
-if [ "${parts[0]}" = raft ]; then
-  . bench/raft.sh
-  measure_raft "$rounds"
-  exit
-fi
-
-./build.sh
-work=$(mktemp -d)
-. bench/lib.sh
-for part in "${parts[@]}"; do
-  . "bench/$part.sh"
-  "prepare_$part"
-done
-for round in $(seq "$rounds"); do
-  echo "round $round of $rounds" >&2
-  for part in "${parts[@]}"; do "round_$part" "$round"; done
-done
-
-disk=$(dd if=/dev/zero of="$work/dd" bs=1M count=1000 conv=fdatasync 2>&1 | tail -1 | sed 's/.*, //'); rm -f "$work/dd"
-cpu=$(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -1)
-cat <<T
-Machine: $cpu, $(nproc) cores, $(awk '/MemTotal/ { printf "%.0f GiB", $2 / 1048576 }' /proc/meminfo); sequential write through the page cache with fdatasync $disk
-Load average over the run: $(cut -d' ' -f1-3 /proc/loadavg), of which one client and the server make about 2
-Versions: $(artifacts/streamhouse --version), .NET $(dotnet --list-runtimes | awk '/NETCore.App/ { v = $2 } END { print v }'), $(nats-server --version 2>/dev/null || echo "no nats-server"), $(redis-server --version 2>/dev/null | cut -d' ' -f3 || true)
-Commit: $(git rev-parse --short HEAD 2>/dev/null || echo unknown); clients on the same machine; 100-byte records unless said otherwise; $rounds rounds: median (minimum to maximum)
-T
-for part in "${parts[@]}"; do
-  echo
-  "table_$part"
-done
+[ "$only" != raft ] || exec bench/raft.sh "$rounds"
+exec bench/run.sh "$rounds" "${parts[@]}"

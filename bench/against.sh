@@ -1,14 +1,16 @@
-# Builds the checkouts and the clients, then runs the comparison in bench/against/. Sourced by bench.sh.
+#!/usr/bin/env bash
+# Builds the checkouts and the clients, then runs the comparison in bench/against/. Called by bench.sh.
+#   bench/against.sh ROUNDS GROUPS [CHECKOUT...]
+set -euo pipefail
+rounds=$1 only=$2 others=("${@:3}")
 
 for checkout in "${others[@]}" .; do "$checkout/build.sh"; done
-work=$(mktemp -d)
 . bench/lib.sh
 . bench/kafka.sh
 prepare_kafka
 dotnet build bench/StreamHouse.ConfluentBenchmark --configuration Release --output "$work/confluent" --nologo --verbosity quiet >&2
 openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -keyout "$work/key.pem" -out "$work/certificate.pem" 2>/dev/null
 if [[ ,$only, = *,bucket,* ]]; then
-  . bench/fleet/lib.sh
   start_stores
   unset DATABASE_URL STREAMHOUSE_BUCKET
 fi

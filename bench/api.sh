@@ -1,8 +1,6 @@
 # Compares clients of an API server with clients of the agent behind it, over a real PostgreSQL and a real S3 server on this machine.
 # Sourced by bench.sh. BENCH_ROWS=steady measures only the latency at 50,000 records/s.
 
-. bench/fleet/lib.sh
-
 prepare_api() {
   start_stores
   start agent --set Mode=Distributed --create-bucket
@@ -57,8 +55,7 @@ table_api() {
     [million]="1,000,000 records at once, acks=all" [ten]="100,000 records at once from each of 10 producers, acks=all"
     [arrival]="50 records/s, from the producer to a consumer" [busy]="500 records/s, from the producer to a consumer"
   )
-  echo "| latency in ms | through | p50 | p95 | p99 |"
-  echo "| --- | --- | --- | --- | --- |"
+  heading "latency in ms" through p50 p95 p99
   for name in durable sequenced steady million ten arrival busy; do
     for server in agent api; do echo "| ${what[$name]} | $server | $(latencies "$name" "$server") |"; done
     [[ " ${paired[*]} " != *" $name "* ]] || echo "| | difference | $(latencies "$name" hop) |"

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2154
 # A first backup beside rclone, from a single server into a folder of the same disk. Sourced by bench.sh.
-. bench/recovery/lib.sh
 
 backups_add() { # GB
   "$programs/streamctl" bench produce large --count $(($1 * 100000)) --size 10000 --compression none >/dev/null 2>&1

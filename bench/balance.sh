@@ -2,8 +2,6 @@
 # Measures how fast hot partitions are found, what that costs, and how three agents even out a skewed load. Sourced by bench.sh. Needs kcat.
 # BENCH_ROWS chooses among: cost skew. The rounds repeat only the cost. The skew runs once, at a low rate, and takes about 17 minutes.
 # BENCH_HASTE divides the times of the skew, to try the benchmark: with 10 it takes two minutes.
-. bench/together.sh
-. eng/free-port.sh
 
 rows=${BENCH_ROWS:-cost skew} haste=${BENCH_HASTE:-1}
 
@@ -20,50 +18,33 @@ prepare_balance() {
 
 round_balance() { [[ $rows != *cost* ]] || together_round load_native load_kafka; }
 
-# start_timed NAME SETTING...: starts a server with the default times, divided by the haste.
-start_timed() {
-  AGENT_ID=$1 "$programs/streamhouse" --data-dir "$work/$1" --grpc-port 0 --http-port 0 --kafka-port 0 --log-level warning \
-    --set "Balance:ReportInterval=$((30000 / haste))ms" --set "Balance:HotAfter=$((60000 / haste))ms" --set Balance:HotBytesPerSecond=30000 \
-    --set "Balance:RelieveAfter=$((180000 / haste))ms" --set "Balance:StayFor=$((600000 / haste))ms" "${@:2}" >"$work/$1.log" 2>&1 &
-  pids+=($!)
-}
-
+# The servers have the default times, divided by the haste.
 measure_skew() {
-  local durability n name ports first=${#pids[@]} clients=() pid
-  od -An -N32 -tx1 /dev/urandom | tr -d ' \n' >"$work/secret"
-  start_timed local-1
-  for durability in object quorum; do
-    ports=("$(free_port)" "$(free_port)" "$(free_port)")
-    for n in 1 2 3; do
-      start_timed "$durability-$n" --set Mode=Cluster --set "Peers:SecretPath=$work/secret" --set "Peers:Port=${ports[n - 1]}" \
-        --set "Cluster:Seeds=127.0.0.1:${ports[0]},127.0.0.1:${ports[1]},127.0.0.1:${ports[2]}"
-    done
-  done
-  for name in local-1 {object,quorum}-{1,2,3}; do
-    for _ in $(seq 1200); do [ -s "$work/$name/endpoints.json" ] || sleep 0.1; done
-    [ -s "$work/$name/endpoints.json" ] || { cat "$work/$name.log" >&2; exit 1; }
-  done
+  local durability name nodes=({object,quorum}-{1,2,3})
+  local settings=(--log-level warning --set Balance:HotBytesPerSecond=30000
+    --set "Balance:ReportInterval=$((30000 / haste))ms" --set "Balance:HotAfter=$((60000 / haste))ms"
+    --set "Balance:RelieveAfter=$((180000 / haste))ms" --set "Balance:StayFor=$((600000 / haste))ms")
+  choose_ports "${nodes[@]}"
+  start local-1 --data-dir "$work/local-1" "${settings[@]}"
+  for name in "${nodes[@]}"; do start_node "$name" "${settings[@]}"; done
+  ready local-1 "${nodes[@]}"
   for durability in local object quorum; do
-    python3 bench/balance/skew.py $durability "$haste" "$work/$durability"-?/endpoints.json >"$work/$durability.row" &
-    clients+=($!) pids+=($!)
+    python3 bench/balance/skew.py $durability "$haste" "$work/$durability"-?.json >"$work/$durability.row" &
+    pids["$durability"]=$!
   done
-  for pid in "${clients[@]}"; do wait "$pid"; done
-  for pid in "${pids[@]:first}"; do kill "$pid" 2>/dev/null || true; done
-  for pid in "${pids[@]:first}"; do wait "$pid" || true; done
-  pids=("${pids[@]:0:first}")
+  for durability in local object quorum; do wait "${pids[$durability]}"; unset "pids[$durability]"; done
+  stop local-1 "${nodes[@]}"
 }
 
 table_balance() {
   if [[ $rows == *skew* ]]; then
     [ "$haste" = 1 ] || printf 'All times of the servers are divided by %s.\n\n' "$haste"
-    echo "| durability | hot after, s | busiest agent over the mean, off | with balance=load | within 20 % after, s | moves | later moves |"
-    echo "| --- | --- | --- | --- | --- | --- | --- |"
+    heading durability "hot after, s" "busiest agent over the mean, off" "with balance=load" "within 20 % after, s" moves "later moves"
     cat "$work"/{local,object,quorum}.row
     echo
   fi
   [[ $rows == *cost* ]] || return 0
-  echo "| processor time of the server, s | no loads measured | loads and keys, every 2 s | ratio of each pair |"
-  echo "| --- | --- | --- | --- |"
+  heading "processor time of the server, s" "no loads measured" "loads and keys, every 2 s" "ratio of each pair"
   together_row load_native "$together_records records of the .NET client"
   together_row load_kafka "$together_records records of kcat"
 }

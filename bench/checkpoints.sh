@@ -1,14 +1,11 @@
 # shellcheck shell=bash disable=SC2154
 # A million slices in PostgreSQL: checkpoints, branches and rebuilds beside their peers. Sourced by bench.sh.
 # BENCH_REBUILDS limits the rounds with a rebuild, which takes a minute.
-. bench/recovery/lib.sh
 
 client=(/usr/bin/python3 bench/recovery/client.py)
 
 prepare_checkpoints() {
-  chmod 755 "$work"
-  trap 'stop_server; eng/postgres.sh remove "$work/postgres"; cleanup' EXIT
-  database=$(eng/postgres.sh start "$work/postgres")
+  database=$(start_postgres)
   DATABASE_URL=$database start_server "$work/data" --set Merging:Enabled=false --set Recovery:Interval=1d --set Topics:DurabilityDefault=Object
   kafka=$(endpoint kafka "$work/data")
   for topic in wide=1000 small=100 copy=100 probe=1; do "$programs/streamctl" topic create "${topic%=*}" --partitions "${topic#*=}" >/dev/null; done

@@ -1,18 +1,15 @@
 # Measures three nodes of a Raft cluster in turn with three members of etcd and a fleet of three agents. Sourced by bench.sh.
 # Needs Debian's etcd-server, nghttp2-client and gcc. BENCH_SECONDS is the time of each measurement.
-# shellcheck shell=bash disable=SC2154 # bench.sh and demo/servers.sh set $work, $folder and $pids.
+# shellcheck shell=bash disable=SC2154 # bench/lib.sh sets $work and $pids.
 
-# shellcheck source=/dev/null
-. bench/fleet/lib.sh
-# shellcheck source=/dev/null
-. bench/nodes.sh
+nodes=(node-1 node-2 node-3) seconds=${BENCH_SECONDS:-3}
 
 # The starts are measured before the peers run, and the idle leader before the rounds, which leave work behind.
 prepare_cluster() {
   hash etcd h2load gcc || { echo "Install it:  sudo apt-get install --no-install-recommends etcd-server nghttp2-client gcc" >&2; exit 1; }
   gcc -O2 bench/kafka/connections.c -o "$work/connections"
   start_stores
-  choose_ports
+  choose_ports "${nodes[@]}"
   local n
   for _ in $(seq "$rounds"); do measure_new_cluster; done
 
@@ -38,8 +35,8 @@ start_cluster() {
   for name in "${nodes[@]}"; do DATABASE_URL='' STREAMHOUSE_BUCKET='' start_node "$name"; done
   ready "${nodes[@]}"
   ready_after=$(($(milliseconds) - began))
-  artifacts/streamctl topic create bench --partitions 6 --durability object -a "$(address node-1 grpc)" >/dev/null
-  leader=$(artifacts/streamctl node list -a "$(address node-1 grpc)" --output json | jq -r .leader)
+  ctl topic create bench --partitions 6 --durability object >/dev/null
+  leader=$(ctl node list --output json | jq -r .leader)
 }
 
 measure_new_cluster() {
@@ -48,15 +45,13 @@ measure_new_cluster() {
   note ready "$ready_after"
   sleep "$seconds"
   for name in "${nodes[@]}"; do
-    note "memory_$([ "$name" = "$leader" ] && echo leader || echo follower)" "$(awk '/VmRSS/ { print $2 / 1024 }' "/proc/${pids[$name]}/status")"
+    note "memory_$([ "$name" = "$leader" ] && echo leader || echo follower)" "$(server_pid=${pids[$name]} resident_mib)"
   done
   note memory_own "$(awk '/^Pss:/ { print $2 / 1024 }' "/proc/${pids[$leader]}/smaps_rollup")"
   measure_kill "$leader"
   for name in "${nodes[@]}"; do
-    kill -9 "${pids[$name]}" 2>/dev/null || true
-    wait "${pids[$name]}" 2>/dev/null || true
-    unset "pids[$name]"
-    rm -r "${folder:?}/$name"
+    [ "$name" = "$leader" ] || crash "$name"
+    rm -r "${work:?}/$name"
   done
 }
 
@@ -87,8 +82,7 @@ measure_kill() {
   local survivor began
   survivor=$([ "$1" = node-1 ] && echo node-2 || echo node-1)
   began=$(milliseconds)
-  kill -9 "${pids[$1]}"
-  wait "${pids[$1]}" 2>/dev/null || true
+  crash "$1"
   artifacts/streamctl bench produce bench --count 6 --batch-records 1 --partition={0..5} -a "$(address "$survivor" grpc)" --output json >/dev/null
   note resumed $(($(milliseconds) - began))
 }

@@ -1,8 +1,6 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154
 # Compares an agent that has a cold server with one that has none, over a real PostgreSQL and an S3 server whose GETs take 30 ms. Sourced by bench.sh.
 # The agents and the producer run on the first core. The cold server and the consumer run on the last one, as if they had another machine.
-
-. bench/fleet/lib.sh
 
 # 200 MB, three times the memory for blocks of objects.
 backlog=200000
@@ -10,17 +8,15 @@ rate=10000
 
 prepare_cold() {
   start_stores
-  local port side shared=(--set Mode=Distributed --set Fetch:ColdAfter=0s --set Merging:Enabled=false --set Tail:RetainedBytesMax=8388608)
-  port=$(free_port)
-  proxy=http://127.0.0.1:$port near=0 far=$(($(nproc) - 1))
-  node bench/fleet/slow-reads.cjs "$port" "$AWS_ENDPOINT_URL" &
-  pids[store]=$!
+  local side shared=(--set Mode=Distributed --set Fetch:ColdAfter=0s --set Merging:Enabled=false --set Tail:RetainedBytesMax=8388608)
+  start_proxy slow-reads
+  near=0 far=$(($(nproc) - 1))
   # The runtime would otherwise go on optimizing through all rounds. The precompiled code stays.
-  export AWS_ENDPOINT_URL=$proxy DOTNET_TieredCompilation=0
+  export DOTNET_TieredCompilation=0
   start on "${shared[@]}" --set Cluster:AgentGroup=on --create-bucket
   ready on
   start off "${shared[@]}" --set Cluster:AgentGroup=off
-  start cold "${shared[@]}" --set Cluster:AgentGroup=on --set Role=Cold --set "Cache:Folder=$folder/cache"
+  start cold "${shared[@]}" --set Cluster:AgentGroup=on --set Role=Cold --set "Cache:Folder=$work/cache"
   ready off cold
   for side in on off; do
     artifacts/streamctl topic create "$side" --partitions 4 -a "$(address "$side" grpc)" >/dev/null
@@ -42,17 +38,17 @@ round_cold() {
   local side reader
   for side in $([ $(($1 % 2)) = 0 ] && echo on off || echo off on); do
     note "alone_$side" "$(write "$side" | field p99)"
-    touch "$folder/rereading"
-    while [ -e "$folder/rereading" ]; do reread "$side" >/dev/null; done &
+    touch "$work/rereading"
+    while [ -e "$work/rereading" ]; do reread "$side" >/dev/null; done &
     reader=$!
     note "beside_$side" "$(write "$side" | field p99)"
-    rm "$folder/rereading"
+    rm "$work/rereading"
     wait "$reader"
     note "rise_$side" "$(ratio "beside_$side" "alone_$side")"
 
-    curl -s "$proxy/gets" >/dev/null
+    curl -s "$AWS_ENDPOINT_URL/gets" >/dev/null
     note "read_$side" "$(reread "$side" | field recordsPerSecond)"
-    note "gets_$side" "$(curl -s "$proxy/gets")"
+    note "gets_$side" "$(curl -s "$AWS_ENDPOINT_URL/gets")"
   done
   note beside_ratio "$(ratio beside_on beside_off)"
   note read_ratio "$(ratio read_on read_off)"

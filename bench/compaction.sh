@@ -17,9 +17,7 @@ prepare_compaction() {
   done
 }
 
-compaction_counter() {
-  curl -s "$compaction_http/metrics" | awk -v name="streamhouse_$1" 'index($1, name) == 1 { sum += $NF } END { printf "%.0f", sum }'
-}
+compaction_counter() { metric "$compaction_http" "$1"; }
 
 # compact_once TOPIC SIZE: prints the megabytes for each processor second, and the share of the records that were removed.
 compact_once() {
@@ -53,8 +51,7 @@ round_compaction() {
 
 table_compaction() {
   local size
-  echo "| one partition of $((compaction_bytes / 1000000)) MB, not compressed | MB compacted per processor second | records removed, % |"
-  echo "| --- | --- | --- |"
+  heading "one partition of $((compaction_bytes / 1000000)) MB, not compressed" "MB compacted per processor second" "records removed, %"
   for size in "${compaction_sizes[@]}"; do
     echo "| records of $size bytes | $(summary "compaction_$size") | $(summary "compaction_removed_$size") |"
   done

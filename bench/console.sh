@@ -10,12 +10,12 @@ prepare_console() {
 }
 
 round_console() {
-  local name value
+  local name
   start_server "$work/console-$1"
   for name in topic-{1..10}; do "$programs/streamctl" topic create "$name" --partitions 3 >/dev/null; done
   seq 1000 | "$programs/streamctl" produce topic-1 >/dev/null
   node bench/console/measure.cjs "$playwright" "$(endpoint http "$work/console-$1")" "$server_pid" "${CONSOLE_SECONDS:-20}" >"$work/console.txt"
-  while read -r name value; do note "console_$name" "$value"; done <"$work/console.txt"
+  note_lines console_ <"$work/console.txt"
   stop_server
 }
 

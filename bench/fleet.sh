@@ -2,10 +2,7 @@
 
 prepare_fleet() { eng/test-tools.sh; }
 
-round_fleet() {
-  local name value
-  while read -r name value; do note "fleet_$name" "$value"; done < <(bench/fleet/measure.sh)
-}
+round_fleet() { note_lines fleet_ < <(bench/fleet/measure.sh); }
 
 table_fleet() {
   cat <<T

@@ -28,7 +28,6 @@ kafka_consume() {
   timeout 60 "$performance" -C -b "$kafka_address" -t "$1" -p 0 -o beginning "${@:2}" 2>&1 | sed -nE 's/.* consumed in .*: ([0-9]+) msgs\/s.*/\1/p' | tail -1 | grep .
 }
 
-kafka_median() { sort -g | awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)] }'; }
 kafka_divide() { awk -v a="$1" -v b="$2" -v f="${3:-%.2f}" 'BEGIN { printf f, a / b }'; }
 
 round_kafka() {
@@ -39,7 +38,7 @@ round_kafka() {
 
   start_server "$data"
   coproc MOCK { "$work/client" mock 2>/dev/null; }
-  pids+=("$MOCK_PID")
+  pids[mock]=$MOCK_PID
   read -r mock <&"${MOCK[0]}"
   # Warm up both brokers.
   kafka_produce "$kafka_address" bench 500000 100 >/dev/null
@@ -65,13 +64,13 @@ round_kafka() {
   note kafka_kib_share "$(awk -v a="$ours" -v d="$disk_rate" 'BEGIN { printf "%.0f", 100 * a * 1024 / 1e6 / d }')"
   theirs=$(kafka_produce "$mock" kib 2000000 1024)
   note kafka_kib_mock "$(kafka_divide "$theirs" 976.5625 %.0f)"
-  eval "exec ${MOCK[1]}>&-"; wait "$MOCK_PID" 2>/dev/null || true
+  eval "exec ${MOCK[1]}>&-"; wait "${pids[mock]}" 2>/dev/null || true; unset 'pids[mock]'
 
   # Read the hot tail. It is small and one reading is short, so take the median of five.
   artifacts/streamctl topic create tail --partitions 1 >/dev/null
   kafka_produce "$kafka_address" tail 400000 100 >/dev/null
   rates=$(for _ in 1 2 3 4 5; do kafka_consume tail -c 400000; done)
-  note kafka_tail "$(kafka_median <<<"$rates")"
+  note kafka_tail "$(percentile 50 <<<"$rates")"
   note kafka_memory "$(peak_mib)"
   stop_server
 
@@ -89,11 +88,11 @@ round_kafka() {
   stop_server; rm -rf "$data"
   local floor_port
   coproc FLOOR { exec "$work/floor"; }
-  pids+=("$FLOOR_PID")
+  pids[floor]=$FLOOR_PID
   read -r floor_port <&"${FLOOR[0]}"
   out=$(timeout 60 "$work/connections" idle "$floor_port" idle 1000 10 "$FLOOR_PID")
   note kafka_idle_floor "$(field corePercent <<<"$out")"
-  kill "$FLOOR_PID"; wait "$FLOOR_PID" 2>/dev/null || true
+  stop floor
 
   # The listeners share the limit of open files, so gRPC and HTTP must leave Kafka's port its 10,000.
   if [ "$(ulimit -Hn)" = unlimited ] || [ "$(ulimit -Hn)" -ge 11000 ]; then

@@ -1,8 +1,6 @@
 # Compares an agent that merges small objects with one that does not, over a real PostgreSQL and a real S3 server on this machine.
 # Sourced by bench.sh.
 
-. bench/fleet/lib.sh
-
 backlog=6000000
 # The store and the records a second. The local store shares the processors with the servers. The slow one takes as long for a PUT as Amazon S3.
 loads=(local-10000 local-100000 slow-50000)
@@ -25,11 +23,8 @@ prepare_merging() {
   done
 
   # These servers upload rarely, so the runtime would go on optimizing through all rounds. Their precompiled code stays.
-  local port
-  port=$(free_port)
-  node bench/fleet/slow-store.cjs "$port" "$AWS_ENDPOINT_URL" &
-  pids[store]=$!
-  local -x AWS_ENDPOINT_URL=http://127.0.0.1:$port DOTNET_TieredCompilation=0
+  start_proxy slow-store
+  local -x DOTNET_TieredCompilation=0
   start on-slow --set Mode=Distributed --set Cluster:AgentGroup=on-slow
   start off-slow --set Mode=Distributed --set Cluster:AgentGroup=off-slow --set Merging:Enabled=false
   ready on-slow off-slow
@@ -39,9 +34,7 @@ prepare_merging() {
 }
 
 # counter NAME [SERVER]: prints the sum of a metric of an agent that merges.
-counter() {
-  curl -s "$(address "${2:-on}" http)/metrics" | awk -v name="streamhouse_$1" 'index($1, name) == 1 { sum += $NF } END { printf "%.0f", sum }'
-}
+counter() { metric "$(address "${2:-on}" http)" "$1"; }
 
 rows() { psql "$DATABASE_URL" -Atc "SELECT count(*) / 4 FROM segments s JOIN topics t ON t.id = s.topic_id AND t.name = '$1-backlog'"; }
 
@@ -64,8 +57,7 @@ round_merging() {
 
 table_merging() {
   local load name
-  echo "| 4 partitions | merging | no merging | ratio of each pair |"
-  echo "| --- | --- | --- | --- |"
+  heading "4 partitions" merging "no merging" "ratio of each pair"
   for load in "${loads[@]}"; do
     for name in p50 p99; do
       echo "| ${load%-*} store, produce ${load#*-} records/s, $name, ms | $(summary "${load}_on_$name" %.1f) | $(summary "${load}_off_$name" %.1f)" \

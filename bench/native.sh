@@ -8,7 +8,7 @@ prepare_native() {
 }
 
 round_native() {
-  local round=$1 data=$work/data-$1 out ours theirs nats redis value
+  local round=$1 data=$work/data-$1 out ours theirs value
   start_server "$data"
   note ready "$ready_ms"
   artifacts/streamctl topic create bench --partitions 4 >/dev/null
@@ -24,12 +24,12 @@ round_native() {
 
   if [ -n "$jetstream" ]; then
     mkdir -p "$work/js-$round"
-    nats-server -js -sd "$work/js-$round" -a 127.0.0.1 -p 4334 >"$work/nats.log" 2>&1 & nats=$!; pids+=("$nats")
+    spawn nats nats-server -js -sd "$work/js-$round" -a 127.0.0.1 -p 4334
     sleep 1
     out=$("$work/jetstream" nats://127.0.0.1:4334 500000 100 5000)
     theirs=$(field recordsPerSecond <<<"$out"); note jetstream "$theirs"; note jetstream_one_p50 "$(field p50 <<<"$out")"
     note ratio "$(awk -v a="$ours" -v b="$theirs" 'BEGIN { printf "%.2f", a / b }')"
-    kill "$nats"; wait "$nats" 2>/dev/null || true; rm -rf "$work/js-$round"
+    stop nats; rm -rf "$work/js-$round"
   fi
 
   # Read the hot tail: few enough records that none are in objects yet.
@@ -45,11 +45,11 @@ round_native() {
 
   if command -v redis-server >/dev/null; then
     mkdir -p "$work/redis"
-    redis-server --port 6391 --bind 127.0.0.1 --dir "$work/redis" --appendonly yes --appendfsync always --save "" >"$work/redis.log" 2>&1 & redis=$!; pids+=("$redis")
+    spawn redis redis-server --port 6391 --bind 127.0.0.1 --dir "$work/redis" --appendonly yes --appendfsync always --save ""
     sleep 1
     value=$(printf 'v%.0s' {1..100})
     note redis "$(redis-benchmark -p 6391 -n 500000 -c 10 -P 100 --csv XADD s '*' f "$value" | tail -1 | cut -d, -f2 | tr -d '"')"
-    kill "$redis"; wait "$redis" 2>/dev/null || true; rm -rf "$work/redis"
+    stop redis; rm -rf "$work/redis"
   fi
 }
 

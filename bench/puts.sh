@@ -6,17 +6,15 @@ rate=${BENCH_RATE:-1000}
 prepare_puts() { eng/test-tools.sh; }
 
 round_puts() {
-  local name value
   bench/fleet/puts.sh "$rate" >"$work/puts"
-  while read -r name value; do note "$name" "$value"; done <"$work/puts"
+  note_lines '' <"$work/puts"
 }
 
 # row_puts WHAT FIGURE FORMAT DEFAULT-TARGET ECONOMICAL-TARGET
 row_puts() { echo "| $1 | $(summary "default_$2" "$3") | $4 | $(summary "economical_$2" "$3") | $5 |"; }
 
 table_puts() {
-  echo "| 1,000 partitions, $rate records/s | default | target | economical | target |"
-  echo "| --- | --- | --- | --- | --- |"
+  heading "1,000 partitions, $rate records/s" default target economical target
   row_puts "produce p50, ms" p50 %.0f "≤ 130" "≤ 220"
   row_puts "produce p99, ms" p99 %.0f "≤ 380" "≤ 450"
   row_puts "PUTs a second, of all kinds" store_perSecond %.1f "≤ 16" "≤ 4"

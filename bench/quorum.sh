@@ -4,16 +4,15 @@
 #   once, after the last round  calm (BENCH_CALM_SECONDS at 80 % load, 600), kills (BENCH_KILLS, 200), many (BENCH_PARTITIONS, 10,000), replica
 # BENCH_RECORDS is the size of a run at full load (2,000,000), and BENCH_SECONDS the time of the other measurements (3).
 # BENCH_RECONNECT_MS sets the client's reconnect.backoff.max.ms.
-# shellcheck shell=bash disable=SC2154,SC1091 # bench.sh, bench/nodes.sh and demo/servers.sh set the variables.
+# shellcheck shell=bash disable=SC2154,SC1091 # bench/lib.sh sets the variables.
 
 . bench/kafka.sh
-. bench/nodes.sh
 . bench/quorum/faults.sh
 
+nodes=(node-1 node-2 node-3) seconds=${BENCH_SECONDS:-3}
 rows=${BENCH_ROWS:-rate wide one steady commits transfer} records=${BENCH_RECORDS:-2000000}
 
 wants() { [[ " $rows " =~ \ ($1)\  ]]; }
-ctl() { artifacts/streamctl "$@" -a "$(address node-1 grpc)"; }
 kafka_port() { address "$1" kafka | sed 's/.*://'; }
 kafka_ports() { for name in "${nodes[@]}"; do kafka_port "$name"; done; }
 brokers() { kafka_ports | sed 's/^/127.0.0.1:/' | paste -sd,; }
@@ -36,11 +35,9 @@ prepare_quorum() {
   hash nats-server etcd h2load gcc python3 || { sed -n '2s/^# //p' bench/quorum.sh >&2; exit 1; }
   prepare_kafka
   gcc -O2 bench/peers/jetstream.c -o "$work/jetstream" -lnats
-  unset pids DATABASE_URL STREAMHOUSE_BUCKET
-  . demo/servers.sh
-  trap 'end_processes "${!pids[@]}"; rm -rf "$work" "$folder"' EXIT
-  choose_ports
-  for name in nats-{1,2,3} route-{1,2,3} node-4 kafka-node-{1,2,3,4}; do ports[$name]=$(free_port); done
+  unset DATABASE_URL STREAMHOUSE_BUCKET
+  trap 'crash "${!pids[@]}"; cleanup' EXIT
+  choose_ports {nats,route}-{1,2,3} {node,kafka-node}-{1,2,3,4}
   for name in "${nodes[@]}"; do start_node "$name"; done
   ready "${nodes[@]}"
   create_topic bench 6
@@ -55,23 +52,14 @@ prepare_quorum() {
   results=()
 }
 
-end_processes() {
-  local name
-  for name in "$@"; do
-    { kill -9 "${pids[$name]}"; wait "${pids[$name]}"; } 2>/dev/null || true
-    unset "pids[$name]"
-  done
-}
-
 # Starts the servers that do not run, and waits until they take a stream.
 start_jetstream() {
   local n routes=
   for n in 1 2 3; do routes+=,nats://127.0.0.1:${ports[route-$n]}; done
   for n in 1 2 3; do
     ! kill -0 "${pids[nats-$n]:-}" 2>/dev/null || continue
-    nats-server -js -sd "$folder/nats-$n" -n "n$n" -a 127.0.0.1 -p "${ports[nats-$n]}" --cluster_name bench \
-      --cluster "nats://127.0.0.1:${ports[route-$n]}" --routes "${routes#,}" >>"$folder/nats.log" 2>&1 &
-    pids["nats-$n"]=$!
+    spawn "nats-$n" nats-server -js -sd "$work/nats-$n" -n "n$n" -a 127.0.0.1 -p "${ports[nats-$n]}" --cluster_name bench \
+      --cluster "nats://127.0.0.1:${ports[route-$n]}" --routes "${routes#,}"
   done
   for _ in $(seq 30); do
     sleep 1
@@ -87,7 +75,7 @@ round_quorum() {
   local row
   measure_round "$1"
   [ "$1" = "$rounds" ] || return 0
-  if wants commits; then end_processes etcd-{1,2,3}; fi
+  if wants commits; then crash etcd-{1,2,3}; fi
   if wants wide; then ctl topic delete wide >/dev/null; fi
   for row in calm kills many replica; do
     if wants $row; then "measure_$row"; fi
@@ -134,10 +122,7 @@ measure_steady() {
   note steady "$("$work/client" steady "$(brokers)" "steady-$1" 10000 "$seconds" | field ackP99)"
 }
 
-percentile() {
-  tr ' ' '\n' <<<"${results[$1]:-}" | sed '/^$/d' | sort -g |
-    awk -v p="$2" '{ v[NR] = $1 } END { if (NR) printf "%.0f", v[int((NR * p + 99) / 100)]; else printf "not measured" }'
-}
+p50_p99() { echo "$(noted "$1" | percentile 50 %.0f), $(noted "$1" | percentile 99 %.0f)"; }
 
 table_quorum() {
   grep -v '^|[^|]*| not measured' <<T
@@ -152,9 +137,9 @@ table_quorum() {
 | offset commits a second, beside etcd's puts | $(summary commits) | $(summary puts) | $(summary commits_times %.2f) | ≥ 0.5 times |
 | pause of a planned transfer, ms | $(summary transfer) | | | < 50 |
 | new epochs in $calm_seconds s at 80 % load | $(summary calm) | | | 0 |
-| a new leader acknowledges after each of $kills kills, p50 and p99 in ms | $(percentile elected 50), $(percentile elected 99) | | | < 100, < 150 |
+| a new leader acknowledges after each of $kills kills, p50 and p99 in ms | $(p50_p99 elected) | | | < 100, < 150 |
 | the same if the node also leads the metadata, ms | $(summary both_elected) | | | < 150 |
-| librdkafka's longest wait, p50 and p99 in ms, beside JetStream R3 | $(percentile resumed 50), $(percentile resumed 99) | $(summary jetstream_resumed) | | p99 < 1,000 |
+| librdkafka's longest wait, p50 and p99 in ms, beside JetStream R3 | $(p50_p99 resumed) | $(summary jetstream_resumed) | | p99 < 1,000 |
 | $many idle partitions, % of a core for each node | $(summary many_idle %.1f) | | | < 3 |
 | $many partitions have leaders after a kill, ms | $(summary many_failover) | | | ≤ 2,000 |
 | $many partitions are in sync after a restart, ms | $(summary many_restart) | | | ≤ 5,000 |

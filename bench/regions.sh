@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # Needs Debian's nats-server, libnats-dev and gcc, and 8 GB of disk. BENCH_ROWS chooses among: large small lag promotion convergence
 # Mirrors and active-active topics beside a consume-and-produce loop with librdkafka, and a JetStream mirror. Sourced by bench.sh.
-. bench/recovery/lib.sh
 
 rows=${BENCH_ROWS:-large small lag promotion convergence}
 large_records=300000 small_records=500000 lap=0
@@ -24,13 +23,9 @@ prepare_regions() {
   for program in loop probe; do
     gcc -O2 -I "$work/headers/usr/include" "bench/regions/$program.c" -o "$work/$program" -l:librdkafka.so.1 -lpthread
   done
-  unset pids
-  . demo/servers.sh
-  . demo/wan.sh
-  trap 'stop_servers; eng/s3-server.sh stop "$folder/s3"; rm -rf "$folder" "$work"' EXIT
-  start source --data-dir "$folder/source"
+  start source --data-dir "$work/source"
   ready source
-  start target --data-dir "$folder/target" --set "Links:east:Address=$(address source kafka)"
+  start target --data-dir "$work/target" --set "Links:east:Address=$(address source kafka)"
   ready target
   for row in $rows; do [ "$(type -t "prepare_$row")" != function ] || "prepare_$row"; done
 
@@ -44,7 +39,7 @@ prepare_regions() {
 # fill TOPIC RECORDS BYTES
 fill() {
   new_topic source "$1" '"partitions":4'
-  at source bench produce "$1" --count "$2" --size "$3" --compression none 2>"$folder/fill.log" || { cat "$folder/fill.log" >&2; exit 1; }
+  at source bench produce "$1" --count "$2" --size "$3" --compression none 2>"$work/fill.log" || { cat "$work/fill.log" >&2; exit 1; }
 }
 
 prepare_large() { fill large $large_records 1000; }
@@ -71,19 +66,15 @@ peer_large() {
 
 # start_nats NAME PORT LEAFNODES
 start_nats() {
-  printf 'listen: "127.0.0.1:%s"\njetstream { store_dir: "%s", domain: %s }\nleafnodes { %s }\n' "$2" "$folder/nats-$1" "$1" "$3" >"$folder/$1.conf"
-  nats-server -c "$folder/$1.conf" >"$folder/nats-$1.log" 2>&1 &
-  pids["nats-$1"]=$!
-  until grep -qs 'Server is ready' "$folder/nats-$1.log"; do
-    kill -0 $! || { cat "$folder/nats-$1.log" >&2; exit 1; }
-    sleep 0.05
-  done
+  printf 'listen: "127.0.0.1:%s"\njetstream { store_dir: "%s", domain: %s }\nleafnodes { %s }\n' "$2" "$work/nats-$1" "$1" "$3" >"$work/$1.conf"
+  spawn "nats-$1" nats-server -c "$work/$1.conf"
+  await $! "$work/nats-$1.log" grep -qs 'Server is ready' "$work/nats-$1.log"
 }
 prepare_small() {
   local port leaves
   fill small $small_records 100
   gcc -O2 bench/peers/jetstream.c -o "$work/jetstream" -lnats
-  port=$(free_port) leaves=$(free_port) nats_port=$(free_port)
+  read -r port leaves nats_port < <(eng/free-port.sh 3)
   start_nats east "$port" "listen: \"127.0.0.1:$leaves\""
   start_nats west "$nats_port" "remotes: [{ url: \"nats://127.0.0.1:$leaves\" }]"
   "$work/jetstream" "nats://127.0.0.1:$port" $((small_records - 1)) 100 1 >/dev/null
@@ -107,11 +98,7 @@ probe() {
   figures=$("$work/probe" "$2" "$3" "$4" "${clusters[@]}")
   note "$1_p50" "${figures% *}"
   note "$1" "${figures#* }"
-  if [ -n "${pids[loop]:-}" ]; then
-    kill "${pids[loop]}"
-    wait "${pids[loop]}" || true
-    unset 'pids[loop]'
-  fi
+  [ -z "${pids[loop]:-}" ] || stop loop
   for server in "${@:5}"; do drop_topic "$server" "lap-$lap"; done
   lap=$((lap + 1))
 }
@@ -143,19 +130,25 @@ ours_promotion() {
   for server in target source; do drop_topic $server idle; done
 }
 
-# In two steps, so that a failure ends the script. Otherwise the servers would turn to Amazon S3.
+# wan COMMAND...: sends a command to demo/wan.cjs, and leaves its answer in $REPLY.
+wan() { echo "$*" >&"${WAN[1]}"; read -r <&"${WAN[0]}"; }
+
+# A link connects to the address that its source advertises. So links get a listener of their own, which advertises the network's port.
 prepare_convergence() {
-  local variables variable port region
-  variables=$(eng/s3-server.sh start "$folder/s3" "$(free_port)")
-  for variable in $variables; do export "${variable?}"; done
-  port=$(free_port)
-  node bench/fleet/slow-store.cjs "$port" "${AWS_ENDPOINT_URL:?}" &
-  pids["store"]=$!
-  start_wan 80 east west south
+  local region other links
+  start_s3
+  start_proxy slow-store
+  coproc WAN { exec node demo/wan.cjs 80; }
+  pids["wan"]=$WAN_PID
+  for region in east west south; do wan open $region; ports["$region"]=$REPLY; done
   for region in east west south; do
-    AWS_ENDPOINT_URL=http://127.0.0.1:$port STREAMHOUSE_BUCKET=$region start_region $region --create-bucket --set Topics:DurabilityDefault=Object
+    links=(--set Kafka:Listeners=wan://127.0.0.1:0 --set "Kafka:AdvertisedListeners=wan://127.0.0.1:${ports[$region]}")
+    for other in east west south; do [ $other = $region ] || links+=(--set "Links:$other:Address=127.0.0.1:${ports[$other]}"); done
+    STREAMHOUSE_BUCKET=$region start $region --data-dir "$work/$region" --set Regions:Name=$region "${links[@]}" --create-bucket \
+      --set Topics:DurabilityDefault=Object
   done
-  connect_regions east west south
+  ready east west south
+  for region in east west south; do wan route $region "$(address $region kafkaListeners.wan | sed 's/.*://')"; done
 }
 ours_convergence() {
   local region
@@ -167,7 +160,7 @@ ours_convergence() {
 peer_convergence() {
   local region
   for region in east west; do new_topic $region "lap-$lap" '"partitions":1'; done
-  start_loop "127.0.0.1:${wan_ports[east]}" west 5
+  start_loop "127.0.0.1:${ports[east]}" west 5
   probe peer_convergence 5000 4 1 east west
 }
 
@@ -189,8 +182,7 @@ round_regions() {
 row_regions() { echo "| $1 | $(summary "ours_$2" "$3") | $4: $(summary "peer_$2" "$3") | $(summary "ratio_$2" %.2f) | $5 |"; }
 
 table_regions() {
-  echo "| what | StreamHouse | compared with | ratio | target |"
-  echo "| --- | --- | --- | --- | --- |"
+  heading what StreamHouse "compared with" ratio target
   row_regions "catch-up with 1,000-byte records, MB/s" large %.0f "the loop" "100 MB/s"
   row_regions "the same, MB per processor second" thrift %.0f "the loop" "a ratio of 2"
   row_regions "catch-up with 100-byte records, records/s" small %.0f JetStream "a ratio of 1"

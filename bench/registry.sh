@@ -88,7 +88,7 @@ restart() {
   start_server "$registry_folder/$1"
   note "$1_ready" "$ready_ms"
   [ "$1" = empty ] || versions read "$1"
-  note "$1_resident" "$(awk '/VmRSS/ { print $2 / 1024 }' "/proc/$server_pid/status")"
+  note "$1_resident" "$(resident_mib)"
   note "$1_peak" "$(peak_mib)"
   [ "$1" = empty ] || note added "$(difference full_resident empty_resident)"
   stop_server
@@ -105,13 +105,11 @@ row_restart() { echo "| $1 | $(summary "empty_$2") | $(summary "full_$2") |"; }
 
 table_registry() {
   local producer size
-  echo "| look-ups on one core (target: 20,000/s) | a second | a second of the server's processor time |"
-  echo "| --- | --- | --- |"
+  heading "look-ups on one core (target: 20,000/s)" "a second" "a second of the server's processor time"
   echo "| a schema by its id | $(summary lookups_id) | $(summary lookups_id_core) |"
   echo "| the latest version of a subject | $(summary lookups_latest) | $(summary lookups_latest_core) |"
   echo
-  echo "| check (target for ids: a rate above 0.98) | records/s without | ratio of the rates | server's ns a record without | with | ratio |"
-  echo "| --- | --- | --- | --- | --- | --- |"
+  heading "check (target for ids: a rate above 0.98)" "records/s without" "ratio of the rates" "server's ns a record without" with ratio
   for producer in kcat single; do
     for size in 100 1000; do row_check "ids, $size bytes, $producer" "${producer}_$size"; done
   done
@@ -119,8 +117,7 @@ table_registry() {
   echo
   echo "Checked Avro payload for a second of the server's whole processor time (target: 100 MB): $(summary payload_on_mb) MB"
   echo
-  echo "| after a restart | empty registry | 100,000 versions |"
-  echo "| --- | --- | --- |"
+  heading "after a restart" "empty registry" "100,000 versions"
   row_restart "until the server is ready, ms" ready
   row_restart "resident after a look-up of all, MiB" resident
   row_restart "peak, MiB" peak

@@ -1,7 +1,5 @@
 # Measures what logins and 10,000 ACLs cost. The target is less than 1 % of the produce throughput. Sourced by bench.sh.
 
-. bench/together.sh
-
 prepare_rights() {
   local load
   together_start off
@@ -22,8 +20,7 @@ round_rights() { together_round load_native load_kafka load_small; }
 load_small() { together_kcat "$1" $((together_records / 2)) -X batch.num.messages=10; }
 
 table_rights() {
-  echo "| processor time of the server, s | without logins | with logins and 10,000 ACLs | ratio of each pair |"
-  echo "| --- | --- | --- | --- |"
+  heading "processor time of the server, s" "without logins" "with logins and 10,000 ACLs" "ratio of each pair"
   together_row load_native "$together_records records of the .NET client"
   together_row load_kafka "$together_records records of kcat"
   together_row load_small "$((together_records / 2)) records of kcat in batches of 10"

@@ -2,8 +2,6 @@
 # Each server gets 15 % of a core, so that four of them fit on a small machine beside PostgreSQL, the S3 server and the client.
 # Each role and number of servers is an agent group of its own. The groups take turns, because the speed of a machine changes.
 
-. bench/fleet/lib.sh
-
 prepare_scaling() {
   start_stores
   # The optimizing compiler would use up such a small share for minutes. So the precompiled code stays.
@@ -31,7 +29,7 @@ scaling_server() {
 }
 
 # saturate ROLE COUNT SECONDS PERCENT: each server has 16 partitions, and each partition one request at a time.
-saturate() { bench/fleet/saturate.py "${1,}-$2" $((16 * $2)) "$3" "$4" "$folder/${1,}-$2"-[1-4].json; }
+saturate() { bench/fleet/saturate.py "${1,}-$2" $((16 * $2)) "$3" "$4" "$work/${1,}-$2"-[1-4].json; }
 
 round_scaling() {
   local role count result
@@ -47,8 +45,7 @@ round_scaling() {
 
 table_scaling() {
   local role count name targets=([1]="" [2]="≥ 1.8" [4]="≥ 3.6")
-  echo "| role | servers | JSON records/s of 20 B over HTTP | times one server | target | % of a core that each used |"
-  echo "| --- | --- | --- | --- | --- | --- |"
+  heading role servers "JSON records/s of 20 B over HTTP" "times one server" target "% of a core that each used"
   for role in Agent Api; do
     for count in 1 2 4; do
       name=${role}_$count

@@ -41,11 +41,9 @@ round_search() {
 
 table_search() {
   local kind
-  echo "| records of 200 B JSON a second of the server's processor time | newest first | oldest first |"
-  echo "| --- | --- | --- |"
+  heading "records of 200 B JSON a second of the server's processor time" "newest first" "oldest first"
   for kind in "${search_kinds[@]}"; do echo "| \`${kind//|/\\|}\` | $(summary "newest $kind") | $(summary "oldest $kind") |"; done
   echo
-  echo "| live tail, 50 records a second | median, ms | p95, ms |"
-  echo "| --- | --- | --- |"
+  heading "live tail, 50 records a second" "median, ms" "p95, ms"
   echo "| from before the produce request to the browser's next frame | $(summary tail_median) | $(summary tail_p95) |"
 }

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2154
 # A split under 20,000 records/s of librdkafka, beside CreatePartitions. Both double four partitions. Sourced by bench.sh.
-. bench/recovery/lib.sh
 
 prepare_split() {
   eng/test-tools.sh
@@ -28,8 +27,7 @@ round_split() { in_turn "$1" by_split by_adding; }
 row_split() { echo "| $1 | $(summary "split_$2" "$3") | $(summary "add_$2" "$3") | $4 |"; }
 
 table_split() {
-  echo "| what | split | CreatePartitions | target |"
-  echo "| --- | --- | --- | --- |"
+  heading what split CreatePartitions target
   row_split "keys out of order, of 1,000, for a group that starts afterwards or one that follows" late %.0f 0
   row_split "longest wait for an acknowledgement, s" pause %.2f "under 5 s"
   row_split "longest time until the following group has a record, s" delay %.2f ""

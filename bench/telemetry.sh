@@ -1,12 +1,10 @@
 # Measures what the export of traces, metrics and logs costs. The target is less than 3 % of the produce throughput. Sourced by bench.sh.
 # Needs python3.
 
-. bench/together.sh
-
 prepare_telemetry() {
   python3 -u bench/telemetry/collector.py >"$work/collector" &
-  pids+=($!)
-  until [ -s "$work/collector" ]; do kill -0 $!; sleep 0.05; done
+  pids[collector]=$!
+  await $! "$work/collector" test -s "$work/collector"
 
   # The server exports far more often than by default, so that every short measurement includes exports.
   local -x OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf OTEL_METRIC_EXPORT_INTERVAL=1000 OTEL_BSP_SCHEDULE_DELAY=1000 OTEL_BLRP_SCHEDULE_DELAY=1000
@@ -24,8 +22,7 @@ load_traced() {
 }
 
 table_telemetry() {
-  echo "| processor time of the server, s | without export | with traces, metrics and logs | ratio of each pair |"
-  echo "| --- | --- | --- | --- |"
+  heading "processor time of the server, s" "without export" "with traces, metrics and logs" "ratio of each pair"
   together_row load_native "$together_records records of the .NET client"
   together_row load_kafka "$together_records records of kcat"
   together_row load_traced "$((together_records / 4)) records of kcat in batches of 100, every record sampled"

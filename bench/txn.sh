@@ -22,16 +22,11 @@ txn_produce() { timeout 120 /usr/bin/python3 bench/txn/produce.py "$kafka_addres
 
 # txn_syncs MODE: counts all syncs of the server, those of its metadata too.
 txn_syncs() {
-  local tracer
   rm -f "$work/strace.log"
-  strace -f -c -e trace=fsync,fdatasync -o "$work/syncs" -p "$server_pid" 2>"$work/strace.log" &
-  tracer=$!; pids+=("$tracer")
-  until grep -qs attached "$work/strace.log"; do
-    kill -0 "$tracer" 2>/dev/null || { cat "$work/strace.log" >&2; exit 1; }
-    sleep 0.01
-  done
+  spawn strace strace -f -c -e trace=fsync,fdatasync -o "$work/syncs" -p "$server_pid"
+  await $! "$work/strace.log" grep -qs attached "$work/strace.log"
   txn_produce write "$1" "$txn_count" 100 100 0
-  kill "$tracer"; wait "$tracer" || true
+  stop strace
   note "txn_syncs_$1" "$(awk -v n="$txn_count" '$NF ~ /sync$/ { syncs += $4 } END { print syncs / n }' "$work/syncs")"
 }
 

@@ -8,19 +8,14 @@ seconds=${BENCH_SECONDS:-12} rate=${BENCH_RATE:-50} size=${BENCH_SIZE:-4000} par
 warm_up=4
 zones=(a b c)
 
-. bench/fleet/lib.sh
-
 # The two ways are two agent groups, which run for all rounds.
 prepare_zones() {
-  local way zone port
+  local way zone
   start_stores
 
   # Optimizing the code of twelve servers in the background would fill a small machine for minutes. So the precompiled code stays.
   export DOTNET_TieredCompilation=0
-  port=$(free_port)
-  node bench/fleet/slow-store.cjs "$port" "$AWS_ENDPOINT_URL" &
-  pids[store]=$!
-  AWS_ENDPOINT_URL=http://127.0.0.1:$port
+  start_proxy slow-store
   for way in forward reference; do
     for zone in "${zones[@]}"; do
       local settings=(--set Mode=Distributed --create-bucket --set "Cluster:AgentGroup=$way" --set "Cluster:Zone=$zone")
@@ -71,7 +66,7 @@ count_zones() {
 }
 
 round_zones() {
-  local way ways=(forward reference) before after name value
+  local way ways=(forward reference) before after
   (($1 % 2)) || ways=(reference forward)
   for way in "${ways[@]}"; do
     produce_zones "$way" $((warm_up + seconds))
@@ -88,7 +83,7 @@ round_zones() {
       print "commits", ($13 - $6) / time; print "rows", ($14 - $7) / time
       print "requests", month * (5 * puts + 0.4 * gets) / 1e6; print "traffic", month * 0.02 * crossed / 1e9 }' <<<"$before $after" >"$work/figures"
     jq -rs 'map(.latencyMs) | "p50 \(map(.p50) | add / length)", "p99 \(map(.p99) | add / length)"' "$work"/[abc].json >>"$work/figures"
-    while read -r name value; do note "${way}_$name" "$value"; done <"$work/figures"
+    note_lines "${way}_" <"$work/figures"
   done
 }
 
@@ -96,8 +91,7 @@ round_zones() {
 row_zones() { echo "| $1 | $(summary "forward_$2" "${3:-}") | $(summary "reference_$2" "${3:-}") |"; }
 
 table_zones() {
-  echo "| 3 zones, $partitions partitions, $((3 * rate)) records/s of $size bytes | forwarding | by reference |"
-  echo "| --- | --- | --- |"
+  heading "3 zones, $partitions partitions, $((3 * rate)) records/s of $size bytes" forwarding "by reference"
   row_zones "appended, MB/s" load %.2f
   row_zones "bytes across zones, %" crossed %.1f
   row_zones "p50, ms, mean of the producers" p50

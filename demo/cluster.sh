@@ -9,15 +9,8 @@ case "$#:${1:-}" in
   *) echo "usage: ./demo.sh cluster [--keep]" >&2; exit 2 ;;
 esac
 
-# shellcheck source=demo/nodes.sh
-. demo/nodes.sh
-audit=
-stop_all() {
-  [ -z "$audit" ] || kill "$audit" 2>/dev/null || true
-  stop_servers
-  rm -rf "$folder"
-}
-trap stop_all EXIT
+. demo/harness.sh
+trap clean_up EXIT
 
 brokers=$(printf '127.0.0.1:%s,' "${kafka_port[@]}")
 
@@ -43,8 +36,7 @@ for level in eventual strong linearizable; do
 done
 
 say "Writing with an idempotent Kafka producer from now on"
-/usr/bin/python3 demo/load.py audit "${brokers%,}" "$folder/stop" orders=6 &
-audit=$!
+client audit /usr/bin/python3 demo/load.py audit "${brokers%,}" "$folder/stop" orders=6
 sleep 2
 
 leader=$(leader_of node-1 payments/0)
@@ -54,7 +46,7 @@ servers=("$(address node-1 http)" "$(address node-2 http)" "$(address node-3 htt
 node "$leader"
 ready "$leader"
 
-leader=$(curl -fsS "$(address node-1 http)/v1/cluster/nodes" | jq -r .leader)
+leader=$(get node-1 cluster/nodes | jq -r .leader)
 say "Killing $leader, which leads the metadata (SIGKILL), and starting it again"
 crash "$leader"
 sleep 2
@@ -77,8 +69,7 @@ ctl node-1 partition rollback orders/0 --timeout 60s
 
 say "Letting node-3 leave"
 ctl node-1 node leave node-3 --timeout 60s
-wait "${pids[node-3]}" || { echo "node-3 did not stop cleanly." >&2; exit 1; }
-unset 'pids[node-3]'
+await_end node-3 || { echo "node-3 did not stop cleanly." >&2; exit 1; }
 
 say "Killing all nodes at once, and starting them again"
 crash node-1 node-2 node-4
@@ -89,8 +80,7 @@ ctl node-4 node list
 
 say "Reading everything back"
 touch "$folder/stop"
-wait "$audit"
-audit=
+await_end audit
 
 if [ -n "$keep" ]; then
   trap - EXIT

@@ -2,8 +2,8 @@
 # One server on loopback: three topics, 90 records, and the objects that hold them. Called by demo.sh.
 set -euo pipefail
 [ $# = 0 ] || { echo "usage: ./demo.sh complete" >&2; exit 2; }
-. demo/servers.sh
-trap 'stop_servers; rm -rf "$folder"' EXIT
+. demo/harness.sh
+trap clean_up EXIT
 
 say "Starting a server"
 start server --data-dir "$folder/data"

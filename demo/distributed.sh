@@ -9,24 +9,14 @@ case "$#:${1:-}" in
   *) echo "usage: ./demo.sh distributed [--keep]" >&2; exit 2 ;;
 esac
 
-. demo/servers.sh
+. demo/harness.sh
+trap clean_up EXIT
 agent() { start "$1" --set Mode=Distributed --set Role=Agent --set Kafka:Leaders=Api --create-bucket; }
 api() { start "$1" --set Mode=Distributed --set Role=Api --set Kafka:Leaders=Api; }
 
-stop_all() {
-  stop_servers
-  eng/s3-server.sh stop "$folder/s3" || true
-  eng/postgres.sh remove "$folder/postgres" || true
-  rm -rf "$folder"
-}
-trap stop_all EXIT
-
 say "Starting PostgreSQL, an S3 server, three agents and two API servers of StreamHouse"
-export DATABASE_URL STREAMHOUSE_BUCKET=demo
-DATABASE_URL=$(eng/postgres.sh start "$folder/postgres")
-# In two steps, so that a failure ends the script. Otherwise the servers would turn to Amazon S3.
-s3=$(eng/s3-server.sh start "$folder/s3" "$(free_port)")
-export $s3
+new_database
+new_s3
 agent agent-1; agent agent-2; agent agent-3
 ready agent-1 agent-2 agent-3
 api api-1; api api-2
@@ -57,24 +47,23 @@ for server in api-1 api-2; do
 done
 
 say "Writing with Kafka clients through both API servers, while an agent and an API server are killed (SIGKILL), and another agent stops"
-/usr/bin/python3 demo/load.py audit "$(address api-1 kafka),$(address api-2 kafka)" "$folder/stop" orders=6 users=3 &
-audit=$!
+client audit /usr/bin/python3 demo/load.py audit "$(address api-1 kafka),$(address api-2 kafka)" "$folder/stop" orders=6 users=3
 sleep 3
-kill -9 "${pids[agent-2]}"
+crash agent-2
 sleep 3
 agent agent-2
 ready agent-2
 sleep 2
-kill -9 "${pids[api-1]}"
+crash api-1
 sleep 2
 kill "${pids[agent-3]}"
-wait "${pids[agent-3]}" || { echo "agent-3 did not stop cleanly." >&2; exit 1; }
+await_end agent-3 || { echo "agent-3 did not stop cleanly." >&2; exit 1; }
 sleep 2
 agent agent-3; api api-1
 ready agent-3 api-1
 sleep 2
 touch "$folder/stop"
-wait "$audit"
+await_end audit
 /usr/bin/python3 demo/load.py leaders "$(address api-1 kafka)"
 
 if [ -n "$keep" ]; then

@@ -3,57 +3,36 @@
 set -euo pipefail
 [ $# = 0 ] || { echo "usage: ./demo.sh elastic" >&2; exit 2; }
 
-# shellcheck source=demo/nodes.sh
-. demo/nodes.sh
-declare -A running=()
-stop_all() {
-  local pid
-  for pid in "${running[@]}"; do { kill -9 "$pid" && wait "$pid"; } 2>/dev/null || true; done
-  stop_servers
-  rm -rf "$folder"
-}
-trap stop_all EXIT
+. demo/harness.sh
+trap clean_up EXIT
 brokers=127.0.0.1:${kafka_port[node-1]}
 
 # By default, these steps take minutes.
 settings=(--set Balance:ReportInterval=1s --set Balance:HotAfter=2s --set Balance:RelieveAfter=3s --set Balance:HotBytesPerSecond=100000)
 
 show() { echo "\$ streamctl $*"; ctl node-1 "$@" </dev/null; }
-get() { curl -fsS "$(address node-1 http)/v1/$1"; }
 clients() { exec /usr/bin/python3 demo/elastic.py "$1" "$brokers" "$folder" "${@:2}"; }
-# client NAME COMMAND...: starts a client in the background.
-client() { "${@:2}" & running[$1]=$!; }
-end_client() { wait "${running[$1]}"; unset "running[$1]"; }
-
-# await PATH FILTER: waits until a response of the HTTP API passes a filter of jq.
-await() {
-  local deadline=$((SECONDS + 90))
-  until get "$1" | jq -e "$2" >/dev/null; do
-    [ $SECONDS -lt $deadline ] || { echo "$1 does not reach $2: $(get "$1")" >&2; exit 1; }
-    sleep 0.2
-  done
-}
 
 say "Starting three nodes, with shortened times of the balancer"
 for name in node-1 node-2 node-3; do node $name "${settings[@]}"; done
 ready node-1 node-2 node-3
 show topic create clicks --partitions 9 --durability object
-await cluster/assignments '[.assignments[] | select(.state == "active") | .leader] | group_by(.) | map(length) == [3, 3, 3]'
+await node-1 cluster/assignments '[.assignments[] | select(.state == "active") | .leader] | group_by(.) | map(length) == [3, 3, 3]'
 
 say "1. Each node leads three partitions, but those of node-1 get most records"
-read -ra busy < <(get 'cluster/assignments?agent=node-1' | jq -r '[.assignments[].partition] | join(" ")')
+read -ra busy < <(get node-1 'cluster/assignments?agent=node-1' | jq -r '[.assignments[].partition] | join(" ")')
 client skew clients skew "${busy[@]}"
-await 'cluster/loads?hot=true' '[.partitions[] | select(.largestKeyShare)] | length == 3'
+await node-1 'cluster/loads?hot=true' '[.partitions[] | select(.largestKeyShare)] | length == 3'
 show partition list --hot
-await cluster/balance '.planned != []'
+await node-1 cluster/balance '.planned != []'
 show cluster balance --dry-run
 
 say "2. The balancer evens the load out"
 show cluster config set balance=load | sed -n '1p; /^balance /p'
-await cluster/loads '[.agents[].bytesPerSecond] | length == 3 and min > 100000 and max <= 1.2 * add / 3'
+await node-1 cluster/loads '[.agents[].bytesPerSecond] | length == 3 and min > 100000 and max <= 1.2 * add / 3'
 show cluster balance
 touch "$folder/stop-clicks"
-end_client skew
+await_end skew
 
 say "3. librdkafka and .NET producers make a quorum topic hot. A consumer group of each kind reads it"
 show topic create orders --partitions 2
@@ -63,17 +42,17 @@ client kafka-producer clients write
 client dotnet-producer dotnet_producer
 client kafka-consumer clients read librdkafka
 client dotnet-consumer dotnet_consumer
-await 'cluster/loads?hot=true&topic=orders' '[.partitions[] | select(.largestKeyShare)] | length == 2'
+await node-1 'cluster/loads?hot=true&topic=orders' '[.partitions[] | select(.largestKeyShare)] | length == 2'
 show partition list --hot --topic orders
 
 say "4. The topic is split under this load"
 show topic split orders --partitioner murmur2
-await 'cluster/loads?topic=orders' '[.partitions[] | select(.bytesPerSecond > 0)] | length == 4'
+await node-1 'cluster/loads?topic=orders' '[.partitions[] | select(.bytesPerSecond > 0)] | length == 4'
 sleep 2
 touch "$folder/stop-orders"
-end_client kafka-producer
-end_client dotnet-producer
-get topics/orders/splits | jq -r '.children[] | "Partition \(.partition) continues keys of partition \(.parent), after its offset \(.splitOffset)."'
+await_end kafka-producer
+await_end dotnet-producer
+get node-1 topics/orders/splits | jq -r '.children[] | "Partition \(.partition) continues keys of partition \(.parent), after its offset \(.splitOffset)."'
 
 say "5. Two more consumers start from the beginning. The audit checks the order of each key for all four"
 client late-consumer clients read late-librdkafka

@@ -3,15 +3,8 @@
 set -euo pipefail
 [ $# = 0 ] || { echo "usage: ./demo.sh recovery" >&2; exit 2; }
 
-# shellcheck source=/dev/null
-. demo/servers.sh
-: "${folder:?}"
-declare -A pids
-stop_stores() {
-  eng/s3-server.sh stop "$folder/s3" || true
-  eng/postgres.sh remove "$folder/postgres" || true
-}
-trap 'stop_servers; stop_stores; rm -rf "$folder"' EXIT
+. demo/harness.sh
+trap clean_up EXIT
 
 streamctl() { echo "\$ streamctl $*" >&2; artifacts/streamctl "$@" </dev/null; }
 ledger() { /usr/bin/python3 demo/ledger.py "$1" "$(address agent-1 kafka)" "$folder/ledger" "${@:2}"; }
@@ -23,34 +16,18 @@ start_fleet() {
   ready agent-1 agent-2
   STREAMHOUSE_ADDR=$(address agent-1 grpc)
 }
-kill_now() {
-  for name in "$@"; do
-    kill -9 "${pids[$name]}"
-    wait "${pids[$name]}" 2>/dev/null || true
-    unset "pids[$name]"
-  done
-}
 start_load() {
-  /usr/bin/python3 demo/ledger.py write "$(address agent-1 kafka)" "$folder/ledger" &
-  pids[load]=$!
+  client load /usr/bin/python3 demo/ledger.py write "$(address agent-1 kafka)" "$folder/ledger"
   ledger wait
 }
-new_database() {
-  [ ! -d "$folder/postgres" ] || eng/postgres.sh remove "$folder/postgres"
-  DATABASE_URL=$(eng/postgres.sh start "$folder/postgres")
-}
-
-# In two steps, so that a failure ends the script. Otherwise the servers would turn to Amazon S3.
 new_bucket() {
-  [ ! -d "$folder/s3" ] || eng/s3-server.sh stop "$folder/s3"
-  variables=$(eng/s3-server.sh start "$folder/s3" "$(free_port)")
-  for variable in $variables; do export "${variable?}"; done
+  new_s3
   curl -fsS -X PUT "${AWS_ENDPOINT_URL:?}/$STREAMHOUSE_BUCKET" --aws-sigv4 aws:amz:us-east-1:s3 -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' \
     --user "${AWS_ACCESS_KEY_ID:?}:${AWS_SECRET_ACCESS_KEY:?}"
 }
 
 say "Starting PostgreSQL, an S3 server, two agents, and a producer"
-export DATABASE_URL STREAMHOUSE_ADDR STREAMHOUSE_BUCKET=demo
+export STREAMHOUSE_ADDR
 new_database
 new_bucket
 start_fleet
@@ -77,7 +54,7 @@ ledger audit
 say "3. The servers are killed, and the database is destroyed. The bucket alone rebuilds it"
 streamctl checkpoint create
 ledger wait
-kill_now agent-1 agent-2 load
+crash agent-1 agent-2 load
 new_database
 streamctl cluster rebuild || {
   [ $? = 5 ]
@@ -92,7 +69,7 @@ say "4. After a backup, servers, database and bucket are destroyed. The backup r
 before=$(now)
 streamctl backup create --to "$folder/vault"
 streamctl cluster drill --from "$folder/vault"
-kill_now agent-1 agent-2 load
+crash agent-1 agent-2 load
 new_database
 new_bucket
 streamctl cluster restore --from "$folder/vault" --at "$(now)"

@@ -3,37 +3,19 @@
 set -euo pipefail
 [ $# = 0 ] || { echo "usage: ./demo.sh regions" >&2; exit 2; }
 
-# shellcheck source=/dev/null
-. demo/servers.sh
-. demo/wan.sh
-: "${folder:?}"
-trap 'stop_servers; rm -rf "$folder"' EXIT
+. demo/harness.sh
+trap clean_up EXIT
 ledger=$folder/ledger
 settings=(--set Regions:SyncInterval=1s)
 
 # at REGION ARGUMENT...: shows and runs a command of streamctl.
-at() { echo "$1\$ streamctl ${*:2}" >&2; artifacts/streamctl "${@:2}" --addr "$(address "$1" grpc)" </dev/null; }
+at() { echo "$1\$ streamctl ${*:2}" >&2; ctl "$@" </dev/null; }
 # orders COMMAND REGION ARGUMENT...
 orders() { /usr/bin/python3 demo/orders.py "$1" "$(address "$2" kafka)" "$ledger" "${@:3}"; }
 keys() { /usr/bin/python3 demo/keys.py "$1" "$(address east kafka)" "$(address west kafka)" "$(address south kafka)"; }
-status() { curl -fsS "$(address "$1" http)/v1/mirrors${2:+/$2}"; }
-
-# await REGION FILTER: waits until the region's mirrors pass a filter of jq.
-await() {
-  local deadline=$((SECONDS + 90))
-  until status "$1" | jq -e "$2" >/dev/null; do
-    [ $SECONDS -lt $deadline ] || { echo "$1 does not reach $2: $(status "$1")" >&2; exit 1; }
-    sleep 0.2
-  done
-}
 start_producer() {
-  /usr/bin/python3 demo/orders.py write "$(address "$1" kafka)" "$ledger" &
-  pids["producer"]=$!
+  client producer /usr/bin/python3 demo/orders.py write "$(address "$1" kafka)" "$ledger"
   orders wait "$1"
-}
-end_producer() {
-  wait "${pids[producer]}"
-  unset 'pids[producer]'
 }
 
 # move FROM TO: a planned promotion under load. The consumer stops first. The producer runs until the seal refuses its records.
@@ -41,7 +23,7 @@ move() {
   start_producer "$1"
   orders read "$1"
   at "$2" mirror promote orders
-  end_producer
+  await_end producer
   orders audit "$2"
 }
 
@@ -65,25 +47,24 @@ orders follow west
 
 say "3. The mirror falls behind, the network is cut, and east dies. A forced failover loses the newest records"
 at west mirror limit orders --bytes-per-second 1KB
-await west '.mirrors[0].lagOffsets > 100'
+await west mirrors '.mirrors[0].lagOffsets > 100'
 wan cut
 orders wait east
 kill "${pids[producer]}"
-end_producer
+await_end producer
 # From here on, the two regions have different histories.
 cp "$ledger" "$folder/east-ledger"
 ledger=$folder/east-ledger orders read east
-kill -9 "${pids[east]}"
-wait "${pids[east]}" 2>/dev/null || true
+crash east
 at west mirror promote orders --force
-lost=$(status west orders | orders give-up west)
+lost=$(get west mirrors/orders | orders give-up west)
 orders audit west
 
 say "4. East returns. West counts the $lost lost records, and the failback keeps them in a branch"
 start_region east "${settings[@]}"
 connect_regions east
 wan mend
-await west ".mirrors[0].strayOffsets == $lost"
+await west mirrors ".mirrors[0].strayOffsets == $lost"
 at west mirror status
 at east mirror failback orders --link west
 ledger=$folder/east-ledger orders audit-branch east
@@ -102,7 +83,7 @@ wan cut
 keys apart
 wan mend
 keys converge
-for region in east west south; do await $region '[.regions[] | select(.state == "copying" and .lagOffsets == 0)] | length == 6'; done
+for region in east west south; do await $region mirrors '[.regions[] | select(.state == "copying" and .lagOffsets == 0)] | length == 6'; done
 keys show
 
 say "All audits have passed"

@@ -7,8 +7,7 @@
 #   STREAMHOUSE_TEST_LONG=1    50 faults, and the audit in which servers lose a store
 set -euo pipefail
 cd "$(dirname "$0")/.."
-# shellcheck source=eng/free-port.sh
-. eng/free-port.sh
+. eng/harness.sh
 
 [ $# -gt 0 ] || set -- minio seaweedfs pgbouncer
 for store in "$@"; do
@@ -17,18 +16,10 @@ done
 tests=tests/StreamHouse.IntegrationTests/bin/Release/net10.0/StreamHouse.IntegrationTests
 [ -x "$tests" ] || { echo "The tests are not built. Run: dotnet build tests/StreamHouse.IntegrationTests -c Release" >&2; exit 3; }
 
-work=$(mktemp -d -t streamhouse-stores-XXXXXX)
-chmod 755 "$work"
-conda=${STREAMHOUSE_TEST_CONDA:-$work/conda}
 server=
-
-stop() {
-  [ -n "$server" ] || return 0
-  kill -9 "$server" 2>/dev/null || true
-  wait "$server" 2>/dev/null || true
-  server=
-}
-trap 'stop; rm -rf "$work"' EXIT
+stop() { end_processes KILL "$server"; server=; }
+make_work stop
+conda=${STREAMHOUSE_TEST_CONDA:-$work/conda}
 
 if [ ! -x "$conda/bin/weed" ]; then
   command -v micromamba >/dev/null || { echo "micromamba is missing. It installs MinIO, SeaweedFS and PostgreSQL 18." >&2; exit 3; }
@@ -55,18 +46,11 @@ start_seaweedfs() {
 }
 
 # A store accepts connections some time before it can store an object.
-wait_for_store() {
-  local _ put=(curl -fs -m 20 -o /dev/null --noproxy '*' -X PUT --aws-sigv4 aws:amz:us-east-1:s3 --user TESTKEY:TESTSECRET
+takes_objects() {
+  local put=(curl -fs -m 20 -o /dev/null --noproxy '*' -X PUT --aws-sigv4 aws:amz:us-east-1:s3 --user TESTKEY:TESTSECRET
     -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD')
-  for _ in $(seq 120); do
-    "${put[@]}" "$endpoint/ready" || true
-    if "${put[@]}" --data-binary yes "$endpoint/ready/ready"; then return 0; fi
-    kill -0 "$server" 2>/dev/null || break
-    sleep 1
-  done
-  tail -20 "$dir/log" >&2
-  echo "$store did not start." >&2
-  exit 1
+  "${put[@]}" "$endpoint/ready" || true
+  "${put[@]}" --data-binary yes "$endpoint/ready/ready"
 }
 
 failed=()
@@ -85,7 +69,7 @@ for store in "$@"; do
     read -r -a names <<<"${STREAMHOUSE_TEST_CLASSES:-S3ObjectStoreTests S3VersioningTests FleetAuditTests}"
     "start_$store"
   fi
-  wait_for_store
+  await 180 "$server" takes_objects || { tail -20 "$dir/log" >&2; echo "$store did not start." >&2; exit 1; }
   except=()
   # A skipped test counts as failed here, and this one runs only in long rounds.
   [ "${STREAMHOUSE_TEST_LONG:-}" = 1 ] || except+=(-method- '*.Agents_and_API_servers_lose_each_store_in_every_way_and_no_client_notices')

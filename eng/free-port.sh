@@ -1,8 +1,11 @@
-# free_port prints a port below the range for client connections that nobody listens on. Other scripts source this file.
-free_port() {
-  local port
-  while true; do
-    port=$((20000 + RANDOM % 12000))
-    (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null || { echo "$port"; return; }
-  done
-}
+#!/usr/bin/env bash
+# Prints different ports that nobody listens on, on one line.
+#   eng/free-port.sh [COUNT]     COUNT: 1 by default, at most 99
+set -euo pipefail
+# shellcheck source=eng/harness.sh
+. "$(dirname "$0")/harness.sh"
+
+[[ ${1:-1} =~ ^[1-9][0-9]?$ ]] || { sed -n '2,3p' "$0" >&2; exit 2; }
+ports=()
+while [ ${#ports[@]} -lt "${1:-1}" ]; do ports[$(free_port)]=1; done
+echo "${!ports[@]}"

@@ -60,16 +60,11 @@ source=$(eng/librdkafka.sh tests)
 suite=$source/tests
 [ -n "${STREAMHOUSE_SERVER:-}" ] || [ -x artifacts/streamhouse ] || ./build.sh >&2
 
-work=$(mktemp -d)
+. eng/harness.sh
 declare -A server=() processes=()
-finish() {
-  local process
-  for process in "${processes[@]}"; do kill "$process" 2>/dev/null && wait "$process" 2>/dev/null || true; done
-  [ -n "${KEEP:-}" ] || rm -rf "$work"
-}
-trap finish EXIT
+finish() { end_processes TERM "${processes[@]}"; }
+make_work finish
 
-. eng/free-port.sh
 issuer=http://127.0.0.1:$(free_port)
 export VALID_OIDC_URL=$issuer/valid EXPIRED_TOKEN_OIDC_URL=$issuer/expired INVALID_OIDC_URL=$issuer/invalid
 export STREAMHOUSE_USER=admin STREAMHOUSE_PASSWORD=admin-secret
@@ -90,11 +85,7 @@ serve() {
   "${STREAMHOUSE_SERVER:-artifacts/streamhouse}" --data-dir "$data/data" --grpc-port 0 --http-port 0 --kafka-port 0 \
     --set "Kafka:AutoCreateTopics=$create" --set Lifecycle:RetentionInterval=1h "${security[@]}" >"$data/server.log" 2>&1 &
   processes[$scenario]=$!
-  for _ in $(seq 100); do
-    [ ! -f "$data/data/endpoints.json" ] || break
-    kill -0 "${processes[$scenario]}" 2>/dev/null || { cat "$data/server.log" >&2; exit 1; }
-    sleep 0.1
-  done
+  await 120 $! test -s "$data/data/endpoints.json" || { cat "$data/server.log" >&2; exit 1; }
   server[$scenario]=$(jq -r .kafka "$data/data/endpoints.json")
   local streamctl
   streamctl="$PWD/artifacts/streamctl --addr http://$(jq -r .grpc "$data/data/endpoints.json" | sed 's,^http://,,')"

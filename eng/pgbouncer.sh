@@ -4,8 +4,8 @@
 #   eng/pgbouncer.sh remove DIR                                  stops it and deletes DIR
 # Needs Debian's package pgbouncer.
 set -euo pipefail
-# shellcheck source=/dev/null
-. "$(dirname "$0")/free-port.sh"
+# shellcheck source=eng/harness.sh
+. "$(dirname "$0")/harness.sh"
 
 usage() { sed -n '2,5p' "$0" >&2; exit 2; }
 [ $# -ge 2 ] || usage
@@ -26,19 +26,12 @@ start() {
     user=(--user postgres)
   fi
   /usr/sbin/pgbouncer --daemon --quiet "${user[@]}" "$dir/pgbouncer.ini" >&2
-  for _ in $(seq 600); do
-    if [ -s "$dir/pid" ] && (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; then
-      echo "$port"
-      return
-    fi
-    sleep 0.05
-  done
-  tail -5 "$dir/log" >&2
-  exit 1
+  { await 30 '' test -s "$dir/pid" && await 30 '' listens "$port"; } || { tail -5 "$dir/log" >&2; exit 1; }
+  echo "$port"
 }
 
 case $1 in
   start) [ $# -ge 3 ] || usage; start "${@:3}" ;;
-  remove) [ ! -s "$dir/pid" ] || kill -KILL "$(cat "$dir/pid")" 2>/dev/null || true; rm -rf "$dir" ;;
+  remove) [ ! -s "$dir/pid" ] || end_processes KILL "$(cat "$dir/pid")"; rm -rf "$dir" ;;
   *) usage ;;
 esac

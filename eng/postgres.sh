@@ -7,7 +7,7 @@
 #   eng/postgres.sh remove DIR                             stops it and deletes DIR
 # The server never syncs to disk, so it is fast but can lose data. Needs Debian's package postgresql.
 set -euo pipefail
-. "$(dirname "$0")/free-port.sh"
+. "$(dirname "$0")/harness.sh"
 
 usage() { sed -n '2,8p' "$0" >&2; exit 2; }
 [ $# -ge 2 ] || usage

@@ -4,6 +4,7 @@
 #   eng/s3-server.sh stop DIR         stops its processes and deletes DIR
 # Needs Debian's packages ceph-mon, ceph-osd, ceph-common and radosgw. Installs them if it runs as root.
 set -euo pipefail
+. "$(dirname "$0")/harness.sh"
 
 usage() { sed -n '2,5p' "$0" >&2; exit 2; }
 [ $# -ge 2 ] || usage
@@ -91,7 +92,7 @@ start() {
   for attempt in 1 2 3 4; do
     # The monitor and the store need ports too: use a free block below the range for client connections.
     mon_port=$((20000 + (port + attempt * 7 + RANDOM) % 100 * 100))
-    if (exec 3<>"/dev/tcp/127.0.0.1/$mon_port") 2>/dev/null; then continue; fi
+    if listens "$mon_port"; then continue; fi
     mkdir -p "$dir"/{mon,osd,run,log,rgw}
     dir=$(cd "$dir" && pwd)
     if launch >"$dir/log/start.log" 2>&1; then
@@ -123,7 +124,7 @@ launch() {
     && "${step[@]}" radosgw-admin "${conf[@]}" zonegroup placement add "${class[@]}" \
     && "${step[@]}" radosgw-admin "${conf[@]}" zone placement add "${class[@]}" --data-pool default.rgw.buckets.data \
     && "${step[@]}" radosgw "${conf[@]}" -n client.rgw.a \
-    && wait_for_port
+    && await 20 '' listens "$port"
 }
 
 # A monitor that has just started sometimes rejects the store's first call ("wrong fsid").
@@ -136,19 +137,10 @@ start_store() {
   return 1
 }
 
-wait_for_port() {
-  local _
-  for _ in $(seq 150); do
-    if (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; then return 0; fi
-    sleep 0.1
-  done
-  return 1
-}
-
 stop() {
   local file
   for file in "$dir"/run/*.pid; do
-    [ -e "$file" ] && kill -9 "$(cat "$file")" 2>/dev/null || true
+    [ ! -e "$file" ] || end_processes KILL "$(cat "$file")"
   done
   rm -rf "$dir"
 }

@@ -6,6 +6,8 @@
 #   eng/try-install.sh --from DIR  like --long, with the files that ./pack.sh has written to DIR
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
+# shellcheck source=eng/harness.sh
+. "$root/eng/harness.sh"
 
 fail() { echo "try-install.sh: $*" >&2; exit 1; }
 step() { echo "$SECONDS s: $1"; }
@@ -15,9 +17,9 @@ case $#:$mode in
   *) echo "usage: eng/try-install.sh [--long | --from FOLDER]" >&2; exit 2 ;;
 esac
 
-work=$(mktemp -d)
 server=
-trap '[ -z "$server" ] || { kill "$server" 2>/dev/null; wait "$server"; } || true; chmod -R u+w "$work"; rm -rf "$work"' EXIT
+finish() { end_processes TERM "$server"; chmod -R u+w "$work"; }
+make_work finish
 export PACKAGES="$work/our packages" DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en MSBUILDDISABLENODEREUSE=1
 # The SDK's commands are short. Compiling their code a second time would take longer than it saves.
 export DOTNET_TC_CallCountThreshold=0x2710 DOTNET_TieredPGO=0 DOTNET_gcServer=0 DOTNET_gcConcurrent=0
@@ -114,11 +116,7 @@ first_stream() {
   before=$(find "$1" -printf '%p %T@\n')
   STREAMHOUSE_KAFKA_PORT=0 STREAMHOUSE_GRPC_PORT=0 STREAMHOUSE_HTTP_PORT=0 bash -c "exec $(block 'The first stream')" >"$work/server.log" 2>&1 &
   server=$!
-  for _ in $(seq 1200); do
-    if [ -s data/endpoints.json ] || ! kill -0 "$server" 2>/dev/null; then break; fi
-    sleep 0.1
-  done
-  [ -s data/endpoints.json ] || fail "The server did not start: $(cat "$work/server.log")"
+  await 120 "$server" test -s data/endpoints.json || fail "The server did not start: $(cat "$work/server.log")"
 
   STREAMHOUSE_ADDR=$(jq -r .grpc data/endpoints.json) bash -e <(block 'The first stream' 2) | tee "$work/stream.txt"
   { grep -q hello "$work/stream.txt" && grep -q world "$work/stream.txt"; } || fail "The records did not come back."

@@ -21,7 +21,7 @@ class Load:
         self.is_replicated = durability == "quorum"
         self.haste = haste
         self.period = min(1, 3 / haste)
-        addresses = {Path(file).parent.name: json.loads(Path(file).read_text())["http"].removeprefix("http://") for file in files}
+        addresses = {Path(file).stem: json.loads(Path(file).read_text())["http"].removeprefix("http://") for file in files}
         self.agents = {name: http.client.HTTPConnection(address, timeout=60) for name, address in addresses.items()}
         self.first = min(self.agents)
         self.call("POST", "/v1/topics", {"name": "skewed", "partitions": PARTITIONS, "durability": durability})

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # Measures how a fleet of servers over PostgreSQL and S3 moves partitions. Prints "name value" lines. Called by bench/fleet.sh.
 set -euo pipefail
-. bench/fleet/stores.sh
+. bench/lib.sh
+start_stores
 node() { start "$1" --set Mode=Distributed --create-bucket; }
 
-ctl() { artifacts/streamctl "$@" --addr "$(address node-1 grpc)"; }
 now() { date +%s%N; }
 since() { awk -v a="$1" -v b="$(now)" 'BEGIN { printf "%.2f", (b - a) / 1e9 }'; }
 # until_status FILTER: waits until jq's filter is true for the cluster's status.
@@ -29,7 +29,8 @@ echo "rebalance_9 $(since "$joined")"
 
 # Every server logs how long a hand-over took, from the last append before it to the first possible one after it.
 for i in $(seq 40); do ctl partition move "small/$((i % 9))" --to "node-$((i % 3 + 1))" >/dev/null; done
-sed -nE 's/.* moved to agent .* in ([0-9]+) ms$/\1/p' "$folder"/node-*.log | sort -g | awk '{ v[NR] = $1 } END { print "handover_p50", v[int((NR + 1) / 2)]; print "handover_p99", v[NR] }'
+sed -nE 's/.* moved to agent .* in ([0-9]+) ms$/\1/p' "$work"/node-*.log >"$work/handovers"
+for p in 50 99; do echo "handover_p$p $(percentile $p <"$work/handovers")"; done
 ctl cluster rebalance >/dev/null
 
 query() { "$(ls -d /usr/lib/postgresql/*/bin | tail -1)/psql" "$DATABASE_URL" -qAtc "$1"; }

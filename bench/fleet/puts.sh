@@ -1,15 +1,13 @@
 #!/usr/bin/env bash
 # Measures the latency of 1,000 partitions on one agent over a slow store. Prints "name value" lines. Called by bench/puts.sh.
 set -euo pipefail
-. bench/fleet/stores.sh
+. bench/lib.sh
 rate=$1 seconds=${BENCH_SECONDS:-40}
 # The runtime optimizes a method after 60 calls. At four uploads a second that takes 15 s, and compiling takes some more.
 warm_up=25
 
-port=$(free_port)
-node bench/fleet/slow-store.cjs "$port" "$AWS_ENDPOINT_URL" &
-pids[store]=$!
-AWS_ENDPOINT_URL=http://127.0.0.1:$port
+start_stores
+start_proxy slow-store
 
 # measure NAME ARGUMENT...
 measure() {
@@ -20,14 +18,14 @@ measure() {
   export STREAMHOUSE_ADDR
   artifacts/streamctl topic create "$name" --partitions 1000 >/dev/null
   artifacts/streamctl bench produce "$name" --rate "$rate" --count $((rate * (warm_up + seconds))) --warm-up $((rate * warm_up)) --output json \
-    >"$folder/produce.json" 2>"$folder/produce.log" &
+    >"$work/produce.json" 2>"$work/produce.log" &
   pids[producer]=$!
   sleep "$warm_up"
   curl -fsS "$AWS_ENDPOINT_URL/puts" >/dev/null
   sleep "$seconds"
   curl -fsS "$AWS_ENDPOINT_URL/puts" | jq -r --arg name "$name" 'to_entries[] | "\($name)_store_\(.key) \(.value)"'
-  wait "${pids[producer]}" || { tail -3 "$folder/produce.log" >&2; exit 1; }
-  jq -r --arg name "$name" '.latencyMs | "\($name)_p50 \(.p50)", "\($name)_p99 \(.p99)"' "$folder/produce.json"
+  wait "${pids[producer]}" || { tail -3 "$work/produce.log" >&2; exit 1; }
+  jq -r --arg name "$name" '.latencyMs | "\($name)_p50 \(.p50)", "\($name)_p99 \(.p99)"' "$work/produce.json"
   curl -fsS "$(address agent http)/metrics" | awk -v name="$name" '
     /^streamhouse_commit_duration_seconds_sum/ { sum += $NF } /^streamhouse_commit_duration_seconds_count/ { count += $NF }
     END { print name "_commit", 1000 * sum / count }'

@@ -16,7 +16,7 @@ measure_calm() {
   create_topic calm 6
   ctl topic alter calm --config retention.ms=10000 >/dev/null
   # New nodes are slow, so only the last three runs count.
-  rate=$(($(for _ in $(seq 8); do full_load calm; done | tail -3 | kafka_median) * 8 / 10))
+  rate=$(($(for _ in $(seq 8); do full_load calm; done | tail -3 | percentile 50) * 8 / 10))
   echo "calm offers $rate records a second" >&2
   before=$(epochs calm)
   "$performance" -P -b "$(brokers)" -t calm -c $((rate * calm_seconds)) -r "$rate" -s 100 -a -1 -X linger.ms=5 2>&1 | tail -1 >&2
@@ -66,7 +66,7 @@ measure_kills() {
     ctl partition move single/0 --to "$(metadata_leader)" >/dev/null
     kill_leader both_elected
   done
-  end_processes client
+  crash client
 
   # Each of JetStream's elections takes seconds, so it gets fewer kills.
   for _ in $(seq $((1 + kills / 100))); do
