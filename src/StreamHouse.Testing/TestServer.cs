@@ -16,6 +16,7 @@ public sealed class TestServer : IAsyncDisposable
 {
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly StreamHouseServerOptions _options;
+    private readonly TimeProvider _engineClock;
     private readonly TestData _data;
     private readonly AppendFaults _faults = new();
     private readonly ReservedPorts _ports = new();
@@ -24,10 +25,11 @@ public sealed class TestServer : IAsyncDisposable
     private ServerEndpoints? _endpoints;
     private bool _isDisposed;
 
-    private TestServer(TestServerOptions options)
+    private TestServer(TestServerOptions options, TimeProvider? engineClock)
     {
         _options = TestSettings.Of(options);
-        _data = new TestData(options.Storage == TestStorage.Memory, Clock);
+        _engineClock = engineClock ?? Clock;
+        _data = new TestData(options.Storage == TestStorage.Memory, _engineClock);
         if (_data.Folder is { } folder)
         {
             _options.Settings["DataDir"] = folder;
@@ -55,10 +57,14 @@ public sealed class TestServer : IAsyncDisposable
     /// <summary>Starts a server. Clients can connect when the task has completed.</summary>
     /// <exception cref="StreamHouseServerException">A setting is invalid. The message lists all errors.</exception>
     /// <exception cref="ArgumentException">A topic cannot be created, or a setting names a store.</exception>
-    public static async Task<TestServer> StartAsync(TestServerOptions options, CancellationToken cancellationToken = default)
+    public static Task<TestServer> StartAsync(TestServerOptions options, CancellationToken cancellationToken = default) =>
+        StartAsync(options, engineClock: null, cancellationToken);
+
+    /// <summary>Starts a server that uses <paramref name="engineClock"/>, if given, in place of <see cref="Clock"/>.</summary>
+    internal static async Task<TestServer> StartAsync(TestServerOptions options, TimeProvider? engineClock, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(options);
-        TestServer server = new(options);
+        TestServer server = new(options, engineClock);
         try
         {
             await server.RestartAsync(cancellationToken).ConfigureAwait(false);
@@ -166,7 +172,7 @@ public sealed class TestServer : IAsyncDisposable
         IBroker? broker = null;
         Surroundings Change(Surroundings host) => host with
         {
-            Clock = Clock,
+            Clock = _engineClock,
             OpenStores = _data.Folder is null ? _data.OpenInMemoryAsync : null,
             WrapBroker = real => new FaultyBroker(broker = real, _faults),
         };

@@ -17,6 +17,9 @@ internal static class TestSettings
         ["Groups:InitialRebalanceDelay"] = "0s",
         ["Lifecycle:RetentionInterval"] = "500ms",
 
+        // A busy machine must not fail a stop or a restart.
+        ["ShutdownTimeout"] = "1m",
+
         // Only records in objects expire.
         ["LocalUploads:FlushInterval"] = "1s",
 
