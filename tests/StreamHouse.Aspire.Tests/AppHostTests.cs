@@ -14,7 +14,7 @@ namespace StreamHouse.Aspire.Tests;
 public sealed class AppHostTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-aspire-").FullName;
-    private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(3));
+    private readonly CancellationTokenSource _patience = new(2 * Eventually.Limit);
 
     public AppHostTests()
     {
@@ -64,10 +64,9 @@ public sealed class AppHostTests : IDisposable
         }
     }
 
-    [Fact]
+    [Fact, Long("It starts two AppHosts.")]
     public async Task Data_folder_outlives_a_run_and_its_topics_follow_the_next()
     {
-        Assert.SkipUnless(Tier.IsLong, "It starts two AppHosts: --long runs it.");
         await RunAsync(
             static kept => kept.WithTopic("grown", 1).WithTopic("shrunk", 3).WithTopic("forgotten", 1),
             app => app.ResourceNotifications.WaitForResourceHealthyAsync("kept", Ct));

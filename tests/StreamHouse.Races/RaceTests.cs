@@ -9,11 +9,9 @@ public sealed class RaceTests(WidenedProduct product, ITestOutputHelper output) 
 {
     private const int SecondsToFind = 60;
 
-    private static readonly bool IsLong = Tier.IsLong;
-
     // A lost wake-up shows only after a long wait, so the short round leaves those races out.
     public static TheoryData<string> Planted =>
-        IsLong ? [.. PlantedRace.All.Keys] : [PlantedRace.ResponseSentTwice, PlantedRace.BufferReturnedTwice, PlantedRace.BufferRetainedLate];
+        Tier.IsLong ? [.. PlantedRace.All.Keys] : [PlantedRace.ResponseSentTwice, PlantedRace.BufferReturnedTwice, PlantedRace.BufferRetainedLate];
 
     [Theory]
     [InlineData(Workload.Kafka)]
@@ -29,9 +27,9 @@ public sealed class RaceTests(WidenedProduct product, ITestOutputHelper output) 
     [InlineData(Workload.Registry)]
     public async Task Workload_finds_no_race(Workload workload)
     {
-        for (int round = 0; round < (IsLong ? 4 : 1); round++)
+        for (int round = 0; round < (Tier.IsLong ? 4 : 1); round++)
         {
-            (await RunAsync(race: null, workload, seconds: IsLong ? 30 : 3)).Failure.ShouldBeNull();
+            (await RunAsync(race: null, workload, seconds: Tier.IsLong ? 30 : 3)).Failure.ShouldBeNull();
         }
     }
 
@@ -51,7 +49,7 @@ public sealed class RaceTests(WidenedProduct product, ITestOutputHelper output) 
     public async Task Writer_that_has_given_up_its_role_does_not_send_the_response_of_the_next_writer()
     {
         (await RunAsync(race: null, Workload.WriterChange, seconds: 0)).Failure.ShouldBeNull();
-        if (IsLong)
+        if (Tier.IsLong)
         {
             WorkloadRun broken = await RunAsync(PlantedRace.All[PlantedRace.ResponseSentTwice], Workload.WriterChange, seconds: 0);
             broken.Failure.ShouldNotBeNull().ShouldContain("Request 3 got the response to 2");

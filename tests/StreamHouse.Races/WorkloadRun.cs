@@ -10,7 +10,7 @@ namespace StreamHouse.Races;
 /// <param name="FailedAfter">The time from the start of the load to that sign. Null if there was none, or if the load had not started.</param>
 internal sealed record WorkloadRun(string Output, string? Failure, TimeSpan? FailedAfter)
 {
-    private static readonly TimeSpan StartAndStopMax = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan StartAndStopMax = 2 * Eventually.Limit;
 
     public static async Task<WorkloadRun> OfAsync(string program, Workload workload, int seconds)
     {

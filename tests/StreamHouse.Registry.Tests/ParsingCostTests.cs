@@ -5,6 +5,7 @@ using StreamHouse.Schemas.Model;
 namespace StreamHouse.Registry.Tests;
 
 /// <summary>Schemas that are small or within the limits, but expensive together.</summary>
+[Full]
 public sealed class ParsingCostTests : IDisposable
 {
     private const long MiB = 1 << 20;

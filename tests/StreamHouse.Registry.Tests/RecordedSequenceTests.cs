@@ -52,7 +52,7 @@ public sealed partial class RecordedSequenceTests
         sequences.Length.ShouldBe(95);
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task All_Avro_pairs_get_the_verdict_of_Java_over_the_routes()
     {
         await using Rig rig = await Rig.StartAsync();

@@ -18,14 +18,19 @@ internal sealed class Rig : IAsyncDisposable
 
     public static async Task<Rig> StartAsync(params string[] settings)
     {
-        TestServerOptions options = new() { Settings = { ["Limits:FailuresPerSecondMax"] = "10000" } };
+        TestServerOptions options = new()
+        {
+            Settings = { ["Limits:FailuresPerSecondMax"] = "10000", ["Security:LoginTimeout"] = "2m", ["Tail:WaitTimeout"] = "2m" },
+        };
         Array.ForEach(settings, setting => options.Settings[setting.Split('=')[0]] = setting.Split('=', 2)[1]);
-        return new Rig(await TestServer.StartAsync(options), options.Settings.ContainsKey("Security:AdminPassword") ? "admin" : null);
+        TestServer server = await TestServer.StartAsync(options, new StoppedStopwatch(), CancellationToken.None);
+        return new Rig(server, options.Settings.ContainsKey("Security:AdminPassword") ? "admin" : null);
     }
 
     public static StreamHouseClient ClientOf(TestServer server, string? user) => new(new StreamHouseClientOptions
     {
         Addresses = [server.GrpcAddress], Login = user is null ? new() : new() { User = user, Password = $"{user}-secret" },
+        ConnectTimeout = Eventually.Limit, CallTimeout = Eventually.Limit,
     });
 
     public static byte[] Framed(int id, params byte[] payload) => [0, (byte)(id >> 24), (byte)(id >> 16), (byte)(id >> 8), (byte)id, .. payload];
@@ -52,5 +57,13 @@ internal sealed class Rig : IAsyncDisposable
         Rest.Dispose();
         await Client.DisposeAsync();
         await Server.DisposeAsync();
+    }
+
+    /// <summary>Timers fire, but no time elapses. So comparisons, trials, searches and checks never use up their time.</summary>
+    private sealed class StoppedStopwatch : TimeProvider
+    {
+        private readonly long _timestamp = System.GetTimestamp();
+
+        public override long GetTimestamp() => _timestamp;
     }
 }

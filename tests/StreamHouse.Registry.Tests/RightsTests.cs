@@ -116,14 +116,10 @@ public sealed class RightsTests
         await rig.Rest.ExpectAsync(200, "PUT /config/s", new { compatibility = "NONE" });
         await rig.Rest.ExpectAsync(200, "DELETE /subjects/s");
 
-        string[] lines = [];
-        using CancellationTokenSource patience = new(TimeSpan.FromSeconds(60));
-        while (lines.Length < 6)
-        {
-            await Task.Delay(20, patience.Token);
-            lines = [.. (await rig.Client.Security.ListAuditEventsAsync(new())).Events.Where(e => e.Resource == "s")
-                .Select(e => $"{e.Protocol} {e.User} {e.Action} {e.Outcome} {e.Details}")];
-        }
+        string[] lines = await Eventually.ValueAsync<string[]>(
+            async () => [.. (await rig.Client.Security.ListAuditEventsAsync(new())).Events.Where(e => e.Resource == "s")
+                .Select(e => $"{e.Protocol} {e.User} {e.Action} {e.Outcome} {e.Details}")],
+            found => found.Length >= 6);
         lines.ShouldBe(
             [
                 "http admin register_schema succeeded version 1, id 1", "grpc admin import_schema succeeded version 2, id 50",

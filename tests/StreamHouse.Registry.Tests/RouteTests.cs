@@ -168,7 +168,7 @@ public sealed class RouteTests
         await rig.Rest.ExpectAsync(200, "DELETE /subjects/part?permanent=true");
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task Chain_of_references_has_a_limit_and_its_diamonds_are_parsed_once()
     {
         await using Rig rig = await Rig.StartAsync();

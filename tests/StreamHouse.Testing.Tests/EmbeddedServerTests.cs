@@ -106,9 +106,15 @@ public sealed class EmbeddedServerTests : IDisposable
         await using StreamHouseServer first = await StreamHouseServer.StartAsync(Options());
         StreamHouseServerOptions patient = Options();
         (patient.Settings["StartTimeout"], patient.Settings["ShutdownTimeout"]) = ("5m", "5m");
-        using CancellationTokenSource cancel = new(TimeSpan.FromMilliseconds(50));
+        using WatchedLogger log = new();
+        patient.LoggerFactory = log;
+        using CancellationTokenSource cancel = new();
+        Task start = StreamHouseServer.StartAsync(patient, cancel.Token);
+        await log.HasAsync("Cannot start yet");
 
-        await Should.ThrowAsync<OperationCanceledException>(() => StreamHouseServer.StartAsync(patient, cancel.Token));
+        await cancel.CancelAsync();
+
+        await Should.ThrowAsync<OperationCanceledException>(() => start);
     }
 
     [Fact]
@@ -125,7 +131,7 @@ public sealed class EmbeddedServerTests : IDisposable
         log!.OnWrite = static () => throw new IOException("The disk is gone.");
 
         await Should.ThrowAsync<ProduceException<Null, string>>(() => producer.SendAsync("t", "lost"));
-        StreamHouseServerException failure = await Should.ThrowAsync<StreamHouseServerException>(() => server.Completion.WaitAsync(Clients.Patience));
+        StreamHouseServerException failure = await Should.ThrowAsync<StreamHouseServerException>(() => server.Completion.WaitAsync(Eventually.Limit));
         failure.ExitCode.ShouldBe(8);
         failure.Message.ShouldStartWith("Storage failed.");
         await Should.ThrowAsync<IOException>(() => events.CopyToAsync(Stream.Null));
@@ -153,12 +159,11 @@ public sealed class EmbeddedServerTests : IDisposable
             return disk.Task;
         };
         Task sent = producer.SendAsync("t", "hangs");
-        await reached.Task.WaitAsync(Clients.Patience);
+        await reached.Task.WaitAsync(Eventually.Limit);
 
-        (await Should.ThrowAsync<StreamHouseServerException>(() => server.StopAsync().WaitAsync(Clients.Patience))).ExitCode.ShouldBe(9);
+        (await Should.ThrowAsync<StreamHouseServerException>(() => server.StopAsync().WaitAsync(Eventually.Limit))).ExitCode.ShouldBe(9);
 
-        producer.Flush(TimeSpan.FromMilliseconds(100));
-        sent.IsCompletedSuccessfully.ShouldBeFalse();
+        await Should.ThrowAsync<ProduceException<Null, string>>(() => sent);
         disk.SetResult();
     }
 
@@ -227,7 +232,7 @@ public sealed class EmbeddedServerTests : IDisposable
         Settings =
         {
             ["DataDir"] = _folder.FullName, ["KafkaPort"] = "0", ["GrpcPort"] = "0", ["HttpPort"] = "0", ["StartTimeout"] = "0s",
-            ["Topics:PartitionsDefault"] = "1",
+            ["Topics:PartitionsDefault"] = "1", ["ShutdownTimeout"] = "2m", ["Kafka:TlsHandshakeTimeout"] = "2m", ["Security:LoginTimeout"] = "2m",
         },
     };
 }

@@ -35,7 +35,7 @@ public sealed class HostProcessTests : IDisposable
 
         gone.Delete();
 
-        (await Clients.ReadAsync(server.HttpAddress, "t").WaitAsync(Clients.Patience)).ShouldBeEmpty();
+        (await Clients.ReadAsync(server.HttpAddress, "t").WaitAsync(Eventually.Limit)).ShouldBeEmpty();
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class HostProcessTests : IDisposable
 
         async Task CreateTopicAsync(string name)
         {
-            await using Client.StreamHouseClient client = new(server.GrpcAddress);
+            await using Client.StreamHouseClient client = Clients.Own(server.GrpcAddress);
             await client.Admin.CreateTopicAsync(new Client.NewTopic(name));
         }
     }
@@ -72,16 +72,17 @@ public sealed class HostProcessTests : IDisposable
     public async Task Logger_that_throws_harms_neither_the_server_nor_the_process()
     {
         string certificate = WriteCertificate(Path.Combine(_folder.FullName, "server.pem"));
-        ThrowingLog log = new();
+        WatchedLogger log = new();
         await using TestServer server = await TestServer.StartAsync(
             new TestServerOptions { LoggerFactory = log, Topics = { ["t"] = 1 }, Settings = { ["Grpc:TlsCertificatePath"] = certificate } });
         log.IsBroken = true;
+        log.Messages.Clear();
 
         File.Delete(certificate);
         server.Clock.Advance(TimeSpan.FromSeconds(6));
 
-        await log.CertificateMissed.Task.WaitAsync(Clients.Patience);
-        (await Clients.ReadAsync(server.HttpAddress, "t").WaitAsync(Clients.Patience)).ShouldBeEmpty();
+        await log.HasAsync("server.pem");
+        (await Clients.ReadAsync(server.HttpAddress, "t").WaitAsync(Eventually.Limit)).ShouldBeEmpty();
         await server.StopAsync();
     }
 
@@ -93,7 +94,7 @@ public sealed class HostProcessTests : IDisposable
 
         logs.Dispose();
 
-        (await Clients.ReadAsync(server.HttpAddress, "t").WaitAsync(Clients.Patience)).ShouldBeEmpty();
+        (await Clients.ReadAsync(server.HttpAddress, "t").WaitAsync(Eventually.Limit)).ShouldBeEmpty();
         await server.StopAsync();
     }
 
@@ -110,7 +111,7 @@ public sealed class HostProcessTests : IDisposable
         {
             AppendFault hold = server.HoldAppends();
             Task sent = producer.SendAsync("t", "held");
-            await hold.Reached.WaitAsync(Clients.Patience);
+            await hold.Reached.WaitAsync(Eventually.Limit);
             await context.Run(() =>
             {
                 hold.Dispose();
@@ -135,12 +136,12 @@ public sealed class HostProcessTests : IDisposable
     public async Task Server_in_memory_keeps_its_audit_log_off_the_standard_output()
     {
         await using TestServer server = await TestServer.StartAsync(new TestServerOptions { Settings = { ["Audit:Enabled"] = "true" } });
-        await using Client.StreamHouseClient client = new(server.GrpcAddress);
+        await using Client.StreamHouseClient client = Clients.Own(server.GrpcAddress);
         using HttpClient http = new();
 
         await client.Admin.CreateTopicAsync(new Client.NewTopic("audited"));
 
-        await Clients.UntilAsync(
+        await Eventually.TrueAsync(
             async () => (await http.GetStringAsync($"{server.HttpAddress}/v1/audit")).Contains("audited", StringComparison.Ordinal));
         SecurityStart.AuditPathOf(new AuditOptions(), folder: null, isInFleet: false).ShouldBeNull();
         SecurityStart.AuditPathOf(new AuditOptions(), folder: null, isInFleet: true).ShouldBe(AuditFile.StandardOutput);
@@ -199,38 +200,6 @@ public sealed class HostProcessTests : IDisposable
             {
                 SetSynchronizationContext(before);
             }
-        }
-    }
-
-    private sealed class ThrowingLog : ILoggerFactory, ILogger
-    {
-        public volatile bool IsBroken;
-
-        public TaskCompletionSource CertificateMissed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => IsBroken ? throw new InvalidOperationException("There is no active test.") : null;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
-        {
-            if (IsBroken)
-            {
-                if (formatter(state, exception).Contains("server.pem", StringComparison.Ordinal))
-                {
-                    CertificateMissed.TrySetResult();
-                }
-                throw new InvalidOperationException("There is no active test.");
-            }
-        }
-
-        public void Dispose()
-        {
         }
     }
 }

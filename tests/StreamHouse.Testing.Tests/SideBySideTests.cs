@@ -6,14 +6,14 @@ namespace StreamHouse.Testing.Tests;
 /// <summary>These tests count what the whole process holds, so no other test runs beside them.</summary>
 [CollectionDefinition(nameof(SideBySideTests), DisableParallelization = true)]
 [Collection(nameof(SideBySideTests))]
+[Full]
 public sealed class SideBySideTests
 {
     [Fact]
     public async Task Fifty_servers_share_nothing_and_leave_nothing_behind()
     {
         // The first use loads libraries, which stay open.
-        await UseAsync(2);
-        await CollectAsync();
+        await CollectAsync(await UseAsync(2));
         (int descriptors, int threads) = (CountDescriptors(), CountOwnThreads());
 
         Used[] used = await UseAsync(50);
@@ -26,13 +26,9 @@ public sealed class SideBySideTests
             using TcpClient probe = new();
             await Should.ThrowAsync<SocketException>(() => probe.ConnectAsync("127.0.0.1", server.Port));
         }
-        for (int round = 0; round < 100 && (used.Any(u => u.Clock.IsAlive) || CountDescriptors() > descriptors || CountOwnThreads() > threads); round++)
-        {
-            await CollectAsync();
-        }
-        used.Count(u => u.Clock.IsAlive).ShouldBe(0, "All parts of a server refer to its clock.");
-        CountDescriptors().ShouldBeLessThanOrEqualTo(descriptors);
-        CountOwnThreads().ShouldBeLessThanOrEqualTo(threads);
+        await CollectAsync(used);
+        await Eventually.TrueAsync(() => CountDescriptors() <= descriptors);
+        await Eventually.TrueAsync(() => CountOwnThreads() <= threads);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -49,12 +45,13 @@ public sealed class SideBySideTests
         return [.. servers.Select(server => new Used(new Uri(server.HttpAddress).Port, server.DataFolder, new WeakReference(server.Clock)))];
     }
 
-    private static async Task CollectAsync()
+    // All parts of a server refer to its clock.
+    private static Task CollectAsync(Used[] servers) => Eventually.TrueAsync(() =>
     {
-        await Task.Delay(100);
         GC.Collect();
         GC.WaitForPendingFinalizers();
-    }
+        return !servers.Any(server => server.Clock.IsAlive);
+    });
 
     // Sockets, event queues and files in temporary folders. The runtime opens assemblies at any time.
     private static int CountDescriptors() => Entries("/proc/self/fd")

@@ -26,8 +26,8 @@ public sealed class TestServerTests
         using IConsumer<Ignore, string> consumer = new ConsumerBuilder<Ignore, string>(
             new ConsumerConfig { BootstrapServers = kafka, GroupId = "g", AutoOffsetReset = AutoOffsetReset.Earliest }).Build();
         consumer.Subscribe("t");
-        Enumerable.Range(0, 3).Select(_ => consumer.Consume(Clients.Patience).Message.Value).ShouldBe(["by Kafka", "by gRPC", "after"]);
-        await using StreamHouseClient client = new(grpc);
+        Enumerable.Range(0, 3).Select(_ => consumer.Consume(Eventually.Limit).Message.Value).ShouldBe(["by Kafka", "by gRPC", "after"]);
+        await using StreamHouseClient client = Clients.Own(grpc);
         await using Consumer ours = client.CreateConsumer();
         ours.Assign("t", ConsumerStart.Earliest);
         (await ours.Select(record => Encoding.UTF8.GetString(record.Value!.Value.Span)).Take(3).ToArrayAsync()).ShouldBe(["by Kafka", "by gRPC", "after"]);
@@ -53,14 +53,14 @@ public sealed class TestServerTests
     public async Task Moved_clock_lets_records_expire(TestStorage storage)
     {
         await using TestServer server = await TestServer.StartAsync(new TestServerOptions { Storage = storage });
-        await using StreamHouseClient client = new(server.GrpcAddress);
+        await using StreamHouseClient client = Clients.Own(server.GrpcAddress);
         await client.Admin.CreateTopicAsync(new NewTopic("t") { Partitions = 1, Config = new Dictionary<string, string> { ["retention.ms"] = "86400000" } });
         await Clients.SendAsync(server.GrpcAddress, "t", "old");
         (await Clients.ReadAsync(server.HttpAddress, "t")).ShouldBe(["old"]);
 
         server.Clock.Advance(TimeSpan.FromDays(2));
 
-        await Clients.UntilAsync(async () => (await client.Admin.GetTopicAsync("t")).Partitions[0].LogStartOffset == 1);
+        await Eventually.TrueAsync(async () => (await client.Admin.GetTopicAsync("t")).Partitions[0].LogStartOffset == 1);
     }
 
     [Theory]
@@ -75,8 +75,8 @@ public sealed class TestServerTests
         server.Clock.Advance(TimeSpan.FromDays(60));
         await server.RestartAsync();
 
-        await using StreamHouseClient client = new(server.GrpcAddress);
-        await Clients.UntilAsync(async () => (await client.Admin.GetTopicAsync("t")).Partitions[0].LogStartOffset == 1);
+        await using StreamHouseClient client = Clients.Own(server.GrpcAddress);
+        await Eventually.TrueAsync(async () => (await client.Admin.GetTopicAsync("t")).Partitions[0].LogStartOffset == 1);
     }
 
     [Fact]
@@ -88,8 +88,8 @@ public sealed class TestServerTests
 
         clock.Advance(TimeSpan.FromHours(2));
 
-        await hour.WaitAsync(Clients.Patience);
-        await Task.Delay(TimeSpan.FromMilliseconds(1), clock).WaitAsync(Clients.Patience);
+        await hour.WaitAsync(Eventually.Limit);
+        await Task.Delay(TimeSpan.FromMilliseconds(1), clock).WaitAsync(Eventually.Limit);
         day.IsCompleted.ShouldBeFalse();
         clock.GetElapsedTime(began).ShouldBeGreaterThan(TimeSpan.FromHours(2));
         (clock.GetUtcNow() - DateTimeOffset.UtcNow).ShouldBeGreaterThan(TimeSpan.FromHours(1));
@@ -106,7 +106,7 @@ public sealed class TestServerTests
         using AppendFault hold = server.HoldAppends();
         using IProducer<Null, string> producer = Clients.Producer(server.BootstrapServers, c => (c.EnableIdempotence, c.MessageSendMaxRetries) = (false, 0));
         Task sent = producer.SendAsync("t", "cut");
-        await hold.Reached.WaitAsync(Clients.Patience);
+        await hold.Reached.WaitAsync(Eventually.Limit);
 
         server.DropConnections();
 
@@ -170,7 +170,7 @@ public sealed class TestServerTests
         using IProducer<Null, string> producer = Clients.Producer(server.BootstrapServers, c => (c.BatchNumMessages, c.EnableIdempotence) = (1, false));
         AppendFault hold = server.HoldAppends("t");
         Task sent = Task.WhenAll(producer.SendAsync("t", "a"), producer.SendAsync("t", "b"), producer.SendAsync("t", "c"));
-        await Clients.UntilAsync(() => Task.FromResult(hold.Hits == 3));
+        await Eventually.TrueAsync(() => hold.Hits == 3);
         (await Clients.ReadAsync(server.HttpAddress, "t")).ShouldBeEmpty();
         sent.IsCompleted.ShouldBeFalse();
 
@@ -186,7 +186,7 @@ public sealed class TestServerTests
         await using TestServer server = await StartAsync();
         AppendFault hold = server.HoldAppends();
         Task sent = Clients.SendAsync(server.GrpcAddress, "t", "once");
-        await hold.Reached.WaitAsync(Clients.Patience);
+        await hold.Reached.WaitAsync(Eventually.Limit);
 
         await server.RestartAsync();
         hold.Dispose();

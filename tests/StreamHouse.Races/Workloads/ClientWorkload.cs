@@ -124,7 +124,7 @@ internal sealed class ClientWorkload(StreamHouseClient client, Load load)
         int stream = Random.Shared.Next(Streams);
         await using Consumer consumer = client.CreateConsumer(SmallSteps);
         consumer.Assign(Topic, ConsumerStart.Earliest);
-        await Task.Delay(Random.Shared.Next(20));
+        await RealTime.PassAsync(Random.Shared.Next(20));
         consumer.Assign(Topic, ConsumerStart.At(1), [stream]);
         ConsumedRecord first = await FirstAsync(consumer);
         (first.Partition, first.Offset).ShouldBe((stream, 1));

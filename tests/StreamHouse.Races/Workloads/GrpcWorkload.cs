@@ -100,9 +100,9 @@ internal sealed class GrpcWorkload(GrpcChannel channel)
             {
                 await call.RequestStream.WriteAsync(new ProduceStreamRequest { Request = RequestOf(Streams, i, Acks.All) });
             }
-            await Task.Delay(Random.Shared.Next(3));
+            await RealTime.PassAsync(Random.Shared.Next(3));
         }
-        await Task.Delay(20);
+        await RealTime.PassAsync(20);
     }
 
     private long RecentOffset(int stream) =>

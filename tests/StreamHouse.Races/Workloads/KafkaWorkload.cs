@@ -107,6 +107,6 @@ internal sealed class KafkaWorkload(HostedServer server, Load load)
             await client.ReceiveFrameAsync();
         }
         client.Reset();
-        await Task.Delay(10);
+        await RealTime.PassAsync(10);
     }
 }

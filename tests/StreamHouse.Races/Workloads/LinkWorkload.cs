@@ -20,7 +20,7 @@ internal sealed class LinkWorkload(KafkaLink link, RemoteTopic topic)
         {
             await Task.WhenAll(Enumerable.Range(0, Records).Select(i => producer.SendAsync(name, default, Values.Of(0, i)).AsTask()));
         }
-        using KafkaLink link = new(new() { Address = server.Kafka.ToString(), FetchesBytesMax = 512 << 10, Timeout = TimeSpan.FromMinutes(2) });
+        using KafkaLink link = new(new() { Address = server.Kafka.ToString(), FetchesBytesMax = 512 << 10, Timeout = Eventually.Limit });
         LinkWorkload work = new(link, (await link.DescribeAsync([name], default)).Topics[0]);
         for (int i = 0; i < 4; i++)
         {

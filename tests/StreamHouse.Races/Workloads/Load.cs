@@ -7,11 +7,8 @@ namespace StreamHouse.Races.Workloads;
 /// <summary>Repeats the steps of a workload's actors at the same time. A step that throws or does not end is a fault.</summary>
 internal sealed class Load(TimeSpan duration)
 {
-    /// <summary>A step that takes longer has lost its wake-up.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
-
-    // The first step compiles the product's code, which takes long on a busy machine.
-    private static readonly TimeSpan FirstPatience = TimeSpan.FromMinutes(2);
+    /// <summary>A step that takes longer has lost its wake-up. The first step is exempt, because it compiles the product's code.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     private readonly List<(string Name, Func<Task> Step)> _actors = [];
     private readonly ConcurrentDictionary<string, long> _steps = [];
@@ -23,7 +20,7 @@ internal sealed class Load(TimeSpan duration)
     public async Task RunAsync()
     {
         Console.Error.WriteLine(WorkloadProcess.LoadBegins);
-        await Task.WhenAll(_actors.Select(actor => StepAsync(actor.Name, actor.Step, FirstPatience)));
+        await Task.WhenAll(_actors.Select(actor => StepAsync(actor.Name, actor.Step, Eventually.Limit)));
         Pauses.BeginAtRandom();
         var time = Stopwatch.StartNew();
         await Task.WhenAll(_actors.Select(actor => RepeatAsync(actor.Name, actor.Step, time)));

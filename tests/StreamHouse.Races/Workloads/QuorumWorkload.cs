@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using StreamHouse.Client;
 using StreamHouse.Hosting;
-using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Races.Workloads;
 
@@ -59,7 +59,7 @@ internal sealed class QuorumWorkload(StreamHouseClient client, Producer producer
         await client.Replicas.MoveAsync(partition, [.. Nodes.Shuffle().Take(Random.Shared.Next(1, 4))]);
         do
         {
-            await Task.Delay(Random.Shared.Next(400));
+            await RealTime.PassAsync(Random.Shared.Next(400));
         }
         while ((await client.Replicas.DescribeAsync(partition)).State != ReplicationState.Active);
     }

@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Net;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Raft.Hosting;
 using StreamHouse.Raft.Hosting.Groups;
 using StreamHouse.Raft.Hosting.Logs;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Races.Workloads;
 
@@ -39,7 +39,7 @@ internal sealed class RaftWorkload(string folder, Load load)
                 default, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
         }
         await load.RunAsync();
-        await Task.WhenAll(hosts.Select(host => host.DisposeAsync().AsTask())).WaitAsync(Load.Patience);
+        await Task.WhenAll(hosts.Select(host => host.DisposeAsync().AsTask())).WaitAsync(Eventually.Limit);
     }
 
     private static async Task ProposeAndReadAsync(RaftGroup[] replicas, Counter[] counters)
@@ -61,7 +61,7 @@ internal sealed class RaftWorkload(string folder, Load load)
 
     private static async Task TransferAsync(RaftGroup[] replicas)
     {
-        await Task.Delay(Random.Shared.Next(500));
+        await RealTime.PassAsync(Random.Shared.Next(500));
         try
         {
             await LeaderOf(replicas).TransferLeadershipAsync(Nodes[Random.Shared.Next(Nodes.Length)], CancellationToken.None);
@@ -74,21 +74,18 @@ internal sealed class RaftWorkload(string folder, Load load)
 
     private static RaftGroup LeaderOf(RaftGroup[] replicas) => Array.Find(replicas, replica => replica.IsLeader) ?? replicas[0];
 
-    private static async Task RetryAsync(Func<Task> call)
+    private static Task RetryAsync(Func<Task> call) => Eventually.TrueAsync(async () =>
     {
-        while (true)
+        try
         {
-            try
-            {
-                await call();
-                return;
-            }
-            catch (ReplicaException e) when (e.Error is ReplicaError.NotLeader or ReplicaError.OutcomeUnknown or ReplicaError.Busy)
-            {
-                await Task.Delay(20);
-            }
+            await call();
+            return true;
         }
-    }
+        catch (ReplicaException e) when (e.Error is ReplicaError.NotLeader or ReplicaError.OutcomeUnknown or ReplicaError.Busy)
+        {
+            return false;
+        }
+    });
 
     private Task<RaftHost> StartAsync(NodeId node)
     {

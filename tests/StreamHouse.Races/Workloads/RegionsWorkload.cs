@@ -3,7 +3,7 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using StreamHouse.Client;
 using StreamHouse.Hosting;
-using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Races.Workloads;
 

@@ -53,10 +53,7 @@ internal sealed class SplitWorkload(StreamHouseClient client)
         for (int splits = 0; splits < 2; splits++)
         {
             await client.Splits.StartAsync(topic, KeyHash.Murmur2);
-            while ((await client.Admin.GetTopicAsync(topic)).Topic.Children.Any(child => child.SplitOffset is null))
-            {
-                await Task.Delay(10);
-            }
+            await Eventually.ValueAsync(() => client.Admin.GetTopicAsync(topic), now => now.Topic.Children.All(c => c.SplitOffset is not null));
         }
     }
 

@@ -55,11 +55,7 @@ internal static class WriterChange
             }
         }
 
-        public async Task ReachedAsync()
-        {
-            await Task.WhenAny(_reached.Task, Task.Delay(Load.Patience));
-            _reached.Task.IsCompleted.ShouldBeTrue($"No thread has reached {method}.");
-        }
+        public Task ReachedAsync() => Eventually.TrueAsync(() => _reached.Task.IsCompleted, $"a thread reaches {method}");
 
         public void Continue() => _continued.SetResult();
     }

@@ -47,29 +47,32 @@ public sealed class FootprintTests(ITestOutputHelper output)
     public void Proposal_allocates_only_its_slots_in_the_logs()
     {
         const int Rounds = 2000;
-        (RaftNode[] nodes, Ready ready, byte[] data) = (Group(), new Ready(), new byte[16]);
-        long before = GC.GetAllocatedBytesForCurrentThread();
+        (RaftNode[] nodes, Ready ready, byte[] data) = ([], new Ready(), new byte[16]);
 
-        for (int round = 0; round < Rounds; round++)
+        long bytes = Allocations.Of(() =>
         {
-            nodes[0].Propose(data);
-            nodes[0].Tick();
-            for (int step = 0; step < 4 * nodes.Length; step++)
+            nodes = Group();
+            for (int round = 0; round < Rounds; round++)
             {
-                RaftNode node = nodes[step % nodes.Length];
-                node.TakeReady(ready);
-                node.ReportStored(ready.Write);
-                node.ReportApplied(ready.CommittedEntries.IsEmpty ? 0 : ready.CommittedEntries.Span[^1].Index);
-                foreach (ref readonly Message message in ready.Messages)
+                nodes[0].Propose(data);
+                nodes[0].Tick();
+                for (int step = 0; step < 4 * nodes.Length; step++)
                 {
-                    nodes[message.To.Node - 1].Step(message);
+                    RaftNode node = nodes[step % nodes.Length];
+                    node.TakeReady(ready);
+                    node.ReportStored(ready.Write);
+                    node.ReportApplied(ready.CommittedEntries.IsEmpty ? 0 : ready.CommittedEntries.Span[^1].Index);
+                    foreach (ref readonly Message message in ready.Messages)
+                    {
+                        nodes[message.To.Node - 1].Step(message);
+                    }
                 }
             }
-        }
+        });
 
         // Three arrays have doubled up to 2,048 slots. One object of 24 bytes for each proposal would exceed the rest.
         long slotBytes = 3L * 2 * 2048 * Unsafe.SizeOf<Entry>();
-        (GC.GetAllocatedBytesForCurrentThread() - before - slotBytes).ShouldBeLessThan(Rounds * 12);
+        (bytes - Allocations.Of(() => Group()) - slotBytes).ShouldBeLessThan(Rounds * 12);
         nodes.ShouldAllBe(n => n.AppliedIndex == Rounds + 1);
     }
 
@@ -101,10 +104,7 @@ public sealed class FootprintTests(ITestOutputHelper output)
             return 0;
         }
         var copy = typeof(object).GetMethod(nameof(MemberwiseClone), AnyField)!.CreateDelegate<Func<object, object>>();
-        copy(value);
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        copy(value);
-        long own = value is ValueType ? 0 : GC.GetAllocatedBytesForCurrentThread() - before;
+        long own = value is ValueType ? 0 : Allocations.Of(() => copy(value));
         IEnumerable<object?> parts =
             value is Array ? ((IEnumerable)value).Cast<object?>() : value.GetType().GetFields(AnyField).Select(f => f.GetValue(value));
         return own + parts.Sum(part => SizeOf(part, seen));

@@ -25,7 +25,7 @@ public sealed class HostFailureTests
         node.Commands.ShouldBe(["first"]);
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task Nothing_is_acknowledged_before_a_majority_has_synced_it()
     {
         await using TestCluster cluster = new();
@@ -35,7 +35,7 @@ public sealed class HostFailureTests
         Array.ForEach(followers, f => f.Log.Hang());
 
         Task write = cluster.WriteAsync("second");
-        await Patience.UntilAsync(() => followers.All(f => f.Log.IsHanging), "both followers write");
+        await Eventually.TrueAsync(() => followers.All(f => f.Log.IsHanging), "both followers write");
         await Task.WhenAll(cluster.Nodes.Select(n => n.Group.GetStatusAsync(Never)));
 
         cluster.Nodes.SelectMany(n => n.Commands).ShouldNotContain("second");
@@ -44,7 +44,7 @@ public sealed class HostFailureTests
         await write;
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task Node_whose_disk_hangs_loses_its_leadership()
     {
         await using TestCluster cluster = new() { Configure = o => o with { DiskStallTimeout = TimeSpan.FromMilliseconds(500) } };
@@ -53,7 +53,7 @@ public sealed class HostFailureTests
 
         hung.Log.Hang();
         await cluster.WriteAsync("second");
-        await Patience.UntilAsync(
+        await Eventually.TrueAsync(
             () => cluster.Nodes.All(n => n == hung || !n.Host.Peers.Single(p => p.Node == hung.Id).IsAlive), "the peers suspect the node");
         await cluster.WriteAsync("third", except: hung);
 
@@ -61,27 +61,27 @@ public sealed class HostFailureTests
         (await ReadAsync(hung)).ShouldBe(["first", "second", "third"]);
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task Closed_port_starts_the_election_without_any_time_out()
     {
         await using TestCluster cluster = new() { Groups = 0, Configure = o => o with { Tick = TimeSpan.FromMinutes(1) } };
         await cluster.StartAllAsync();
 
         // Without ticks no lost message is repeated. So all nodes are ready before node 2 campaigns for group 1.
-        await Patience.UntilAsync(() => cluster.Nodes.All(n => n.Host.Peers.All(p => p.IsAlive && p.IsConnected)), "all nodes are connected");
+        await Eventually.TrueAsync(() => cluster.Nodes.All(n => n.Host.Peers.All(p => p.IsAlive && p.IsConnected)), "all nodes are connected");
         Journal[] journals = [new(), new(), new()];
         RaftGroup[] groups = [.. Ids(1, 3, 2).Select((node, i) => cluster[node.Value].Host.AddGroup(1, Ids(1, 2, 3), journals[i]))];
-        await Patience.UntilAsync(() => groups[2].IsLeader, "node 2 leads");
-        await groups[2].ProposeAsync("first"u8.ToArray(), Never).WaitAsync(Patience.Limit);
-        await Patience.UntilAsync(() => journals.All(j => j.Commands.Count == 1), "all nodes have the entry");
+        await Eventually.TrueAsync(() => groups[2].IsLeader, "node 2 leads");
+        await groups[2].ProposeAsync("first"u8.ToArray(), Never).WaitAsync(Eventually.Limit);
+        await Eventually.TrueAsync(() => journals.All(j => j.Commands.Count == 1), "all nodes have the entry");
 
         await cluster.StopAsync(2);
 
-        await Patience.UntilAsync(() => groups[..2].Any(g => g.IsLeader), "another node leads");
-        (await groups.Single(g => g.IsLeader).ProposeAsync("second"u8.ToArray(), Never).WaitAsync(Patience.Limit)).ShouldBe(2);
+        await Eventually.TrueAsync(() => groups[..2].Any(g => g.IsLeader), "another node leads");
+        (await groups.Single(g => g.IsLeader).ProposeAsync("second"u8.ToArray(), Never).WaitAsync(Eventually.Limit)).ShouldBe(2);
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task Wiped_node_never_takes_part_under_its_old_id()
     {
         await using TestCluster cluster = new();
@@ -96,7 +96,7 @@ public sealed class HostFailureTests
 
         // Two wiped nodes would be a majority with an empty log. They accept each other, but that does not admit them.
         TestNode[] wiped = [await cluster.StartAsync(2), await cluster.StartAsync(3)];
-        await Patience.UntilAsync(() => wiped.All(n => n.Host.Peers.Any(p => p.IsConnected)), "the wiped nodes are connected");
+        await Eventually.TrueAsync(() => wiped.All(n => n.Host.Peers.Any(p => p.IsConnected)), "the wiped nodes are connected");
         wiped.ShouldAllBe(n => !n.Host.IsAdmitted);
         TestNode intact = await cluster.StartAsync(1);
 

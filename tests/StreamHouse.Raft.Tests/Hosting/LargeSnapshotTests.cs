@@ -5,6 +5,7 @@ using StreamHouse.Raft.Hosting.Logs;
 
 namespace StreamHouse.Raft.Tests.Hosting;
 
+[Full]
 public sealed class LargeSnapshotTests
 {
     private const int Groups = 20, SnapshotBytes = 16 << 20;
@@ -27,7 +28,7 @@ public sealed class LargeSnapshotTests
             host.AddGroup(group, TestCluster.Ids(1), state);
         }
 
-        await Patience.UntilAsync(() => log.Bytes >= Groups * SnapshotBytes, "all snapshots are written");
+        await Eventually.TrueAsync(() => log.Bytes >= Groups * SnapshotBytes, "all snapshots are written");
         log.WriteBytesMax.ShouldBeLessThan(6 * SnapshotBytes);
     }
 

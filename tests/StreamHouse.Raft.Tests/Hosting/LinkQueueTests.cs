@@ -30,7 +30,7 @@ public sealed class LinkQueueTests
             }
         })));
 
-        await Patience.UntilAsync(() => last.Sum() == 8000, "all items have arrived");
+        await Eventually.TrueAsync(() => last.Sum() == 8000, "all items have arrived");
         faults.ShouldBe(0);
     }
 
@@ -44,6 +44,6 @@ public sealed class LinkQueueTests
         Enumerable.Range(0, 20).Count(_ => queue.TryAdd(new OutgoingMessage(1, new() { Entries = Large }))).ShouldBe(10);
 
         sent.SetException(new IOException("The connection is reset."));
-        await aborted.Task.WaitAsync(Patience.Limit);
+        await aborted.Task.WaitAsync(Eventually.Limit);
     }
 }

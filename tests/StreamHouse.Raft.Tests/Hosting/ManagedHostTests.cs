@@ -4,6 +4,7 @@ using static StreamHouse.Raft.Tests.Hosting.ManagedHosts;
 namespace StreamHouse.Raft.Tests.Hosting;
 
 /// <summary>Most groups here have one voter, so that a busy machine cannot change their leader.</summary>
+[Full]
 public sealed class ManagedHostTests : IAsyncLifetime
 {
     private readonly ManagedHosts _hosts = new();
@@ -24,7 +25,7 @@ public sealed class ManagedHostTests : IAsyncLifetime
         Tail leader = _hosts.Run(1, [Id(1)]);
         await leader.WriteAsync("a", "b", "trim");
         await leader.ChangeAsync([Id(1)], Id(2, 7));
-        await Patience.UntilAsync(() => _hosts[1] is { AwakeGroups: 0, Peers: [{ IsAlive: true }] }, "the leader sleeps");
+        await Eventually.TrueAsync(() => _hosts[1] is { AwakeGroups: 0, Peers: [{ IsAlive: true }] }, "the leader sleeps");
 
         Tail joiner = _hosts.Run(2, [], number: 7);
 
@@ -41,7 +42,7 @@ public sealed class ManagedHostTests : IAsyncLifetime
         await leader.ChangeAsync([Id(1)], Id(2, 3), Id(3, 4));
         await leader.WriteAsync("a");
         await right.HasAsync("a");
-        await Patience.UntilAsync(() => _hosts[1].AwakeGroups == 0 && _hosts[1].Peers.All(p => p.IsAlive), "the leader sleeps");
+        await Eventually.TrueAsync(() => _hosts[1].AwakeGroups == 0 && _hosts[1].Peers.All(p => p.IsAlive), "the leader sleeps");
 
         (await old.ReadAsync(node => (node.Term, node.LastIndex))).ShouldBe((0, 0));
         await _hosts.Run(2, [], number: 3).HasAsync("a");
@@ -55,7 +56,7 @@ public sealed class ManagedHostTests : IAsyncLifetime
         long began = TimeProvider.System.GetTimestamp();
         Tail[] others = [_hosts.Run(1, founders), _hosts.Run(2, founders)];
 
-        await Patience.UntilAsync(() => others.Any(t => t.LeadsTerm > 0), "another founder leads");
+        await Eventually.TrueAsync(() => others.Any(t => t.LeadsTerm > 0), "another founder leads");
 
         TimeProvider.System.GetElapsedTime(began).ShouldBeGreaterThanOrEqualTo(TimeSpan.FromSeconds(2));
     }
@@ -68,7 +69,7 @@ public sealed class ManagedHostTests : IAsyncLifetime
         _hosts[1].Groups.Remove(2, leavesTombstone: true);
         _hosts[1].Groups.Remove(3, leavesTombstone: false);
         _hosts[1].Groups.Remove(4, leavesTombstone: true);
-        await Patience.UntilAsync(() => tails.Count(t => t.LeadsTerm == 0) == 3, "the removed replicas have stopped");
+        await Eventually.TrueAsync(() => tails.Count(t => t.LeadsTerm == 0) == 3, "the removed replicas have stopped");
         await Task.WhenAll(Enumerable.Range(4, 6).Select(group => _hosts.Run(1, [Id(1, 6)], number: 6, group).WriteAsync("new")));
 
         await _hosts.StartAsync(1);
@@ -106,13 +107,13 @@ public sealed class ManagedHostTests : IAsyncLifetime
             }
         };
         await _hosts.Run(1, [Id(1)]).ChangeAsync([Id(1)], Id(2));
-        await Patience.UntilAsync(() => seen == (true, false), "the node votes");
+        await Eventually.TrueAsync(() => seen == (true, false), "the node votes");
 
         _hosts.Serving = 1;
-        await Patience.UntilAsync(() => seen == (true, true), "the node serves");
+        await Eventually.TrueAsync(() => seen == (true, true), "the node serves");
 
         _hosts[1].Network.Leave();
-        await Patience.UntilAsync(() => !seen.IsAlive, "the node is down");
+        await Eventually.TrueAsync(() => !seen.IsAlive, "the node is down");
     }
 
     [Fact]
@@ -138,7 +139,7 @@ public sealed class ManagedHostTests : IAsyncLifetime
         byte[] old = File.ReadAllBytes(file);
         _hosts.Run(2, []);
         await leader.ChangeAsync([Id(1)], Id(2));
-        await Patience.UntilAsync(() => leader.ReadAsync(node => node.ProgressOf(Id(2))?.Match > 0), "the learner has acknowledged");
+        await Eventually.TrueAsync(() => leader.ReadAsync(node => node.ProgressOf(Id(2))?.Match > 0), "the learner has acknowledged");
         await _hosts[2].DisposeAsync();
         File.WriteAllBytes(file, old);
 

@@ -90,22 +90,22 @@ internal sealed class Tail : IManagedStateMachine
 
     public void OnRefused(ReadOnlyMemory<byte> command) => Refused = Refused.Add(Encoding.UTF8.GetString(command.Span));
 
-    public Task HasAsync(string command) => Patience.UntilAsync(() => Commands.Contains(command), $"'{command}' is applied");
+    public Task HasAsync(string command) => Eventually.TrueAsync(() => Commands.Contains(command), $"'{command}' is applied");
 
     public async Task WriteAsync(params string[] commands)
     {
-        await Patience.UntilAsync(() => LeadsTerm > 0, "the replica leads");
+        await Eventually.TrueAsync(() => LeadsTerm > 0, "the replica leads");
         Array.ForEach(commands, command => Group.Propose(Encoding.UTF8.GetBytes(command), LeadsTerm));
         await HasAsync(commands[^1]);
     }
 
     public Task ChangeAsync(ReplicaId[] voters, params ReplicaId[] learners) =>
-        Patience.UntilAsync(() => Group.ChangeMembershipAsync(new(voters, learners), LeadsTerm), "the members have changed");
+        Eventually.TrueAsync(() => Group.ChangeMembershipAsync(new(voters, learners), LeadsTerm).WaitAsync(Eventually.Limit));
 
     public async Task<T> ReadAsync<T>(Func<RaftNode, T> read)
     {
         T result = default!;
-        (await Group.InspectAsync(node => result = read(node))).ShouldBeTrue();
+        (await Group.InspectAsync(node => result = read(node)).WaitAsync(Eventually.Limit)).ShouldBeTrue();
         return result;
     }
 }

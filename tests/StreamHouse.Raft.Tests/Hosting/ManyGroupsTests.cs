@@ -2,6 +2,7 @@ using static StreamHouse.Raft.Tests.Hosting.TestCluster;
 
 namespace StreamHouse.Raft.Tests.Hosting;
 
+[Full]
 public sealed class ManyGroupsTests
 {
     private const int Groups = 60;
@@ -15,18 +16,18 @@ public sealed class ManyGroupsTests
         await UntilAllSleepAsync(cluster);
 
         await cluster.StopAsync(2);
-        await Patience.UntilAsync(
+        await Eventually.TrueAsync(
             () => Enumerable.Range(0, Groups).All(g => cluster.Nodes.Any(n => n.Groups[g].IsLeader)), "all groups are led without a request");
         await WriteToAllAsync(cluster, "second");
         await UntilAllSleepAsync(cluster);
 
         TestNode back = await cluster.StartAsync(2);
-        await Patience.UntilAsync(() => back.Journals.All(j => j.Commands.Contains("second")), "the node catches up without a request");
+        await Eventually.TrueAsync(() => back.Journals.All(j => j.Commands.Contains("second")), "the node catches up without a request");
         await UntilAllSleepAsync(cluster);
 
         await cluster.StopAsync(1);
         await cluster.StopAsync(3);
-        await Patience.UntilAsync(() => back.Host.AwakeGroups == 0 && back.Groups.All(g => g.Leader is null), "groups without a majority sleep");
+        await Eventually.TrueAsync(() => back.Host.AwakeGroups == 0 && back.Groups.All(g => g.Leader is null), "groups without a majority sleep");
         await cluster.StartAsync(1);
         (await ReadAsync(back, Groups - 1)).ShouldBe(["first", "second"]);
     }
@@ -41,10 +42,10 @@ public sealed class ManyGroupsTests
 
         cluster.Isolate(silent.Id);
 
-        await Patience.UntilAsync(
+        await Eventually.TrueAsync(
             () => Enumerable.Range(0, 6).All(g => !silent.Groups[g].IsLeader && cluster.Nodes.Any(n => n.Groups[g].IsLeader)), "the others lead");
         cluster.Heal();
-        await Patience.UntilAsync(() => silent.Groups.All(g => g.Leader is not null), "the node learns of the new leaders");
+        await Eventually.TrueAsync(() => silent.Groups.All(g => g.Leader is not null), "the node learns of the new leaders");
         await UntilAllSleepAsync(cluster);
     }
 
@@ -64,7 +65,7 @@ public sealed class ManyGroupsTests
             await Task.WhenAll(node.Groups.Select(g => g.GetStatusAsync(CancellationToken.None)));
         }
         node.Log.Resume();
-        await Task.WhenAll(writes).WaitAsync(Patience.Limit, CancellationToken.None);
+        await Task.WhenAll(writes).WaitAsync(Eventually.Limit, CancellationToken.None);
 
         node.Log.GroupsInOneWriteMax.ShouldBeGreaterThanOrEqualTo(Groups / 2);
         (node.Log.Writes - before).ShouldBeLessThan(10);
@@ -73,6 +74,6 @@ public sealed class ManyGroupsTests
     private static Task<TestNode[]> WriteToAllAsync(TestCluster cluster, string command) =>
         Task.WhenAll(Enumerable.Range(0, Groups).Select(group => cluster.WriteAsync(command, group)));
 
-    private static Task UntilAllSleepAsync(TestCluster cluster) => Patience.UntilAsync(
+    private static Task UntilAllSleepAsync(TestCluster cluster) => Eventually.TrueAsync(
         () => cluster.Nodes.All(n => n.Host.AwakeGroups == 0 && n.Groups.All(g => g.Leader is not null)), "all groups have a leader and sleep");
 }

@@ -7,6 +7,7 @@ using StreamHouse.Raft.Hosting.Transport;
 namespace StreamHouse.Raft.Tests.Hosting;
 
 /// <summary>A real web server that takes only gRPC, like the peer port of an older node.</summary>
+[Full]
 public sealed class OlderPortTests : ITransportEvents
 {
     private readonly TaskCompletionSource _accepted = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -27,7 +28,7 @@ public sealed class OlderPortTests : ITransportEvents
 
         link.Start();
 
-        await _accepted.Task.WaitAsync(TimeSpan.FromSeconds(25));
+        await _accepted.Task.WaitAsync(Eventually.Limit);
     }
 
     Task<Refusal?> ITransportEvents.OnGreetingAsync(Greeting greeting) => Task.FromResult<Refusal?>(null);

@@ -42,7 +42,7 @@ public sealed class PlainPortTests : ITransportEvents, IAsyncLifetime
             await stream.WriteAsync(bytes.AsMemory(cut..));
         }
 
-        await Patience.UntilAsync(() => _frames.Count == frames.Length - 1, "all frames have arrived");
+        await Eventually.TrueAsync(() => _frames.Count == frames.Length - 1, "all frames have arrived");
         _frames.Zip(frames.Where(f => f.Length > 0)).Count(pair => !pair.First.SequenceEqual(pair.Second)).ShouldBe(0);
     }
 
@@ -56,14 +56,15 @@ public sealed class PlainPortTests : ITransportEvents, IAsyncLifetime
         (await ReadToEndAsync(stream), _strangers).ShouldBe((0, strangers));
     }
 
-    [Theory]
+    [Theory, Full]
     [InlineData(-1)]
     [InlineData(FrameBytesMax + 1)]
     public async Task Impossible_length_ends_the_stream(int length)
     {
         await using NetworkStream stream = await ConnectAsync([.. Hello(), .. BitConverter.GetBytes(length)]);
 
-        (await ReadToEndAsync(stream)).ShouldBePositive();
+        // After 30 s the port ends any silent stream.
+        (await ReadToEndAsync(stream).WaitAsync(TimeSpan.FromSeconds(25))).ShouldBePositive();
         _frames.ShouldBeEmpty();
     }
 
@@ -85,13 +86,13 @@ public sealed class PlainPortTests : ITransportEvents, IAsyncLifetime
         (stream.ReadByte(), stream.ReadByte()).ShouldBe((PlainStreams.NoHost, -1));
     }
 
-    [Theory]
+    [Theory, Full]
     [InlineData("", "PRI ")]
     [InlineData("000008070000000000", "PRI ")] // GOAWAY of HTTP/2
     [InlineData("02", "SHRP")]
     public async Task Link_tries_grpc_after_a_refused_hello_but_not_while_the_host_is_starting(string answer, string next)
     {
-        using CancellationTokenSource late = new(TimeSpan.FromSeconds(60));
+        using CancellationTokenSource late = new(Eventually.Limit);
         using TcpListener listener = new(IPAddress.Loopback, 0);
         listener.Start();
         await using PeerLink link = new(listener.LocalEndpoint, Lane.Control, new("test", new NodeId(1), new NodeId(2), Guid.Empty), this)
@@ -138,7 +139,7 @@ public sealed class PlainPortTests : ITransportEvents, IAsyncLifetime
     private static async Task<long> ReadToEndAsync(NetworkStream stream)
     {
         using MemoryStream answers = new();
-        await stream.CopyToAsync(answers).WaitAsync(TimeSpan.FromSeconds(25));
+        await stream.CopyToAsync(answers).WaitAsync(Eventually.Limit);
         return answers.Length;
     }
 

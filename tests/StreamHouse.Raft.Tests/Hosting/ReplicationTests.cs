@@ -3,6 +3,7 @@ using static StreamHouse.Raft.Tests.Hosting.TestCluster;
 
 namespace StreamHouse.Raft.Tests.Hosting;
 
+[Full]
 public sealed class ReplicationTests
 {
     private static CancellationToken Never => CancellationToken.None;
@@ -85,7 +86,7 @@ public sealed class ReplicationTests
         await ReadAsync(fourth);
         await cluster.StopAsync(1);
         cluster.Nodes.ToList().ForEach(n => n.Host.RemovePeer(new(1)));
-        await Patience.UntilAsync(async () => await cluster.OnLeaderAsync(g => g.TransferLeadershipAsync(new(4), Never)) == fourth, "node 4 leads");
+        await Eventually.TrueAsync(async () => await cluster.OnLeaderAsync(g => g.TransferLeadershipAsync(new(4), Never)) == fourth, "node 4 leads");
 
         // Nodes 3 and 4 are a majority only in the new membership, which node 4 must find in its log.
         await cluster.StopAsync(2);
@@ -102,11 +103,11 @@ public sealed class ReplicationTests
         await using TestCluster cluster = new();
         await cluster.StartAllAsync();
 
-        await Patience.UntilAsync(
+        await Eventually.TrueAsync(
             async () =>
             {
                 TestNode leader = await cluster.LeaderAsync();
-                Task proposal = cluster.Nodes.First(n => n != leader).Group.ProposeAsync("x"u8.ToArray(), Never);
+                Task proposal = cluster.Nodes.First(n => n != leader).Group.ProposeAsync("x"u8.ToArray(), Never).WaitAsync(Eventually.Limit);
                 return await Record.ExceptionAsync(() => proposal) is ReplicaException { Error: ReplicaError.NotLeader } e && e.Leader == leader.Id;
             },
             "a follower refuses a proposal and names the leader");
@@ -148,8 +149,8 @@ public sealed class ReplicationTests
         (await FailureOf(group.ProposeAsync(new byte[2000], Never))).Error.ShouldBe(ReplicaError.Busy);
         node.Log.Resume();
 
-        await change.WaitAsync(Patience.Limit, Never);
-        (await Task.WhenAll(waiting).WaitAsync(Patience.Limit, Never)).ShouldBe([2, 3]);
+        await change.WaitAsync(Eventually.Limit, Never);
+        (await Task.WhenAll(waiting).WaitAsync(Eventually.Limit, Never)).ShouldBe([2, 3]);
         (await group.ProposeAsync(new byte[2000], Never)).ShouldBe(4);
     }
 }

@@ -35,11 +35,12 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Also waits for admission. A node that is not admitted yet needs both its peers, so an earlier fault would block it.</summary>
     public async Task StartAllAsync()
     {
+        Tier.RequireFull("elections on the real clock");
         for (int node = 1; node <= Size; node++)
         {
             await StartAsync(node);
         }
-        await Patience.UntilAsync(() => Nodes.All(n => n.Host.IsAdmitted), "all nodes are admitted");
+        await Eventually.TrueAsync(() => Nodes.All(n => n.Host.IsAdmitted), "all nodes are admitted");
     }
 
     /// <summary>Starts a node. A node above <see cref="Size"/> is no first voter, and waits to be added.</summary>
@@ -76,7 +77,7 @@ internal sealed class TestCluster : IAsyncDisposable
     public async Task<TestNode> LeaderAsync(int group = 0, TestNode? except = null)
     {
         TestNode? leader = null;
-        await Patience.UntilAsync(() => (leader = Nodes.FirstOrDefault(n => n != except && n.Groups[group].IsLeader)) is not null, "a node leads");
+        await Eventually.TrueAsync(() => (leader = Nodes.FirstOrDefault(n => n != except && n.Groups[group].IsLeader)) is not null, "a node leads");
         return leader!;
     }
 
@@ -84,7 +85,7 @@ internal sealed class TestCluster : IAsyncDisposable
     public async Task<TestNode> OnLeaderAsync(Func<RaftGroup, Task> action, int group = 0, TestNode? except = null)
     {
         TestNode? leader = null;
-        await Patience.UntilAsync(
+        await Eventually.TrueAsync(
             async () => await SucceedsAsync(action((leader = await LeaderAsync(group, except)).Groups[group])), "the leader succeeds");
         return leader!;
     }
@@ -96,11 +97,11 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Reads the commands linearizably, and drops the duplicates that retries have caused.</summary>
     public static async Task<string[]> ReadAsync(TestNode node, int group = 0)
     {
-        await Patience.UntilAsync(() => SucceedsAsync(node.Groups[group].ReadBarrierAsync(CancellationToken.None)), $"node {node.Id} can read");
+        await Eventually.TrueAsync(() => SucceedsAsync(node.Groups[group].ReadBarrierAsync(CancellationToken.None)), $"node {node.Id} can read");
         return [.. node.Journals[group].Commands.Distinct()];
     }
 
-    public static async Task<ReplicaException> FailureOf(Task task) => await Should.ThrowAsync<ReplicaException>(task.WaitAsync(Patience.Limit));
+    public static async Task<ReplicaException> FailureOf(Task task) => await Should.ThrowAsync<ReplicaException>(task.WaitAsync(Eventually.Limit));
 
     public async ValueTask DisposeAsync()
     {
@@ -116,7 +117,7 @@ internal sealed class TestCluster : IAsyncDisposable
     {
         try
         {
-            await task;
+            await task.WaitAsync(Eventually.Limit);
             return true;
         }
         catch (ReplicaException e) when (e.Error is ReplicaError.NotLeader or ReplicaError.OutcomeUnknown or ReplicaError.Busy)

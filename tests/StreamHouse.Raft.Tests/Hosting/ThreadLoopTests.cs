@@ -23,7 +23,7 @@ public sealed class ThreadLoopTests
         {
             Volatile.Write(ref work, 1);
             loop.Wake();
-            seen.Wait(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken).ShouldBeTrue();
+            seen.Wait(Eventually.Limit, TestContext.Current.CancellationToken).ShouldBeTrue();
         }
 
         loop.Stop();

@@ -47,9 +47,8 @@ public sealed class TransportTests
                 Should.Throw<InvalidDataException>(() => Decode(frame[..at]));
                 foreach (byte value in new byte[] { 0x7F, 0xFF })
                 {
-                    long before = GC.GetAllocatedBytesForCurrentThread();
-                    (Record.Exception(() => Decode([.. frame[..at], value, .. frame[(at + 1)..]])) is null or InvalidDataException).ShouldBeTrue();
-                    (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBeLessThan(100_000);
+                    byte[] damaged = [.. frame[..at], value, .. frame[(at + 1)..]];
+                    Allocations.Of(() => Record.Exception(() => Decode(damaged))?.ShouldBeOfType<InvalidDataException>()).ShouldBeLessThan(100_000);
                 }
             }
         }
@@ -94,20 +93,20 @@ public sealed class TransportTests
         (await TestCluster.FailureOf(node.Host.Completion)).Message.ShouldContain("old copy");
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task Node_of_another_cluster_learns_why_it_is_refused()
     {
         await using TestCluster cluster = new() { Size = 2, Configure = o => o with { ClusterId = $"cluster-{o.Node}" } };
         await cluster.StartAsync(1);
         await cluster.StartAsync(2);
 
-        await Patience.UntilAsync(() => cluster[1].Host.Peers.Single().Refusal is not null, "node 2 refuses node 1");
+        await Eventually.TrueAsync(() => cluster[1].Host.Peers.Single().Refusal is not null, "node 2 refuses node 1");
 
         cluster[1].Host.Peers.Single().Refusal!.ShouldContain("cluster 'cluster-2'");
         cluster[1].Host.IsAdmitted.ShouldBeFalse();
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task Queue_to_a_peer_is_bounded()
     {
         await using TestCluster cluster = new() { Size = 1 };
@@ -116,12 +115,12 @@ public sealed class TransportTests
         OutgoingMessage large = new(1, Append with { Entries = new[] { Entry.Create(8, 5, EntryKind.Command, new byte[1 << 20]) } });
         link.TrySend(large).ShouldBeFalse();
         link.Start();
-        await Patience.UntilAsync(() => link.IsOpen, "the stream is accepted");
+        await Eventually.TrueAsync(() => link.IsOpen, "the stream is accepted");
 
         Enumerable.Range(0, 20).Count(_ => link.TrySend(large)).ShouldBe(PeerProtocol.QueueBytesMax >> 20);
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task Follower_with_a_slow_disk_drops_entries_until_its_log_has_caught_up()
     {
         await using TestCluster cluster = new() { Size = 1, Configure = o => o with { EntryBytesMax = 2000, PendingBytesMax = 2500 } };
@@ -134,7 +133,7 @@ public sealed class TransportTests
 
         node.Log.Hang();
         await AppendAsync(2);
-        await Patience.UntilAsync(() => node.Log.IsHanging, "the log hangs");
+        await Eventually.TrueAsync(() => node.Log.IsHanging, "the log hangs");
         for (int index = 3; index <= 9; index++)
         {
             await AppendAsync(index);
@@ -179,7 +178,7 @@ public sealed class TransportTests
 
         link.Start();
 
-        (await events.Failure.Task.WaitAsync(Patience.Limit)).Message.ShouldContain("The port is closed.");
+        (await events.Failure.Task.WaitAsync(Eventually.Limit)).Message.ShouldContain("The port is closed.");
     }
 
     private static byte[] Encode(Message message, long group = 1)
@@ -204,9 +203,9 @@ public sealed class TransportTests
             PeerProtocol.MethodOf(Lane.Control), null, new CallOptions(greeting is null ? null : PeerProtocol.ToHeaders(greeting)));
         RpcException refusal = await Should.ThrowAsync<RpcException>(async () =>
         {
-            await call.ResponseStream.MoveNext().WaitAsync(Patience.Limit);
+            await call.ResponseStream.MoveNext().WaitAsync(Eventually.Limit);
             await call.RequestStream.WriteAsync(new(frame)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await call.ResponseStream.MoveNext().WaitAsync(Patience.Limit);
+            await call.ResponseStream.MoveNext().WaitAsync(Eventually.Limit);
         });
         return refusal.Status;
     }

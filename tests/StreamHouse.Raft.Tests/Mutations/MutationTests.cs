@@ -1,6 +1,7 @@
 namespace StreamHouse.Raft.Tests.Mutations;
 
 /// <summary>Shows that the simulation and the transcripts notice a broken rule.</summary>
+[Full]
 public sealed class MutationTests(MutatedCore core, ITestOutputHelper output) : IClassFixture<MutatedCore>
 {
     public static TheoryData<string> ForSeeds => [.. Mutation.All.Where(m => m.SeedsMax > 0).Select(m => m.Name)];

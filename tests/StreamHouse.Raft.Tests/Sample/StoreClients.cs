@@ -42,7 +42,7 @@ internal sealed class StoreClients : IDisposable
     private async Task RunAsync(int node, IPEndPoint address)
     {
         Dictionary<string, string?> seen = [];
-        for (; !_stop.IsCancellationRequested; await Task.Delay(20))
+        for (; !_stop.IsCancellationRequested; await RealTime.PassAsync(20))
         {
             string key = $"k{Random.Shared.Next(3)}";
             int choice = Random.Shared.Next(4);
@@ -77,7 +77,7 @@ internal sealed class StoreClients : IDisposable
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or System.Net.Sockets.SocketException)
         {
-            await Task.Delay(200);
+            await RealTime.PassAsync(200);
             return (504, "");
         }
     }

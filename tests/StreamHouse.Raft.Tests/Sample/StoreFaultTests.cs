@@ -6,6 +6,7 @@ using StreamHouse.Raft.Tests.Hosting;
 namespace StreamHouse.Raft.Tests.Sample;
 
 /// <summary>Runs the sample in three processes. Each connection between two of them passes a relay.</summary>
+[Full]
 public sealed class StoreFaultTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly int[] Nodes = [0, 1, 2];
@@ -99,13 +100,13 @@ public sealed class StoreFaultTests(ITestOutputHelper output) : IDisposable
     private static Task UntilWriteAsync(StoreClients clients, string what)
     {
         long now = Stopwatch.GetTimestamp();
-        return Patience.UntilAsync(() => clients.LastWrite.Item1 > now, what);
+        return Eventually.TrueAsync(() => clients.LastWrite.Item1 > now, what);
     }
 
     private async Task UntilAllServeAsync(StoreClients clients)
     {
         long now = Stopwatch.GetTimestamp();
-        await Patience.UntilAsync(
+        await Eventually.TrueAsync(
             () => Nodes.All(n => _processes[n].HasExited ? throw new InvalidOperationException(_processes[n].Output) : clients.HasReadSince(n, now)),
             "every node serves reads");
         await UntilWriteAsync(clients, "a write succeeds without a fault");

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Net;
 using System.Runtime.InteropServices;
 using System.Text;
-using StreamHouse.Raft.Tests.Hosting;
 
 namespace StreamHouse.Raft.Tests.Sample;
 
@@ -65,14 +64,14 @@ internal sealed partial class StoreProcess : IDisposable
 
     public async Task<int> ExitCodeAsync()
     {
-        await _process.WaitForExitAsync().WaitAsync(2 * Patience.Limit);
+        await _process.WaitForExitAsync().WaitAsync(Eventually.Limit);
         return _process.ExitCode;
     }
 
     public void Dispose()
     {
         _process.Kill(entireProcessTree: true);
-        _process.WaitForExit(Patience.Limit);
+        _process.WaitForExit(Eventually.Limit);
         _process.Dispose();
     }
 

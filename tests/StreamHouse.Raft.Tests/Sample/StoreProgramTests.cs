@@ -6,6 +6,7 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Raft.Tests.Sample;
 
+[Full]
 public sealed partial class StoreProgramTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("raft-store-").FullName;
@@ -47,7 +48,7 @@ public sealed partial class StoreProgramTests : IDisposable
         int acknowledged = 0;
         using (StoreProcess store = new(new("strace", [.. failing, StoreProcess.Program, .. arguments])))
         {
-            await Patience.UntilAsync(
+            await Eventually.TrueAsync(
                 async () =>
                 {
                     acknowledged += await SendAsync(http, HttpMethod.Put, $"k{acknowledged}") == HttpStatusCode.OK ? 1 : 0;
@@ -68,7 +69,7 @@ public sealed partial class StoreProgramTests : IDisposable
         async Task ExpectAsync(HttpMethod method, string key, HttpStatusCode expected)
         {
             HttpStatusCode? status = null;
-            await Patience.UntilAsync(
+            await Eventually.TrueAsync(
                 async () => (status = await SendAsync(http, method, key)) < HttpStatusCode.InternalServerError, "the store answers");
             status.ShouldBe(expected);
         }
@@ -83,7 +84,6 @@ public sealed partial class StoreProgramTests : IDisposable
         }
         catch (HttpRequestException)
         {
-            await Task.Delay(200);
             return null;
         }
     }

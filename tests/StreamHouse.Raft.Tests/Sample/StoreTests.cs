@@ -2,6 +2,7 @@ using ReplicatedStore;
 
 namespace StreamHouse.Raft.Tests.Sample;
 
+[Full]
 public sealed class StoreTests
 {
     /// <summary>A snapshot above the host's 64 MiB would stop all nodes, and again after every restart.</summary>

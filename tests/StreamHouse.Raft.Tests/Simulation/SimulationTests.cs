@@ -12,6 +12,10 @@ public sealed class SimulationTests(ITestOutputHelper output)
     ];
 
     [Fact]
+    public void First_seeds_keep_all_invariants_and_recover() =>
+        Assert.All(Enumerable.Range(1, 20), seed => Cluster.FindFailure(seed).ShouldBeNull());
+
+    [Fact, Full]
     public void Every_seed_keeps_all_invariants_and_recovers()
     {
         string range = Environment.GetEnvironmentVariable("STREAMHOUSE_RAFT_SEEDS")

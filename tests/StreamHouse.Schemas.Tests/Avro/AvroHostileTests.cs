@@ -5,6 +5,7 @@ using static StreamHouse.Schemas.Tests.Avro.AvroRig;
 namespace StreamHouse.Schemas.Tests.Avro;
 
 /// <summary>Inputs that would take a plain implementation any amount of stack, time or memory. The allocated bytes stand for the work.</summary>
+[Full]
 public sealed class AvroHostileTests
 {
     [Fact]

@@ -121,13 +121,9 @@ public sealed class AvroPayloadTests
     {
         PayloadType type = TypeOf(Order);
         byte[] payload = type.Encode("{'id':1234567,'note':'ü','rates':{'a':1},'items':[{'paid':true}]}");
-        type.Check(payload);
 
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        PayloadFault? fault = type.Check(payload);
-
-        (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBe(0);
-        fault.ShouldBeNull();
+        type.Check(payload).ShouldBeNull();
+        Allocations.Of(() => type.Check(payload)).ShouldBe(0);
     }
 
     [Theory]

@@ -8,6 +8,7 @@ using StreamHouse.Schemas.Model;
 namespace StreamHouse.Schemas.Tests.Avro;
 
 /// <summary>Random schemas and records with fixed seeds. Apache's library for .NET is the independent writer and reader.</summary>
+[Full]
 public sealed partial class AvroPropertyTests
 {
     private static readonly int Factor = Tier.IsLong ? 30 : 1;

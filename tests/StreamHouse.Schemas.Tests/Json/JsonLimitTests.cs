@@ -4,6 +4,7 @@ using static StreamHouse.Schemas.Tests.Json.JsonSchemas;
 
 namespace StreamHouse.Schemas.Tests.Json;
 
+[Full]
 public sealed class JsonLimitTests
 {
     private static readonly Dictionary<string, Func<string>> Refused = new()

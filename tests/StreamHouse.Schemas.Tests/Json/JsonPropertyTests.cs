@@ -9,6 +9,7 @@ using static StreamHouse.Schemas.Tests.Json.JsonSchemas;
 namespace StreamHouse.Schemas.Tests.Json;
 
 /// <summary>Compares with independent implementations: JsonSchema.Net, and .NET's regular expressions.</summary>
+[Full]
 public sealed class JsonPropertyTests
 {
     private const int Rounds = 1_500;

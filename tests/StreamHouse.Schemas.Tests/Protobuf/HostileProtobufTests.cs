@@ -7,6 +7,7 @@ using static StreamHouse.Schemas.Tests.Protobuf.Protos;
 namespace StreamHouse.Schemas.Tests.Protobuf;
 
 /// <summary>The allocated bytes bound both the memory and the work.</summary>
+[Full]
 public sealed class HostileProtobufTests
 {
     private const long AllocatedBytesMax = 200 << 20;

@@ -8,6 +8,7 @@ using static StreamHouse.Schemas.Tests.Protobuf.Protos;
 
 namespace StreamHouse.Schemas.Tests.Protobuf;
 
+[Full]
 public sealed partial class ProtobufFuzzTests
 {
     private static readonly int Rounds = Tier.IsLong ? 40_000 : 1000;

@@ -185,13 +185,9 @@ public sealed class ProtobufPayloadTests
         ProtobufSchema schema = Parse(DescriptorReflection.Descriptor.SerializedData.ToBase64());
         byte[] value = [.. schema.Find("FileDescriptorProto")!.Indexes.Span, .. DescriptorReflection.Descriptor.SerializedData];
         byte[] legacy = Legacy.FromJson("""{"id":0,"item":[{"sku":"a"}]}""");
+
+        Allocations.Of(() => Run()).ShouldBe(0);
         Run().ShouldBeTrue();
-
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        bool isValid = Run();
-        long allocated = GC.GetAllocatedBytesForCurrentThread() - before;
-
-        (isValid, allocated).ShouldBe((true, 0));
 
         bool Run()
         {

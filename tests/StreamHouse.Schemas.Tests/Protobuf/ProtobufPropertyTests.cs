@@ -5,6 +5,7 @@ using static StreamHouse.Schemas.Tests.Protobuf.Protos;
 
 namespace StreamHouse.Schemas.Tests.Protobuf;
 
+[Full]
 public sealed class ProtobufPropertyTests
 {
     private static readonly string[] Types =

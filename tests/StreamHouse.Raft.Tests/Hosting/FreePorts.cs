@@ -3,22 +3,6 @@ using System.Net.Sockets;
 
 namespace StreamHouse.Raft.Tests.Hosting;
 
-/// <summary>Waits for conditions, long enough for a loaded machine.</summary>
-internal static class Patience
-{
-    public static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
-
-    public static Task UntilAsync(Func<bool> condition, string what) => UntilAsync(() => Task.FromResult(condition()), what);
-
-    public static async Task UntilAsync(Func<Task<bool>> condition, string what)
-    {
-        for (long end = Environment.TickCount64 + (long)Limit.TotalMilliseconds; !await condition().WaitAsync(Limit); await Task.Delay(10))
-        {
-            Environment.TickCount64.ShouldBeLessThan(end, $"Waited in vain until {what}.");
-        }
-    }
-}
-
 /// <summary>Hands out ports below the range of client connections and of the other suites, so that a restarted node finds its port free.</summary>
 internal static class FreePorts
 {
