@@ -22,7 +22,7 @@ spec:
             seccompProfile: { type: RuntimeDefault }
           initContainers:
             - name: create
-              image: registry.example.org/streamhouse:0.5.0
+              image: registry.example.org/streamhouse:0.6.0
               command: [streamctl, backup, create, --to, $(BACKUP_TO)]
               envFrom: [{ secretRef: { name: streamhouse-backup } }]
               env: [{ name: STREAMHOUSE_ADDR, value: "http://streamhouse:50051" }]
@@ -35,7 +35,7 @@ spec:
                 allowPrivilegeEscalation: false
                 capabilities: { drop: [ALL] }
             - name: drill
-              image: registry.example.org/streamhouse:0.5.0
+              image: registry.example.org/streamhouse:0.6.0
               command: [streamctl, cluster, drill, --from, $(BACKUP_TO)]
               envFrom: [{ secretRef: { name: streamhouse-backup } }]
               resources:
@@ -49,7 +49,7 @@ spec:
           # This runs only after a successful drill. Otherwise damaged backups would replace the good ones.
           containers:
             - name: prune
-              image: registry.example.org/streamhouse:0.5.0
+              image: registry.example.org/streamhouse:0.6.0
               command: [streamctl, backup, prune, --from, $(BACKUP_TO), --keep, $(BACKUP_KEEP)]
               envFrom: [{ secretRef: { name: streamhouse-backup } }]
               resources:
