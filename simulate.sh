@@ -9,24 +9,23 @@ case $(uname -sm) in
   "Linux aarch64") runtime=linux-arm64 ;;
   *) runtime= ;;
 esac
-. eng/stamp.sh
 stamp=artifacts/simulation.built
 mkdir -p artifacts
 # Two builds at the same time would overwrite each other's files. build.sh has the same lock.
 exec 9>artifacts/.lock
 flock 9
-state=$(build_state src proto tests)
-if ! is_built "$stamp" "$state"; then
+state=$(eng/stamp.sh state src proto "$project" tests/Shared tests/Directory.Build.props)
+if ! eng/stamp.sh check "$stamp" "$state"; then
   rm -f "$stamp"
   if [ -n "$runtime" ]; then
     # Compile ahead of time. Otherwise each run compiles for its first seconds.
     # The symbols are those of build.sh, so that both use the same compiled libraries.
-    dotnet publish "$project" --nologo --verbosity quiet --configuration Release --runtime "$runtime" --self-contained false \
-      --output "${program%/*}" -p:PublishReadyToRun=true -p:DebugType=embedded -p:RunAnalyzers=false >&2 9>&-
+    eng/dotnet.sh publish "$project" --nologo --verbosity quiet --configuration Release --runtime "$runtime" --self-contained false \
+      --output "${program%/*}" -p:PublishReadyToRun=true -p:DebugType=embedded -p:RunAnalyzers=false >&2
   else
-    dotnet build "$project" --nologo --verbosity quiet --configuration Release --output "${program%/*}" -p:RunAnalyzers=false >&2 9>&-
+    eng/dotnet.sh build "$project" --nologo --verbosity quiet --configuration Release --output "${program%/*}" -p:RunAnalyzers=false >&2
   fi
-  mark_built "$stamp" "$state" "$program"
+  eng/stamp.sh mark "$stamp" "$state" "$program"
 fi
 exec 9>&-
 export STREAMHOUSE_SIM_COMMIT=${STREAMHOUSE_SIM_COMMIT:-$(git rev-parse --short HEAD 2>/dev/null || echo unknown)}

@@ -1,19 +1,19 @@
 namespace StreamHouse.Server.Guides;
 
-/// <summary>A page of the folder <c>docs</c>, as it was when this server was built.</summary>
+/// <summary>A page of the folder <c>docs</c>.</summary>
 internal sealed class Guide
 {
     private const string Extension = ".md";
 
     private readonly string _name;
 
-    private Guide(string name, string text) => (_name, Text) = (name, text);
+    public Guide(string name, string text) => (_name, Text) = (name, text);
 
     /// <summary>The page in Markdown.</summary>
     public string Text { get; }
 
     /// <summary>The first heading.</summary>
-    public string Title => Text["# ".Length..Text.IndexOf('\n', StringComparison.Ordinal)];
+    public string Title => Text.Split('\n', 2)[0].TrimStart('#', ' ');
 
     /// <summary>Finds a page by its path without the extension, such as <c>use/kafka</c>, or by one of its <see cref="GuideAliases"/>.</summary>
     public static Guide? Find(string page)

@@ -1,6 +1,7 @@
 namespace StreamHouse.Server.Guides;
 
-/// <summary>The pages and pictures that the program embeds, by their paths in the folder <c>docs</c>.</summary>
+/// <summary>The pages and pictures of the manual, by their paths in the folder <c>docs</c>.</summary>
+/// <remarks>The program embeds them. In a checkout it prefers the folder itself, which build.sh links beside it.</remarks>
 internal static class GuideFiles
 {
     /// <summary>The HTTP path of that folder.</summary>
@@ -8,14 +9,36 @@ internal static class GuideFiles
 
     private const string ResourcePrefix = "guides/";
 
+    private static readonly string Linked = Path.Combine(AppContext.BaseDirectory, "streamhouse-guides");
+
     // A build on Windows writes backslashes into the names.
     private static readonly Dictionary<string, string> Resources = typeof(GuideFiles).Assembly.GetManifestResourceNames()
         .Where(static name => name.StartsWith(ResourcePrefix, StringComparison.Ordinal))
         .ToDictionary(static name => name[ResourcePrefix.Length..], StringComparer.Ordinal);
 
-    public static bool Contains(string path) => Resources.ContainsKey(path);
+    public static bool Contains(string path) => Resources.ContainsKey(path) || FindIn(Linked, path) is not null;
 
     /// <summary>Opens a file, or returns null if there is none.</summary>
-    public static Stream? Open(string path) =>
-        Resources.TryGetValue(path, out string? name) ? typeof(GuideFiles).Assembly.GetManifestResourceStream(name) : null;
+    public static Stream? Open(string path)
+    {
+        if (FindIn(Linked, path) is { } file)
+        {
+            return File.OpenRead(file);
+        }
+        return Resources.TryGetValue(path, out string? name) ? typeof(GuideFiles).Assembly.GetManifestResourceStream(name) : null;
+    }
+
+    /// <summary>Returns the full path of a page or picture in a folder, or null.</summary>
+    public static string? FindIn(string folder, string path)
+    {
+        // Any other folder "docs" beside a copy of the program is not the manual.
+        bool isManual = File.Exists(Path.Combine(folder, "use", "streamctl.md"));
+        if (!isManual || Path.GetExtension(path) is not (".md" or ".png"))
+        {
+            return null;
+        }
+
+        // The path comes from a request. It is only compared with the listing, so it cannot leave the folder.
+        return Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories).FirstOrDefault(file => Path.GetRelativePath(folder, file) == path);
+    }
 }

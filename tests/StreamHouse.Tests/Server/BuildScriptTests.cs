@@ -11,7 +11,9 @@ public sealed class BuildScriptTests : IDisposable
         if [ "$1" = --version ]; then cat sdk; exit; fi
         echo build >>builds
         [ ! -e broken ] || exit 1
-        touch artifacts/streamhouse artifacts/streamctl
+        if [ "$1" = publish ]; then touch artifacts/streamhouse artifacts/streamctl; exit; fi
+        mkdir -p src/StreamHouse.{Server,Cli}/bin/Release/net10.0
+        touch src/StreamHouse.{Server,Cli}/bin/Release/net10.0/{streamhouse,streamctl}
         """;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-build-").FullName;
@@ -23,6 +25,7 @@ public sealed class BuildScriptTests : IDisposable
             Directory.CreateDirectory(PathOf(folder));
         }
         File.Copy(Repository.PathOf("build.sh"), PathOf("build.sh"));
+        File.Copy(Repository.PathOf("eng/dotnet.sh"), PathOf("eng/dotnet.sh"));
         File.Copy(Repository.PathOf("eng/stamp.sh"), PathOf("eng/stamp.sh"));
         foreach (string file in (string[])["src/a.cs", "src/b.cs", "proto/a.proto", "Directory.Build.props", "sdk"])
         {
@@ -79,11 +82,33 @@ public sealed class BuildScriptTests : IDisposable
         (await BuildAsync()).ShouldBe((0, 5));
     }
 
+    [Fact]
+    public async Task An_edited_page_reaches_the_server_without_a_build()
+    {
+        (await BuildAsync("--quick")).ShouldBe((0, 1));
+
+        File.WriteAllText(PathOf("docs/page.md"), "# Edited");
+
+        (await BuildAsync("--quick")).ShouldBe((0, 1));
+        File.ReadAllText(PathOf("artifacts/quick/streamhouse/streamhouse-guides/page.md")).ShouldBe("# Edited");
+        File.ReadAllText(PathOf("artifacts/streamhouse-guides/page.md")).ShouldBe("# Edited");
+    }
+
+    [Fact]
+    public async Task Published_programs_replace_quick_ones_and_then_stay()
+    {
+        (await BuildAsync("--quick")).ShouldBe((0, 1));
+        (await BuildAsync()).ShouldBe((0, 3));
+        (await BuildAsync("--quick")).ShouldBe((0, 3));
+
+        new FileInfo(PathOf("artifacts/streamhouse")).LinkTarget.ShouldBeNull();
+    }
+
     private string PathOf(string name) => Path.Combine(_folder, name);
 
-    private async Task<(int ExitCode, int Builds)> BuildAsync()
+    private async Task<(int ExitCode, int Builds)> BuildAsync(params string[] options)
     {
-        ProcessStartInfo start = new("bash", [PathOf("build.sh")]) { WorkingDirectory = _folder, RedirectStandardError = true };
+        ProcessStartInfo start = new("bash", [PathOf("build.sh"), .. options]) { WorkingDirectory = _folder, RedirectStandardError = true };
         start.Environment["PATH"] = $"{PathOf("tools")}:{start.Environment["PATH"]}";
         using Process build = Process.Start(start)!;
         await build.StandardError.ReadToEndAsync();
