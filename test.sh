@@ -1,130 +1,205 @@
 #!/usr/bin/env bash
-# Installs the tools that the tests need, builds everything once and runs all tests. The last line is "N passed, N failed".
-#   --quick  needs only the .NET SDK: leaves out the integration tests, the simulation and the lint, and skips tests that need another program
-#   --long   also runs the soak tests, which take over two hours: 200 rounds of each crash audit and of exactly-once, 50 faults of a fleet,
-#            the hour of faults, all planted races, Raft's 10,000 seeds and 100 rounds of faults, and 100 rounds of faults of a cluster
+# Builds and runs the tests. The last line is "N passed, N failed". CONTRIBUTING.md says what each tier holds.
 set -euo pipefail
 cd "$(dirname "$0")"
 
-case "$*" in
-  "") ;;
-  --quick) export STREAMHOUSE_TEST_QUICK=1 ;;
-  --long) export STREAMHOUSE_TEST_LONG=1 ;;
-  *) echo "usage: ./test.sh [--quick | --long]" >&2; exit 2 ;;
+usage="usage: ./test.sh [TIER] [SUITE [RUNNER OPTION...]]
+  --quick       the default: every feature, with only the .NET SDK. Under 10 minutes on two cores
+  --full        also the analyzers, the lint, and all tests that need other programs or the real clock. It installs what is missing
+  --full-only   only what --full adds
+  --long        everything, with the soak tests and many more rounds. It takes hours
+  SUITE         only this folder of tests/, for example: ./test.sh StreamHouse.Tests -class '*FetchTests'"
+refuse() { printf 'test.sh: %s\n%s\n' "$1" "$usage" >&2; exit 2; }
+
+tier=quick
+case ${1:-} in
+  --quick | --full | --full-only | --long) tier=${1#--}; shift ;;
+  -h | --help) echo "$usage"; exit 0 ;;
 esac
-quick=${STREAMHOUSE_TEST_QUICK:-} long=${STREAMHOUSE_TEST_LONG:-}
+[ $# = 0 ] || [ -f "tests/$1/$1.csproj" ] || refuse "'$1' is no tier and no suite."
 command -v dotnet >/dev/null || { echo "test.sh: dotnet is missing. Install the .NET 10 SDK." >&2; exit 1; }
 
-# The processes of a test run are short-lived, and share few cores. Profiling their code, remapping it for each patch and spinning for work would
-# take more processor time than the tests. The long run keeps the defaults of the runtime, as a server in production does.
-[ -n "$long" ] || export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
-
-# A suite that hangs is killed after this time. SIGTERM is not enough, because a server in its process may take it for its own stop signal.
-seconds=3600
-[ -z "$long" ] || seconds=14400
+mkdir -p artifacts
+exec 8>artifacts/.test-lock
+flock --nonblock 8 || { echo "test.sh: another run is using this checkout. Wait for its end." >&2; exit 1; }
 
 # The reports stay, with the duration and the output of each test.
 results=$PWD/artifacts/test-results
-rm -rf "$results"
+if [ "$tier" = full-only ]; then rm -rf "$results/full-only"; else rm -rf "$results"; fi
 mkdir -p "$results"
+report=eng/test-report/bin/Release/net10.0/test-report
+steps=()
 
-# timed NAME COMMAND...: runs the command, and notes its duration for the summary.
-timed() {
-  local began=$SECONDS status=0
-  "${@:2}" || status=$?
-  printf '%5d s  %s\n' $((SECONDS - began)) "$1" >>"$results/durations.txt"
-  return $status
-}
+# All temporary files of the run go with it. PostgreSQL enters the folder as another user.
+scratch=$(mktemp -d -t shtest.XXXX)
+chmod 1777 "$scratch"
 
-# The compiler's server collector spins on few cores. This halves the processor time of the builds.
-compiling() { DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x20000000 DOTNET_TC_CallCountThreshold=0x1000 "$@"; }
-
-# The only compilation. The programs and the simulation are published from its assemblies.
-build() { timed build compiling dotnet build StreamHouse.slnx --configuration Release --nologo --verbosity quiet; }
-
-# Does nothing if the programs are built, and waits if they are being built.
-build_programs() { compiling nice -n 10 ./build.sh && compiling nice -n 10 ./simulate.sh --scenario single --seeds 1; }
-
-passed=0 failed=0 skipped=0 broken=0
-
-# count SUITE: adds the counts from the suite's report. The exit status only says whether a test failed.
-count() {
-  local report
-  report=$(head -c 4000 "$results/$1.xml" 2>/dev/null | tr '\n' ' ' | grep -o '<assembly [^>]*>' || true)
-  if [ -z "$report" ]; then
-    echo "$1 ended without a report" >&2
-    failed=$((failed + 1))
-    return
-  fi
-  number() { sed -E "s/.* $1=\"([0-9]+)\".*/\1/" <<<"$report"; }
-  passed=$((passed + $(number passed)))
-  failed=$((failed + $(number failed) + $(number errors)))
-  skipped=$((skipped + $(number skipped) + $(number not-run)))
-}
-
-# run SUITE [OPTION] SECONDS PROGRAM...: runs the tests of a suite under "timeout".
-run() { timed "$1" timeout --kill-after=10 "${@:2}" -noLogo -longRunning 60 -xml "$results/$1.xml"; }
-
-# suite SUITE CALLS [OPTION...]: runs and counts a suite. The runtime compiles a method a second time after CALLS calls, a hexadecimal number.
-suite() {
-  local settings=()
-  [ -n "$long" ] || settings+=("DOTNET_TC_CallCountThreshold=$2")
-  [ -z "$quick" ] || settings+=("PATH=$results/path")
-  run "$1" "$seconds" env "${settings[@]}" "tests/$1/bin/Release/net10.0/$1" "${@:3}" || broken=1
-  count "$1"
-}
-
-# Runs the suites that need no published program: the races, and each project tests/*.Tests.
-small_suites() {
-  local project
-  # These tests often wait, so two of them share a core.
-  suite StreamHouse.Tests 0x400 -maxThreads 2x
-  for project in tests/StreamHouse.*.Tests/*.csproj; do suite "$(basename "$project" .csproj)" 0x1e; done
-  suite StreamHouse.Races 0x1e
-}
-
-if [ -n "$quick" ]; then
-  build
-  # The tests find only these programs. So a test that needs another one, and does not say so, fails on every machine.
-  mkdir "$results/path"
-  for program in dotnet bash sh cat cut diff dirname env find flock kill mkdir mv rm sha256sum sleep sort stat touch uname xargs; do
-    ! path=$(type -P "$program") || ln -s "$path" "$results/path/"
-  done
-  small_suites
-else
-  timed "tools, beside the build" eng/test-tools.sh &
-  tools=$!
-  build || { wait "$tools"; exit 1; }
-  wait "$tools"
-  timed lint eng/lint.sh
-  export STREAMHOUSE_TEST_ARTIFACTS="$PWD/artifacts"
-
-  # The programs are compiled ahead of time beside the small suites. Then the simulation runs beside the other suites: it has a clock of its own
-  # and takes the processor time that they leave. With "set -m" all of this is one process group, which the trap can end.
+# start COMMAND...: starts a job in a process group of its own, so that an interrupt can end it with all of its processes.
+start() {
   set -m
-  {
-    timed "programs, beside StreamHouse.Tests" build_programs
-    [ -n "$long" ] || export DOTNET_TC_CallCountThreshold=0x200
-    run StreamHouse.Simulation --foreground "$seconds" nice -n 19 artifacts/simulation/StreamHouse.Simulation
-  } >"$results/simulation.txt" 2>&1 &
-  simulation=$!
+  "$@" </dev/null 8>&- &
   set +m
-  trap 'kill -- "-$simulation" 2>/dev/null' EXIT
+}
 
-  small_suites
-  build_programs
-  # Hundreds of servers start, so only methods with 10,000 calls are compiled again.
-  suite StreamHouse.IntegrationTests 0x2710 -maxThreads 2x
+run() {
+  start "$@"
+  wait $!
+}
 
-  wait "$simulation" || broken=1
-  trap - EXIT
-  cat "$results/simulation.txt"
-  count StreamHouse.Simulation
+clean_up() {
+  local job file
+  # SIGTERM is not enough, because a server inside a suite's process takes it for its own stop signal.
+  for job in $(jobs -p); do kill -KILL -- "-$job" 2>/dev/null || true; done
+  wait 2>/dev/null
+  # The daemons of the stores have left those groups.
+  find "$scratch" -path '*/data/postmaster.pid' -o -name ceph.conf 2>/dev/null | while read -r file; do
+    case $file in
+      *.pid) eng/postgres.sh stop "${file%/data/*}" ;;
+      *) eng/s3-server.sh stop "${file%/*}" ;;
+    esac
+  done || true
+  rm -rf "$scratch" || true
+}
+trap clean_up EXIT
+trap 'exit 130' INT TERM HUP
+
+# step NAME COMMAND...: runs a step that is no suite. Only a failure prints its output.
+step() {
+  local began=$SECONDS log=$results/$1.log
+  if "${@:2}" >"$log" 2>&1; then
+    printf '%5d s  %s\n' $((SECONDS - began)) "$1"
+  else
+    printf 'FAILED %s\n%s\n  To repeat it: %s\n' "$1" "$(tail -n 60 "$log")" "${*:2}"
+    return 1
+  fi
+}
+
+abort() { echo "0 passed, 1 failed"; exit 1; }
+
+# build SOLUTION ANALYZES: the only compilation. The programs and the simulation are published from its assemblies.
+build() {
+  local stamp=artifacts/tests.built state
+  exec 9>artifacts/.lock
+  flock 9
+  state=$(eng/stamp.sh state src proto tests samples eng bench)
+  if eng/stamp.sh check $stamp "$state true" || eng/stamp.sh check $stamp "$state $2"; then return; fi
+  echo "Building. The first build takes several minutes on two cores."
+  rm -f $stamp
+  step build eng/dotnet.sh build "$1" --configuration Release --verbosity quiet -clp:NoSummary "-p:RunAnalyzers=$2" || return
+  eng/stamp.sh mark $stamp "$state $2" $report.dll {src,tests}/*/bin/Release/net10.0/[Ss]tream*.dll
+}
+
+# The quick tests find only these programs. So a test that needs another one fails on every machine.
+make_bare_path() {
+  local program path
+  mkdir "$scratch/path"
+  for program in dotnet bash sh cat cp cut diff dirname env find flock kill ln mkdir mv rm sha256sum sleep sort stat touch uname xargs; do
+    ! path=$(type -P $program) || ln -s "$path" "$scratch/path/"
+  done
+}
+
+# filter_of TIER SUITE: prints the runner's options that select the tier's tests.
+filter_of() {
+  case $1:${2#StreamHouse.} in
+    quick:IntegrationTests | quick:Races | quick:Aspire.Tests) echo "-trait tier=quick -trait- tier=full -trait- tier=long" ;;
+    quick:*) echo "-trait- tier=full -trait- tier=long" ;;
+    full-only:IntegrationTests | full-only:Races | full-only:Aspire.Tests | full:*) echo "-trait- tier=long" ;;
+    full-only:*) echo "-trait tier=full -trait- tier=long" ;;
+  esac
+}
+
+# suite TIER SUITE [OPTION...]: runs a suite, and prints its counts.
+suite() {
+  local began=$SECONDS status=0 seconds=3600 step=$results/$1/$2 calls=0x400 options
+  local program=("tests/$2/bin/Release/net10.0/$2") settings=("TMPDIR=$scratch")
+  read -ra options <<<"$(filter_of "$1" "$2")"
+  case $1:${2#StreamHouse.} in
+    quick:Simulation) calls=0x40 ;;
+    # It has a clock of its own, and takes the processor time that the other suites leave.
+    *:Simulation) program=(nice -n 19 "artifacts/simulation/$2") calls=0x200 ;;
+    # These tests often wait, so several share a core. Their hundreds of servers live too briefly to optimize much.
+    *:IntegrationTests) options+=(-maxThreads 2x) calls=0x2710 ;;
+    *:Tests) options+=(-maxThreads 2x) ;;
+    *:Races) calls=0x1e ;;
+  esac
+  if [ "$1" = quick ]; then
+    settings+=(STREAMHOUSE_TEST_QUICK=1 "PATH=$scratch/path")
+  else
+    settings+=("STREAMHOUSE_TEST_ARTIFACTS=$PWD/artifacts")
+  fi
+  if [ "$1" = long ]; then
+    # The long run keeps the defaults of the runtime, as a server in production does.
+    settings+=(STREAMHOUSE_TEST_LONG=1)
+    seconds=21600
+  else
+    # Profiling short-lived code, remapping it for each patch and spinning for work would take more processor time than the tests.
+    settings+=(DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0)
+    settings+=("DOTNET_TC_CallCountThreshold=$calls")
+  fi
+
+  mkdir -p "$results/$1"
+  timeout --foreground --kill-after=10 $seconds env "${settings[@]}" "${program[@]}" \
+    -noLogo -noColor -longRunning 60 -xml "$step.xml" "${options[@]}" "${@:3}" >"$step.log" 2>&1 || status=$?
+  echo $status >"$step.status"
+  printf '%5d s  %-9s  %-28s  %s\n' $((SECONDS - began)) "$1" "$2" "$($report counts "$step" || true)"
+}
+
+in_turn() { for name in "${@:2}"; do suite "$1" "$name"; done; }
+
+# start_suites TIER SUITE...: starts a job that runs the suites one after the other.
+start_suites() {
+  local name
+  for name in "${@:2}"; do steps+=("$results/$1/$name"); done
+  start in_turn "$@"
+}
+
+# Compiles all that the full tests would otherwise compile beside the real clock.
+prepare_programs() {
+  step programs ./build.sh &&
+    step simulation ./simulate.sh --scenario single --seeds 1 &&
+    step "previous release" eng/previous-version.sh
+}
+
+# A new project tests/StreamHouse.*.Tests is found by itself.
+small=()
+for project in tests/StreamHouse.*.Tests/*.csproj; do
+  name=$(basename "$project" .csproj)
+  [ "$name" = StreamHouse.Aspire.Tests ] || small+=("$name")
+done
+
+if [ "$tier" != quick ]; then
+  start step tools eng/test-tools.sh
+  tools=$!
 fi
+if [ "$tier" = quick ] && [ -z "${STREAMHOUSE_TEST_ANALYZE:-}" ]; then
+  run build tests/quick.slnf false || abort
+else
+  run build StreamHouse.slnx true || abort
+fi
+make_bare_path
 
-printf '%5d s  %s\n' $SECONDS "in all" | cat "$results/durations.txt" -
-# Repeat the failures, because a CI system may keep only the end of the output.
-[ "$failed" = 0 ] || ! command -v python3 >/dev/null || eng/failed-tests.py "$results"/*.xml || true
-[ "$broken" = 0 ] || [ "$failed" -gt 0 ] || failed=1
-if [ "$skipped" -gt 0 ]; then echo "$passed passed, $failed failed, $skipped skipped"; else echo "$passed passed, $failed failed"; fi
-[ "$failed" = 0 ] && [ "$passed" -gt 0 ]
+if [ $# = 0 ] && [[ $tier = quick || $tier = full ]]; then
+  start_suites quick StreamHouse.Tests StreamHouse.IntegrationTests
+  start_suites quick "${small[@]}" StreamHouse.Simulation
+fi
+if [ "$tier" != quick ]; then
+  start prepare_programs
+  programs=$!
+  wait "$tools" || abort
+  [ $# -gt 0 ] || run step lint eng/lint.sh || abort
+  wait $programs || abort
+fi
+wait
+
+if [ $# -gt 0 ]; then
+  steps+=("$results/$tier/$1")
+  start suite "$tier" "$@"
+elif [ "$tier" != quick ]; then
+  [ "$tier" = long ] || tier=full-only
+  start_suites "$tier" StreamHouse.Simulation
+  start_suites "$tier" StreamHouse.Tests "${small[@]}" StreamHouse.Aspire.Tests StreamHouse.Races StreamHouse.IntegrationTests
+fi
+wait
+
+printf '%5d s  in all\n' $SECONDS
+$report summary "${steps[@]}"

@@ -39,7 +39,7 @@ public sealed class KernelTests
         {
             // The continuation resumes on the other thread and has no context from there on.
             TaskCompletionSource done = new();
-            SoonElsewhere(done.SetResult);
+            SoonElsewhere(kernel, done.SetResult);
             await done.Task.ConfigureAwait(false);
             await Task.Delay(TimeSpan.FromSeconds(1), kernel.World.Clock);
         }));
@@ -52,7 +52,7 @@ public sealed class KernelTests
         using SemaphoreSlim semaphore = new(0);
         Should.Throw<SimulationEscapeException>(() => kernel.Run(async () =>
         {
-            SoonElsewhere(() => semaphore.Release());
+            SoonElsewhere(kernel, () => semaphore.Release());
             await semaphore.WaitAsync();
         }));
     }
@@ -149,14 +149,10 @@ public sealed class KernelTests
         }
     }
 
-    private static void SoonElsewhere(Action act)
+    // The step ends when the simulation has reached its wait.
+    private static void SoonElsewhere(SimKernel kernel, Action act) => kernel.AfterStep = () =>
     {
-        Thread elsewhere = new(() =>
-        {
-            // Long enough for the simulation to reach its wait, also on a busy machine.
-            Thread.Sleep(500);
-            act();
-        });
-        elsewhere.Start();
-    }
+        new Thread(() => act()).Start();
+        Eventually.True(() => kernel.HasEscape);
+    };
 }

@@ -9,8 +9,6 @@ namespace StreamHouse.Simulation.Kernel;
 /// </summary>
 internal sealed class SimKernel
 {
-    private static readonly TimeSpan EscapeWait = TimeSpan.FromSeconds(3);
-
     private readonly TimerQueue _timers = new();
     private readonly List<Work> _ready = [];
     private readonly SimRandom _order;
@@ -44,6 +42,9 @@ internal sealed class SimKernel
 
     /// <summary>Number of pieces of work that ran.</summary>
     public long Steps { get; private set; }
+
+    /// <summary>Whether work has run on another thread.</summary>
+    public bool HasEscape => Volatile.Read(ref _escape) is not null;
 
     /// <summary>Called after each piece of work, if set.</summary>
     public Action? AfterStep { get; set; }
@@ -157,12 +158,8 @@ internal sealed class SimKernel
         ending.GetAwaiter().GetResult();
     }
 
-    // The missing work may be running on another thread. Report that differently from work that never comes.
-    private Exception WhyStuck()
-    {
-        SpinWait.SpinUntil(() => Volatile.Read(ref _escape) is not null, EscapeWait);
-        return Volatile.Read(ref _escape) ?? new SimulationStuckException($"Nothing is left to do at {Now}, but the run has not ended.");
-    }
+    private Exception WhyStuck() => Volatile.Read(ref _escape)
+        ?? new SimulationStuckException($"Nothing is left to do at {Now}, but the run has not ended. Work may be waiting for another thread.");
 
     private void RunOne()
     {

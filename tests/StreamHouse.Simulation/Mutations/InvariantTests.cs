@@ -10,6 +10,7 @@ using StreamHouse.Simulation.Scenarios;
 namespace StreamHouse.Simulation.Mutations;
 
 /// <summary>The engine's own checks, in a simulated run.</summary>
+[Full]
 public sealed class InvariantTests
 {
     private const int ChecksPerBatchMax = 14;

@@ -5,6 +5,7 @@ using StreamHouse.Simulation.Scenarios;
 
 namespace StreamHouse.Simulation.Mutations;
 
+[Full]
 public sealed class MutatedEngineTests
 {
     [Fact]

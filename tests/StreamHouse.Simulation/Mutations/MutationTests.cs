@@ -4,6 +4,7 @@ using StreamHouse.Simulation.Scenarios;
 namespace StreamHouse.Simulation.Mutations;
 
 /// <summary>Breaks engine and world on purpose. A simulation that misses these faults would miss real ones too.</summary>
+[Full]
 public sealed class MutationTests
 {
     /// <summary>For each break: its name, what it does wrong, and the number of seeds within which a check must fail.</summary>
@@ -51,7 +52,9 @@ public sealed class MutationTests
                 return;
             }
         }
-        Assert.Fail($"{broken.Name} ({broken.Rule}) went unnoticed in {broken.SeedsMax} seeds of scenario '{broken.Scenario}'.");
+        Assert.Fail(
+            $"{broken.Name} ({broken.Rule}) went unnoticed. To repeat only this break:\n"
+            + $"./simulate.sh --break {broken.Name} --scenario '{broken.Scenario}' --seeds 1..{broken.SeedsMax}");
     }
 
     // A run ends at its first failed check.

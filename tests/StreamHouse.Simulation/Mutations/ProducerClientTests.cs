@@ -5,6 +5,7 @@ using StreamHouse.Simulation.Scenarios;
 namespace StreamHouse.Simulation.Mutations;
 
 /// <summary>Each client reacts to the server's refusals in its own way. All keep their records, and some show a wrong refusal.</summary>
+[Full]
 public sealed class ProducerClientTests
 {
     private const ulong Seeds = 20;

@@ -15,6 +15,7 @@ namespace StreamHouse.Simulation.Mutations;
 /// What the server may answer to producers with several batches in flight, one rule at a time. Each test shows with a deliberate break what happens
 /// without its rule.
 /// </summary>
+[Full]
 public sealed class ProducerRuleTests
 {
     // Longer than an append waits.

@@ -7,6 +7,7 @@ using StreamHouse.Simulation.World.Objects;
 namespace StreamHouse.Simulation.Mutations;
 
 /// <summary>Two breaks of the rules for producer sequences look similar. Each must break only its own rule.</summary>
+[Full]
 public sealed class SequenceBreakTests
 {
     [Theory]

@@ -2,23 +2,18 @@ using StreamHouse.Simulation.Runner;
 
 namespace StreamHouse.Simulation.Quorums;
 
+[Full]
 public sealed class QuorumScenarioTests
 {
     public static TheoryData<string> Incidents => [.. QuorumIncident.All.Select(scenario => scenario.Name)];
 
     [Theory]
     [MemberData(nameof(Incidents))]
-    public void A_quorum_partition_survives_an_incident(string scenario)
-    {
-        for (ulong seed = 1; seed <= TestSeeds.Count; seed++)
-        {
-            SharedRuns.ShouldHold(scenario, seed);
-        }
-    }
+    public void A_quorum_partition_survives_an_incident(string scenario) => SharedRuns.ShouldHoldUpTo(scenario, TestSeeds.Count);
 
     [Fact]
     public void Many_nodes_survive_the_loss_of_a_zone_and_a_join_moves_few_replicas() =>
-        SharedRuns.ShouldHold((TestSeeds.IsLong ? QuorumScale.Large : QuorumScale.Small).Name, 1);
+        SharedRuns.ShouldHold((Tier.IsLong ? QuorumScale.Large : QuorumScale.Small).Name, 1);
 
     [Fact]
     public void A_replica_that_catches_up_while_its_leaders_session_is_in_doubt_returns_to_sync() => SharedRuns.ShouldHold("quorum", 30205060);

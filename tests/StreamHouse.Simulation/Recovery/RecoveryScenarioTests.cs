@@ -2,17 +2,15 @@ using StreamHouse.Simulation.Runner;
 
 namespace StreamHouse.Simulation.Recovery;
 
+[Full]
 public sealed class RecoveryScenarioTests
 {
     public static TheoryData<string> Incidents => [.. RecoveryIncident.All.Select(incident => incident.Name)];
 
     [Theory]
     [MemberData(nameof(Incidents))]
-    public void Each_checkpoint_matches_the_model_and_keeps_its_objects(string scenario)
-    {
-        StringWriter output = new();
-        SimulationRunner.Run(["--scenario", scenario, "--seeds", $"1..{TestSeeds.Count}", "--no-shrink"], output).ShouldBe(0, output.ToString());
-    }
+    public void Each_checkpoint_matches_the_model_and_keeps_its_objects(string scenario) =>
+        SharedRuns.ShouldHoldUpTo(scenario, TestSeeds.Count);
 
     [Fact]
     public void Rebuild_succeeds_at_the_second_run_after_a_late_milestone()

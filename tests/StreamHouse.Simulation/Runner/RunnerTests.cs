@@ -49,6 +49,7 @@ public sealed class RunnerTests
     }
 
     [Fact]
+    [Full]
     public void A_break_of_the_engine_fails_its_seed()
     {
         StringWriter output = new();

@@ -10,9 +10,14 @@ public sealed class SeedTests
 
     [Theory]
     [MemberData(nameof(Scenarios))]
+    public void The_first_seed_holds(string scenario) => SharedRuns.ShouldHold(scenario, 1);
+
+    [Theory]
+    [MemberData(nameof(Scenarios))]
+    [Full]
     public void Many_seeds_hold(string scenario)
     {
-        for (ulong seed = 1; seed <= TestSeeds.Count; seed++)
+        for (ulong seed = 2; seed <= TestSeeds.Count; seed++)
         {
             SharedRuns.ShouldHold(scenario, seed);
         }
@@ -24,11 +29,13 @@ public sealed class SeedTests
     [InlineData(27123490UL, "a renewal hangs just before the store returns")]
     [InlineData(28000172UL, "an upload begins just before the bucket accepts writes again")]
     [InlineData(28000371UL, "an upload begins just before the bucket returns")]
+    [Full]
     public void No_process_steps_aside_in_an_outage_for_all(ulong seed, string order) =>
         SeedRun.Run(new LostStores(), seed).Failure.ShouldBeNull(order);
 
     // One process runs all scenarios, because each new process compiles the engine's hot methods again.
     [Fact]
+    [Full]
     public async Task The_same_seed_gives_the_same_trace_in_a_fresh_process()
     {
         const ulong seed = 2;

@@ -11,6 +11,15 @@ internal static class SharedRuns
     public static SeedResult Get(string scenario, ulong seed) =>
         Results.GetOrAdd((scenario, seed), static key => new(() => SeedRun.Run(AllScenarios.Find(key.Scenario)!, key.Seed))).Value;
 
+    /// <summary>Checks the seeds from 1 to <paramref name="last"/>.</summary>
+    public static void ShouldHoldUpTo(string scenario, ulong last)
+    {
+        for (ulong seed = 1; seed <= last; seed++)
+        {
+            ShouldHold(scenario, seed);
+        }
+    }
+
     /// <summary>Fails the test with a report if the seed fails.</summary>
     public static void ShouldHold(string scenario, ulong seed)
     {
