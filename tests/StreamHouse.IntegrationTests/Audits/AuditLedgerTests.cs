@@ -1,6 +1,7 @@
 namespace StreamHouse.IntegrationTests.Audits;
 
 /// <summary>Shows that the audit detects each kind of violation.</summary>
+[Quick]
 public sealed class AuditLedgerTests
 {
     private static readonly AuditPartition At = new("t", 0);

@@ -89,7 +89,7 @@ internal sealed class AuditProducer : IAsyncDisposable
             }
             // Drop completed sends, because long audits send millions.
             _sends.RemoveAll(t => t.IsCompletedSuccessfully);
-            await Task.Delay(_random.Next(0, pauseMsMax), CancellationToken.None);
+            await (pauseMsMax > 0 ? RealTime.PassAsync(_random.Next(0, pauseMsMax), CancellationToken.None) : Task.CompletedTask);
         }
         await Task.WhenAll(_sends);
     }

@@ -2,21 +2,22 @@ using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Audits;
 
 /// <summary>Servers and buckets: a bucket belongs to one server, and another server refuses it.</summary>
 public sealed class BucketTests(S3Server s3) : IClassFixture<S3Server>
 {
-    private static readonly string[] Ports = ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0"];
-
     [Fact]
     public async Task Second_server_on_a_bucket_is_refused_and_the_first_loses_nothing()
     {
         string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
         try
         {
-            await using (ServerProcess first = await ServerProcess.StartAsync(folder, ["--set", "LocalUploads:FlushInterval=200ms"], s3.Environment))
+            await using (ServerProcess first = await TestSite.Busy.In(folder)
+                .With("LocalUploads:FlushInterval=200ms")
+                .StartProcessAsync(s3.Environment))
             {
                 await Traffic.CreateAsync(first, "logged");
                 await Traffic.CreateAsync(first, "stored", RecordDurability.Object);
@@ -28,17 +29,17 @@ public sealed class BucketTests(S3Server s3) : IClassFixture<S3Server>
             }
             Directory.Exists(Path.Combine(folder, "objects")).ShouldBeFalse();
 
-            await using (ServerProcess second = await ServerProcess.StartAsync(folder, environment: s3.Environment))
+            await using (ServerProcess second = await TestSite.Busy.In(folder).StartProcessAsync(s3.Environment))
             {
                 (await Traffic.ReadAsync(second, "logged")).ShouldBe([.. Traffic.Values("l", 50), .. Traffic.Values("tail", 5)]);
                 (await Traffic.ReadAsync(second, "stored")).ShouldBe(Traffic.Values("s", 10));
             }
 
-            await using (ServerProcess stranger = ServerProcess.Launch(null, Ports, s3.Environment))
+            await using (ServerProcess stranger = TestSite.Busy.LaunchProcess(s3.Environment))
             {
                 (await stranger.WaitForExitAsync()).ShouldBe(ExitCode.DataRefused, stranger.Log);
             }
-            await using ServerProcess third = await ServerProcess.StartAsync(folder, environment: s3.Environment);
+            await using ServerProcess third = await TestSite.Busy.In(folder).StartProcessAsync(s3.Environment);
             (await Traffic.ReadAsync(third, "stored")).ShouldBe(Traffic.Values("s", 10));
         }
         finally
@@ -50,10 +51,6 @@ public sealed class BucketTests(S3Server s3) : IClassFixture<S3Server>
     private static async Task TieredAsync(ServerProcess server, string topic)
     {
         await using StreamHouseClient client = new(server.Grpc.ToString());
-        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(30));
-        while ((await client.Admin.GetTopicAsync(topic, limit.Token)).Partitions[0] is var partition && partition.TieredEndOffset < partition.HighWatermark)
-        {
-            await Task.Delay(20, limit.Token);
-        }
+        await Eventually.ValueAsync(async () => (await client.Admin.GetTopicAsync(topic)).Partitions[0], p => p.TieredEndOffset >= p.HighWatermark);
     }
 }

@@ -4,6 +4,7 @@ using StreamHouse.Broker.Segments;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Storage.Objects;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Audits;
 
@@ -21,12 +22,17 @@ internal sealed class CrashAudit(int seed, IReadOnlyDictionary<string, string> e
     private readonly AuditLedger _ledger = new();
     private readonly Random _random = new(seed);
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-audit-").FullName;
-    private readonly string[] _ports = ["--grpc-port", $"{FreePorts.Next()}", "--http-port", "0", "--kafka-port", "0"];
+    private readonly int _port = FreePorts.Next();
 
     /// <summary>The bucket that the environment names, if any. The summary counts its objects.</summary>
     public IBucketSettings? Bucket { get; init; }
 
-    private string Address => $"http://127.0.0.1:{_ports[1]}";
+    /// <summary>If set, a kill comes after so many acknowledgements of each topic. No producer pauses or gives up, so time plays no part.</summary>
+    public int? AcknowledgementsPerRound { get; init; }
+
+    private string Address => $"http://127.0.0.1:{_port}";
+
+    private TestSite Site => TestSite.Busy.In(_folder).With($"GrpcPort={_port}");
 
     /// <summary>Runs the audit. Deletes its data if no violation was found.</summary>
     /// <returns>A summary with figures.</returns>
@@ -37,7 +43,7 @@ internal sealed class CrashAudit(int seed, IReadOnlyDictionary<string, string> e
         Dictionary<AuditPartition, List<AuditRecord>> seen = all.ToDictionary(p => p, _ => new List<AuditRecord>());
         using CancellationTokenSource stop = new();
         using CancellationTokenSource stopReading = new();
-        await using StreamHouseClient client = new(Address);
+        await using StreamHouseClient client = new(new StreamHouseClientOptions { Addresses = [Address], CallTimeout = Eventually.Limit });
         List<Task> producers = [];
         Task reader;
 
@@ -50,24 +56,33 @@ internal sealed class CrashAudit(int seed, IReadOnlyDictionary<string, string> e
                 await client.Admin.CreateTopicAsync(new NewTopic(name) { Partitions = partitions, Durability = durability });
             }
             reader = LogReader.FollowAsync(client, Topics.Select(t => t.Name), seen, _ledger, stopReading.Token);
+            int pauseMsMax = AcknowledgementsPerRound is null ? 8 : 0;
             for (int i = 0; i < LastingProducers; i++)
             {
-                producers.Add(AuditProducer.RunAsync(i, Address, all, _ledger, seed, deliveryTimeout: null, pauseMsMax: 8, stop.Token));
+                producers.Add(AuditProducer.RunAsync(i, Address, all, _ledger, seed, deliveryTimeout: null, pauseMsMax, stop.Token));
             }
             for (int round = 0; round < rounds; round++)
             {
                 using CancellationTokenSource endOfRound = new();
-                producers.Add(AuditProducer.RunAsync(
-                    LastingProducers + round, Address, all, _ledger, seed, TimeSpan.FromMilliseconds(300), pauseMsMax: 8, endOfRound.Token));
-                await Task.Delay(_random.Next(30, 900));
+                if (AcknowledgementsPerRound is { } count)
+                {
+                    long[] before = [.. Topics.Select(t => _ledger.AcknowledgedOf(t.Name))];
+                    await Eventually.TrueAsync(() => Topics.Index().All(t => _ledger.AcknowledgedOf(t.Item.Name) >= before[t.Index] + count));
+                }
+                else
+                {
+                    producers.Add(AuditProducer.RunAsync(
+                        LastingProducers + round, Address, all, _ledger, seed, TimeSpan.FromMilliseconds(300), pauseMsMax, endOfRound.Token));
+                    await RealTime.PassAsync(_random.Next(30, 900));
+                }
                 await (beforeKill?.Invoke(server) ?? Task.CompletedTask);
                 await server.DisposeAsync();
                 await endOfRound.CancelAsync();
                 // One time in four the server is killed again during recovery.
-                while (_random.Next(4) == 0)
+                while (AcknowledgementsPerRound is null && _random.Next(4) == 0)
                 {
-                    await using ServerProcess starting = ServerProcess.Launch(_folder, _ports, environment);
-                    await Task.Delay(_random.Next(50, 700));
+                    await using ServerProcess starting = Site.LaunchProcess(environment);
+                    await RealTime.PassAsync(_random.Next(50, 700));
                     killsWhileStarting++;
                 }
                 server = await StartAsync();
@@ -95,7 +110,7 @@ internal sealed class CrashAudit(int seed, IReadOnlyDictionary<string, string> e
 
     private async Task CheckAsync(StreamHouseClient client, Dictionary<AuditPartition, List<AuditRecord>> seen)
     {
-        using CancellationTokenSource limit = new(TimeSpan.FromMinutes(2));
+        using CancellationTokenSource limit = new(Eventually.Limit);
         Dictionary<AuditPartition, List<AuditRecord>> logs = await LogReader.ReadAllAsync(client, Topics.Select(t => t.Name), limit.Token);
         foreach ((AuditPartition at, List<AuditRecord> log) in logs)
         {
@@ -115,7 +130,7 @@ internal sealed class CrashAudit(int seed, IReadOnlyDictionary<string, string> e
 
     private async Task<ServerProcess> StartAsync()
     {
-        ServerProcess server = ServerProcess.Launch(_folder, _ports, environment);
+        ServerProcess server = Site.LaunchProcess(environment);
         try
         {
             await server.WaitUntilReadyAsync();

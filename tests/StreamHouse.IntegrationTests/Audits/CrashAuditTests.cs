@@ -15,6 +15,11 @@ public sealed class CrashAuditTests(ITestOutputHelper output)
     public Task Killed_server_keeps_everything_acknowledged() => AuditAsync([]);
 
     [Fact]
+    [Quick]
+    public async Task Killed_after_a_count_of_acknowledgements_it_keeps_them_all() => output.WriteLine(
+        await new CrashAudit(AuditSeed.Next(), new Dictionary<string, string>()) { AcknowledgementsPerRound = 1000 }.RunAsync(rounds: 1));
+
+    [Fact]
     public Task Killed_among_uploads_commits_trims_and_recycling_it_keeps_everything_acknowledged() => AuditAsync(new Dictionary<string, string>
     {
         ["STREAMHOUSE_NODE_LOG__FILE_BYTES"] = "1060864",
@@ -36,7 +41,7 @@ public sealed class CrashAuditTests(ITestOutputHelper output)
         {
             long began = Stopwatch.GetTimestamp();
             (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
-            Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromSeconds(10));
+            Stopwatch.GetElapsedTime(began).ShouldBeLessInLongRun(TimeSpan.FromSeconds(10));
         }).RunAsync(rounds: 4));
 
     [Fact]
@@ -44,9 +49,9 @@ public sealed class CrashAuditTests(ITestOutputHelper output)
         await new CrashAudit(AuditSeed.Next(), new Dictionary<string, string>(), async server =>
         {
             server.Signal(19);
-            await Task.Delay(1500);
+            await RealTime.PassAsync(1500);
             server.Signal(18);
-            await Task.Delay(500);
+            await RealTime.PassAsync(500);
         }).RunAsync(rounds: 3));
 
     private async Task AuditAsync(Dictionary<string, string> environment)

@@ -4,6 +4,7 @@ using StreamHouse.Hosting;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
 using StreamHouse.Storage.Metadata.Sqlite;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Audits;
 
@@ -13,8 +14,6 @@ namespace StreamHouse.IntegrationTests.Audits;
 /// </summary>
 public sealed class DamageTests : IDisposable
 {
-    private static readonly string[] Ports = ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0"];
-
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -27,7 +26,7 @@ public sealed class DamageTests : IDisposable
         long at = Find(file, "a-3");
         Flip(file, at);
 
-        await using ServerProcess server = ServerProcess.Launch(_folder, Ports);
+        await using ServerProcess server = TestSite.Busy.In(_folder).LaunchProcess();
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.DataRefused, server.Log);
         server.Log.ShouldContain(Path.GetFileName(file));
@@ -42,7 +41,7 @@ public sealed class DamageTests : IDisposable
         await FillAsync(RecordDurability.Local);
         string file;
         byte[] old;
-        await using (ServerProcess later = await ServerProcess.StartAsync(_folder, ServerProcess.NoUploads))
+        await using (ServerProcess later = await TestSite.Quiet.In(_folder).StartProcessAsync())
         {
             await Traffic.ProduceAsync(later, "a", "later", 5);
             file = LogFiles().First(f => Find(f, "later-4") >= 0);
@@ -64,7 +63,7 @@ public sealed class DamageTests : IDisposable
         refusal.ShouldContain(Path.GetFileName(file));
 
         await File.WriteAllBytesAsync(file, own);
-        await using EmbeddedServer again = await EmbeddedServer.StartAsync(_folder);
+        await using EmbeddedServer again = await TestSite.Busy.In(_folder).StartEmbeddedAsync();
         (await Traffic.ReadAsync(again, "a")).ShouldBe([.. Traffic.Values("a", 10), .. Traffic.Values("later", 5), .. Traffic.Values("last", 5)]);
     }
 
@@ -83,7 +82,7 @@ public sealed class DamageTests : IDisposable
             log.Write(new byte[500]);
         }
 
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(_folder);
+        await using EmbeddedServer server = await TestSite.Busy.In(_folder).StartEmbeddedAsync();
 
         (await Traffic.ReadAsync(server, "a")).ShouldBe(Traffic.Values("a", 10));
         await Traffic.ProduceAsync(server, "a", "more", 1);
@@ -106,7 +105,7 @@ public sealed class DamageTests : IDisposable
             Flip(file, Find(file, "a-0"));
         }
 
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(_folder);
+        await using EmbeddedServer server = await TestSite.Busy.In(_folder).StartEmbeddedAsync();
 
         StreamHouseException error = await Should.ThrowAsync<StreamHouseException>(Traffic.ReadAsync(server, "a"));
         error.Code.ShouldBe(StreamHouseErrorCode.DataDamaged);
@@ -119,7 +118,7 @@ public sealed class DamageTests : IDisposable
     public async Task Newest_object_missing_refuses_writes_there_by_name_and_others_go_on()
     {
         await FillAsync(RecordDurability.Object, "bad", "good");
-        await using (EmbeddedServer filled = await EmbeddedServer.StartAsync(_folder))
+        await using (EmbeddedServer filled = await TestSite.Busy.In(_folder).StartEmbeddedAsync())
         {
             await Traffic.ProduceAsync(filled, "bad", "last", 1);
             await filled.StopAsync();
@@ -127,7 +126,7 @@ public sealed class DamageTests : IDisposable
         string newest = Segments().Single(f => Find(f, "last-0") >= 0);
         File.Delete(newest);
 
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(_folder);
+        await using EmbeddedServer server = await TestSite.Busy.In(_folder).StartEmbeddedAsync();
 
         StreamHouseException error = await Should.ThrowAsync<StreamHouseException>(Traffic.ProduceAsync(server, "bad", "more", 1));
         error.Code.ShouldBe(StreamHouseErrorCode.DataDamaged);
@@ -159,7 +158,7 @@ public sealed class DamageTests : IDisposable
     {
         await FillAsync(RecordDurability.Local);
         Dictionary<string, byte[]> old = ReadMetadata();
-        await using (EmbeddedServer later = await EmbeddedServer.StartAsync(_folder))
+        await using (EmbeddedServer later = await TestSite.Busy.In(_folder).StartEmbeddedAsync())
         {
             await Traffic.ProduceAsync(later, "a", "later", 5);
             await later.StopAsync();
@@ -178,7 +177,7 @@ public sealed class DamageTests : IDisposable
         Segments().ShouldBe(before);
 
         WriteMetadata(own);
-        await using EmbeddedServer again = await EmbeddedServer.StartAsync(_folder);
+        await using EmbeddedServer again = await TestSite.Busy.In(_folder).StartEmbeddedAsync();
         (await Traffic.ReadAsync(again, "a")).ShouldBe([.. Traffic.Values("a", 10), .. Traffic.Values("later", 5)]);
         await Traffic.ProduceAsync(again, "a", "more", 1);
         (await Traffic.ReadAsync(again, "a")).Count.ShouldBe(16);
@@ -189,7 +188,7 @@ public sealed class DamageTests : IDisposable
     {
         await FillAsync(RecordDurability.Object);
         Dictionary<string, byte[]> old = ReadMetadata();
-        await using (EmbeddedServer later = await EmbeddedServer.StartAsync(_folder))
+        await using (EmbeddedServer later = await TestSite.Busy.In(_folder).StartEmbeddedAsync())
         {
             await Traffic.ProduceAsync(later, "a", "later", 5);
             await later.StopAsync();
@@ -207,14 +206,14 @@ public sealed class DamageTests : IDisposable
         Segments().ShouldBe(before);
 
         WriteMetadata(own);
-        await using (EmbeddedServer again = await EmbeddedServer.StartAsync(_folder))
+        await using (EmbeddedServer again = await TestSite.Busy.In(_folder).StartEmbeddedAsync())
         {
             (await Traffic.ReadAsync(again, "a")).ShouldBe([.. Traffic.Values("a", 10), .. Traffic.Values("later", 5)]);
             await again.StopAsync();
         }
 
         WriteMetadata(old);
-        await using (EmbeddedServer accepting = await EmbeddedServer.StartAsync(_folder, "Broker:AcceptOldMetadata=true"))
+        await using (EmbeddedServer accepting = await TestSite.Busy.In(_folder).With("Broker:AcceptOldMetadata=true").StartEmbeddedAsync())
         {
             (await Traffic.ReadAsync(accepting, "a")).ShouldBe([.. Traffic.Values("a", 10), .. Traffic.Values("later", 5)]);
             await Traffic.ProduceAsync(accepting, "a", "more", 1);
@@ -222,7 +221,7 @@ public sealed class DamageTests : IDisposable
         }
 
         // This process's data is the newest from here on.
-        await using EmbeddedServer last = await EmbeddedServer.StartAsync(_folder);
+        await using EmbeddedServer last = await TestSite.Busy.In(_folder).StartEmbeddedAsync();
         (await Traffic.ReadAsync(last, "a")).ShouldBe([.. Traffic.Values("a", 10), .. Traffic.Values("later", 5), .. Traffic.Values("more", 1)]);
         before.ShouldBeSubsetOf(Segments());
     }
@@ -237,7 +236,7 @@ public sealed class DamageTests : IDisposable
 
         SetVersion("DELETE FROM schema_version WHERE version = 1000");
 
-        await using EmbeddedServer again = await EmbeddedServer.StartAsync(_folder);
+        await using EmbeddedServer again = await TestSite.Busy.In(_folder).StartEmbeddedAsync();
         (await Traffic.ReadAsync(again, "a")).ShouldBe(Traffic.Values("a", 10));
     }
 
@@ -245,7 +244,7 @@ public sealed class DamageTests : IDisposable
     public async Task Node_log_of_another_cluster_is_refused()
     {
         await FillAsync(RecordDurability.Local);
-        await using ServerProcess other = await ServerProcess.StartAsync();
+        await using ServerProcess other = await TestSite.Busy.StartProcessAsync();
         await other.KillAsync();
         Directory.Delete(Path.Combine(_folder, "wal"), recursive: true);
         Directory.Move(Path.Combine(other.DataFolder, "wal"), Path.Combine(_folder, "wal"));
@@ -259,7 +258,7 @@ public sealed class DamageTests : IDisposable
     {
         await FillAsync(RecordDurability.Object);
         string[] before = Segments();
-        await using ServerProcess other = await ServerProcess.StartAsync();
+        await using ServerProcess other = await TestSite.Busy.StartProcessAsync();
         await other.KillAsync();
         foreach (string name in new[] { "metadata.db", "metadata.db-wal", "metadata.db-shm", "wal" })
         {
@@ -288,8 +287,8 @@ public sealed class DamageTests : IDisposable
     private async Task FillAsync(RecordDurability durability, params string[] topics)
     {
         await using IRunningServer server = durability == RecordDurability.Object
-            ? await EmbeddedServer.StartAsync(_folder)
-            : await ServerProcess.StartAsync(_folder, ServerProcess.NoUploads);
+            ? await TestSite.Busy.In(_folder).StartEmbeddedAsync()
+            : await TestSite.Quiet.In(_folder).StartProcessAsync();
         foreach (string topic in topics.DefaultIfEmpty("a"))
         {
             await Traffic.CreateAsync(server, topic, durability);
@@ -303,7 +302,7 @@ public sealed class DamageTests : IDisposable
     {
         StreamHouseServerException refusal = await Should.ThrowAsync<StreamHouseServerException>(async () =>
         {
-            await using EmbeddedServer server = await EmbeddedServer.StartAsync(_folder);
+            await using EmbeddedServer server = await TestSite.Busy.In(_folder).StartEmbeddedAsync();
         });
         refusal.ExitCode.ShouldBe(ExitCode.DataRefused, refusal.Message);
         return refusal.Message;

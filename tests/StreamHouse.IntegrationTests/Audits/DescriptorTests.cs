@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Audits;
 
@@ -20,8 +21,9 @@ public sealed class DescriptorTests
     [InlineData("http")]
     public async Task Server_with_few_descriptors_survives_a_flood_of_connections_and_goes_on_writing(string port)
     {
-        await using ServerProcess server = await ServerProcess.StartAsync(
-            args: ["--set", "LocalUploads:FlushInterval=200ms"], shell: $"ulimit -n {DescriptorsMax}");
+        await using ServerProcess server = await TestSite.Busy
+            .With("LocalUploads:FlushInterval=200ms")
+            .StartProcessAsync(shell: $"ulimit -n {DescriptorsMax}");
         server.Log.ShouldContain($"The limit of open files is {DescriptorsMax}");
         await Traffic.CreateAsync(server, "a");
         IPEndPoint target = IPEndPoint.Parse(port switch

@@ -4,21 +4,22 @@ using System.Text;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Audits;
 
 /// <summary>The data folder is on its own small file system, which fills up while the server runs.</summary>
 public sealed class FullDiskTests
 {
-    private static readonly string[] Settings =
-        ["--set", "NodeLog:FileBytes=1060864", "--set", "LocalUploads:FlushBytes=1048576", "--set", "Tail:WaitTimeout=500ms"];
+    private static readonly TestSite Site =
+        TestSite.Busy.With("NodeLog:FileBytes=1060864", "LocalUploads:FlushBytes=1048576", "Tail:WaitTimeout=500ms");
 
     [Fact]
     public async Task Full_disk_refuses_producers_retriably_serves_readers_and_recovers_with_space()
     {
         await OnSmallDiskAsync(async folder =>
         {
-            await using ServerProcess server = await ServerProcess.StartAsync(folder, [.. Settings, "--set", "NodeLog:SpaceRetryDelay=100ms"]);
+            await using ServerProcess server = await Site.In(folder).With("NodeLog:SpaceRetryDelay=100ms").StartProcessAsync();
             await Traffic.CreateAsync(server, "a");
             await Traffic.CreateAsync(server, "o", RecordDurability.Object);
             await Traffic.ProduceAsync(server, "a", "early", 5);
@@ -52,7 +53,7 @@ public sealed class FullDiskTests
             objects.TakeLast(5).ShouldBe(Traffic.Values("late", 5));
             await BecomesReadyAsync(server);
             await server.KillAsync();
-            await using ServerProcess again = await ServerProcess.StartAsync(folder, Settings);
+            await using ServerProcess again = await Site.In(folder).StartProcessAsync();
             (await Traffic.ReadAsync(again, "a")).ShouldBe(read);
             (await Traffic.ReadAsync(again, "o")).ShouldBe(objects);
         });
@@ -63,7 +64,7 @@ public sealed class FullDiskTests
     {
         await OnSmallDiskAsync(async folder =>
         {
-            await using (ServerProcess server = await ServerProcess.StartAsync(folder, Settings))
+            await using (ServerProcess server = await Site.In(folder).StartProcessAsync())
             {
                 for (int i = 0; i < 5; i++)
                 {
@@ -77,7 +78,7 @@ public sealed class FullDiskTests
             }
             Fill(Path.Combine(folder, "more-ballast"));
 
-            await using ServerProcess again = await ServerProcess.StartAsync(folder, Settings);
+            await using ServerProcess again = await Site.In(folder).StartProcessAsync();
             await DeleteTopicsAsync(again, "t3", "t4");
 
             (await Traffic.ReadAsync(again, "t0")).ShouldBe(Traffic.Values("kept", 5));
@@ -89,7 +90,7 @@ public sealed class FullDiskTests
     {
         await OnSmallDiskAsync(async folder =>
         {
-            await using ServerProcess server = await ServerProcess.StartAsync(folder, Settings);
+            await using ServerProcess server = await Site.In(folder).StartProcessAsync();
             await using StreamHouseClient client = new(server.Grpc.ToString());
             await Traffic.CreateAsync(server, "a");
             await client.Recovery.CreateCheckpointAsync();
@@ -113,12 +114,11 @@ public sealed class FullDiskTests
         {
             string ballast = Path.Combine(folder, "ballast");
             Fill(ballast);
-            string[] ports = ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0"];
-            await using ServerProcess hopeless = ServerProcess.Launch(folder, [.. Settings, .. ports, "--set", "StartTimeout=2s"]);
+            await using ServerProcess hopeless = Site.In(folder).With("StartTimeout=2s").LaunchProcess();
             (await hopeless.WaitForExitAsync()).ShouldBe(ExitCode.DataFolderUnusable, hopeless.Log);
             hopeless.Log.ShouldContain("space", Case.Insensitive);
 
-            await using ServerProcess server = ServerProcess.Launch(folder, [.. Settings, .. ports]);
+            await using ServerProcess server = Site.In(folder).LaunchProcess();
             await server.WaitForLogAsync("Cannot start yet");
             File.Delete(ballast);
 
@@ -184,18 +184,8 @@ public sealed class FullDiskTests
         return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
-    private static async Task BecomesReadyAsync(ServerProcess server)
-    {
-        for (int i = 0; i < 100; i++)
-        {
-            if ((await ReadyAsync(server)).Status == HttpStatusCode.OK)
-            {
-                return;
-            }
-            await Task.Delay(100);
-        }
-        (await ReadyAsync(server)).ShouldBe((HttpStatusCode.OK, ""));
-    }
+    private static async Task BecomesReadyAsync(ServerProcess server) =>
+        await Eventually.ValueAsync(() => ReadyAsync(server), ready => ready.Status == HttpStatusCode.OK);
 
     private static void Fill(string path)
     {

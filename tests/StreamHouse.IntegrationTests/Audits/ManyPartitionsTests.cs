@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Audits;
 
@@ -18,16 +19,16 @@ public sealed class ManyPartitionsTests(ITestOutputHelper output)
         string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
         try
         {
-            await using (ServerProcess first = await ServerProcess.StartAsync(folder, ServerProcess.NoUploads))
+            await using (ServerProcess first = await TestSite.Quiet.In(folder).StartProcessAsync())
             {
                 await ProduceAsync(first);
                 await first.KillAsync();
             }
-            await ShouldStartSoonAsync(folder);
-            await using ServerProcess second = await ServerProcess.StartAsync(folder, ["--set", "LocalUploads:FlushInterval=1s"]);
+            await (Tier.IsLong ? ShouldStartSoonAsync(folder) : Task.CompletedTask);
+            await using ServerProcess second = await TestSite.Busy.In(folder).With("LocalUploads:FlushInterval=1s").StartProcessAsync();
             await ReadAsync(second);
             await TieredAsync(second);
-            ServerMemory.PeakBytes(second.Id).ShouldBeLessThan(1L << 30);
+            ServerMemory.PeakBytes(second.Id).ShouldBeLessInLongRun(1L << 30);
         }
         finally
         {
@@ -43,7 +44,7 @@ public sealed class ManyPartitionsTests(ITestOutputHelper output)
         for (int i = 0; i < 3 && ready >= limit; i++)
         {
             long began = Stopwatch.GetTimestamp();
-            await using ServerProcess server = await ServerProcess.StartAsync(folder, ServerProcess.NoUploads);
+            await using ServerProcess server = await TestSite.Quiet.In(folder).StartProcessAsync();
             ready = Print("ready again after SIGKILL", began);
             await server.KillAsync();
         }
@@ -55,7 +56,7 @@ public sealed class ManyPartitionsTests(ITestOutputHelper output)
         await using StreamHouseClient client = new(new StreamHouseClientOptions { Addresses = [server.Grpc.ToString()], CallTimeout = TimeSpan.FromMinutes(2) });
         long began = Stopwatch.GetTimestamp();
         await client.Admin.CreateTopicAsync(new NewTopic("many") { Partitions = Partitions });
-        Print($"{Partitions} partitions created", began).ShouldBeLessThan(TimeSpan.FromSeconds(10));
+        Print($"{Partitions} partitions created", began).ShouldBeLessInLongRun(TimeSpan.FromSeconds(10));
 
         began = Stopwatch.GetTimestamp();
         await using Producer producer = client.CreateProducer();
@@ -65,7 +66,7 @@ public sealed class ManyPartitionsTests(ITestOutputHelper output)
         Print("one record to each acknowledged", began);
         long resident = ServerMemory.PeakBytes(server.Id);
         output.WriteLine($"largest resident memory: {resident >> 20} MiB");
-        resident.ShouldBeLessThan(1L << 30);
+        resident.ShouldBeLessInLongRun(1L << 30);
     }
 
     private async Task ReadAsync(ServerProcess server)
@@ -75,7 +76,7 @@ public sealed class ManyPartitionsTests(ITestOutputHelper output)
         long began = Stopwatch.GetTimestamp();
         consumer.Assign("many", ConsumerStart.Earliest);
         HashSet<int> found = [];
-        using CancellationTokenSource limit = new(TimeSpan.FromMinutes(2));
+        using CancellationTokenSource limit = new(Eventually.Limit);
         await foreach (ConsumedRecord record in consumer.WithCancellation(limit.Token))
         {
             record.Offset.ShouldBe(0);
@@ -92,17 +93,8 @@ public sealed class ManyPartitionsTests(ITestOutputHelper output)
     private async Task TieredAsync(ServerProcess server)
     {
         await using StreamHouseClient client = new(server.Grpc.ToString());
-        using CancellationTokenSource limit = new(TimeSpan.FromMinutes(2));
-        List<SegmentInfo> slices;
-        do
-        {
-            slices = [];
-            await foreach (SegmentInfo slice in client.Admin.ListSegmentsAsync("many", ct: limit.Token))
-            {
-                slices.Add(slice);
-            }
-        }
-        while (slices.Count < Partitions);
+        List<SegmentInfo> slices =
+            await Eventually.ValueAsync(() => client.Admin.ListSegmentsAsync("many").ToListAsync().AsTask(), all => all.Count >= Partitions);
         int objects = slices.Select(s => s.ObjectKey).Distinct().Count();
         output.WriteLine($"{slices.Count} slices in {objects} objects; largest resident memory after restart: {ServerMemory.PeakBytes(server.Id) >> 20} MiB");
         slices.Count.ShouldBe(Partitions);

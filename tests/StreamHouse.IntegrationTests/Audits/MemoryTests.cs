@@ -3,7 +3,9 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using StreamHouse.Client;
+using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Audits;
 
@@ -13,10 +15,55 @@ public sealed class MemoryTests(ITestOutputHelper output)
     private const long Mebibyte = 1 << 20;
 
     [Fact]
+    public async Task Tail_and_cache_keep_their_limits_under_load_and_the_tail_empties_after_it()
+    {
+        const int Records = 1500;
+        const long Limit = 16 * Mebibyte, BatchBytesMax = 2 * Mebibyte;
+        await using EmbeddedServer server = await TestSite.Quiet
+            .With($"Tail:UntieredBytesMax={Limit}", $"SegmentCache:BytesMax={Limit}", "LocalUploads:FlushInterval=1s").StartEmbeddedAsync();
+        using HttpCalls http = new(server.Http);
+        await Traffic.CreateAsync(server, "a");
+
+        Task load = ProduceAsync(server, "a", Records, valueBytes: 100_000);
+        await Eventually.TrueAsync(async () =>
+        {
+            (await http.MetricAsync("streamhouse_tail_size_bytes")).ShouldBeLessThanOrEqualTo(Limit + BatchBytesMax);
+            return load.IsCompleted;
+        });
+        await load;
+        await ConsumeAsync(server, "a", Records);
+
+        await http.UntilMetricAsync("streamhouse_tail_size_bytes", bytes => bytes == 0);
+        await http.UntilMetricAsync("streamhouse_segment_cache_size_bytes", bytes => bytes <= Limit);
+    }
+
+    [Fact]
+    public async Task Deleted_topics_and_closed_connections_leave_no_partition_tail_or_descriptor()
+    {
+        await using ServerProcess server = await TestSite.Quiet.With("LocalUploads:FlushInterval=200ms").StartProcessAsync();
+        using HttpCalls http = new(server.Http);
+        await ChurnAndEmptyAsync();
+        int descriptors = Descriptors(server);
+
+        await ChurnAndEmptyAsync();
+
+        // A log file may be in preparation.
+        await Eventually.ValueAsync(() => Task.FromResult(Descriptors(server)), count => count <= descriptors + 3);
+
+        async Task ChurnAndEmptyAsync()
+        {
+            await ChurnAsync(server, rounds: 8);
+            await http.UntilMetricAsync("streamhouse_partitions", count => count == 0);
+            await http.UntilMetricAsync("streamhouse_tail_size_bytes", bytes => bytes == 0);
+        }
+    }
+
+    [Fact]
+    [Long("The runtime decides the resident size.")]
     public async Task Memory_is_limited_under_load_and_comes_back_after_it()
     {
         const int Records = 12_000;
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using ServerProcess server = await TestSite.Busy.StartProcessAsync();
         await Traffic.CreateAsync(server, "a");
         long began = Stopwatch.GetTimestamp();
         await ProduceAsync(server, "a", Records, valueBytes: 100_000);
@@ -26,15 +73,16 @@ public sealed class MemoryTests(ITestOutputHelper output)
         long peak = ServerMemory.PeakBytes(server.Id);
         output.WriteLine($"Peak {peak / Mebibyte} MiB; 1.2 GB written and read in {seconds:0.0} s.");
         peak.ShouldBeLessThan(400 * Mebibyte);
-        long after = await ServerMemory.FallsBelowAsync(server.Id, 200 * Mebibyte, TimeSpan.FromMinutes(1));
+        long after = await ServerMemory.FallsBelowAsync(server.Id, 200 * Mebibyte);
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{after / Mebibyte} MiB afterwards"));
     }
 
     [Fact]
+    [Long("The runtime decides the resident size.")]
     public async Task Deleted_topics_and_closed_connections_leave_nothing_behind()
     {
         const int Rounds = 50;
-        await using ServerProcess server = await ServerProcess.StartAsync(args: ["--set", "LocalUploads:FlushInterval=200ms"]);
+        await using ServerProcess server = await TestSite.Busy.With("LocalUploads:FlushInterval=200ms").StartProcessAsync();
         await ChurnAsync(server, Rounds);
         List<long> bytes = [await SettledBytesAsync(server)];
         int descriptors = Descriptors(server);
@@ -53,7 +101,7 @@ public sealed class MemoryTests(ITestOutputHelper output)
         Descriptors(server).ShouldBeLessThanOrEqualTo(descriptors + 3, "a log file may be in preparation");
     }
 
-    private static async Task ProduceAsync(ServerProcess server, string topic, int records, int valueBytes)
+    private static async Task ProduceAsync(IRunningServer server, string topic, int records, int valueBytes)
     {
         await using StreamHouseClient client = new(server.Grpc.ToString());
         await using Producer producer = client.CreateProducer();
@@ -70,7 +118,7 @@ public sealed class MemoryTests(ITestOutputHelper output)
         await Task.WhenAll(pending);
     }
 
-    private static async Task ConsumeAsync(ServerProcess server, string topic, int records)
+    private static async Task ConsumeAsync(IRunningServer server, string topic, int records)
     {
         await using StreamHouseClient client = new(server.Grpc.ToString());
         await using Consumer consumer = client.CreateConsumer();
@@ -119,7 +167,7 @@ public sealed class MemoryTests(ITestOutputHelper output)
         long least = ServerMemory.Bytes(server.Id);
         for (int unchanged = 0; unchanged < 12; unchanged++)
         {
-            await Task.Delay(500);
+            await RealTime.PassAsync(500);
             long bytes = ServerMemory.Bytes(server.Id);
             if (bytes < least - Mebibyte)
             {

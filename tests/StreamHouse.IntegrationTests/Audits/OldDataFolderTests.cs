@@ -2,8 +2,8 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Audits;
 
@@ -11,6 +11,7 @@ namespace StreamHouse.IntegrationTests.Audits;
 /// Data folders of earlier versions, each killed with SIGKILL, must start and serve every record. When a format changes, add a folder that the
 /// version before the change has written.
 /// </summary>
+[Quick]
 public sealed class OldDataFolderTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
@@ -28,13 +29,13 @@ public sealed class OldDataFolderTests : IDisposable
 
         for (int start = 0; start < 2; start++)
         {
-            await using ServerProcess server = await ServerProcess.StartAsync(_folder, ServerProcess.NoRetention);
+            await using EmbeddedServer server = await TestSite.Quiet.With(BackgroundWork.AllButRetention).In(_folder).StartEmbeddedAsync();
             (await Traffic.ReadAsync(server, "local")).Where(v => v != "more-0").ShouldBe([.. Traffic.Values("first", 100), .. Traffic.Values("second", 100)]);
             (await CountAsync(server, "object")).ShouldBe(200);
             await using StreamHouseClient client = new(server.Grpc.ToString());
             (await client.Admin.FetchGroupOffsetsAsync("readers")).ShouldHaveSingleItem().Offset.ShouldBe(42);
             await Traffic.ProduceAsync(server, "local", "more", 1);
-            (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
+            await server.StopAsync();
         }
     }
 
@@ -50,15 +51,15 @@ public sealed class OldDataFolderTests : IDisposable
 
         for (int start = 0; start < 3; start++)
         {
-            await using ServerProcess server = await ServerProcess.StartAsync(_folder, ServerProcess.NoRetention);
+            await using EmbeddedServer server = await TestSite.Quiet.With(BackgroundWork.AllButRetention).In(_folder).StartEmbeddedAsync();
             (await Traffic.ReadAsync(server, "many")).ShouldBe(expected);
             await Traffic.ProduceAsync(server, "many", $"new{start}", 1);
             expected.Add($"new{start}-0");
-            (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
+            await server.StopAsync();
         }
     }
 
-    private static async Task<long> CountAsync(ServerProcess server, string topic)
+    private static async Task<long> CountAsync(EmbeddedServer server, string topic)
     {
         CliRun run = await CliRun.RunAsync(server.Grpc, "consume", topic, "--output", "plain");
         run.ExitCode.ShouldBe(ExitCode.Success, run.Error);

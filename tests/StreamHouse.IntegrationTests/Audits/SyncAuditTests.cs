@@ -1,6 +1,8 @@
 using System.Text;
 using StreamHouse.Client;
+using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Audits;
 
@@ -48,8 +50,9 @@ public sealed class SyncAuditTests
     [Fact]
     public async Task Log_file_is_given_up_after_the_commit_of_all_in_it_is_synced()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync(args:
-            ["--set", "NodeLog:FileBytes=1060864", "--set", "NodeLog:SpareFilesMax=1", "--set", "LocalUploads:FlushBytes=600000", "--set", "LocalUploads:FlushInterval=100ms"]);
+        await using ServerProcess server = await TestSite.Busy
+            .With("NodeLog:FileBytes=1060864", "NodeLog:SpareFilesMax=1", "LocalUploads:FlushBytes=600000", "LocalUploads:FlushInterval=100ms")
+            .StartProcessAsync();
         await using StreamHouseClient client = new(server.Grpc.ToString());
         await client.Admin.CreateTopicAsync(new NewTopic("t") { Partitions = 1 });
         await using SyscallTrace trace = await SyscallTrace.AttachAsync(server);
@@ -61,11 +64,9 @@ public sealed class SyncAuditTests
             }
         }
         // Wait until all records are in objects and the log files are free.
-        while ((await client.Admin.GetTopicAsync("t")).Partitions[0] is var partition && partition.TieredEndOffset < partition.HighWatermark)
-        {
-            await Task.Delay(20);
-        }
-        await Task.Delay(500);
+        await Eventually.ValueAsync(async () => (await client.Admin.GetTopicAsync("t")).Partitions[0], p => p.TieredEndOffset >= p.HighWatermark);
+        using HttpCalls http = new(server.Http);
+        await http.UntilMetricAsync("streamhouse_nodelog_size_bytes", bytes => bytes <= 2 * 1060864);
         List<Syscall> calls = await trace.EndAsync(server);
 
         int givenUp = 0;
@@ -90,7 +91,7 @@ public sealed class SyncAuditTests
 
     private static async Task<List<Syscall>> ProduceOneByOneAsync(RecordDurability durability)
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using ServerProcess server = await TestSite.Busy.StartProcessAsync();
         await using StreamHouseClient client = new(server.Grpc.ToString());
         await client.Admin.CreateTopicAsync(new NewTopic("t") { Partitions = 2, Durability = durability });
         await using SyscallTrace trace = await SyscallTrace.AttachAsync(server);

@@ -1,6 +1,6 @@
 using System.Text;
 using StreamHouse.Client;
-using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Audits;
 
@@ -34,7 +34,7 @@ internal static class Traffic
         List<string> values = [];
         await using Consumer consumer = client.CreateConsumer();
         consumer.Assign(topic, ConsumerStart.Earliest);
-        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(30));
+        using CancellationTokenSource limit = new(Eventually.Limit);
         if (end > 0)
         {
             await foreach (ConsumedRecord record in consumer.WithCancellation(limit.Token))

@@ -1,6 +1,7 @@
 using Microsoft.Playwright;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Browser;
 
@@ -103,7 +104,7 @@ public sealed class AdminPagesTests(ConsoleFixture fixture) : BrowserTest(fixtur
     [Fact]
     public async Task Empty_server_shows_its_addresses_and_its_settings()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using ServerProcess server = await TestSite.Busy.StartProcessAsync();
         ConsoleTab tab = await OpenAsync("/", user: null, server.Http);
         await Expect(tab.Main).ToContainTextAsync($"STREAMHOUSE_ADDR=http://{server.Grpc.Authority}");
         await tab.InspectWithPhoneAsync("first-steps", tab.Main.GetByText(server.Kafka));

@@ -44,7 +44,7 @@ public sealed class AuditPageTests(ConsoleFixture fixture) : BrowserTest(fixture
         await Expect(tab.Row("paged-")).ToHaveCountAsync(50);
 
         // The topic may have only the first events yet.
-        await Deploying.Site.UntilAsync(
+        await Eventually.TrueAsync(
             async () => (await Client.Security.ListAuditEventsAsync(new() { Text = "paged-" })).Events.Count == 52, "All events are stored");
         await tab.Page.ReloadAsync();
         await tab.Button("Older events").ClickAsync();

@@ -3,10 +3,11 @@ using Microsoft.Playwright;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
-using StreamHouse.IntegrationTests.Deploying;
 using StreamHouse.IntegrationTests.Fleet;
 using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Browser;
 
@@ -19,7 +20,7 @@ public sealed class ClusterPageTests(ConsoleFixture fixture, S3Server s3) : Brow
     public async Task Api_server_shows_the_whole_fleet_while_partitions_are_moved_drained_and_taken_over()
     {
         string[] patient = ["Cluster:SessionTimeToLive=15s"];
-        await using TestFleet fleet = await TestFleet.StartWithAsync(patient, s3, nodes: 2, apiServers: 1, "eu-a", "eu-b", "eu-a");
+        await using TestFleet fleet = await TestSite.Busy.With(patient).StartFleetAsync(s3, nodes: 2, apiServers: 1, zones: ["eu-a", "eu-b", "eu-a"]);
         FleetNode api = fleet.Nodes[2];
         await using StreamHouseClient client = new(new StreamHouseClientOptions { Addresses = [api.Grpc], CallTimeout = TimeSpan.FromMinutes(1) });
         await client.Admin.CreateTopicAsync(new NewTopic("orders") { Partitions = 6 }, Ct);
@@ -66,11 +67,11 @@ public sealed class ClusterPageTests(ConsoleFixture fixture, S3Server s3) : Brow
         await http.ProduceAsync("orders", $$"""{"records":[{{string.Join(',', records)}}]}""");
 
         await using StreamHouseClient ofAgent = new(fleet.Nodes[0].Grpc);
-        await Site.UntilAsync(async () => (await ofAgent.Insight.GetLatencyAsync(15, ct: Ct)).Appends >= 6, "an agent reports the appends");
+        await Eventually.TrueAsync(async () => (await ofAgent.Insight.GetLatencyAsync(15, ct: Ct)).Appends >= 6, "an agent reports the appends");
         LatencyInfo latency = await ofAgent.Insight.GetLatencyAsync(15, ct: Ct);
         latency.Appends.ShouldBe(6);
         latency.Slowest.ShouldAllBe(a => a.Agent == "node-3" && a.Times.Upload > TimeSpan.Zero && a.Times.Commit > TimeSpan.Zero);
-        await Site.UntilAsync(
+        await Eventually.TrueAsync(
             async () => (await client.Insight.GetOverviewAsync(15, Ct)).History.Any(p => p.PerSecond.RecordsIn > 0), "the leaders report traffic");
     }
 

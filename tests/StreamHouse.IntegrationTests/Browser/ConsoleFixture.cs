@@ -2,7 +2,7 @@ using System.Text;
 using Microsoft.Playwright;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Security;
-using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Browser;
 
@@ -28,7 +28,7 @@ public sealed class ConsoleFixture : IAsyncLifetime
     /// <summary>A client of the super user.</summary>
     public StreamHouseClient Admin => _server!.Admin;
 
-    internal ServerProcess Server => _server!.Process;
+    internal IRunningServer Server => _server!.Running;
 
     public async ValueTask InitializeAsync()
     {
@@ -113,7 +113,7 @@ public sealed class ConsoleFixture : IAsyncLifetime
 
     private async Task StartServerAsync()
     {
-        _server = await SecuredServer.StartAsync("Metrics:LagInterval=2s");
+        _server = await SecuredServer.StartAsync(TestSite.Busy.With("Metrics:LagInterval=2s"), isProcess: true);
         await Admin.Admin.CreateTopicAsync(new NewTopic(BusyTopic) { Partitions = 3 });
         _load = ProduceAsync(_stop.Token);
     }
@@ -122,7 +122,7 @@ public sealed class ConsoleFixture : IAsyncLifetime
     {
         string[] cities = ["Lisbon", "Osaka", "Nairobi", "Quito", "Tallinn"];
         await using Producer producer = Admin.CreateProducer();
-        for (int order = 1; ; await Task.Delay(100, ct))
+        for (int order = 1; ; await RealTime.PassAsync(100, ct))
         {
             for (int end = order + 2 + (order % 4); order < end; order++)
             {

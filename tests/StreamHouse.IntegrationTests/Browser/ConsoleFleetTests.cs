@@ -4,6 +4,7 @@ using StreamHouse.IntegrationTests.Fleet;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Security;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Browser;
 
@@ -14,7 +15,7 @@ public sealed class ConsoleFleetTests(ConsoleFixture fixture, S3Server s3) : Bro
     [Fact]
     public async Task Open_page_moves_to_the_last_node_when_its_own_and_another_are_killed()
     {
-        await using TestFleet fleet = await TestFleet.StartWithAsync(Logins, s3, nodes: 3, apiServers: 0);
+        await using TestFleet fleet = await TestSite.Busy.With(Logins).StartFleetAsync(s3, nodes: 3);
         (FleetNode first, FleetNode last) = (fleet.Nodes[0], fleet.Nodes[1]);
         await using StreamHouseClient admin = new(new StreamHouseClientOptions
         {

@@ -2,8 +2,8 @@ using System.Net;
 using System.Net.Sockets;
 using System.Net.WebSockets;
 using System.Text.RegularExpressions;
-using StreamHouse.IntegrationTests.Deploying;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Browser;
 
@@ -60,7 +60,7 @@ public sealed class ConsoleGateTests(ConsoleFixture fixture) : BrowserTest(fixtu
 
         page.ShouldContain("The user name or the password is wrong.");
         page.ShouldNotContain("<b>mallory");
-        await Site.UntilAsync(
+        await Eventually.TrueAsync(
             async () => (await Client.Security.ListAuditEventsAsync(new() { User = "\"><b>mallory" })).Events
                 is [{ Address: "127.0.0.9", Outcome: "failed", ClientId: "console" }],
             "The login is recorded");
@@ -94,7 +94,7 @@ public sealed class ConsoleGateTests(ConsoleFixture fixture) : BrowserTest(fixtu
     [Fact]
     public async Task Browsers_get_the_plain_page_when_the_console_is_off()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync(args: ["--set", "Console:Enabled=false"]);
+        await using ServerProcess server = await TestSite.Busy.With("Console:Enabled=false").StartProcessAsync();
         using HttpClient http = Connect(server.Http);
 
         (await http.GetStringAsync("/")).ShouldContain("This server is ready.");

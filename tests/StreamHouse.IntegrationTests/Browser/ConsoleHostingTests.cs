@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Net;
-using StreamHouse.IntegrationTests.Deploying;
 using StreamHouse.IntegrationTests.Fleet;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Browser;
@@ -26,7 +26,7 @@ public sealed class ConsoleHostingTests(ConsoleFixture fixture) : BrowserTest(fi
             "Console:ReadOnly=true", "Console:TabsMax=2", "Console:Hosts=streams.example", "Audit:Enabled=true",
             $"Grpc:TlsCertificatePath={certificate}", $"Grpc:TlsKeyPath={key}", $"Grpc:TlsAuthorityPath={authority.Path}",
         ];
-        await using ServerProcess server = await ServerProcess.StartAsync(args: settings.SelectMany(s => new[] { "--set", s }));
+        await using ServerProcess server = await TestSite.Busy.With(settings).StartProcessAsync();
         using HttpClient curl = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = server.Http };
         (await curl.GetStringAsync("/")).ShouldContain("/guides/console");
         (await curl.PostAsync("/v1/topics", new StringContent("""{"name":"first"}""", null, "application/json"))).EnsureSuccessStatusCode();
@@ -58,7 +58,7 @@ public sealed class ConsoleHostingTests(ConsoleFixture fixture) : BrowserTest(fi
         ConsoleTab second = await OpenAsync("/audit/nothing", user: null, new Uri($"http://{link.Address}"));
         (await (await browser.GetAsync("/")).Content.ReadAsStringAsync()).ShouldContain("Too many tabs are open");
         await second.Page.CloseAsync();
-        await Site.UntilAsync(async () => await StatusOfAsync("localhost") == HttpStatusCode.OK, "A closed tab makes room");
+        await Eventually.TrueAsync(async () => await StatusOfAsync("localhost") == HttpStatusCode.OK, "A closed tab makes room");
 
         (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
         await Expect(tab.Page.Locator("#connection")).ToContainTextAsync("The server does not respond");

@@ -1,5 +1,6 @@
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Browser;
@@ -7,9 +8,9 @@ namespace StreamHouse.IntegrationTests.Browser;
 public sealed class ConsoleTlsTests(ConsoleFixture fixture, S3Server s3) : BrowserTest(fixture), IClassFixture<S3Server>
 {
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task Console_reaches_other_agents_when_all_ports_have_tls_and_grpc_demands_certificates()
     {
-        Assert.SkipUnless(Tier.IsLong, "Runs with STREAMHOUSE_TEST_LONG=1.");
         string folder = Directory.CreateTempSubdirectory("streamhouse-console-").FullName;
         using TestAuthority servers = new(folder, "servers"), clients = new(folder, "clients");
         string database = await PostgresServer.CreateDatabaseAsync();
@@ -37,8 +38,9 @@ public sealed class ConsoleTlsTests(ConsoleFixture fixture, S3Server s3) : Brows
                 $"TlsCertificatePath={certificate}", $"TlsKeyPath={key}", $"Grpc:TlsAuthorityPath={clients.Path}",
                 $"Peers:TlsCertificatePath={certificate}", $"Peers:TlsKeyPath={key}", $"Peers:TlsAuthorityPath={servers.Path}",
             ];
-            return ServerProcess.StartAsync(
-                data, settings.SelectMany(s => new[] { "--set", s }), new Dictionary<string, string>(s3.Environment) { ["DATABASE_URL"] = database });
+            return TestSite.Busy.In(data)
+                .With(settings)
+                .StartProcessAsync(new Dictionary<string, string>(s3.Environment) { ["DATABASE_URL"] = database });
         }
     }
 }

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using StreamHouse.Client;
-using StreamHouse.IntegrationTests.Deploying;
 
 namespace StreamHouse.IntegrationTests.Browser;
 
@@ -16,7 +15,8 @@ public sealed class OverviewPageTests(ConsoleFixture fixture) : BrowserTest(fixt
         const string Hostile = "<img src=x onerror=alert(1)>";
         GroupOffset[] start = [.. Enumerable.Range(0, 3).Select(p => new GroupOffset(ConsoleFixture.BusyTopic, p, 0))];
         await Client.Admin.CommitGroupOffsetsAsync("shop.packing", start, Ct);
-        await Site.UntilAsync(async () => (await Client.Insight.GetOverviewAsync(1, Ct)).History.Count(p => p.P99 is not null) >= 3, "three samples");
+        await Eventually.TrueAsync(
+            async () => (await Client.Insight.GetOverviewAsync(1, Ct)).History.Count(p => p.P99 is not null) >= 3, "three samples");
 
         ConsoleTab tab = await OpenAsync("/");
         await tab.Link("1 min").ClickAsync();

@@ -40,7 +40,7 @@ public sealed class ShellTests(ConsoleFixture fixture) : BrowserTest(fixture)
         float width = (await chart.BoundingBoxAsync())!.Width;
 
         // The line may not reach the right edge yet, and a scroll hides the values.
-        await Deploying.Site.UntilAsync(
+        await Eventually.TrueAsync(
             async () =>
             {
                 await chart.HoverAsync(new() { Position = new() { X = width - 2, Y = 50 } });

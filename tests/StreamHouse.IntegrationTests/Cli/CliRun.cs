@@ -30,7 +30,7 @@ internal sealed record CliRun(int ExitCode, byte[] OutputBytes, string Error)
         using MemoryStream output = new();
         await using StringWriter error = new();
         int exitCode = await Streamctl.RunAsync(
-            args,
+            Tier.IsQuick && !args.Contains("--timeout") ? ["--timeout", $"{Eventually.Limit.TotalSeconds}s", .. args] : args,
             new Terminal
             {
                 Input = new MemoryStream(input),

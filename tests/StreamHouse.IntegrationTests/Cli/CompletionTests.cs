@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using StreamHouse.Cli.Shell;
-using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Cli;
@@ -12,7 +12,7 @@ public sealed class CompletionTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await EmbeddedServer.StartAsync();
+        _server = await TestSite.Quiet.StartEmbeddedAsync();
         (await CliRun.RunAsync(_server.Grpc, "topic", "create", "orders")).ExitCode.ShouldBe(ExitCode.Success);
     }
 
@@ -57,7 +57,7 @@ public sealed class CompletionTests : IAsyncLifetime
         RequiredTools.Require("fish");
         using Process shell = Start("fish", "--no-config", "-c", "streamctl completion fish | source; complete -C $argv[1]", typed);
 
-        string found = await shell.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromSeconds(30));
+        string found = await shell.StandardOutput.ReadToEndAsync().WaitAsync(Eventually.Limit);
 
         found.ShouldStartWith(expected);
         found.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length.ShouldBe(1);
@@ -83,7 +83,7 @@ public sealed class CompletionTests : IAsyncLifetime
 
     private static async Task ReadUntilAsync(Process terminal, string expected)
     {
-        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(30));
+        using CancellationTokenSource limit = new(Eventually.Limit);
         System.Text.StringBuilder read = new();
         char[] buffer = new char[4096];
         while (!read.ToString().Contains(expected, StringComparison.Ordinal))

@@ -2,6 +2,7 @@ using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Cli;
 
@@ -15,7 +16,7 @@ public sealed class StreamctlFilesTests : IDisposable
     [Fact]
     public async Task Object_is_dumped_by_its_key_and_by_an_offset()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(_folder);
+        await using EmbeddedServer server = await TestSite.Quiet.In(_folder).StartEmbeddedAsync();
         await CliRun.RunAsync(server.Grpc, "topic", "create", "t", "--durability", "object", "-p", "2");
         await CliRun.RunAsync(server.Grpc, "produce", "t", "--partition", "1", "one", "two");
         JsonElement segment = (await CliRun.RunAsync(server.Grpc, "segment", "list", "t", "--partition", "1", "-o", "json")).Json[0];
@@ -39,7 +40,7 @@ public sealed class StreamctlFilesTests : IDisposable
     [Fact]
     public async Task Segment_is_dumped_whole_and_its_damage_found()
     {
-        await using (EmbeddedServer server = await EmbeddedServer.StartAsync(_folder))
+        await using (EmbeddedServer server = await TestSite.Quiet.In(_folder).StartEmbeddedAsync())
         {
             await CliRun.RunAsync(server.Grpc, "topic", "create", "t", "--durability", "object", "-p", "2");
             // One call writes one batch, and so one object.
@@ -84,7 +85,7 @@ public sealed class StreamctlFilesTests : IDisposable
     [Fact]
     public async Task Node_log_is_verified_intact_torn_and_corrupt()
     {
-        await using (ServerProcess server = await ServerProcess.StartAsync(_folder))
+        await using (ServerProcess server = await TestSite.Quiet.In(_folder).StartProcessAsync())
         {
             await CliRun.RunAsync(server.Grpc, "topic", "create", "t");
             for (int i = 0; i < 3; i++)

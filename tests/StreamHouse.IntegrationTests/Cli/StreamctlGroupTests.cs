@@ -1,18 +1,19 @@
 using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
-using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Cli;
 
 /// <summary>Runs <c>streamctl group</c> against a real server.</summary>
+[Quick]
 public sealed class StreamctlGroupTests : IAsyncLifetime
 {
     private EmbeddedServer _server = null!;
 
     public async ValueTask InitializeAsync()
     {
-        _server = await EmbeddedServer.StartAsync();
+        _server = await TestSite.Quiet.StartEmbeddedAsync();
         (await RunAsync("topic", "create", "orders", "--partitions", "2")).ExitCode.ShouldBe(ExitCode.Success);
         for (int partition = 0; partition < 2; partition++)
         {

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using StreamHouse.Cli.Shell;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Cli;
 
@@ -11,16 +12,16 @@ public sealed class StreamctlProcessTests
     [Fact]
     public async Task Following_process_ends_with_success_on_interrupt()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         await CliRun.RunAsync(server.Grpc, "topic", "create", "t");
         await CliRun.RunAsync(server.Grpc, "produce", "t", "hello");
         // Restore the default handling of SIGINT. A background job of a shell, as this test may be, ignores the signal, and its child processes
         // inherit that.
         using Process process = Start($"exec env --default-signal=INT '{CliRun.Executable}' --addr {server.Grpc.Authority} consume t --follow --output raw");
 
-        (await process.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(20))).ShouldBe("hello");
+        (await process.StandardOutput.ReadLineAsync().WaitAsync(Eventually.Limit)).ShouldBe("hello");
         Kill(process.Id, 2).ShouldBe(0);
-        await process.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(20));
+        await process.WaitForExitAsync().WaitAsync(Eventually.Limit);
 
         process.ExitCode.ShouldBe(ExitCode.Success);
         (await process.StandardError.ReadToEndAsync()).ShouldBeEmpty();
@@ -29,16 +30,16 @@ public sealed class StreamctlProcessTests
     [Fact]
     public async Task Signal_that_arrives_twice_still_lets_a_member_leave_its_group()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         await CliRun.RunAsync(server.Grpc, "topic", "create", "t");
         await CliRun.RunAsync(server.Grpc, "produce", "t", "hello");
         using Process process = Start(
             $"exec env --default-signal=INT '{CliRun.Executable}' --addr {server.Grpc.Authority} consume t --group g --follow --output raw");
-        (await process.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(20))).ShouldBe("hello");
+        (await process.StandardOutput.ReadLineAsync().WaitAsync(Eventually.Limit)).ShouldBe("hello");
 
         Kill(process.Id, 2).ShouldBe(0);
         Kill(process.Id, 2).ShouldBe(0);
-        await process.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(20));
+        await process.WaitForExitAsync().WaitAsync(Eventually.Limit);
 
         process.ExitCode.ShouldBe(ExitCode.Success);
         (await CliRun.RunAsync(server.Grpc, "group", "delete", "g")).ExitCode.ShouldBe(ExitCode.Success);
@@ -47,21 +48,21 @@ public sealed class StreamctlProcessTests
     [Fact]
     public async Task Following_member_outlasts_a_commit_that_fails()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using ServerProcess server = await TestSite.Quiet.StartProcessAsync();
         await CliRun.RunAsync(server.Grpc, "topic", "create", "t");
         await CliRun.RunAsync(server.Grpc, "produce", "t", new string('x', 500_000));
         using Process process = Start($"exec '{CliRun.Executable}' --addr {server.Grpc.Authority} consume t --group g --follow --output raw");
         try
         {
             // The record does not fit into the pipe, so the commit starts only when the rest is read.
-            await process.StandardOutput.ReadAsync(new char[1], 0, 1).WaitAsync(TimeSpan.FromSeconds(30));
+            await process.StandardOutput.ReadAsync(new char[1], 0, 1).WaitAsync(Eventually.Limit);
             await server.KillAsync();
             await process.StandardOutput.ReadLineAsync();
 
             string? line;
             do
             {
-                line = await process.StandardError.ReadLineAsync().WaitAsync(TimeSpan.FromMinutes(1));
+                line = await process.StandardError.ReadLineAsync().WaitAsync(Eventually.Limit);
             }
             while (line?.StartsWith("The commit failed", StringComparison.Ordinal) == false);
 
@@ -79,14 +80,14 @@ public sealed class StreamctlProcessTests
     [InlineData(15, ExitCode.Terminated)]
     public async Task Signal_decides_the_exit_code(int signal, int expected)
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         await CliRun.RunAsync(server.Grpc, "topic", "create", "t");
         using Process process = Start($"exec env --default-signal=INT '{CliRun.Executable}' --addr {server.Grpc.Authority} bench consume t");
         // The first line of progress shows that the command has installed its signal handler.
-        await process.StandardError.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(20));
+        await process.StandardError.ReadLineAsync().WaitAsync(Eventually.Limit);
 
         Kill(process.Id, signal).ShouldBe(0);
-        await process.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(20));
+        await process.WaitForExitAsync().WaitAsync(Eventually.Limit);
 
         process.ExitCode.ShouldBe(expected);
     }
@@ -94,12 +95,12 @@ public sealed class StreamctlProcessTests
     [Fact]
     public async Task Reader_that_goes_early_ends_it_quietly()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         await CliRun.RunAsync(server.Grpc, "topic", "create", "t", "-p", "1");
         await CliRun.RunAsync(server.Grpc, "bench", "produce", "t", "--count", "50000");
         using Process process = Start($"set -o pipefail; '{CliRun.Executable}' --addr {server.Grpc.Authority} consume t | head -1");
 
-        await process.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(20));
+        await process.WaitForExitAsync().WaitAsync(Eventually.Limit);
 
         process.ExitCode.ShouldBe(ExitCode.Success);
         (await process.StandardError.ReadToEndAsync()).ShouldBeEmpty();

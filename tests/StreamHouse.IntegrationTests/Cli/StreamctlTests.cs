@@ -5,6 +5,7 @@ using System.Text.Json;
 using StreamHouse.Cli;
 using StreamHouse.Cli.Shell;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Cli;
 
@@ -13,11 +14,12 @@ public sealed class StreamctlTests : IAsyncLifetime
 {
     private EmbeddedServer _server = null!;
 
-    public async ValueTask InitializeAsync() => _server = await EmbeddedServer.StartAsync();
+    public async ValueTask InitializeAsync() => _server = await TestSite.Quiet.StartEmbeddedAsync();
 
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     [Fact]
+    [Quick]
     public async Task Topics_are_created_listed_described_altered_and_deleted()
     {
         CliRun created = await RunAsync("topic", "create", "orders", "--partitions", "3", "--config", "retention.ms=60000");
@@ -41,6 +43,7 @@ public sealed class StreamctlTests : IAsyncLifetime
     }
 
     [Fact]
+    [Quick]
     public async Task Exit_codes_tell_what_is_wrong()
     {
         await RunAsync("topic", "create", "there");
@@ -79,6 +82,7 @@ public sealed class StreamctlTests : IAsyncLifetime
     }
 
     [Fact]
+    [Quick]
     public async Task Oldest_records_are_trimmed_on_request()
     {
         await RunAsync("topic", "create", "t", "-p", "2");
@@ -172,10 +176,10 @@ public sealed class StreamctlTests : IAsyncLifetime
     [Fact]
     public async Task A_slow_server_gets_the_whole_timeout()
     {
-        await using ServerProcess slow = await ServerProcess.StartAsync();
+        await using ServerProcess slow = await TestSite.Quiet.StartProcessAsync();
         slow.Signal(19);
         Task<CliRun> listing = CliRun.RunAsync(slow.Grpc, "topic", "list", "--timeout", "1m");
-        await Task.Delay(TimeSpan.FromSeconds(6), TestContext.Current.CancellationToken);
+        await RealTime.PassAsync(TimeSpan.FromSeconds(6), TestContext.Current.CancellationToken);
         slow.Signal(18);
 
         CliRun run = await listing;
@@ -194,6 +198,7 @@ public sealed class StreamctlTests : IAsyncLifetime
     }
 
     [Fact]
+    [Quick]
     public async Task Keys_headers_and_nulls_from_standard_input_come_out_as_json()
     {
         await RunAsync("topic", "create", "t", "-p", "1");
@@ -242,13 +247,14 @@ public sealed class StreamctlTests : IAsyncLifetime
     }
 
     [Fact]
+    [Quick]
     public async Task Reading_starts_where_it_is_told_and_ends_at_the_limit()
     {
         await RunAsync("topic", "create", "t", "-p", "2");
         await RunAsync("produce", "t", "--partition", "0", "a", "b", "c");
         await RunAsync("produce", "t", "--partition", "1", "d");
-        await Task.Delay(300, TestContext.Current.CancellationToken);
-        long between = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        long between = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() + 1;
+        await Eventually.TrueAsync(() => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() >= between);
         await RunAsync("produce", "t", "--partition", "0", "e");
 
         (await RunAsync("consume", "t", "-o", "raw", "--partition", "0")).Lines.ShouldBe(["a", "b", "c", "e"]);
@@ -286,7 +292,7 @@ public sealed class StreamctlTests : IAsyncLifetime
 
         (await following).ShouldBe(ExitCode.Success, error.ToString());
         (await first).ShouldBe("after");
-        CliRun ofLimited = await limited.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        CliRun ofLimited = await limited.WaitAsync(Eventually.Limit, TestContext.Current.CancellationToken);
         ofLimited.Lines.ShouldBe(["before", "after"]);
         ofLimited.ExitCode.ShouldBe(ExitCode.Success);
     }
@@ -318,7 +324,8 @@ public sealed class StreamctlTests : IAsyncLifetime
         all.GetProperty("bytes").GetInt64().ShouldBe(1_000_000);
         all.GetProperty("latencyMs").GetProperty("p50").GetDouble().ShouldBeGreaterThan(0);
         paced.GetProperty("latencyMs").GetProperty("p99").GetDouble().ShouldBeGreaterThan(0);
-        paced.GetProperty("seconds").GetDouble().ShouldBeInRange(0.45, 5);
+        paced.GetProperty("seconds").GetDouble().ShouldBeGreaterThanOrEqualTo(0.45);
+        paced.GetProperty("seconds").GetDouble().ShouldBeLessInLongRun(5);
         single.GetProperty("records").GetInt64().ShouldBe(50);
         single.GetProperty("latencyMs").GetProperty("max").GetDouble()
             .ShouldBeGreaterThanOrEqualTo(single.GetProperty("latencyMs").GetProperty("p50").GetDouble());
@@ -327,6 +334,7 @@ public sealed class StreamctlTests : IAsyncLifetime
     }
 
     [Fact]
+    [Quick]
     public async Task Status_names_the_server_and_its_folder()
     {
         JsonElement status = (await RunAsync("status", "-o", "json")).Json;
@@ -345,15 +353,10 @@ public sealed class StreamctlTests : IAsyncLifetime
         await RunAsync("group", "reset-offsets", "billing", "--topic", "t", "--to-offset", "1", "--execute");
         await RunAsync("group", "reset-offsets", "audit", "--topic", "t", "--to-latest", "--execute");
 
-        JsonElement status = await ReadAsync();
-        for (int i = 0; i < 20 && Connections() > 1; i++)
-        {
-            // A busy server may notice late that the command before has disconnected.
-            status = await ReadAsync();
-        }
+        // A busy server may notice late that the command before has disconnected.
+        JsonElement status = await Eventually.ValueAsync(ReadAsync, s => s.GetProperty("connections").GetProperty("grpc").GetInt32() == 1);
 
         status.GetProperty("isReady").GetBoolean().ShouldBeTrue();
-        Connections().ShouldBe(1);
         status.GetProperty("connections").GetProperty("kafka-internal").GetInt32().ShouldBe(0);
         status.GetProperty("groups").GetProperty("count").GetInt32().ShouldBe(2);
         status.GetProperty("groups").GetProperty("lag").GetInt64().ShouldBe(2);
@@ -367,8 +370,6 @@ public sealed class StreamctlTests : IAsyncLifetime
         lines.ShouldContain(line => line.StartsWith("groups ", StringComparison.Ordinal) && line.Contains("lag 2 records, most in billing (2)"));
 
         async Task<JsonElement> ReadAsync() => (await RunAsync("status", "-o", "json")).Json;
-
-        int Connections() => status.GetProperty("connections").GetProperty("grpc").GetInt32();
     }
 
     private Task<CliRun> RunAsync(params string[] args) => CliRun.RunAsync(_server.Grpc, args);

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.IntegrationTests.Deploying;
-using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Cli;
 
@@ -11,9 +11,9 @@ public sealed class StreamctlTopTests
     [Fact]
     public async Task Top_shows_traffic_and_health_follows_the_server_from_ready_to_gone()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         await Site.StreamctlAsync(server, "topic create orders --partitions 2");
-        await Site.UntilAsync(
+        await Eventually.TrueAsync(
             async () =>
             {
                 await Site.StreamctlAsync(server, "produce orders a b c");
@@ -34,13 +34,13 @@ public sealed class StreamctlTopTests
         await UntilHealthAsync(server.Grpc, ExitCode.Degraded, "\"status\": \"failing\"", "-o", "json");
         await UntilHealthAsync(server.Grpc, 1, "STREAMHOUSE WARNING - degraded; objectStore: unified: ", "--nagios");
 
-        await server.KillAsync();
+        await server.DisposeAsync();
         await UntilHealthAsync(server.Grpc, ExitCode.Unreachable, "");
         await UntilHealthAsync(server.Grpc, 2, "STREAMHOUSE CRITICAL - No server runs", "--nagios");
     }
 
     /// <summary>Waits until <c>streamctl health</c> prints a text and exits with a code.</summary>
-    internal static Task UntilHealthAsync(Uri server, int exitCode, string text, params string[] more) => Site.UntilAsync(
+    internal static Task UntilHealthAsync(Uri server, int exitCode, string text, params string[] more) => Eventually.TrueAsync(
         async () => await CliRun.RunAsync(server, ["health", .. more]) is var run && run.ExitCode == exitCode
             && run.Output.Contains(text, StringComparison.Ordinal),
         $"streamctl health exits with {exitCode} and prints '{text}'");

@@ -3,7 +3,7 @@ using System.Text.Json;
 using StreamHouse.Cli.Groups;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
-using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Cli;
 
@@ -13,7 +13,7 @@ public sealed class StreamctlWatchTests
     [Fact]
     public async Task Lag_is_watched_and_every_kind_of_output_takes_a_template()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         await RunAsync("topic", "create", "orders", "--partitions", "2");
         await RunAsync("produce", "orders", "--partition", "1", "a", "<b>", "c");
         await RunAsync("group", "reset-offsets", "g", "--topic", "orders", "--to-offset", "1", "--execute");

@@ -3,8 +3,8 @@ using Google.Protobuf;
 using Grpc.Net.Client;
 using StreamHouse.Cli.Shell;
 using StreamHouse.IntegrationTests.Server;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Cli;
 
@@ -15,7 +15,7 @@ public sealed class StreamctlWholeGroupTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await EmbeddedServer.StartAsync();
+        _server = await TestSite.Quiet.StartEmbeddedAsync();
         (await RunAsync("topic", "create", "orders", "--partitions", "2")).ExitCode.ShouldBe(ExitCode.Success);
         for (int partition = 0; partition < 2; partition++)
         {

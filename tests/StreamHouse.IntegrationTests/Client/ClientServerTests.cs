@@ -2,6 +2,7 @@ using System.Text;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Records;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Client;
 
@@ -11,7 +12,7 @@ public sealed class ClientServerTests
     [Fact]
     public async Task Records_come_back_as_they_were_sent()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         await using StreamHouseClient client = new(server.Grpc.ToString());
         await client.Admin.CreateTopicAsync(new NewTopic("orders") { Partitions = 3 });
         DateTimeOffset time = DateTimeOffset.FromUnixTimeMilliseconds(1_700_000_000_123);
@@ -35,7 +36,7 @@ public sealed class ClientServerTests
     [Fact]
     public async Task Topics_offsets_and_groups_are_administered()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         await using StreamHouseClient client = new(server.Grpc.ToString());
         await client.Admin.CreateTopicAsync(new NewTopic("a") { Partitions = 2, Config = new Dictionary<string, string> { ["retention.ms"] = "60000" } });
         await client.Admin.CreateTopicAsync(new NewTopic("b") { Partitions = 1 });
@@ -71,7 +72,7 @@ public sealed class ClientServerTests
     {
         const int Partitions = 3;
         string folder = Directory.CreateTempSubdirectory("streamhouse-client-").FullName;
-        ServerProcess server = await ServerProcess.StartAsync(folder);
+        ServerProcess server = await TestSite.Busy.In(folder).StartProcessAsync();
         string port = server.Grpc.Port.ToString(System.Globalization.CultureInfo.InvariantCulture);
         try
         {
@@ -81,23 +82,20 @@ public sealed class ClientServerTests
             List<long>[] sent = [[], [], []];
             Task producing = ProduceAsync(client, sent, stop.Token);
             List<long>[] read = [[], [], []];
-            using CancellationTokenSource enough = new(TimeSpan.FromMinutes(2));
+            using CancellationTokenSource enough = new(Eventually.Limit);
             Task consuming = ConsumeAsync(client, read, enough.Token);
             for (int round = 0; round < 4; round++)
             {
-                await Task.Delay(500);
+                await RealTime.PassAsync(500);
                 await server.KillAsync();
                 await server.DisposeAsync();
-                server = ServerProcess.Launch(folder, ["--grpc-port", port, "--http-port", "0", "--kafka-port", "0"]);
+                server = TestSite.Busy.In(folder).LaunchProcess(args: ["--grpc-port", port]);
                 await server.WaitUntilReadyAsync();
             }
-            await Task.Delay(500);
+            await RealTime.PassAsync(500);
             stop.Cancel();
             await producing;
-            while (Enumerable.Range(0, Partitions).Any(partition => Count(read[partition]) < sent[partition].Count) && !enough.IsCancellationRequested)
-            {
-                await Task.Delay(20);
-            }
+            await Eventually.TrueAsync(() => Enumerable.Range(0, Partitions).All(partition => Count(read[partition]) >= sent[partition].Count));
             enough.Cancel();
             await consuming;
             for (int partition = 0; partition < Partitions; partition++)
@@ -127,7 +125,7 @@ public sealed class ClientServerTests
             }
             if (number % 50 == 0)
             {
-                await Task.Delay(1, CancellationToken.None);
+                await RealTime.PassAsync(1, CancellationToken.None);
             }
         }
         for (int i = 0; i < sends.Count; i++)
@@ -167,7 +165,7 @@ public sealed class ClientServerTests
 
     private static async Task<List<ConsumedRecord>> ReadAsync(Consumer consumer, int count)
     {
-        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(30));
+        using CancellationTokenSource limit = new(Eventually.Limit);
         List<ConsumedRecord> read = [];
         await foreach (ConsumedRecord record in consumer.WithCancellation(limit.Token))
         {

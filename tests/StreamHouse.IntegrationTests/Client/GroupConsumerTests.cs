@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Client;
 
@@ -20,23 +21,22 @@ public sealed class GroupConsumerTests
     [Fact]
     public async Task Members_share_a_topic_and_take_over_from_one_that_vanishes_where_it_left_off()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         await using StreamHouseClient client = new(server.Grpc.ToString());
         await client.Admin.CreateTopicAsync(new NewTopic(Topic) { Partitions = Partitions });
         ConcurrentDictionary<TopicPartition, Member> owners = [];
         await using Member first = new(server.Grpc, owners, Quick);
         await using Member second = new(server.Grpc, owners, Quick);
-        await UntilAsync(() => first.Partitions == Partitions / 2 && second.Partitions == Partitions / 2, "The members share evenly.");
+        await Eventually.TrueAsync(() => first.Partitions == Partitions / 2 && second.Partitions == Partitions / 2, "The members share evenly.");
         await ProduceAsync(client, 100);
-        await UntilAsync(() => first.Count + second.Count == Partitions * 100, "All is read.");
-        await UntilAsync(async () => (await CommittedAsync(client)).Values.Sum() == Partitions * 100, "All is committed.");
+        await Eventually.TrueAsync(() => first.Count + second.Count == Partitions * 100, "All is read.");
+        await Eventually.TrueAsync(async () => (await CommittedAsync(client)).Values.Sum() == Partitions * 100, "All is committed.");
 
         // The member does not leave the group. Its connections just close.
         await first.VanishAsync();
-        await UntilAsync(() => second.Partitions == Partitions, "The other takes over.");
+        await Eventually.TrueAsync(() => second.Partitions == Partitions, "The other takes over.");
         await ProduceAsync(client, 10);
-        await UntilAsync(() => first.Count + second.Count >= Partitions * 110, "All is read.");
-        await Task.Delay(300);
+        await Eventually.TrueAsync(async () => (await CommittedAsync(client)).Values.Sum() == Partitions * 110, "All is committed.");
         (first.Count + second.Count).ShouldBe(Partitions * 110, "What had been committed does not come again.");
         ConsumerGroupDetails group = await client.Admin.DescribeGroupAsync(Group);
         group.Members.ShouldHaveSingleItem().Assigned.Count.ShouldBe(Partitions);
@@ -49,7 +49,7 @@ public sealed class GroupConsumerTests
     [InlineData(AssignmentStrategy.RoundRobin)]
     public async Task Members_that_come_and_go_under_load_read_everything_and_never_own_a_partition_twice(AssignmentStrategy strategy)
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         await using StreamHouseClient client = new(server.Grpc.ToString());
         await client.Admin.CreateTopicAsync(new NewTopic(Topic) { Partitions = Partitions });
         ConcurrentDictionary<TopicPartition, Member> owners = [];
@@ -72,11 +72,14 @@ public sealed class GroupConsumerTests
                 active.RemoveAt(0);
                 await leaves.DisposeAsync();
             }
-            await UntilAsync(() => active.Sum(member => member.Partitions) == Partitions && active.All(member => member.Partitions > 0), "Everybody has something.");
+            await Eventually.TrueAsync(
+                () => active.Sum(member => member.Partitions) == Partitions && active.All(member => member.Partitions > 0),
+                "Everybody has something.");
         }
         stop.Cancel();
         int produced = await producing;
-        await UntilAsync(() => all.SelectMany(member => member.Records.Keys).Distinct().Count() == produced * Partitions, "Everything is read.");
+        await Eventually.TrueAsync(
+            () => all.SelectMany(member => member.Records.Keys).Distinct().Count() == produced * Partitions, "Everything is read.");
         all.SelectMany(member => member.Violations).ShouldBeEmpty();
 
         // All members left cleanly and committed their progress, so no record was delivered twice.
@@ -94,7 +97,7 @@ public sealed class GroupConsumerTests
     public async Task Killed_server_finds_its_group_again_and_nothing_is_left_out()
     {
         string folder = Directory.CreateTempSubdirectory("streamhouse-groups-").FullName;
-        ServerProcess server = await ServerProcess.StartAsync(folder);
+        ServerProcess server = await TestSite.Busy.In(folder).StartProcessAsync();
         string port = server.Grpc.Port.ToString(System.Globalization.CultureInfo.InvariantCulture);
         try
         {
@@ -102,26 +105,26 @@ public sealed class GroupConsumerTests
             await client.Admin.CreateTopicAsync(new NewTopic(Topic) { Partitions = Partitions });
             await using Member first = new(server.Grpc, null, Quick);
             await using Member second = new(server.Grpc, null, Quick);
-            await UntilAsync(() => first.Partitions == Partitions / 2 && second.Partitions == Partitions / 2, "The members share evenly.");
+            await Eventually.TrueAsync(() => first.Partitions == Partitions / 2 && second.Partitions == Partitions / 2, "The members share evenly.");
             using CancellationTokenSource stop = new();
             Task<int> producing = ProduceUntilAsync(client, stop.Token);
             for (int round = 0; round < 2; round++)
             {
-                await Task.Delay(700);
+                await RealTime.PassAsync(700);
                 await server.KillAsync();
                 await server.DisposeAsync();
-                server = ServerProcess.Launch(folder, ["--grpc-port", port, "--http-port", "0", "--kafka-port", "0"]);
+                server = TestSite.Busy.In(folder).LaunchProcess(args: ["--grpc-port", port]);
                 await server.WaitUntilReadyAsync();
-                await UntilAsync(
+                await Eventually.TrueAsync(
                     async () => (await client.Admin.DescribeGroupAsync(Group)) is { State: ConsumerGroupState.Stable, Members.Count: 2 } group
                         && group.Members.All(member => member.Assigned.Count == Partitions / 2),
                     "The members are back.");
             }
             stop.Cancel();
             int produced = await producing;
-            await UntilAsync(
+            await Eventually.TrueAsync(
                 () => first.Records.Keys.Concat(second.Records.Keys).Distinct().Count() == produced * Partitions, $"All {produced * Partitions} are read.");
-            await UntilAsync(async () => (await CommittedAsync(client)).Values.Sum() == produced * Partitions, "All is committed.");
+            await Eventually.TrueAsync(async () => (await CommittedAsync(client)).Values.Sum() == produced * Partitions, "All is committed.");
         }
         finally
         {
@@ -149,25 +152,13 @@ public sealed class GroupConsumerTests
         for (; !stop.IsCancellationRequested; produced += 5)
         {
             await ProduceAsync(client, 5);
-            await Task.Delay(5, CancellationToken.None);
+            await RealTime.PassAsync(5, CancellationToken.None);
         }
         return produced;
     }
 
     private static async Task<Dictionary<int, long>> CommittedAsync(StreamHouseClient client) =>
         (await client.Admin.FetchGroupOffsetsAsync(Group)).ToDictionary(offset => offset.Partition, offset => offset.Offset);
-
-    private static Task UntilAsync(Func<bool> condition, string what) => UntilAsync(() => Task.FromResult(condition()), what);
-
-    private static async Task UntilAsync(Func<Task<bool>> condition, string what)
-    {
-        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(60));
-        while (!await condition())
-        {
-            limit.IsCancellationRequested.ShouldBeFalse(what);
-            await Task.Delay(20, CancellationToken.None);
-        }
-    }
 
     /// <summary>A consuming member with its own connections.</summary>
     private sealed class Member : IRebalanceListener, IAsyncDisposable

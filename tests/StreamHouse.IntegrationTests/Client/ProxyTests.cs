@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using StreamHouse.Client;
-using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Client;
@@ -15,7 +15,7 @@ public sealed class ProxyTests
     public async Task Records_and_errors_pass_through_a_proxy()
     {
         RequiredTools.Require(HaProxy);
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         int port = FreePorts.Next();
         string settings = Path.GetTempFileName();
         await File.WriteAllTextAsync(settings, $"""

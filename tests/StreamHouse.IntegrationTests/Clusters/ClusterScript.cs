@@ -8,8 +8,6 @@ namespace StreamHouse.IntegrationTests.Clusters;
 /// <summary>Runs a script of the folder <c>faults</c> in new namespaces.</summary>
 internal static class ClusterScript
 {
-    public static readonly bool IsLong = Tier.IsLong;
-
     private static readonly string[] Namespaces = ["--net", "--mount", "--pid", "--mount-proc", "--kill-child"];
 
     public static async Task<string> RunAsync(string name, int minutesMax, params string[] arguments)

@@ -1,7 +1,8 @@
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Fleet;
 using StreamHouse.IntegrationTests.Objects;
-using StreamHouse.Tests.Clusters;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 using static StreamHouse.IntegrationTests.Cold.NumberedTopic;
 
 namespace StreamHouse.IntegrationTests.Cold;
@@ -20,7 +21,9 @@ public sealed class ColdFleetTests(S3Gateway gateway) : IDisposable
     {
         await using S3Server s3 = new(gateway);
         await s3.InitializeAsync();
-        await using TestFleet fleet = await TestFleet.StartWithAsync(["Fetch:ColdAfter=0s", "Merging:Enabled=false"], s3, nodes: 1, apiServers: 1);
+        await using TestFleet fleet = await TestSite.Busy
+            .With("Fetch:ColdAfter=0s", "Merging:Enabled=false")
+            .StartFleetAsync(s3, nodes: 1, apiServers: 1);
         (FleetNode api, FleetNode cold) = (fleet.Nodes[1], AddColdServer(fleet, s3));
         await cold.StartAsync();
         await using StreamHouseClient client = new(api.Grpc);
@@ -65,7 +68,7 @@ public sealed class ColdFleetTests(S3Gateway gateway) : IDisposable
             "Mode=Distributed", "Role=Cold", $"Cache:Folder={_cache.FullName}", "Kafka:Leaders=Api", "Fetch:ColdAfter=0s",
             $"Cluster:SessionTimeToLive={TestFleet.SessionTimeToLive.TotalSeconds}s", "Cluster:RenewInterval=1s",
         ];
-        FleetNode cold = new(fleet.Nodes.Count + 1, isApi: false, settings, s3.Environment, new Uri(fleet.DatabaseUrl));
+        FleetNode cold = new(fleet.Nodes.Count + 1, isApi: false, TestSite.Busy.With(settings), s3.Environment, new Uri(fleet.DatabaseUrl));
         foreach (FleetNode other in fleet.Nodes)
         {
             cold.Admit(other);

@@ -49,7 +49,7 @@ internal sealed class NumberedReader : IAsyncDisposable
     public static NumberedReader OfDotnet(string address) => new(reader => Task.Run(() => reader.ReadAsync(address)));
 
     /// <summary>Waits until it has read each partition up to an offset.</summary>
-    public Task UntilAsync(long end) => Tests.Clusters.Eventually.TrueAsync(() => Count == end * NumberedTopic.Partitions);
+    public Task UntilAsync(long end) => Eventually.TrueAsync(() => Count == end * NumberedTopic.Partitions);
 
     public async ValueTask DisposeAsync()
     {

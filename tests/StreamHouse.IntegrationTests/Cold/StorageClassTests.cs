@@ -4,9 +4,8 @@ using Amazon.S3.Model;
 using StreamHouse.Client;
 using StreamHouse.Hosting;
 using StreamHouse.IntegrationTests.Objects;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Storage.Objects;
-using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 using static StreamHouse.IntegrationTests.Cold.NumberedTopic;
 
@@ -64,10 +63,12 @@ public sealed class StorageClassTests(S3Server s3) : IClassFixture<S3Server>
     public async Task A_server_refuses_an_archive_class() =>
         (await Should.ThrowAsync<StreamHouseServerException>(StartAsync("GLACIER"))).Message.ShouldContain("'GLACIER', an archive class");
 
-    private Task<EmbeddedServer> StartAsync(string storageClass) => EmbeddedServer.StartAsync(
-        null, $"S3:Bucket={s3.Bucket}", $"S3:EndpointUrl={s3.Endpoint}", "S3:AllowHttp=true", $"S3:AccessKeyId={s3.Options.AccessKeyId}",
-        $"S3:SecretAccessKey={s3.Options.SecretAccessKey}", $"S3:ColdStorageClass={storageClass}", "Tail:RetainedBytesMax=0",
-        "Merging:Interval=50ms", "Merging:ObjectsMin=2", "Merging:MergedSlicesMax=3");
+    private Task<EmbeddedServer> StartAsync(string storageClass) => TestSite.Busy
+        .With(
+            $"S3:Bucket={s3.Bucket}", $"S3:EndpointUrl={s3.Endpoint}", "S3:AllowHttp=true", $"S3:AccessKeyId={s3.Options.AccessKeyId}",
+            $"S3:SecretAccessKey={s3.Options.SecretAccessKey}", $"S3:ColdStorageClass={storageClass}", "Tail:RetainedBytesMax=0",
+            "Merging:Interval=50ms", "Merging:ObjectsMin=2", "Merging:MergedSlicesMax=3")
+        .StartEmbeddedAsync();
 
     private async Task<List<S3Object>> ListAsync(string prefix)
     {

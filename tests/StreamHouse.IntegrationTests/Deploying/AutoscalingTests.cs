@@ -4,7 +4,6 @@ using StreamHouse.IntegrationTests.Cold;
 using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
-using StreamHouse.Tests.Clusters;
 using static StreamHouse.IntegrationTests.Cold.NumberedTopic;
 
 namespace StreamHouse.IntegrationTests.Deploying;
@@ -57,13 +56,13 @@ public sealed class AutoscalingTests(S3Gateway gateway)
     }
 
     private static Task ScaleToAsync(ScaledPods[] kinds, int pods) =>
-        Task.WhenAll(kinds.Select(kind => Site.UntilAsync(async () => await SyncAsync(kind) == pods, $"{pods} pods")));
+        Task.WhenAll(kinds.Select(kind => Eventually.TrueAsync(async () => await SyncAsync(kind) == pods, $"{pods} pods")));
 
     // A real autoscaler has a period too. Scrapes without one would be most of the load.
     private static async Task<int> SyncAsync(ScaledPods kind)
     {
         int pods = await kind.ScaleAsync();
-        await Task.Delay(TimeSpan.FromSeconds(0.5));
+        await RealTime.PassAsync(TimeSpan.FromSeconds(0.5));
         return pods;
     }
 

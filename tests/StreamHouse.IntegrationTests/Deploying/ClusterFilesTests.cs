@@ -94,6 +94,7 @@ public sealed class ClusterFilesTests
     }
 
     [Fact]
+    [Quick]
     public void The_pods_find_each_other_before_they_are_ready_and_never_stop_together()
     {
         V1PodSpec pod = Set.Spec.Template.Spec;
@@ -121,6 +122,7 @@ public sealed class ClusterFilesTests
     }
 
     [Fact]
+    [Quick]
     public void The_pods_have_a_volume_the_secret_of_the_guide_and_the_image_of_the_fleet()
     {
         V1PodSpec pod = Set.Spec.Template.Spec;

@@ -25,7 +25,8 @@ public sealed class ComposeTests(S3Gateway gateway)
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
         foreach (ServerProcess server in servers)
         {
-            await Site.UntilAsync(async () => (await http.GetAsync(new UriBuilder(path) { Host = server.Http.Host }.Uri)).IsSuccessStatusCode, path);
+            await Eventually.TrueAsync(
+                async () => (await http.GetAsync(new UriBuilder(path) { Host = server.Http.Host }.Uri)).IsSuccessStatusCode, path);
         }
         await Site.StreamctlAsync(servers[^1], "topic create orders --partitions 6");
         await Site.StreamctlAsync(servers[^1], "produce orders hello");

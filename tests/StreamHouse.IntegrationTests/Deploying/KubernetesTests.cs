@@ -32,6 +32,7 @@ public sealed partial class KubernetesTests(S3Gateway gateway)
         KubernetesYaml.LoadAllFromString(Read("kubernetes/api.yaml").Replace("livenessProbe", "liveProbe", StringComparison.Ordinal), strict: true));
 
     [Fact]
+    [Quick]
     public void Each_kind_of_server_has_a_service_a_budget_an_autoscaler_and_time_to_stop()
     {
         Check(Agents.Kind, Agents.Name(), Agents.Spec.Selector, Agents.Spec.Template).ShouldBe(Agents.Spec.ServiceName);
@@ -90,7 +91,7 @@ public sealed partial class KubernetesTests(S3Gateway gateway)
             {
                 int port = container.Ports.Single(p => p.Name == probe.HttpGet.Port.Value).ContainerPort;
                 Uri url = new($"http://{server.Http.Host}:{port}{probe.HttpGet.Path}");
-                await Site.UntilAsync(async () => (await http.GetAsync(url)).IsSuccessStatusCode, $"{url}");
+                await Eventually.TrueAsync(async () => (await http.GetAsync(url)).IsSuccessStatusCode, $"{url}");
             }
             return server;
         }

@@ -11,6 +11,7 @@ using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Migrating;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Deploying;
@@ -40,7 +41,7 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
         await rig.Site.ShellAsync($"export DATABASE_URL='{rig.Site.Database}'\n{Site.CommandsOf(Site.Migration, "Go back")}");
         await rig.ShouldBeOpenAsync(source: true, fleet: false);
 
-        await using (ServerProcess back = await ServerProcess.StartAsync(rig.Data))
+        await using (ServerProcess back = await TestSite.Busy.In(rig.Data).StartProcessAsync())
         {
             (await OldServer.DescribeAsync(back)).ShouldBe(old.Description);
             (await NewProducerAsync(back)).ShouldBeGreaterThan(idOfFleet);
@@ -117,7 +118,7 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
             using Process killed = Process.Start(new ProcessStartInfo("env", command) { RedirectStandardError = true })!;
             try
             {
-                await Site.UntilAsync(
+                await Eventually.TrueAsync(
                     async () => await rig.QueryAsync("SELECT 1 FROM pg_locks WHERE objid = 7 AND NOT granted") is not null, "It copies the manifest");
                 await rig.RefusedAsync("another migration is running");
             }
@@ -287,7 +288,7 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
     {
         await using MigrationRig before = new(await Site.CreateAsync(gateway));
         await using MigrationRig rig = new(await Site.CreateAsync(gateway));
-        await using (ServerProcess server = await ServerProcess.StartAsync(rig.Data, environment: before.Variables))
+        await using (ServerProcess server = await TestSite.Busy.In(rig.Data).StartProcessAsync(before.Variables))
         {
             await Site.StreamctlAsync(server, "topic create orders");
             await Site.StreamctlAsync(server, "produce orders hello");

@@ -2,6 +2,7 @@ using Grpc.Net.Client;
 using StreamHouse.IntegrationTests.Server;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Deploying;
 
@@ -21,7 +22,7 @@ public sealed class OldServer : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        await using (ServerProcess server = await ServerProcess.StartAsync(Undrained, ServerProcess.NoUploads))
+        await using (ServerProcess server = await TestSite.Quiet.In(Undrained).StartProcessAsync())
         {
             using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
             await Site.StreamctlAsync(server, "topic create orders --partitions 2 --config retention.ms=86400000 --config max.message.bytes=99999");

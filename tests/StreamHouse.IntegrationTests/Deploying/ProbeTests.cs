@@ -30,7 +30,7 @@ public sealed class ProbeTests(S3Gateway gateway)
         Uri ready = new UriBuilder(JsonNode.Parse(check[check.IndexOf('[', StringComparison.Ordinal)..]).Texts()[^1]) { Host = server.Http.Host }.Uri;
         foreach (Uri url in ProbesOf("agent", server).Concat(ProbesOf("api", server)).Append(ready))
         {
-            await Site.UntilAsync(async () => (await http.GetAsync(url, ct)).IsSuccessStatusCode, $"{url}");
+            await Eventually.TrueAsync(async () => (await http.GetAsync(url, ct)).IsSuccessStatusCode, $"{url}");
         }
         foreach (string path in (string[])["/", "/metrics", "/v1/topics"])
         {

@@ -3,6 +3,7 @@ using k8s;
 using k8s.Models;
 using StreamHouse.IntegrationTests.Cold;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 using static StreamHouse.IntegrationTests.Deploying.DeployFiles;
 
 namespace StreamHouse.IntegrationTests.Deploying;
@@ -83,9 +84,10 @@ internal sealed class ScaledPods : IAsyncDisposable
             "Mode=Distributed", "Kafka:Leaders=Api", "ShutdownTimeout=25s", "Fetch:ColdAfter=2s", $"EndpointsFile={folder}/endpoints.json",
             .. _container.Env.Any(v => v.Name == "STREAMHOUSE_CACHE__FOLDER") ? [$"Cache:Folder={folder}/cache"] : Array.Empty<string>(),
         ];
-        Pods.Add(await ServerProcess.StartAsync(
-            folder, settings.SelectMany(setting => (string[])["--set", setting]), variables,
-            $"exec unshare --mount sh -c 'mount --bind {_cgroup} /sys/fs/cgroup && exec \"$0\" \"$@\"' \"$0\" \"$@\""));
+        Pods.Add(await TestSite.Busy.In(folder)
+            .With(settings)
+            .StartProcessAsync(
+                variables, shell: $"exec unshare --mount sh -c 'mount --bind {_cgroup} /sys/fs/cgroup && exec \"$0\" \"$@\"' \"$0\" \"$@\""));
     }
 
     private async Task StopAsync()

@@ -1,9 +1,9 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Guides;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Deploying;
@@ -50,19 +50,8 @@ internal sealed partial class Site(S3Server bucket, string database) : IAsyncDis
         return commands;
     }
 
-    /// <summary>Repeats a check until it is true.</summary>
-    public static async Task UntilAsync(Func<Task<bool>> isSo, string what)
-    {
-        long began = Stopwatch.GetTimestamp();
-        while (!await isSo())
-        {
-            Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromMinutes(2), what);
-            await Task.Delay(50);
-        }
-    }
-
     /// <summary>Runs streamctl, which must succeed. Returns its output.</summary>
-    public static async Task<string> StreamctlAsync(ServerProcess server, string arguments)
+    public static async Task<string> StreamctlAsync(IRunningServer server, string arguments)
     {
         CliRun run = await CliRun.RunAsync(server.Grpc, [.. arguments.Split(' '), "--timeout", "1m"]);
         run.ExitCode.ShouldBe(0, $"{arguments}: {run.Error}\n{server.Log}");
@@ -118,9 +107,10 @@ internal sealed partial class Site(S3Server bucket, string database) : IAsyncDis
     {
         string address = AddressOf(host), folder = Directory.CreateDirectory(Path.Combine(Folder, host)).FullName;
         variables["STREAMHOUSE_BIND"].ShouldBe("*");
-        var server = ServerProcess.Launch(
-            folder, ["--bind", address, "--set", $"EndpointsFile={folder}/endpoints.json"],
-            variables.ToDictionary(v => v.Key, v => v.Value.Replace("0.0.0.0", address, StringComparison.Ordinal)));
+        ServerProcess server = TestSite.Busy.WithUsualPorts().In(folder)
+            .With($"EndpointsFile={folder}/endpoints.json")
+            .LaunchProcess(
+                variables.ToDictionary(v => v.Key, v => v.Value.Replace("0.0.0.0", address, StringComparison.Ordinal)), args: ["--bind", address]);
         _servers.Add(server);
         await server.WaitUntilReadyAsync();
         server.Log.ShouldNotContain("Ignoring the environment variable");

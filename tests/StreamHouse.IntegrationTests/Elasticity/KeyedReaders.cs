@@ -1,7 +1,6 @@
 using System.Text;
 using Confluent.Kafka;
 using StreamHouse.Client;
-using StreamHouse.Tests.Clusters;
 
 namespace StreamHouse.IntegrationTests.Elasticity;
 

@@ -4,7 +4,6 @@ using System.Text;
 using Confluent.Kafka;
 using StreamHouse.Client;
 using StreamHouse.Records.Partitioning;
-using StreamHouse.Tests.Clusters;
 using Partitioner = Confluent.Kafka.Partitioner;
 
 namespace StreamHouse.IntegrationTests.Elasticity;

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using StreamHouse.IntegrationTests.Cli;
-using StreamHouse.Tests.Clusters;
 
 namespace StreamHouse.IntegrationTests.Elasticity;
 

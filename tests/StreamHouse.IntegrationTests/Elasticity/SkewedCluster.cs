@@ -31,7 +31,7 @@ internal sealed class SkewedCluster : IAsyncDisposable
     public async Task StartAsync()
     {
         _nodes = await Task.WhenAll(_site.Seeds.Select(name => NodeServer.StartAsync(
-            null, [.. _site.Shared, .. ShortTimes, $"Cluster:AgentId={name}", $"Peers:Port={_site.PortOf(name)}"])));
+            null, [.. _site.OptionsOf(name, ShortTimes).Settings.Select(setting => $"{setting.Key}={setting.Value}")])));
         Client = new StreamHouseClient(_nodes[0].Grpc);
         await Client.Admin.CreateTopicAsync(new NewTopic(Topic) { Partitions = 9, Durability = RecordDurability.Object });
         await Eventually.TrueAsync(async () =>

@@ -6,7 +6,7 @@ using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Regions;
 using StreamHouse.Records.Partitioning;
-using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Elasticity;
 
@@ -23,7 +23,7 @@ public sealed class SplitCommandTests
     [Fact]
     public async Task Topic_is_checked_split_and_described_and_its_producers_follow_the_partitioner()
     {
-        await using Region server = new("east");
+        await using Region server = new("east", TestSite.Quiet);
         await server.StartAsync();
         await server.RunAsync("topic create orders --partitions 2");
         await server.RunAsync($"produce orders --partitioner crc32 --key-separator : {string.Join(' ', Keys.Select(key => $"{key}:old"))}");
@@ -66,7 +66,7 @@ public sealed class SplitCommandTests
     [Fact]
     public async Task Wait_for_a_split_fails_when_another_topic_has_taken_the_name()
     {
-        await using Region server = new("east");
+        await using Region server = new("east", TestSite.Quiet);
         await server.StartAsync(SlowSplits);
         await server.RunAsync("topic create orders --partitions 2");
         SplitPlanInfo split = await server.Client.Splits.StartAsync("orders", KeyHash.Crc32, Ct);
@@ -82,7 +82,7 @@ public sealed class SplitCommandTests
     [Fact]
     public async Task Requests_of_HTTP_and_replays_wait_for_closed_children()
     {
-        await using Region server = new("east");
+        await using Region server = new("east", TestSite.Quiet);
         await server.StartAsync();
         await server.RunAsync("topic create orders --partitions 1 --config max.message.bytes=200");
         await server.CreateAsync("source");
@@ -105,7 +105,7 @@ public sealed class SplitCommandTests
     [Fact]
     public async Task Refused_splits_say_why()
     {
-        await using Region east = new("east"), west = new("west");
+        await using Region east = new("east", TestSite.Quiet), west = new("west", TestSite.Quiet);
         await east.StartAsync(west.Link);
         await west.StartAsync([east.Link, .. SlowSplits]);
         await east.CreateAsync("copied");

@@ -1,8 +1,8 @@
 using Confluent.Kafka;
 using StreamHouse.Client;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Records.Partitioning;
 using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Elasticity;
 
@@ -17,7 +17,7 @@ public sealed class SplitOrderTests(ITestOutputHelper output)
     [Fact]
     public async Task Single_server_keeps_the_order_of_murmur2_keys()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(null, FastHeartbeats);
+        await using EmbeddedServer server = await TestSite.Busy.With(FastHeartbeats).StartEmbeddedAsync();
         await using StreamHouseClient client = new($"{server.Grpc}");
 
         await SplitTwiceAsync(client, server.Kafka, server.Http, KeyHash.Murmur2, RecordDurability.Local);

@@ -5,6 +5,7 @@ using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Everyday;
 
@@ -103,8 +104,9 @@ public sealed class CommandTests(EverydayServer server) : EverydayTest(server)
     {
         string topic = await TopicAsync();
 
-        await using EmbeddedServer secured = await EmbeddedServer.StartAsync(
-            null, "Security:Logins=true", "Security:AllowAnonymous=true", "Security:SuperUsers=ANONYMOUS");
+        await using EmbeddedServer secured = await TestSite.Quiet
+            .With("Security:Logins=true", "Security:AllowAnonymous=true", "Security:SuperUsers=ANONYMOUS")
+            .StartEmbeddedAsync();
         (await CliRun.RunAsync(secured.Grpc, "acl", "add", "alice", "Read, DESCRIBE_CONFIGS", "--topic", topic))
             .Output.ShouldContain("describe-configs");
         (await PipeAsync(Utf8("\uFEFFalice-secret\r\n"), "user", "add", "alice")).Output.ShouldEndWith(".\n");

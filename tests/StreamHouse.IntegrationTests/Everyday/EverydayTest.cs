@@ -3,7 +3,7 @@ using StreamHouse.Cli;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
-using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Everyday;
 
@@ -12,7 +12,9 @@ public sealed class EverydayServer : IAsyncLifetime
 {
     internal EmbeddedServer Running { get; private set; } = null!;
 
-    public async ValueTask InitializeAsync() => Running = await EmbeddedServer.StartAsync(null, "Http:Hosts=streams.example.org");
+    public async ValueTask InitializeAsync() => Running = await TestSite.Quiet.With(BackgroundWork.Checkpoints)
+        .With("Http:Hosts=streams.example.org")
+        .StartEmbeddedAsync();
 
     public ValueTask DisposeAsync() => Running.DisposeAsync();
 }

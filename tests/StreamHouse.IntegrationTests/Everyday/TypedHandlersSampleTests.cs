@@ -3,6 +3,7 @@ using System.Globalization;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Guides;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Everyday;
 
@@ -24,9 +25,9 @@ public sealed class TypedHandlersSampleTests
     [Theory]
     [InlineData("trimmed")]
     [InlineData("native")]
+    [Long("Publishing takes minutes.")]
     public async Task Sample_is_published_without_a_warning_and_runs(string shape)
     {
-        Assert.SkipWhen(!Tier.IsLong, "Publishing takes minutes. ./test.sh --long runs it.");
         DirectoryInfo work = Directory.CreateTempSubdirectory("streamhouse-publish-");
         try
         {
@@ -49,7 +50,7 @@ public sealed class TypedHandlersSampleTests
     private static async Task RunAsync(string program, int kills)
     {
         using CancellationTokenSource patience = new(TimeSpan.FromMinutes(8));
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         await using StreamHouseClient client = new($"{server.Grpc}");
         await using Producer producer = client.CreateProducer();
         await client.Admin.CreateTopicAsync(new NewTopic("orders") { Partitions = 3 });

@@ -4,6 +4,7 @@ using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Guides;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Fleet;
@@ -96,10 +97,11 @@ public sealed class AgentGroupNetworkTests(S3Server s3) : IClassFixture<S3Server
                 $"Role={role}", $"Cluster:AgentId={name}-{role}", "Cluster:SessionTimeToLive=120s", "Groups:InitialRebalanceDelay=0s",
                 "ShutdownTimeout=25s", $"EndpointsFile={folder}/endpoints.json",
             ];
-            ServerProcess server = ServerProcess.Launch(
-                folder,
-                ["--config", file, "--grpc-port", "0", "--http-port", "0", "--kafka-port", "0", .. settings.SelectMany(s => new[] { "--set", s })],
-                new Dictionary<string, string>(s3.Environment) { ["DATABASE_URL"] = database }, network.Enter);
+            ServerProcess server = TestSite.Busy.In(folder)
+                .With(settings)
+                .LaunchProcess(
+                    new Dictionary<string, string>(s3.Environment) { ["DATABASE_URL"] = database }, args: ["--config", file],
+                    shell: network.Enter);
             _started.Push(server);
             return server;
         }

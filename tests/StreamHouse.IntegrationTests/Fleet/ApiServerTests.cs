@@ -1,14 +1,14 @@
 using System.Text;
 using StreamHouse.Client;
-using StreamHouse.IntegrationTests.Audits;
 using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Kafka;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>Real API servers, and real load balancers in front of them.</summary>
-[Collection(AuditSuite.Name)]
 public sealed class ApiServerTests(S3Server s3, ITestOutputHelper output) : IClassFixture<S3Server>
 {
     /// <summary>Clients know only the load balancer, while an agent and an API server die. No client reports an error.</summary>
@@ -16,7 +16,7 @@ public sealed class ApiServerTests(S3Server s3, ITestOutputHelper output) : ICla
     public async Task Clients_go_on_when_an_agent_and_an_API_server_die()
     {
         await KafkaTools.RequireAsync();
-        await using TestFleet fleet = await TestFleet.StartAsync(s3, nodes: 2, apiServers: 2);
+        await using TestFleet fleet = await TestSite.Busy.StartFleetAsync(s3, nodes: 2, apiServers: 2);
         await using (LoadBalancer haproxy = await LoadBalancer.StartHaProxyAsync(fleet))
         {
             fleet.Balancer = haproxy;
@@ -33,13 +33,13 @@ public sealed class ApiServerTests(S3Server s3, ITestOutputHelper output) : ICla
 
     private static async Task DisturbAsync(TestFleet fleet, Random random)
     {
-        await Task.Delay(2000);
+        await RealTime.PassAsync(2000);
         foreach (FleetNode node in new[] { fleet.Nodes[1], fleet.Nodes[3] })
         {
             await node.KillAsync();
-            await Task.Delay(random.Next(1000, 3000));
+            await RealTime.PassAsync(random.Next(1000, 3000));
             await node.StartAsync();
-            await Task.Delay(2000);
+            await RealTime.PassAsync(2000);
         }
         await fleet.Servers[0].StopAsync();
         await fleet.Servers[0].StartAsync();

@@ -3,6 +3,8 @@ using System.Globalization;
 using Confluent.Kafka;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
@@ -13,8 +15,6 @@ public sealed class AppendByReferenceTests(S3Server s3, ITestOutputHelper output
     private const int Partitions = 4;
     private const int ValueBytes = 10_000;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
-
     private readonly List<TopicPartitionOffset> _acknowledged = [];
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -22,8 +22,9 @@ public sealed class AppendByReferenceTests(S3Server s3, ITestOutputHelper output
     [Fact]
     public async Task Few_bytes_cross_zones_and_killed_servers_lose_and_double_nothing()
     {
-        await using TestFleet fleet = await TestFleet.StartWithAsync(
-            ["Cluster:AppendsByReference=true"], s3, nodes: 2, apiServers: 2, "a", "b", "c", "c");
+        await using TestFleet fleet = await TestSite.Busy
+            .With("Cluster:AppendsByReference=true")
+            .StartFleetAsync(s3, nodes: 2, apiServers: 2, zones: ["a", "b", "c", "c"]);
         await using (StreamHouseClient client = new(fleet.Addresses[0]))
         {
             await client.Admin.CreateTopicAsync(new NewTopic(Topic) { Partitions = Partitions }, Ct);
@@ -41,7 +42,7 @@ public sealed class AppendByReferenceTests(S3Server s3, ITestOutputHelper output
             await ProduceAsync(producer, 200);
             share = (await CrossedAsync(fleet) - before) / (200 * ValueBytes);
         }
-        while (share > 0.02 && Stopwatch.GetElapsedTime(began) < Patience);
+        while (share > 0.02 && Stopwatch.GetElapsedTime(began) < Eventually.Limit);
         share.ShouldBeInRange(0.001, 0.02, fleet.Logs());
 
         foreach (FleetNode victim in new[] { fleet.Nodes[0], fleet.Nodes[2] })
@@ -61,11 +62,7 @@ public sealed class AppendByReferenceTests(S3Server s3, ITestOutputHelper output
 
     private static async Task KillAfterCommitAsync(TestFleet fleet, FleetNode victim, long objectsBefore)
     {
-        using CancellationTokenSource limit = new(Patience);
-        while (await CountSharedAsync(fleet) == objectsBefore)
-        {
-            await Task.Delay(5, limit.Token);
-        }
+        await Eventually.TrueAsync(async () => await CountSharedAsync(fleet) != objectsBefore);
         await victim.KillAsync();
     }
 
@@ -90,7 +87,7 @@ public sealed class AppendByReferenceTests(S3Server s3, ITestOutputHelper output
                 new Confluent.Kafka.TopicPartition(Topic, key % Partitions),
                 new Message<int, byte[]> { Key = key, Value = new byte[ValueBytes] }, Ct)),
         ];
-        _acknowledged.AddRange((await Task.WhenAll(sent).WaitAsync(Patience, Ct)).Select(r => r.TopicPartitionOffset));
+        _acknowledged.AddRange((await Task.WhenAll(sent).WaitAsync(Eventually.Limit, Ct)).Select(r => r.TopicPartitionOffset));
     }
 
     private static List<(int Key, TopicPartitionOffset At)> ReadAll(FleetNode server)
@@ -104,7 +101,7 @@ public sealed class AppendByReferenceTests(S3Server s3, ITestOutputHelper output
         List<(int Key, TopicPartitionOffset At)> all = [];
         for (HashSet<int> ended = []; ended.Count < Partitions;)
         {
-            ConsumeResult<int, byte[]> read = consumer.Consume(Patience).ShouldNotBeNull();
+            ConsumeResult<int, byte[]> read = consumer.Consume(Eventually.Limit).ShouldNotBeNull();
             if (read.IsPartitionEOF)
             {
                 ended.Add(read.Partition);

@@ -59,9 +59,9 @@ internal sealed class FleetAudit(TestFleet fleet, int seed)
             {
                 floods.Add(await Flood.StartAsync(kafka, _kafka, floods.Count, KafkaTopic, Partitions, Flood.Never));
             }
-            await Task.Delay(_random.Next(500, 1500));
+            await RealTime.PassAsync(_random.Next(500, 1500));
             await disturb(fleet, _random);
-            await Task.Delay(_random.Next(500, 1500));
+            await RealTime.PassAsync(_random.Next(500, 1500));
             foreach (Flood flood in floods)
             {
                 await flood.StopAsync();
@@ -89,7 +89,7 @@ internal sealed class FleetAudit(TestFleet fleet, int seed)
 
     private async Task CheckAsync(StreamHouseClient client, Dictionary<AuditPartition, List<AuditRecord>> seen)
     {
-        using CancellationTokenSource limit = new(TimeSpan.FromMinutes(2));
+        using CancellationTokenSource limit = new(Eventually.Limit);
         await using DotnetClient dotnet = new(fleet.Addresses[0]);
 
         // The topics share objects, so reading them at the same time loads each object once.

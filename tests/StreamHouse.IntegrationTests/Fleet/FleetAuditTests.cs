@@ -3,6 +3,7 @@ using StreamHouse.IntegrationTests.Audits;
 using StreamHouse.IntegrationTests.Kafka;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
@@ -28,19 +29,19 @@ public sealed class FleetAuditTests(S3Gateway gateway, ITestOutputHelper output)
         int seed = AuditSeed.Next();
         await using S3Server s3 = new(gateway);
         await s3.InitializeAsync();
-        await using TestFleet fleet = await TestFleet.StartAsync(s3, StartedNodes);
+        await using TestFleet fleet = await TestSite.Busy.StartFleetAsync(s3, StartedNodes, ownsPostgres: true);
         (await fleet.QueryAsync("SELECT count(DISTINCT xmin::text) FROM schema_version")).ShouldBe(1L, "One server migrates the database.");
         output.WriteLine(await new FleetAudit(fleet, seed).RunAsync(DisturbAsync));
     }
 
     [Fact]
+    [Long("It takes minutes.")]
     public async Task Agents_and_API_servers_lose_each_store_in_every_way_and_no_client_notices()
     {
-        Assert.SkipUnless(Tier.IsLong, "It takes minutes: ./test.sh --long runs it.");
         await KafkaTools.RequireAsync();
         await using S3Server s3 = new(gateway);
         await s3.InitializeAsync();
-        await using TestFleet fleet = await TestFleet.StartAsync(s3, nodes: 2, apiServers: 2);
+        await using TestFleet fleet = await TestSite.Busy.StartFleetAsync(s3, nodes: 2, apiServers: 2);
         output.WriteLine(await new FleetAudit(fleet, AuditSeed.Next()).RunAsync(async (_, random) =>
         {
             foreach ((string name, Func<TestFleet, FleetNode, Task> run) in FleetFaults.OfOneServer)
@@ -69,7 +70,7 @@ public sealed class FleetAuditTests(S3Gateway gateway, ITestOutputHelper output)
             long began = Stopwatch.GetTimestamp();
             await run(fleet, random);
             output.WriteLine($"{name}: {Stopwatch.GetElapsedTime(began).TotalSeconds:F0} s");
-            await Task.Delay(random.Next(1000));
+            await RealTime.PassAsync(random.Next(1000));
         }
     }
 }

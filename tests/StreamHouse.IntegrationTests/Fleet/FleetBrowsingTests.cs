@@ -1,7 +1,9 @@
 using System.Text;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Records;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
@@ -13,7 +15,7 @@ public sealed class FleetBrowsingTests(S3Server s3) : IClassFixture<S3Server>
     {
         using CancellationTokenSource patience = new(TimeSpan.FromMinutes(5));
         CancellationToken ct = patience.Token;
-        await using TestFleet fleet = await TestFleet.StartAsync(s3, nodes: 2, apiServers: 1);
+        await using TestFleet fleet = await TestSite.Busy.StartFleetAsync(s3, nodes: 2, apiServers: 1);
         await using StreamHouseClient one = new(fleet.Nodes[0].Grpc), other = new(fleet.Nodes[1].Grpc), api = new(fleet.Nodes[2].Grpc);
         StreamHouseClient[] all = [one, other, api];
         await api.Admin.CreateTopicAsync(new NewTopic("in") { Partitions = 4 }, ct);
@@ -45,10 +47,7 @@ public sealed class FleetBrowsingTests(S3Server s3) : IClassFixture<S3Server>
         (await FindAsync(one, new RecordQuery("out"), ct).CountAsync(ct)).ShouldBe(12);
 
         await one.Records.SetMasksAsync("in", new RecordMasks { Paths = ["$.n"] }, ct);
-        while (!await FindAsync(api, new RecordQuery("in"), ct).AllAsync(record => record.IsMasked, ct))
-        {
-            await Task.Delay(200, ct);
-        }
+        await Eventually.TrueAsync(async () => await FindAsync(api, new RecordQuery("in"), ct).AllAsync(record => record.IsMasked, ct));
     }
 
     private static IAsyncEnumerable<BrowsedRecord> FindAsync(StreamHouseClient client, RecordQuery query, CancellationToken ct) =>

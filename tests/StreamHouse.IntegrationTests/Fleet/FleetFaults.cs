@@ -43,7 +43,7 @@ internal static class FleetFaults
     {
         FleetNode node = Pick(fleet, random);
         await node.KillAsync();
-        await Task.Delay(random.Next(3000));
+        await RealTime.PassAsync(random.Next(3000));
         await node.StartAsync();
     }
 
@@ -51,7 +51,7 @@ internal static class FleetFaults
     {
         FleetNode node = Pick(fleet, random);
         await node.StopAsync();
-        await Task.Delay(random.Next(1000));
+        await RealTime.PassAsync(random.Next(1000));
         await node.StartAsync();
     }
 
@@ -59,7 +59,7 @@ internal static class FleetFaults
     {
         FleetNode node = Pick(fleet, random);
         node.Process.Signal(SigStop);
-        await Task.Delay(TestFleet.SessionTimeToLive + TimeSpan.FromSeconds(3));
+        await RealTime.PassAsync(TestFleet.SessionTimeToLive + TimeSpan.FromSeconds(3));
         node.Process.Signal(SigCont);
     }
 
@@ -68,7 +68,7 @@ internal static class FleetFaults
     {
         FleetNode[] nodes = [.. fleet.Nodes];
         random.Shuffle(nodes);
-        await CutAsync([(nodes[0], nodes[1])], () => Task.Delay(TestFleet.SessionTimeToLive));
+        await CutAsync([(nodes[0], nodes[1])], () => RealTime.PassAsync(TestFleet.SessionTimeToLive));
     });
 
     private static async Task IsolateAsync(TestFleet fleet, Random random)
@@ -89,7 +89,7 @@ internal static class FleetFaults
             to.Peers[from].Cut(LinkDirections.ToServer);
             from.Peers[to].Cut(LinkDirections.ToClient);
         }
-        await Task.Delay(KeepAliveTimeout);
+        await RealTime.PassAsync(KeepAliveTimeout);
         Array.ForEach(links, link => link.Reset());
         await meanwhile();
         Array.ForEach(links, link => link.Heal());
@@ -100,7 +100,7 @@ internal static class FleetFaults
     private static Task CutDatabaseAsync(TestFleet fleet, Random random) => WithoutMovesAsync(fleet, async () =>
     {
         fleet.Nodes.ForEach(n => n.Database.Cut());
-        await Task.Delay(TestFleet.SessionTimeToLive * 2);
+        await RealTime.PassAsync(TestFleet.SessionTimeToLive * 2);
         fleet.Nodes.ForEach(n => n.Database.Heal());
     });
 
@@ -124,7 +124,7 @@ internal static class FleetFaults
     private static Task StallBucketAsync(TestFleet fleet, Random random) => WithoutMovesAsync(fleet, async () =>
     {
         fleet.Nodes.ForEach(n => n.Bucket.Break(StoreFault.Stall));
-        await Task.Delay(random.Next(9000, 12000));
+        await RealTime.PassAsync(random.Next(9000, 12000));
         fleet.Nodes.ForEach(n => n.Bucket.Heal());
     });
 
@@ -133,7 +133,7 @@ internal static class FleetFaults
         foreach (StoreFault fault in Enum.GetValues<StoreFault>())
         {
             fleet.Nodes.ForEach(n => n.Bucket.Break(fault, random.Next(1, 70)));
-            await Task.Delay(random.Next(200, 1000));
+            await RealTime.PassAsync(random.Next(200, 1000));
             fleet.Nodes.ForEach(n => n.Bucket.Heal());
         }
     }
@@ -144,7 +144,7 @@ internal static class FleetFaults
         await node.StopAsync();
         fleet.Nodes.ForEach(n => n.Bucket.Break(StoreFault.SlowDown));
         Task start = node.StartAsync();
-        await Task.Delay(random.Next(3000, 6000));
+        await RealTime.PassAsync(random.Next(3000, 6000));
         fleet.Nodes.ForEach(n => n.Bucket.Heal());
         await start;
     }
@@ -169,7 +169,7 @@ internal static class FleetFaults
         await fleet.UntilSettledAsync();
         long[] before = await fleet.LeaderEpochsAsync(FleetAudit.KafkaTopic);
         await outage();
-        await Task.Delay(TestFleet.SessionTimeToLive);
+        await RealTime.PassAsync(TestFleet.SessionTimeToLive);
         (await fleet.LeaderEpochsAsync(FleetAudit.KafkaTopic)).ShouldBe(before, $"Partitions have moved.\n{fleet.Logs()}");
     }
 

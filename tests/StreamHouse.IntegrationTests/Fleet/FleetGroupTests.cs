@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
@@ -16,7 +18,7 @@ public sealed class FleetGroupTests(S3Server s3) : IClassFixture<S3Server>
     [Fact]
     public async Task Members_that_start_at_different_servers_share_a_topic_and_read_everything()
     {
-        await using TestFleet fleet = await TestFleet.StartAsync(s3, 2);
+        await using TestFleet fleet = await TestSite.Busy.StartFleetAsync(s3, 2);
         await fleet.UntilSettledAsync();
         StreamHouseClient[] clients = [.. fleet.Nodes.Select(n => new StreamHouseClient(n.Grpc))];
         await clients[0].Admin.CreateTopicAsync(new NewTopic(Topic) { Partitions = Partitions });
@@ -68,13 +70,6 @@ public sealed class FleetGroupTests(S3Server s3) : IClassFixture<S3Server>
         }
     }
 
-    private static async Task UntilAsync(Func<bool> condition, TestFleet fleet, Func<string> failure)
-    {
-        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(40));
-        while (!condition())
-        {
-            limit.IsCancellationRequested.ShouldBeFalse($"{failure()}\n{fleet.Logs()}");
-            await Task.Delay(50, CancellationToken.None);
-        }
-    }
+    private static Task UntilAsync(Func<bool> condition, TestFleet fleet, Func<string> failure) =>
+        Eventually.TrueAsync(condition, explain: () => $"{failure()}\n{fleet.Logs()}");
 }

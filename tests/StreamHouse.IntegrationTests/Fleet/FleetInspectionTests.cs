@@ -1,6 +1,8 @@
 using System.Text;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
@@ -12,7 +14,7 @@ public sealed class FleetInspectionTests(S3Server s3) : IClassFixture<S3Server>
     [Fact]
     public async Task Agents_and_API_servers_show_and_reset_the_whole_fleet()
     {
-        await using TestFleet fleet = await TestFleet.StartWithAsync(["Metrics:LagInterval=500ms"], s3, nodes: 2, apiServers: 1);
+        await using TestFleet fleet = await TestSite.Busy.With("Metrics:LagInterval=500ms").StartFleetAsync(s3, nodes: 2, apiServers: 1);
         await using StreamHouseClient agent = new(fleet.Nodes[0].Grpc), api = new(fleet.Servers[0].Grpc);
         await agent.Admin.CreateTopicAsync(new NewTopic("orders") { Partitions = Partitions });
         await fleet.UntilSettledAsync();
@@ -42,11 +44,7 @@ public sealed class FleetInspectionTests(S3Server s3) : IClassFixture<S3Server>
             (await client.Groups.SearchAsync(after: groups[0], limit: 6)).Select(g => (g.Group, g.Lag)).ShouldBe(groups[1..7].Select(g => (g, 6L)));
             foreach (string group in groups)
             {
-                using CancellationTokenSource patience = new(TimeSpan.FromMinutes(1));
-                while ((await client.Groups.GetLagAsync(group)).History is not [.., { Lag: Partitions }])
-                {
-                    await Task.Delay(100, patience.Token);
-                }
+                await Eventually.TrueAsync(async () => (await client.Groups.GetLagAsync(group)).History is [.., { Lag: Partitions }]);
                 GroupReset reset = await client.Groups.PreviewResetAsync(group, ResetPosition.At(start.AddSeconds(30)));
                 reset.Moves.Select(m => m.To).ShouldBe(Enumerable.Repeat(1L, Partitions));
                 await client.Groups.ApplyResetAsync(reset);

@@ -2,14 +2,15 @@ using System.Net;
 using System.Text;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>One server of a fleet. It keeps its name and its addresses when it starts again.</summary>
 internal sealed class FleetNode : IAsyncDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-node-").FullName;
-    private readonly string[] _args;
+    private readonly string _folder = TestSite.CreateFolder();
+    private readonly TestSite _site;
     private readonly Dictionary<string, string> _environment;
     private readonly StringBuilder _earlierLogs = new();
     private readonly IPAddress _network;
@@ -19,10 +20,10 @@ internal sealed class FleetNode : IAsyncDisposable
 
     /// <param name="number">Its number in the fleet, from 1.</param>
     /// <param name="isApi">Whether it leads no partitions.</param>
-    /// <param name="settings">Settings of all servers.</param>
+    /// <param name="site">Settings of all servers.</param>
     /// <param name="bucket">The environment variables that name the bucket.</param>
     /// <param name="database">PostgreSQL.</param>
-    public FleetNode(int number, bool isApi, IEnumerable<string> settings, Dictionary<string, string> bucket, Uri database)
+    public FleetNode(int number, bool isApi, TestSite site, Dictionary<string, string> bucket, Uri database)
     {
         Name = $"node-{number}";
         IsApi = isApi;
@@ -36,14 +37,11 @@ internal sealed class FleetNode : IAsyncDisposable
         {
             ["AGENT_ID"] = Name,
             ["AWS_ENDPOINT_URL"] = Bucket.Endpoint,
-            ["DATABASE_URL"] = $"postgres://{database.UserInfo}@127.0.0.1:{Database.Address.Port}/postgres",
+            ["DATABASE_URL"] = $"postgres://{database.UserInfo}@127.0.0.1:{Database.Address.Port}{database.AbsolutePath}",
         };
-        _args =
-        [
-            "--grpc-port", $"{_grpc}", "--http-port", $"{Http.Port}", "--kafka-port", $"{kafka}",
-            .. settings.Concat(isApi ? ["Role=Api"] : []).Append("AdvertisedHost=localhost").Append($"Kafka:AdvertisedListeners=internal://{Kafka}")
-                .Append($"EndpointsFile={Path.Combine(_folder, "endpoints.json")}").SelectMany(s => new[] { "--set", s }),
-        ];
+        _site = site.In(_folder).With(isApi ? ["Role=Api"] : []).With(
+            $"GrpcPort={_grpc}", $"HttpPort={Http.Port}", $"KafkaPort={kafka}", "AdvertisedHost=localhost",
+            $"Kafka:AdvertisedListeners=internal://{Kafka}", $"EndpointsFile={Path.Combine(_folder, "endpoints.json")}");
 
         // All servers advertise "localhost", where clients reach them directly. For each server, that name means an address with links to the others.
         _network = IPAddress.Parse($"127.0.77.{number}");
@@ -105,9 +103,9 @@ internal sealed class FleetNode : IAsyncDisposable
         {
             ForEachPeer(link => link.Accept());
         }
-        _process = ServerProcess.Launch(
-            _folder, _args, _environment,
-            $"exec unshare --mount sh -c 'mount --bind {Hosts} /etc/hosts && {Prelude} && exec \"$0\" \"$@\"' '{Executable}' \"$@\"");
+        _process = _site.LaunchProcess(
+            _environment,
+            shell: $"exec unshare --mount sh -c 'mount --bind {Hosts} /etc/hosts && {Prelude} && exec \"$0\" \"$@\"' '{Executable}' \"$@\"");
     }
 
     /// <summary>Kills the process with SIGKILL.</summary>

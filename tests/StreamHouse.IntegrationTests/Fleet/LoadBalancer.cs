@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using StreamHouse.IntegrationTests.Guides;
-using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Fleet;
@@ -93,26 +93,19 @@ internal sealed partial class LoadBalancer : IAsyncDisposable
         }
     }
 
-    private static async Task UntilAsync(Func<Task<string?>> findFault)
-    {
-        for (long began = Stopwatch.GetTimestamp(); ; await Task.Delay(50))
+    private static async Task UntilAsync(Func<Task<string?>> findFault) => await Eventually.ValueAsync(
+        async () =>
         {
-            string? fault;
             try
             {
-                fault = await findFault();
+                return await findFault();
             }
             catch (SocketException e)
             {
-                fault = e.Message;
+                return e.Message;
             }
-            if (fault is null)
-            {
-                return;
-            }
-            Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromMinutes(1), fault);
-        }
-    }
+        },
+        fault => fault is null);
 
     private Task UntilListeningAsync() => UntilAsync(async () =>
     {

@@ -4,9 +4,10 @@ using System.Text.Json.Nodes;
 using Confluent.Kafka;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
-using StreamHouse.IntegrationTests.Deploying;
 using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
@@ -22,7 +23,7 @@ public sealed class LostStoreTests(S3Server s3) : IClassFixture<S3Server>
     [Fact]
     public async Task A_server_steps_aside_only_if_another_one_has_the_store()
     {
-        await using TestFleet fleet = await TestFleet.StartAsync(s3, nodes: 1, apiServers: 2);
+        await using TestFleet fleet = await TestSite.Busy.StartFleetAsync(s3, nodes: 1, apiServers: 2);
         (FleetNode agent, FleetNode good, FleetNode bad) = (fleet.Nodes[0], fleet.Nodes[1], fleet.Nodes[2]);
 
         await StepAsideAsync(fleet, bad, "metadata", LacksMetadata, () => bad.Database.Cut());
@@ -30,13 +31,14 @@ public sealed class LostStoreTests(S3Server s3) : IClassFixture<S3Server>
         {
             await client.Admin.CreateTopicAsync(new NewTopic("later") { Partitions = 4 }, Ct);
         }
-        await Site.UntilAsync(() => Task.FromResult(LeadersAt(bad, "later") is [string only] && only == good.Kafka), "It names the other server.");
+        await Eventually.TrueAsync(
+            () => Task.FromResult(LeadersAt(bad, "later") is [string only] && only == good.Kafka), "It names the other server.");
         await UntilStatusSaysAsync(bad, bad, LacksMetadata);
         bad.Database.Heal();
         await fleet.UntilSettledAsync();
 
         await StepAsideAsync(fleet, bad, "objectStore", LacksObjects, () => bad.Bucket.Break(StoreFault.Stall));
-        await Site.UntilAsync(() => Task.FromResult(LeadersAt(good, "later") is [string only] && only == good.Kafka), "The other server leads.");
+        await Eventually.TrueAsync(() => Task.FromResult(LeadersAt(good, "later") is [string only] && only == good.Kafka), "The other server leads.");
         bad.Bucket.Heal();
         await fleet.UntilSettledAsync();
 
@@ -56,8 +58,8 @@ public sealed class LostStoreTests(S3Server s3) : IClassFixture<S3Server>
         await fleet.UntilAsync(node, "says why it has stepped aside", a => a?.Reason?.Contains(reason, StringComparison.Ordinal) == true);
         await UntilStatusSaysAsync(fleet.Nodes[0], node, reason);
         await UntilHealthAsync(node, HttpStatusCode.ServiceUnavailable, [check], "It leaves its load balancer.");
-        await Site.UntilAsync(() => Task.FromResult(node.Log[logged..].Contains("but others can", StringComparison.Ordinal)), "It logs why.");
-        await Site.UntilAsync(() => Task.FromResult(connection.Client.Poll(0, SelectMode.SelectRead)), "It closes its Kafka connections.");
+        await Eventually.TrueAsync(() => Task.FromResult(node.Log[logged..].Contains("but others can", StringComparison.Ordinal)), "It logs why.");
+        await Eventually.TrueAsync(() => Task.FromResult(connection.Client.Poll(0, SelectMode.SelectRead)), "It closes its Kafka connections.");
     }
 
     private static async Task StayReadyAsync(TestFleet fleet, string[] failing)
@@ -69,7 +71,7 @@ public sealed class LostStoreTests(S3Server s3) : IClassFixture<S3Server>
     }
 
     // A server without a session reports to each of the others, so they do not learn it at the same moment.
-    private static Task UntilStatusSaysAsync(FleetNode asked, FleetNode node, string reason) => Site.UntilAsync(
+    private static Task UntilStatusSaysAsync(FleetNode asked, FleetNode node, string reason) => Eventually.TrueAsync(
         async () => (await CliRun.RunAsync(new Uri(asked.Grpc), ["cluster", "status"])).Lines.Any(
             line => line.StartsWith($"{node.Name}: ", StringComparison.Ordinal) && line.Contains(reason, StringComparison.Ordinal)),
         $"The status at {asked.Name} says why {node.Name} has stepped aside.");
@@ -78,7 +80,7 @@ public sealed class LostStoreTests(S3Server s3) : IClassFixture<S3Server>
     private static async Task UntilHealthAsync(FleetNode node, HttpStatusCode code, string[] failing, string what)
     {
         using HttpCalls http = new(node.Http);
-        await Site.UntilAsync(
+        await Eventually.TrueAsync(
             async () => await http.SendAsync(HttpMethod.Get, "/health/ready") is (HttpStatusCode actual, JsonNode answer)
                 && actual == code && (code != HttpStatusCode.OK || (string?)answer["status"] == "degraded")
                 && answer["checks"]!.AsArray().Where(c => (string?)c!["status"] != "ok").Select(c => (string?)c!["name"]).SequenceEqual(failing),

@@ -1,5 +1,7 @@
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
@@ -13,7 +15,7 @@ public sealed class OperatedFleet(S3Gateway gateway) : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         await S3.InitializeAsync();
-        Fleet = await TestFleet.StartAsync(S3, nodes: 2, apiServers: 1);
+        Fleet = await TestSite.Busy.StartFleetAsync(S3, nodes: 2, apiServers: 1);
         await using StreamHouseClient client = new(Fleet.Nodes[2].Grpc);
         await client.Admin.CreateTopicAsync(new NewTopic("orders") { Partitions = 4 });
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
@@ -8,6 +7,7 @@ using StreamHouse.IntegrationTests.Guides;
 using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
@@ -17,11 +17,9 @@ namespace StreamHouse.IntegrationTests.Fleet;
 public sealed class OperationsTests(OperatedFleet shared, S3Server emptyBucket)
     : IClassFixture<OperatedFleet>, IClassFixture<S3Server>, IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
-
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-operations-").FullName;
     private readonly StreamHouseClient _client =
-        new(new StreamHouseClientOptions { Addresses = [shared.Fleet.Nodes[2].Grpc], CallTimeout = Patience });
+        new(new StreamHouseClientOptions { Addresses = [shared.Fleet.Nodes[2].Grpc], CallTimeout = Eventually.Limit });
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -60,7 +58,7 @@ public sealed class OperationsTests(OperatedFleet shared, S3Server emptyBucket)
     {
         Dictionary<string, string> misspelt = emptyBucket.Environment;
         (misspelt["STREAMHOUSE_BUCKET"], misspelt["STREAMHOUSE_BUKET"]) = ("", emptyBucket.Bucket);
-        await using (ServerProcess server = await ServerProcess.StartAsync(_folder, environment: misspelt))
+        await using (ServerProcess server = await TestSite.Busy.In(_folder).StartProcessAsync(misspelt))
         {
             using HttpCalls http = new(server.Http);
             await http.CreateTopicAsync("t", durability: "object");
@@ -76,7 +74,7 @@ public sealed class OperationsTests(OperatedFleet shared, S3Server emptyBucket)
         {
             await s3.PutObjectAsync(new() { BucketName = emptyBucket.Bucket, Key = Path.GetRelativePath(objects, file), FilePath = file }, Ct);
         }
-        await using ServerProcess mended = await ServerProcess.StartAsync(_folder, environment: emptyBucket.Environment);
+        await using ServerProcess mended = await TestSite.Busy.In(_folder).StartProcessAsync(emptyBucket.Environment);
         (await CliRun.RunAsync(mended.Grpc, "status")).Output.ShouldNotContain("a folder");
         using HttpCalls reader = new(mended.Http);
         (await reader.ReadAsync("/v1/topics/t/partitions/0/records?offset=0")).Select(r => (string?)r["value"]).ShouldBe(["kept"]);
@@ -86,7 +84,7 @@ public sealed class OperationsTests(OperatedFleet shared, S3Server emptyBucket)
     public async Task An_agent_leads_nothing_and_partitions_have_no_leader_when_the_other_dies()
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        limit.CancelAfter(Patience * 2);
+        limit.CancelAfter(Eventually.Limit * 2);
         await using IAsyncEnumerator<ClusterEvent> events = _client.Admin.WatchClusterAsync(limit.Token).GetAsyncEnumerator(limit.Token);
         await UntilEventAsync(ClusterEventKind.Present);
         await _client.Admin.DrainAgentAsync("node-2", ct: Ct);
@@ -176,18 +174,13 @@ public sealed class OperationsTests(OperatedFleet shared, S3Server emptyBucket)
         string[] row = (await File.ReadAllLinesAsync(Path.Combine(GuidePages.Root, FleetGuide.Troubleshooting), Ct))
             .Single(line => line.StartsWith($"| [{symptom}]", StringComparison.Ordinal)).Split('`');
         (string command, string cause) = (row[1], row[3]);
-        long began = Stopwatch.GetTimestamp();
-        while (true)
-        {
-            CliRun run = await CliRun.RunAsync(server ?? new Uri(Api.Grpc), [.. command.Split(' ').Skip(1), .. options]);
-            if (run.Output.Contains(cause, StringComparison.Ordinal))
-            {
-                TestContext.Current.TestOutputHelper!.WriteLine($"$ {command}\n{run.Output}");
-                return run.Output;
-            }
-            Stopwatch.GetElapsedTime(began).ShouldBeLessThan(Patience, $"'{command}' does not show '{cause}':\n{run.Output}{run.Error}");
-            await Task.Delay(200, Ct);
-        }
+        CliRun run = await Eventually.ValueAsync(
+            () => CliRun.RunAsync(server ?? new Uri(Api.Grpc), [.. command.Split(' ').Skip(1), .. options]),
+            last => last.Output.Contains(cause, StringComparison.Ordinal),
+            $"'{command}' shows '{cause}'",
+            last => last.Output + last.Error);
+        TestContext.Current.TestOutputHelper!.WriteLine($"$ {command}\n{run.Output}");
+        return run.Output;
     }
 
     private async Task ProduceAsync(CancellationToken ct)
@@ -207,7 +200,7 @@ public sealed class OperationsTests(OperatedFleet shared, S3Server emptyBucket)
         consumer.Subscribe(["orders"]);
         await foreach (ConsumedRecord _ in consumer.WithCancellation(ct))
         {
-            await Task.Delay(workPerRecord, ct);
+            await RealTime.PassAsync(workPerRecord, ct);
         }
     }
 

@@ -5,6 +5,7 @@ using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Server;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Fleet;
@@ -48,8 +49,10 @@ public sealed class PeerTlsTests(S3Server s3) : IClassFixture<S3Server>, IDispos
     {
         using TestAuthority authority = new(_folder, "authority");
         (string certificate, string key) = authority.Issue("old", TimeSpan.FromDays(-2), TimeSpan.FromDays(-1));
-        await using ServerProcess server = ServerProcess.Launch(
-            null, SettingsOf("old", certificate, key, authority.Path), new Dictionary<string, string>(s3.Environment) { ["DATABASE_URL"] = "postgres://nowhere" });
+        await using ServerProcess server = TestSite.Busy
+            .LaunchProcess(
+                new Dictionary<string, string>(s3.Environment) { ["DATABASE_URL"] = "postgres://nowhere" },
+                args: SettingsOf("old", certificate, key, authority.Path));
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.InvalidConfiguration, server.Log);
         server.Log.ShouldContain("old.pem' is valid from");
@@ -59,13 +62,11 @@ public sealed class PeerTlsTests(S3Server s3) : IClassFixture<S3Server>, IDispos
     {
         string folder = Directory.CreateDirectory(Path.Combine(_folder, $"{name}-data")).FullName;
         (string certificate, string key) = authority?.Issue(name) ?? ("", "");
-        return await ServerProcess.StartAsync(
-            folder,
-            [
-                .. SettingsOf(name, certificate, key, authority?.Path ?? ""),
-                .. settings.Append($"EndpointsFile={folder}/endpoints.json").SelectMany(s => new[] { "--set", s }),
-            ],
-            new Dictionary<string, string>(s3.Environment) { ["DATABASE_URL"] = database });
+        return await TestSite.Busy.In(folder)
+            .With(settings.Append($"EndpointsFile={folder}/endpoints.json"))
+            .StartProcessAsync(
+                new Dictionary<string, string>(s3.Environment) { ["DATABASE_URL"] = database },
+                args: SettingsOf(name, certificate, key, authority?.Path ?? ""));
     }
 
     private static IEnumerable<string> SettingsOf(string name, string certificate, string key, string authority) =>

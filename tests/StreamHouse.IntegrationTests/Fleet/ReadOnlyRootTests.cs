@@ -3,6 +3,7 @@ using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Server;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Fleet;
@@ -20,8 +21,9 @@ public sealed class ReadOnlyRootTests(S3Server s3) : IClassFixture<S3Server>
         {
             ["AGENT_ID"] = "a", ["DATABASE_URL"] = await PostgresServer.CreateDatabaseAsync(),
         };
-        await using (ServerProcess server = await ServerProcess.StartAsync(
-            folder, ["--set", "Mode=Distributed", "--set", $"EndpointsFile={folder}/endpoints.json"], environment, readOnly))
+        await using (ServerProcess server = await TestSite.Busy.In(folder)
+            .With("Mode=Distributed", $"EndpointsFile={folder}/endpoints.json")
+            .StartProcessAsync(environment, shell: readOnly))
         {
             using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
             string topic = await channel.CreateTopicAsync();

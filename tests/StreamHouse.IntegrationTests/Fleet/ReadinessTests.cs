@@ -1,5 +1,7 @@
 using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
@@ -9,7 +11,7 @@ public sealed class ReadinessTests(S3Server s3) : IClassFixture<S3Server>
     [Fact]
     public async Task Readiness_names_what_an_API_server_cannot_reach()
     {
-        await using TestFleet fleet = await TestFleet.StartAsync(s3, nodes: 1, apiServers: 1);
+        await using TestFleet fleet = await TestSite.Busy.StartFleetAsync(s3, nodes: 1, apiServers: 1);
         (FleetNode agent, FleetNode api) = (fleet.Nodes[0], fleet.Nodes[1]);
         using HttpCalls http = new(api.Http);
         await http.UntilFailingAsync([]);
@@ -25,7 +27,7 @@ public sealed class ReadinessTests(S3Server s3) : IClassFixture<S3Server>
         await http.UntilFailingAsync([]);
 
         agent.Peers[api].Cut();
-        await Task.Delay(500); // until the kernel ignores new connections
+        await RealTime.PassAsync(500); // until the kernel ignores new connections
         agent.Peers[api].Reset();
         await http.UntilFailingAsync(["agents"]);
         (await http.TextAsync("/health/live")).ShouldContain("live");

@@ -3,6 +3,7 @@ using Npgsql;
 using StreamHouse.IntegrationTests.Kafka.Transactions;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Fleet;
@@ -25,12 +26,12 @@ public sealed class RestoreTests(S3Server s3) : IClassFixture<S3Server>, IDispos
             using IProducer<string, string> dying = Transactional(server, "dying");
             await BeginAsync(worker, "begun before the dump");
             await RunAsync("pg_dump", "--format=custom", "--file=streamhouse.dump", first);
-            worker.CommitTransaction(CommittedTopics.Patience);
+            worker.CommitTransaction(Eventually.Limit);
             await BeginAsync(worker, "aborted");
-            worker.AbortTransaction(CommittedTopics.Patience);
+            worker.AbortTransaction(Eventually.Limit);
             await BeginAsync(dying, "open");
             await BeginAsync(worker, "committed");
-            worker.CommitTransaction(CommittedTopics.Patience);
+            worker.CommitTransaction(Eventually.Limit);
 
             // The next transaction begins only after the markers of the last one.
             await BeginAsync(worker, "open too");
@@ -45,7 +46,7 @@ public sealed class RestoreTests(S3Server s3) : IClassFixture<S3Server>, IDispos
         using (IProducer<string, string> worker = Transactional(two, "worker"))
         {
             await BeginAsync(worker, "after");
-            worker.CommitTransaction(CommittedTopics.Patience);
+            worker.CommitTransaction(Eventually.Limit);
         }
         CommittedTopics topics = new(one.Kafka);
         string[] committed = ["begun before the dump", "committed", "after"];
@@ -66,7 +67,7 @@ public sealed class RestoreTests(S3Server s3) : IClassFixture<S3Server>, IDispos
     {
         IProducer<string, string> producer = new ProducerBuilder<string, string>(
             new ProducerConfig { BootstrapServers = server.Kafka, TransactionalId = id, TransactionTimeoutMs = 900_000 }).Build();
-        producer.InitTransactions(CommittedTopics.Patience);
+        producer.InitTransactions(Eventually.Limit);
         return producer;
     }
 
@@ -95,7 +96,6 @@ public sealed class RestoreTests(S3Server s3) : IClassFixture<S3Server>, IDispos
     {
         string folder = Directory.CreateDirectory(Path.Combine(_folder, agent)).FullName;
         string[] all = [.. settings, "Mode=Distributed", $"Cluster:AgentId={agent}", $"EndpointsFile={folder}/endpoints.json"];
-        return ServerProcess.StartAsync(
-            folder, all.SelectMany(s => new[] { "--set", s }), new Dictionary<string, string>(s3.Environment) { ["DATABASE_URL"] = database });
+        return TestSite.Busy.In(folder).With(all).StartProcessAsync(new Dictionary<string, string>(s3.Environment) { ["DATABASE_URL"] = database });
     }
 }

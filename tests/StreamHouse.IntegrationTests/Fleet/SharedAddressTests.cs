@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Fleet;
@@ -61,8 +61,9 @@ public sealed class SharedAddressTests(S3Server s3) : IClassFixture<S3Server>, I
     {
         string folder = Directory.CreateDirectory(Path.Combine(_folder, name)).FullName;
         string[] all = [.. settings, "Mode=Distributed", "Kafka:Leaders=Api", $"Cluster:AgentId={name}", $"EndpointsFile={folder}/endpoints.json"];
-        return await ServerProcess.StartAsync(
-            folder, all.SelectMany(s => new[] { "--set", s }), new Dictionary<string, string>(s3.Environment) { ["DATABASE_URL"] = database });
+        return await TestSite.Busy.In(folder)
+            .With(all)
+            .StartProcessAsync(new Dictionary<string, string>(s3.Environment) { ["DATABASE_URL"] = database });
     }
 
     // Each client reaches the next server.
@@ -116,18 +117,9 @@ public sealed class SharedAddressTests(S3Server s3) : IClassFixture<S3Server>, I
         consumer.Close();
     }
 
-    private async Task UntilAsync(int recordsEach, params ServerProcess[] servers)
-    {
-        long began = Stopwatch.GetTimestamp();
-        while (_read.Count < Partitions * recordsEach)
-        {
-            if (Stopwatch.GetElapsedTime(began) > TimeSpan.FromMinutes(1))
-            {
-                throw new TimeoutException($"Only {_read.Count} records were read.\n{string.Join('\n', _errors)}\n{string.Join('\n', servers.Select(s => s.Log))}");
-            }
-            await Task.Delay(50);
-        }
-    }
+    private Task UntilAsync(int recordsEach, params ServerProcess[] servers) => Eventually.TrueAsync(
+        () => _read.Count >= Partitions * recordsEach,
+        explain: () => $"Only {_read.Count} records were read.\n{string.Join('\n', _errors)}\n{string.Join('\n', servers.Select(s => s.Log))}");
 
     /// <summary>Gives each new connection to the next server.</summary>
     private sealed class Balancer : IDisposable

@@ -142,7 +142,7 @@ internal sealed class TcpLink : IDisposable
             foreach (Socket plug in plugs)
             {
                 await plug.ConnectAsync(Address);
-                await Task.Delay(50); // until the first has left the queue
+                await RealTime.PassAsync(50); // until the first has left the queue
             }
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
@@ -208,7 +208,7 @@ internal sealed class TcpLink : IDisposable
                 await Passes(direction);
                 if (direction == LinkDirections.ToServer && BytesPerSecondMax is > 0 and int bandwidth)
                 {
-                    await Task.Delay(Occupy(TimeSpan.FromSeconds((double)read / bandwidth)));
+                    await RealTime.PassAsync(Occupy(TimeSpan.FromSeconds((double)read / bandwidth)));
                 }
                 for (int sent = 0; sent < read;)
                 {

@@ -1,7 +1,8 @@
-using System.Diagnostics;
+using Npgsql;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Fleet;
@@ -19,15 +20,11 @@ internal sealed class TestFleet : IAsyncDisposable
         "ObjectUploads:RetryDelayMax=500ms", "ShutdownTimeout=25s", "Lifecycle:MilestoneInterval=2s",
     ];
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
-
-    private readonly string _folder = Path.Combine(Path.GetTempPath(), $"streamhouse-fleet-{Guid.NewGuid():N}");
+    private readonly string? _ownPostgres;
     private Uri _database = null!;
     private Pooler? _pooler;
 
-    private TestFleet()
-    {
-    }
+    private TestFleet(string? ownPostgres) => _ownPostgres = ownPostgres;
 
     /// <summary>The time-to-live of sessions.</summary>
     public static TimeSpan SessionTimeToLive { get; } = TimeSpan.FromSeconds(4);
@@ -50,31 +47,22 @@ internal sealed class TestFleet : IAsyncDisposable
     /// <summary>The addresses for .NET clients.</summary>
     public IReadOnlyList<string> Addresses => Balancer is { } balancer ? [balancer.Grpc] : [.. Servers.Select(n => n.Grpc)];
 
-    /// <summary>Starts servers at the same time on an empty database, and waits until all are ready.</summary>
-    /// <param name="s3">The bucket's server.</param>
-    /// <param name="nodes">The number of servers that lead partitions.</param>
-    /// <param name="apiServers">The number of servers that lead none.</param>
-    /// <param name="zones">The zone of each server. Empty if there are none.</param>
-    public static Task<TestFleet> StartAsync(S3Server s3, int nodes, int apiServers = 0, params string[] zones) =>
-        StartWithAsync([], s3, nodes, apiServers, zones);
-
-    /// <summary>Does the same with further settings for all servers.</summary>
-    public static async Task<TestFleet> StartWithAsync(string[] more, S3Server s3, int nodes, int apiServers, params string[] zones)
+    public static async Task<TestFleet> StartAsync(TestSite site, S3Server s3, int nodes, int apiServers, string[]? zones, bool ownsPostgres)
     {
-        TestFleet fleet = new();
+        Tier.RequireFull("a fleet");
+        TestFleet fleet = new(ownsPostgres ? Path.Combine(Path.GetTempPath(), $"streamhouse-fleet-{Guid.NewGuid():N}") : null);
         try
         {
-            fleet._database = new Uri(await PostgresServer.ScriptAsync("start", Path.Combine(fleet._folder, "postgres")));
+            fleet._database = new Uri(await fleet.CreateDatabaseAsync());
             if (Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_POOL_MODE") is { Length: > 0 } mode)
             {
                 fleet._pooler = await Pooler.StartAsync(fleet._database.Port, $"pool_mode={mode}", "default_pool_size=80");
             }
-            Uri database = fleet._pooler is { } pooler ? new Uri(pooler.Url("postgres")) : fleet._database;
+            Uri database = fleet._pooler is { } pooler ? new Uri(pooler.Url(fleet._database.Segments[^1])) : fleet._database;
             for (int i = 1; i <= nodes + apiServers; i++)
             {
-                string zone = zones.Length > 0 ? zones[i - 1] : "";
-                string[] settings = [.. Settings, .. more, $"Kafka:Leaders={(apiServers > 0 ? "Api" : "Agents")}", $"Cluster:Zone={zone}"];
-                FleetNode node = new(i, isApi: i > nodes, settings, s3.Environment, database);
+                string[] settings = [$"Kafka:Leaders={(apiServers > 0 ? "Api" : "Agents")}", $"Cluster:Zone={zones?[i - 1]}"];
+                FleetNode node = new(i, isApi: i > nodes, site.WithDefaults(Settings).With(settings), s3.Environment, database);
                 foreach (FleetNode other in fleet.Nodes)
                 {
                     node.Admit(other);
@@ -110,12 +98,12 @@ internal sealed class TestFleet : IAsyncDisposable
 
     /// <summary>Runs a statement on the fleet's database. Returns the first column of the first row.</summary>
     public Task<object?> QueryAsync(string sql) =>
-        PostgresServer.QueryAsync($"Host=127.0.0.1;Port={_database.Port};Username={_database.UserInfo};Database=postgres", sql);
+        PostgresServer.QueryAsync($"Host=127.0.0.1;Port={_database.Port};Username={_database.UserInfo};Database={_database.Segments[^1]}", sql);
 
     /// <summary>Kills PostgreSQL and starts it again.</summary>
     public async Task RestartDatabaseAsync()
     {
-        string folder = Path.Combine(_folder, "postgres");
+        string folder = _ownPostgres.ShouldNotBeNull("Start the fleet with ownsPostgres.");
         await PostgresServer.ScriptAsync("stop", folder);
         await PostgresServer.ScriptAsync("start", folder, $"{_database.Port}");
     }
@@ -148,27 +136,27 @@ internal sealed class TestFleet : IAsyncDisposable
     {
         await Task.WhenAll(Nodes.Select(n => n.DisposeAsync().AsTask()));
         await (_pooler?.DisposeAsync() ?? ValueTask.CompletedTask);
-        await PostgresServer.ScriptAsync("remove", Path.Combine(_folder, "postgres"));
-        if (Directory.Exists(_folder))
+        await (_ownPostgres is null ? Task.CompletedTask : PostgresServer.ScriptAsync("remove", _ownPostgres));
+    }
+
+    private async Task<string> CreateDatabaseAsync()
+    {
+        if (_ownPostgres is not null)
         {
-            Directory.Delete(_folder, recursive: true);
+            return await PostgresServer.ScriptAsync("start", _ownPostgres);
         }
+        NpgsqlConnectionStringBuilder shared = new(await PostgresServer.CreateDatabaseAsync());
+        return $"postgres://{shared.Username}@{shared.Host}:{shared.Port}/{shared.Database}";
     }
 
     private async Task UntilAsync(IEnumerable<FleetNode> witnesses, string what, Func<IAdmin, ClusterInfo, Task<bool>> isSo)
     {
         await using StreamHouseClient client = new(new StreamHouseClientOptions { Addresses = [.. witnesses.Select(n => n.Grpc)] });
-        long began = Stopwatch.GetTimestamp();
-        ClusterInfo cluster;
-        while (!await isSo(client.Admin, cluster = await client.Admin.DescribeClusterAsync()))
+        ClusterInfo cluster = null!;
+        await Eventually.TrueAsync(async () => await isSo(client.Admin, cluster = await client.Admin.DescribeClusterAsync()), what, () =>
         {
-            if (Stopwatch.GetElapsedTime(began) > Patience)
-            {
-                IEnumerable<string> agents = cluster.Agents.Select(a => $"{a.Id} {a.State} leads {a.Partitions}");
-                string state = string.Join(", ", agents.Concat(cluster.Leaderless.Select(l => $"{l.Partition}: {l.Reason}")));
-                throw new TimeoutException($"'{what}' is not true after {Patience.TotalSeconds} s: {state}\n{Logs()}");
-            }
-            await Task.Delay(100);
-        }
+            IEnumerable<string> agents = cluster.Agents.Select(a => $"{a.Id} {a.State} leads {a.Partitions}");
+            return $"{string.Join(", ", agents.Concat(cluster.Leaderless.Select(l => $"{l.Partition}: {l.Reason}")))}\n{Logs()}";
+        });
     }
 }

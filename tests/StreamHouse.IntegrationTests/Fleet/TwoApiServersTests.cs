@@ -2,6 +2,8 @@ using System.Net;
 using Confluent.Kafka;
 using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
@@ -11,7 +13,7 @@ public sealed class TwoApiServersTests(S3Server s3) : IClassFixture<S3Server>
     [Fact]
     public async Task A_topic_that_is_created_again_is_known_at_once_and_groups_are_listed_once()
     {
-        await using TestFleet fleet = await TestFleet.StartAsync(s3, nodes: 1, apiServers: 2);
+        await using TestFleet fleet = await TestSite.Busy.StartFleetAsync(s3, nodes: 1, apiServers: 2);
         await fleet.UntilSettledAsync();
         using HttpCalls first = new(fleet.Nodes[1].Http);
         using HttpCalls second = new(fleet.Nodes[2].Http);

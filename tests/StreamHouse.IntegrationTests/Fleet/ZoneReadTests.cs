@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Confluent.Kafka;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
@@ -22,7 +23,7 @@ public sealed class ZoneReadTests(S3Gateway gateway)
     {
         await using S3Server s3 = new(gateway);
         await s3.InitializeAsync();
-        await using TestFleet fleet = await TestFleet.StartAsync(s3, nodes: 3, apiServers: 0, "a", "b", "b");
+        await using TestFleet fleet = await TestSite.Busy.StartFleetAsync(s3, nodes: 3, zones: ["a", "b", "b"]);
         await fleet.UntilSettledAsync();
         await using (StreamHouseClient client = new(fleet.Nodes[0].Grpc))
         {
@@ -59,12 +60,12 @@ public sealed class ZoneReadTests(S3Gateway gateway)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Long("It waits for timeouts.")]
     public async Task Consumer_leaves_the_server_of_its_zone_when_that_loses_a_store(bool isBucket)
     {
-        Assert.SkipUnless(Tier.IsLong, "It waits for timeouts: ./test.sh --long runs it.");
         await using S3Server s3 = new(gateway);
         await s3.InitializeAsync();
-        await using TestFleet fleet = await TestFleet.StartAsync(s3, nodes: 2, apiServers: 0, "a", "b");
+        await using TestFleet fleet = await TestSite.Busy.StartFleetAsync(s3, nodes: 2, zones: ["a", "b"]);
         await using (StreamHouseClient client = new(fleet.Nodes[0].Grpc))
         {
             await client.Admin.CreateTopicAsync(new NewTopic(Topic) { Partitions = Partitions }, TestContext.Current.CancellationToken);
@@ -145,18 +146,7 @@ public sealed class ZoneReadTests(S3Gateway gateway)
             new Confluent.Kafka.TopicPartition(Topic, i % Partitions), new Message<byte[], byte[]> { Value = BitConverter.GetBytes(i) })));
     }
 
-    private async Task UntilAsync(TestFleet fleet, Func<bool> isSo, string what)
-    {
-        long began = Stopwatch.GetTimestamp();
-        while (!isSo())
-        {
-            if (Stopwatch.GetElapsedTime(began) > TimeSpan.FromMinutes(1))
-            {
-                throw new TimeoutException(
-                    $"'{what}' is not true after a minute. {_read.Count} records were read, from {string.Join(' ', Servers("broker"))}; "
-                    + $"leaders {string.Join(' ', Servers("leader"))}.\n{string.Join('\n', _errors)}\n{fleet.Logs()}");
-            }
-            await Task.Delay(50);
-        }
-    }
+    private Task UntilAsync(TestFleet fleet, Func<bool> isSo, string what) => Eventually.TrueAsync(isSo, what, () =>
+        $"{_read.Count} records were read, from {string.Join(' ', Servers("broker"))}; "
+        + $"leaders {string.Join(' ', Servers("leader"))}.\n{string.Join('\n', _errors)}\n{fleet.Logs()}");
 }

@@ -6,7 +6,9 @@ using Grpc.Net.Client;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Server;
+using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
@@ -24,7 +26,9 @@ public sealed class ZoneWriteTests(S3Server s3) : IClassFixture<S3Server>
     public async Task Records_without_a_key_stay_in_their_zone_and_the_others_are_counted()
     {
         // The leaders must stay the same, even if an agent stalls.
-        await using TestFleet fleet = await TestFleet.StartWithAsync(["Cluster:SessionTimeToLive=20s"], s3, nodes: 2, apiServers: 1, "a", "b", "a");
+        await using TestFleet fleet = await TestSite.Busy
+            .With("Cluster:SessionTimeToLive=20s")
+            .StartFleetAsync(s3, nodes: 2, apiServers: 1, zones: ["a", "b", "a"]);
         await fleet.UntilSettledAsync();
         _api = fleet.Nodes[2];
         using GrpcChannel channel = GrpcChannel.ForAddress(_api.Grpc);

@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Kafka;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Guides;
 

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Server.CommandLine;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Guides;
 
@@ -48,7 +49,7 @@ public sealed partial class GuideTests
     [Fact]
     public async Task Samples_of_files_match_what_the_server_reads_and_writes()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using ServerProcess server = await TestSite.Busy.StartProcessAsync();
         JsonNode endpoints = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(server.DataFolder, "endpoints.json")))!;
         foreach (GuideBlock block in BlocksIn("json").Where(b => !IsResponse(b)))
         {
@@ -68,6 +69,7 @@ public sealed partial class GuideTests
 
     /// <summary>No test has a Kubernetes cluster, but a wrong setting would be found here.</summary>
     [Fact]
+    [Quick]
     public void Kubernetes_samples_set_only_what_the_server_knows()
     {
         const string Pod = "api-0";

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Runtime.CompilerServices;
@@ -11,7 +12,7 @@ internal sealed class HttpCalls(Uri server) : IDisposable
 {
     private readonly HttpClient _client = new(new SocketsHttpHandler { ResponseDrainTimeout = TimeSpan.Zero })
     {
-        BaseAddress = server, Timeout = TimeSpan.FromSeconds(30),
+        BaseAddress = server, Timeout = Eventually.Limit,
     };
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -40,7 +41,7 @@ internal sealed class HttpCalls(Uri server) : IDisposable
     }
 
     /// <summary>Waits until every partition has a leader. The creation of a topic waits only two seconds for that.</summary>
-    public Task UntilLedAsync() => Deploying.Site.UntilAsync(
+    public Task UntilLedAsync() => Eventually.TrueAsync(
         async () => JsonNode.Parse(await TextAsync("/v1/cluster/assignments?state=offline"))!["assignments"]!.AsArray().Count == 0,
         "Every partition has a leader");
 
@@ -57,43 +58,31 @@ internal sealed class HttpCalls(Uri server) : IDisposable
         return [.. answer!["records"]!.AsArray().Select(r => r!)];
     }
 
-    /// <summary>Polls readiness until it has the expected status, at most 10 s. The server caches the answer for a second.</summary>
+    /// <summary>Polls readiness until it has the expected status. The server caches the answer for a second.</summary>
     /// <returns>The last status.</returns>
-    public async Task<HttpStatusCode> ReadinessAsync(HttpStatusCode expected)
-    {
-        for (int i = 0; ; i++)
-        {
-            (HttpStatusCode status, _) = await SendAsync(HttpMethod.Get, "/health/ready");
-            if (status == expected || i == 50)
-            {
-                return status;
-            }
-            await Task.Delay(200, Token);
-        }
-    }
+    public Task<HttpStatusCode> ReadinessAsync(HttpStatusCode expected) =>
+        Eventually.ValueAsync(async () => (await SendAsync(HttpMethod.Get, "/health/ready")).Status, status => status == expected);
 
-    /// <summary>Polls readiness until exactly the expected checks fail, at most 30 s.</summary>
+    /// <summary>Polls readiness until exactly the expected checks fail.</summary>
     public async Task UntilFailingAsync(string[] checks)
     {
-        for (int i = 0; ; i++)
-        {
-            (HttpStatusCode status, JsonNode? answer) = await SendAsync(HttpMethod.Get, "/health/ready");
-            IEnumerable<string> failing = answer!["checks"]!.AsArray().Where(c => (string?)c!["status"] != "ok").Select(c => (string)c!["name"]!);
-            if (failing.SequenceEqual(checks) || i == 150)
-            {
-                failing.ShouldBe(checks, answer.ToJsonString());
-                status.ShouldBe(checks.Length == 0 ? HttpStatusCode.OK : HttpStatusCode.ServiceUnavailable, answer.ToJsonString());
-                return;
-            }
-            await Task.Delay(200, Token);
-        }
+        (HttpStatusCode status, JsonNode? answer) = await Eventually.ValueAsync(
+            () => SendAsync(HttpMethod.Get, "/health/ready"),
+            r => r.Answer!["checks"]!.AsArray().Where(c => (string?)c!["status"] != "ok").Select(c => (string)c!["name"]!).SequenceEqual(checks));
+        status.ShouldBe(checks.Length == 0 ? HttpStatusCode.OK : HttpStatusCode.ServiceUnavailable, answer!.ToJsonString());
     }
+
+    /// <summary>The value of a metric with one series.</summary>
+    public async Task<double> MetricAsync(string name) => double.Parse(
+        (await TextAsync("/metrics")).Split('\n').Single(line => line.Split(' ', '{')[0] == name).Split(' ')[^1], CultureInfo.InvariantCulture);
+
+    public Task UntilMetricAsync(string name, Func<double, bool> condition) => Eventually.ValueAsync(() => MetricAsync(name), condition, name);
 
     /// <summary>Reads the next events that carry records.</summary>
     public async IAsyncEnumerable<(string Id, string Data)> FollowAsync(string path, string? lastId, int count, [EnumeratorCancellation] CancellationToken ct = default)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct, Token);
-        patience.CancelAfter(TimeSpan.FromSeconds(20));
+        patience.CancelAfter(Eventually.Limit);
         using HttpRequestMessage request = new(HttpMethod.Get, path);
         if (lastId is not null)
         {

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Metrics;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Http;
@@ -19,7 +20,7 @@ public sealed class HttpServerTests
     [InlineData("local", "0", 202, null)]
     public async Task Every_kind_of_body_and_acknowledgement_ends_in_the_log(string durability, string acks, int status, string? reached)
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         using HttpCalls http = new(server.Http);
         await http.CreateTopicAsync("t", partitions: 1, durability);
 
@@ -50,7 +51,7 @@ public sealed class HttpServerTests
         string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
         try
         {
-            await using (ServerProcess server = await ServerProcess.StartAsync(folder, ServerProcess.NoUploads))
+            await using (ServerProcess server = await TestSite.Quiet.In(folder).StartProcessAsync())
             {
                 using HttpCalls http = new(server.Http);
                 await http.CreateTopicAsync("t");
@@ -58,7 +59,7 @@ public sealed class HttpServerTests
                 await CheckAsync(http);
                 await server.KillAsync();
             }
-            await using EmbeddedServer next = await EmbeddedServer.StartAsync(folder);
+            await using EmbeddedServer next = await TestSite.Quiet.In(folder).StartEmbeddedAsync();
             using HttpCalls again = new(next.Http);
             await CheckAsync(again);
         }
@@ -82,11 +83,11 @@ public sealed class HttpServerTests
     [Fact]
     public async Task Wait_ends_with_the_next_record()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         using HttpCalls http = new(server.Http);
         await http.CreateTopicAsync("t");
         Task<List<JsonNode>> waiting = http.ReadAsync("/v1/topics/t/partitions/0/records?wait=25s");
-        await Task.Delay(100, Token);
+        await http.UntilMetricAsync("streamhouse_waiting_fetches", count => count > 0);
         waiting.IsCompleted.ShouldBeFalse();
 
         await http.ProduceAsync("t", """{"records":[{"value":"new"}]}""");
@@ -104,7 +105,7 @@ public sealed class HttpServerTests
             List<string> seen = [];
             for (int round = 0; round < 3; round++)
             {
-                await using ServerProcess server = await ServerProcess.StartAsync(folder);
+                await using ServerProcess server = await TestSite.Quiet.In(folder).StartProcessAsync();
                 using HttpCalls http = new(server.Http);
                 if (round == 0)
                 {
@@ -136,7 +137,7 @@ public sealed class HttpServerTests
         string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
         try
         {
-            await using (ServerProcess server = await ServerProcess.StartAsync(folder))
+            await using (ServerProcess server = await TestSite.Quiet.In(folder).StartProcessAsync())
             {
                 using HttpCalls http = new(server.Http);
                 await http.CreateTopicAsync("t", partitions: 2);
@@ -145,7 +146,7 @@ public sealed class HttpServerTests
                 status.ShouldBe(HttpStatusCode.OK);
                 await server.KillAsync();
             }
-            await using EmbeddedServer next = await EmbeddedServer.StartAsync(folder);
+            await using EmbeddedServer next = await TestSite.Quiet.In(folder).StartEmbeddedAsync();
             using HttpCalls again = new(next.Http);
             (_, JsonNode? offsets) = await again.SendAsync(HttpMethod.Get, "/v1/groups/g/offsets?topic=t");
             JsonNode offset = offsets!["offsets"]!.AsArray().ShouldHaveSingleItem()!;
@@ -160,7 +161,7 @@ public sealed class HttpServerTests
     [Fact]
     public async Task Listed_segments_are_objects_that_exist_and_hold_all_records()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         using HttpCalls http = new(server.Http);
         await http.CreateTopicAsync("t", durability: "object");
         for (int i = 0; i < 3; i++)
@@ -186,7 +187,7 @@ public sealed class HttpServerTests
     [Fact]
     public async Task Without_the_object_store_the_server_is_ready_while_a_local_topic_works()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         using HttpCalls http = new(server.Http);
         string objects = Path.Combine(server.DataFolder, "objects");
         await http.CreateTopicAsync("object", durability: "object");
@@ -204,15 +205,8 @@ public sealed class HttpServerTests
 
         File.Delete(objects);
         Directory.Move(objects + ".away", objects);
-        while ((string?)health!["status"] != "ready")
-        {
-            await Task.Delay(100, Token);
-            (_, health) = await http.SendAsync(HttpMethod.Get, "/health/ready");
-        }
-        while (!server.Log.Contains("The object store works again", StringComparison.Ordinal))
-        {
-            await Task.Delay(20, Token);
-        }
+        await Eventually.TrueAsync(async () => (string?)(await http.SendAsync(HttpMethod.Get, "/health/ready")).Answer!["status"] == "ready");
+        await Eventually.TrueAsync(() => server.Log.Contains("The object store works again", StringComparison.Ordinal));
         server.Log.Split("The object store fails").Length.ShouldBe(2, server.Log);
         server.Log.Split("The object store works again").Length.ShouldBe(2, server.Log);
     }
@@ -224,7 +218,7 @@ public sealed class HttpServerTests
         try
         {
             string first;
-            await using (ServerProcess server = await ServerProcess.StartAsync(folder, ServerProcess.NoUploads))
+            await using (ServerProcess server = await TestSite.Quiet.In(folder).StartProcessAsync())
             {
                 using HttpCalls http = new(server.Http);
                 await http.CreateTopicAsync("local");
@@ -235,7 +229,7 @@ public sealed class HttpServerTests
                 first = await http.TextAsync("/metrics");
                 (await server.StopAsync()).ShouldBe(0, server.Log);
             }
-            await using ServerProcess next = await ServerProcess.StartAsync(folder);
+            await using EmbeddedServer next = await TestSite.Quiet.In(folder).StartEmbeddedAsync();
             using HttpCalls again = new(next.Http);
             // These records are only in objects now.
             (await again.ReadAsync("/v1/topics/object/partitions/0/records")).Count.ShouldBe(2);
@@ -281,7 +275,7 @@ public sealed class HttpServerTests
     [Fact]
     public async Task OpenAPI_document_is_served_by_the_process()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using ServerProcess server = await TestSite.Quiet.StartProcessAsync();
         using HttpCalls http = new(server.Http);
         (HttpStatusCode status, JsonNode? document) = await http.SendAsync(HttpMethod.Get, "/openapi/v1.json");
         status.ShouldBe(HttpStatusCode.OK);

@@ -14,8 +14,6 @@ internal sealed partial class ClientProcess : IAsyncDisposable
     /// <summary>The folder with the drivers, copied by the build.</summary>
     public static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Kafka", "clients");
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     private readonly Process _process;
     private readonly Channel<JsonNode> _lines = Channel.CreateUnbounded<JsonNode>();
     private readonly Queue<string> _complaints = new();
@@ -80,7 +78,7 @@ internal sealed partial class ClientProcess : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The client failed, ended, or was silent for a minute.</exception>
     public async Task<JsonNode> ReadAsync()
     {
-        using CancellationTokenSource patience = new(Patience);
+        using CancellationTokenSource patience = new(Eventually.Limit);
         try
         {
             JsonNode line = await _lines.Reader.ReadAsync(patience.Token);

@@ -1,6 +1,7 @@
 using System.Text;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Kafka;
 
@@ -13,14 +14,15 @@ public sealed class CompactedReadTests
     public async Task Every_client_reads_a_compacted_topic_to_its_end()
     {
         await KafkaTools.RequireAsync();
-        await using KafkaServer server = await KafkaServer.StartAsync(
-            isRecorded: false, "Compaction:Interval=100ms", "LocalUploads:FlushInterval=100ms");
-        await using DotnetClient dotnet = new(server.Process.Grpc.ToString());
-        using HttpApiClient http = new(server.Process.Http);
-        await using ScriptedClient old = new("librdkafka-2.0", ClientProcess.StartConfluent(server.Bootstrap));
-        await using ScriptedClient recent = new("librdkafka-2.16", ClientProcess.StartConfluent(server.Bootstrap, "librdkafka-2.16"));
-        await using ScriptedClient kafkaPython = new("kafka-python", ClientProcess.StartKafkaPython(server.Bootstrap));
-        await using ScriptedClient kafkaJs = new("kafkajs", ClientProcess.StartKafkaJs(server.Bootstrap));
+        await using EmbeddedServer server = await TestSite.Quiet
+            .With("Compaction:Interval=100ms", "LocalUploads:FlushInterval=100ms")
+            .StartEmbeddedAsync();
+        await using DotnetClient dotnet = new(server.Grpc.ToString());
+        using HttpApiClient http = new(server.Http);
+        await using ScriptedClient old = new("librdkafka-2.0", ClientProcess.StartConfluent(server.Kafka));
+        await using ScriptedClient recent = new("librdkafka-2.16", ClientProcess.StartConfluent(server.Kafka, "librdkafka-2.16"));
+        await using ScriptedClient kafkaPython = new("kafka-python", ClientProcess.StartKafkaPython(server.Kafka));
+        await using ScriptedClient kafkaJs = new("kafkajs", ClientProcess.StartKafkaJs(server.Kafka));
         IInteropClient[] clients = [old, recent, kafkaPython, kafkaJs, dotnet, http];
 
         // In batches of five: gaps at the start, between batches and before the last record; batches that lose a part, or stay whole; a tombstone.
@@ -35,11 +37,7 @@ public sealed class CompactedReadTests
         }
         foreach (string topic in topics.Keys)
         {
-            using CancellationTokenSource patience = new(TimeSpan.FromSeconds(60));
-            while ((await CliRun.RunAsync(server.Process.Grpc, "consume", topic)).Lines.Length != kept.Length)
-            {
-                await Task.Delay(100, patience.Token);
-            }
+            await Eventually.TrueAsync(async () => (await CliRun.RunAsync(server.Grpc, "consume", topic)).Lines.Length == kept.Length);
         }
 
         IReadOnlyDictionary<string, List<ReadRecord>>[] read = await Task.WhenAll(clients.Select(c => c.ConsumeAsync(topics)));
@@ -55,12 +53,12 @@ public sealed class CompactedReadTests
         }
     }
 
-    private static async Task WriteAsync(KafkaServer server, string codec, InteropRecord[] records)
+    private static async Task WriteAsync(EmbeddedServer server, string codec, InteropRecord[] records)
     {
         await CliRun.RunAsync(
-            server.Process.Grpc, "topic", "create", codec, "-p", "1", "--durability", codec == "none" ? "local" : "object",
+            server.Grpc, "topic", "create", codec, "-p", "1", "--durability", codec == "none" ? "local" : "object",
             "-c", "cleanup.policy=compact", "-c", "max.compaction.lag.ms=1");
-        await using StreamHouseClient client = new(server.Process.Grpc.ToString());
+        await using StreamHouseClient client = new(server.Grpc.ToString());
         await using Producer producer = client.CreateProducer(new ProducerOptions
         {
             Compression = Enum.Parse<StreamHouse.Records.CompressionCodec>(codec, ignoreCase: true), BatchRecordsMax = 5,

@@ -8,6 +8,7 @@ using StreamHouse.IntegrationTests.Fleet;
 using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Kafka;
 
@@ -95,11 +96,11 @@ public sealed class ConsumerProtocolTests(S3Server s3) : IClassFixture<S3Server>
     }
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task Members_behind_an_api_server_keep_their_partitions_when_their_coordinator_stops()
     {
-        Assert.SkipUnless(Tier.IsLong, "Runs with ./test.sh --long.");
         await KafkaTools.RequireAsync();
-        await using TestFleet fleet = await TestFleet.StartWithAsync([Interval], s3, nodes: 2, apiServers: 1);
+        await using TestFleet fleet = await TestSite.Busy.With(Interval).StartFleetAsync(s3, nodes: 2, apiServers: 1);
         await fleet.UntilSettledAsync();
         await StreamctlAsync(fleet.Servers[0].Process.Grpc, "topic", "create", Topic, "--partitions", $"{Partitions}");
         await using Flood flood = await Flood.StartAsync(ClientProcess.StartConfluent(fleet.Bootstrap), _log, 0, Topic, Partitions, Flood.Never);
@@ -119,7 +120,7 @@ public sealed class ConsumerProtocolTests(S3Server s3) : IClassFixture<S3Server>
     [Fact]
     public async Task A_share_consumer_gets_an_error_instead_of_waiting()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         string library = Path.Combine(ClientProcess.Folder, "librdkafka-2.16", "librdkafka.so.1");
 
         ToolRun run = await Tool.RunAsync(
@@ -189,16 +190,6 @@ public sealed class ConsumerProtocolTests(S3Server s3) : IClassFixture<S3Server>
         _group.DoubleOwnerships().ShouldBeEmpty();
     }
 
-    private async Task UntilAsync(Func<bool> condition, string what)
-    {
-        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(60));
-        while (!condition())
-        {
-            if (limit.IsCancellationRequested)
-            {
-                Assert.Fail($"{what} {string.Join("; ", _members.Select(m => $"{m.Name} owns {m.Owned.Count}: {m.Trouble}"))}");
-            }
-            await Task.Delay(100, CancellationToken.None);
-        }
-    }
+    private Task UntilAsync(Func<bool> condition, string what) =>
+        Eventually.TrueAsync(condition, what, () => string.Join("; ", _members.Select(m => $"{m.Name} owns {m.Owned.Count}: {m.Trouble}")));
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Audits;
@@ -6,6 +5,7 @@ using StreamHouse.IntegrationTests.Fleet;
 using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Kafka;
 
@@ -22,7 +22,6 @@ public sealed class CoordinatorDeathTests(S3Server s3) : IClassFixture<S3Server>
     // Longer than a server needs to start on a busy machine.
     private const int SessionMs = 30_000;
     private static readonly int Kills = Tier.IsLong ? 3 : 1;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     private readonly GroupLedger _group = new();
     private readonly AuditLedger _log = new();
@@ -41,7 +40,7 @@ public sealed class CoordinatorDeathTests(S3Server s3) : IClassFixture<S3Server>
     public async Task Another_server_of_the_cluster_continues_with_the_members()
     {
         await KafkaTools.RequireAsync();
-        await using TestFleet fleet = await TestFleet.StartAsync(s3, nodes: 3);
+        await using TestFleet fleet = await TestSite.Busy.StartFleetAsync(s3, nodes: 3);
         await CreateTopicAsync(fleet.Nodes[0].Process);
 
         await RunAsync(fleet.Bootstrap, async () =>
@@ -67,21 +66,22 @@ public sealed class CoordinatorDeathTests(S3Server s3) : IClassFixture<S3Server>
         await using GroupMember second = await GroupMember.JoinAsync(
             "librdkafka 2.16", ClientProcess.StartConfluent(bootstrap, "librdkafka-2.16"), _group, Group, Topic, "range", sessionMs: SessionMs);
         GroupMember[] members = [confluent, second];
-        await UntilAsync(
-            () => members.All(m => m.Owned.Count == Partitions / members.Length && CountOf(m) > 0), () => "The group does not settle.");
+        await Eventually.TrueAsync(
+            () => members.All(m => m.Owned.Count == Partitions / members.Length && CountOf(m) > 0), explain: () => "The group does not settle.");
         int before = _group.Ownerships.Count;
 
         for (int round = 0; round < Kills; round++)
         {
             await killCoordinatorAsync();
             int[] delivered = [.. members.Select(CountOf)];
-            await UntilAsync(
+            await Eventually.TrueAsync(
                 () => members.Zip(delivered).All(m => CountOf(m.First) > m.Second + 100),
-                () => $"Not every member consumes after kill {round}: {string.Join("; ", members.Select(m => $"{m.Name}: {m.Trouble}"))}");
+                explain: () => $"Not every member consumes after kill {round}: {string.Join("; ", members.Select(m => $"{m.Name}: {m.Trouble}"))}");
         }
         await flood.StopAsync();
-        await UntilAsync(
-            () => _group.Delivered.Count >= _log.Acknowledged, () => $"{_group.Delivered.Count} of {_log.Acknowledged} records were delivered.");
+        await Eventually.TrueAsync(
+            () => _group.Delivered.Count >= _log.Acknowledged,
+            explain: () => $"{_group.Delivered.Count} of {_log.Acknowledged} records were delivered.");
 
         _log.Faults.ShouldBeEmpty();
         _group.Uncommitted.ShouldBeEmpty();
@@ -96,30 +96,15 @@ public sealed class CoordinatorDeathTests(S3Server s3) : IClassFixture<S3Server>
     private static async Task<FleetNode> FindCoordinatorAsync(TestFleet fleet)
     {
         FleetNode? found = null;
-        long began = Stopwatch.GetTimestamp();
-        while (found is null)
+        await Eventually.TrueAsync(async () =>
         {
-            Stopwatch.GetElapsedTime(began).ShouldBeLessThan(Patience);
             foreach (FleetNode node in fleet.Nodes.Where(n => n.IsRunning))
             {
                 using HttpCalls http = new(node.Process.Http);
                 found = (await http.SendAsync(HttpMethod.Get, $"/v1/groups/{Group}")).Status == HttpStatusCode.OK ? node : found;
             }
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
-        return found;
-    }
-
-    private static async Task UntilAsync(Func<bool> condition, Func<string> otherwise)
-    {
-        long began = Stopwatch.GetTimestamp();
-        while (!condition())
-        {
-            if (Stopwatch.GetElapsedTime(began) > Patience)
-            {
-                throw new TimeoutException(otherwise());
-            }
-            await Task.Delay(50, TestContext.Current.CancellationToken);
-        }
+            return found is not null;
+        });
+        return found!;
     }
 }

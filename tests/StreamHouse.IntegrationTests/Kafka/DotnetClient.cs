@@ -42,7 +42,7 @@ internal sealed class DotnetClient(string address) : IInteropClient, IAsyncDispo
         var read = topics.ToDictionary(t => t.Key, _ => new List<ReadRecord>());
         await using Consumer consumer = Assigned(topics);
         int missing = topics.Values.Sum();
-        using CancellationTokenSource patience = new(TimeSpan.FromSeconds(30));
+        using CancellationTokenSource patience = new(Eventually.Limit);
         await foreach (ConsumedRecord r in consumer.WithCancellation(patience.Token))
         {
             InteropRecord record = new(
@@ -117,7 +117,7 @@ internal sealed class DotnetClient(string address) : IInteropClient, IAsyncDispo
         HashSet<string> codecs = [];
         long next = 0;
         await using Consumer consumer = Assigned(new Dictionary<string, int> { [topic] = records });
-        using CancellationTokenSource patience = new(TimeSpan.FromSeconds(30));
+        using CancellationTokenSource patience = new(Eventually.Limit);
         try
         {
             await foreach (ConsumedBatch batches in consumer.ReadBatchesAsync(patience.Token))

@@ -119,7 +119,7 @@ internal sealed class GroupMember : IGroupMember, IAsyncDisposable
     public async Task LeaveAsync()
     {
         await _process.SendAsync(new JsonObject { ["op"] = "leave" });
-        await _left.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        await _left.Task.WaitAsync(Eventually.Limit);
         await DisposeAsync();
     }
 

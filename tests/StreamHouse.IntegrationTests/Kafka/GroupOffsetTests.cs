@@ -20,7 +20,7 @@ public sealed class GroupOffsetTests
         await using KafkaServer server = await KafkaServer.StartAsync(isRecorded: false);
         await FillAsync(server);
         await using GroupMember member = await GroupMember.JoinAsync("member", ClientProcess.StartConfluent(server.Bootstrap), _group, Group, Topic, "range");
-        await UntilAsync(() => _group.Committed.GetValueOrDefault((Topic, 0)) == 5, member);
+        await Eventually.TrueAsync(() => _group.Committed.GetValueOrDefault((Topic, 0)) == 5, explain: () => member.Trouble);
 
         await server.RestartAsync(kill: true);
 
@@ -33,7 +33,7 @@ public sealed class GroupOffsetTests
         deletion.Error.ShouldContain("is active");
 
         await http.ProduceAsync(Topic, """{"records":[{"value":"after the restart"}]}""");
-        await UntilAsync(() => _group.Committed.GetValueOrDefault((Topic, 0)) == 6, member);
+        await Eventually.TrueAsync(() => _group.Committed.GetValueOrDefault((Topic, 0)) == 6, explain: () => member.Trouble);
 
         // The member may get the new record once more after it has rejoined, but never one that was committed before the restart.
         long[] delivered = [.. _group.Delivered.Select(d => d.Offset)];
@@ -56,7 +56,7 @@ public sealed class GroupOffsetTests
 
         await using GroupMember member = await GroupMember.JoinAsync("member", ClientProcess.StartKafkaJs(server.Bootstrap), _group, Group, Topic, "range");
 
-        await UntilAsync(() => _group.Committed.GetValueOrDefault((Topic, 0)) == 5, member);
+        await Eventually.TrueAsync(() => _group.Committed.GetValueOrDefault((Topic, 0)) == 5, explain: () => member.Trouble);
         _group.Delivered.Select(d => d.Offset).ShouldBe([3, 4]);
     }
 
@@ -75,14 +75,4 @@ public sealed class GroupOffsetTests
 
     private static async Task<HttpStatusCode> CommitAsync(HttpCalls http, long offset) => (await http.SendAsync(
         HttpMethod.Put, $"/v1/groups/{Group}/offsets", $$"""{"offsets":[{"topic":"{{Topic}}","partition":0,"offset":{{offset}}}]}""")).Status;
-
-    private static async Task UntilAsync(Func<bool> condition, GroupMember member)
-    {
-        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(60));
-        while (!condition())
-        {
-            limit.IsCancellationRequested.ShouldBeFalse(member.Trouble);
-            await Task.Delay(20, CancellationToken.None);
-        }
-    }
 }

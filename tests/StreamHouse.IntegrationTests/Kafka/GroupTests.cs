@@ -8,7 +8,6 @@ public sealed class GroupTests
 {
     private const string Topic = "load";
     private const int Partitions = 12;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private readonly GroupLedger _group = new();
     private readonly AuditLedger _log = new();
@@ -28,7 +27,8 @@ public sealed class GroupTests
 
         await SettleAsync(members);
         members.ShouldAllBe(m => m.Owned.Count == 2 || m.Owned.Count == 3, "12 partitions among 5");
-        await UntilAsync(() => members.All(m => _group.Delivered.Any(d => d.Member == m.Name)), () => "Not every member is given records.");
+        await Eventually.TrueAsync(
+            () => members.All(m => _group.Delivered.Any(d => d.Member == m.Name)), explain: () => "Not every member is given records.");
         await kafkaJs.KillAsync();
         members = [confluent, kafkaPython, kcat, dotnet];
         await SettleAsync(members);
@@ -114,7 +114,9 @@ public sealed class GroupTests
             await server.RestartAsync(kill);
             long before = _log.Acknowledged;
             int delivered = _group.Delivered.Count;
-            await UntilAsync(() => _log.Acknowledged > before && _group.Delivered.Count > delivered, () => "Nobody produces and consumes after the restart.");
+            await Eventually.TrueAsync(
+                () => _log.Acknowledged > before && _group.Delivered.Count > delivered,
+                explain: () => "Nobody produces and consumes after the restart.");
         }
         await SettleAsync(members);
         await flood.StopAsync();
@@ -134,11 +136,11 @@ public sealed class GroupTests
     }
 
     /// <summary>Waits until the members own all partitions, each owned once.</summary>
-    private static Task SettleAsync(params IGroupMember[] members) => UntilAsync(
+    private static Task SettleAsync(params IGroupMember[] members) => Eventually.TrueAsync(
         () => members.All(m => m.Owned.Count > 0)
             && members.Sum(m => m.Owned.Count) == Partitions
             && members.SelectMany(m => m.Owned).Distinct().Count() == Partitions,
-        () => $"The group does not settle: {string.Join("; ", members.Select(Ownership))}{string.Concat(members.Select(Trouble))}");
+        explain: () => $"The group does not settle: {string.Join("; ", members.Select(Ownership))}{string.Concat(members.Select(Trouble))}");
 
     private static string Ownership(IGroupMember member) => $"{member.Name} owns [{string.Join(',', member.Owned.Select(o => o.Partition).Order())}]";
 
@@ -148,13 +150,13 @@ public sealed class GroupTests
     private async Task AllIsDeliveredAsync()
     {
         HashSet<(int, long)> seen = [];
-        await UntilAsync(
+        await Eventually.TrueAsync(
             () =>
             {
                 seen.UnionWith(_group.Delivered.Select(d => (d.Partition, d.Offset)));
                 return seen.Count >= _log.Acknowledged;
             },
-            () => $"Of {_log.Acknowledged} acknowledged records {seen.Count} were delivered. {Missing(seen)}");
+            explain: () => $"Of {_log.Acknowledged} acknowledged records {seen.Count} were delivered. {Missing(seen)}");
         foreach (IGrouping<int, Delivered> partition in _group.Delivered.GroupBy(d => d.Partition))
         {
             List<AuditRecord> log = [.. partition.DistinctBy(d => d.Offset).OrderBy(d => d.Offset).Select(d => Flood.Identify(d.Value))];
@@ -186,19 +188,6 @@ public sealed class GroupTests
             // kcat does not report its commits.
             offset.ShouldBeGreaterThanOrEqualTo(_group.Committed.GetValueOrDefault((topic, partition)), $"{topic}/{partition}");
             offset.ShouldBeLessThanOrEqualTo(_group.Delivered.Where(d => d.Partition == partition).Max(d => d.Offset) + 1, $"{topic}/{partition}");
-        }
-    }
-
-    private static async Task UntilAsync(Func<bool> condition, Func<string> otherwise)
-    {
-        long began = System.Diagnostics.Stopwatch.GetTimestamp();
-        while (!condition())
-        {
-            if (System.Diagnostics.Stopwatch.GetElapsedTime(began) > Patience)
-            {
-                throw new TimeoutException(otherwise());
-            }
-            await Task.Delay(50, TestContext.Current.CancellationToken);
         }
     }
 }

@@ -12,7 +12,6 @@ namespace StreamHouse.IntegrationTests.Kafka;
 /// <summary>
 /// Sends every kind of bad input at once to a real process, while normal clients produce and consume. BadInputTests checks the answers to each kind.
 /// </summary>
-[Collection(AuditSuite.Name)]
 public sealed class HostileClientsTests(ITestOutputHelper output)
 {
     private const string Topic = "load";
@@ -72,7 +71,7 @@ public sealed class HostileClientsTests(ITestOutputHelper output)
         }
         await using Flood flood = await Flood.StartAsync(ClientProcess.StartConfluent(server.Bootstrap), _log, 0, Topic, Partitions, Flood.Never);
         await using GroupMember member = await GroupMember.JoinAsync("honest", ClientProcess.StartConfluent(server.Bootstrap), _group, "honest", Topic, "range");
-        await UntilAsync(() => _log.Acknowledged > 0 && !_group.Delivered.IsEmpty, "Producing and consuming have begun.");
+        await Eventually.TrueAsync(() => _log.Acknowledged > 0 && !_group.Delivered.IsEmpty, "Producing and consuming have begun.");
         long before = _log.Acknowledged;
         int deliveredBefore = _group.Delivered.Count;
 
@@ -83,11 +82,13 @@ public sealed class HostileClientsTests(ITestOutputHelper output)
         during.ShouldBeGreaterThan(0, "the producer went on meanwhile");
         deliveredDuring.ShouldBeGreaterThan(0, "and so did the consumer");
         await flood.StopAsync();
-        await UntilAsync(() => _group.Delivered.Select(d => (d.Partition, d.Offset)).Distinct().Count() >= _log.Acknowledged, "All that was acknowledged is consumed.");
+        await Eventually.TrueAsync(
+            () => _group.Delivered.Select(d => (d.Partition, d.Offset)).Distinct().Count() >= _log.Acknowledged,
+            "All that was acknowledged is consumed.");
         _log.Faults.ShouldBeEmpty();
         member.Owned.Count.ShouldBe(Partitions, "the group was left alone");
         long peak = ServerMemory.PeakBytes(server.Process.Id);
-        peak.ShouldBeLessThan(MemoryBytesMax);
+        peak.ShouldBeLessInLongRun(MemoryBytesMax);
         foreach (Socket socket in left.SelectMany(s => s))
         {
             // The server's timeouts must close the connections that were left hanging.
@@ -148,14 +149,14 @@ public sealed class HostileClientsTests(ITestOutputHelper output)
     private static async Task CallAsync(Socket socket, byte[] request)
     {
         await SendAsync(socket, request);
-        using CancellationTokenSource patience = new(TimeSpan.FromMinutes(1));
+        using CancellationTokenSource patience = new(Eventually.Limit);
         (await socket.ReceiveAsync(new byte[4096], patience.Token)).ShouldBeGreaterThan(0, "a request that can be read is answered");
     }
 
     private static async Task ReadToEndAsync(Socket socket)
     {
         byte[] buffer = new byte[64 * 1024];
-        using CancellationTokenSource patience = new(TimeSpan.FromMinutes(1));
+        using CancellationTokenSource patience = new(Eventually.Limit);
         try
         {
             while (await socket.ReceiveAsync(buffer, patience.Token) > 0)
@@ -209,14 +210,4 @@ public sealed class HostileClientsTests(ITestOutputHelper output)
 
     private static long CounterOf(string metrics, string series) => metrics.Split('\n').Where(l => l.StartsWith(series + " ", StringComparison.Ordinal))
         .Select(l => long.Parse(l[(series.Length + 1)..], System.Globalization.CultureInfo.InvariantCulture)).SingleOrDefault();
-
-    private static async Task UntilAsync(Func<bool> condition, string what)
-    {
-        using CancellationTokenSource limit = new(TimeSpan.FromMinutes(2));
-        while (!condition())
-        {
-            limit.IsCancellationRequested.ShouldBeFalse(what);
-            await Task.Delay(100, CancellationToken.None);
-        }
-    }
 }

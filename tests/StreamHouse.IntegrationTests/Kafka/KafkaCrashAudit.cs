@@ -29,8 +29,6 @@ internal sealed class KafkaCrashAudit(S3Server s3, int seed)
     private static readonly (string Name, int Partitions, RecordDurability Durability)[] Topics =
         [("logged", 4, RecordDurability.Local), ("stored", 2, RecordDurability.Object)];
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
-
     private readonly Random _random = new(seed);
     private readonly AuditLedger _log = new();
     private readonly GroupLedger _group = new();
@@ -108,13 +106,13 @@ internal sealed class KafkaCrashAudit(S3Server s3, int seed)
     /// <summary>Breaks a few requests to the object store, or all for a while. Kills the server meanwhile or afterwards.</summary>
     private async Task DisturbAsync(KafkaServer server, FaultyProxy store, StoreFault fault)
     {
-        await Task.Delay(_random.Next(100, 500));
+        await RealTime.PassAsync(_random.Next(100, 500));
         store.Break(fault, _random.Next(3) == 0 ? _random.Next(1, 10) : int.MaxValue);
-        await Task.Delay(_random.Next(50, 1500));
+        await RealTime.PassAsync(_random.Next(50, 1500));
         if (_random.Next(2) == 0)
         {
             store.Heal();
-            await Task.Delay(_random.Next(500));
+            await RealTime.PassAsync(_random.Next(500));
         }
         Task restart = server.RestartAsync(kill: true);
         store.Heal();
@@ -166,20 +164,10 @@ internal sealed class KafkaCrashAudit(S3Server s3, int seed)
     /// <summary>Waits until every record of the log was delivered to the group.</summary>
     private async Task DeliveredAsync(Dictionary<AuditPartition, List<string>> logs)
     {
-        long began = Stopwatch.GetTimestamp();
-        while (true)
-        {
-            HashSet<(string, int, long)> seen = [.. _group.Delivered.Select(d => (d.Topic, d.Partition, d.Offset))];
-            if (seen.Count >= logs.Values.Sum(l => l.Count))
-            {
-                return;
-            }
-            if (Stopwatch.GetElapsedTime(began) > Patience)
-            {
-                throw new TimeoutException(
-                    $"Seed {seed}: the group was given {seen.Count} of {logs.Values.Sum(l => l.Count)} records. {string.Join("; ", _members.Select(m => $"{m.Name}: {m.Trouble}"))}");
-            }
-            await Task.Delay(500);
-        }
+        int all = logs.Values.Sum(l => l.Count);
+        await Eventually.ValueAsync(
+            () => Task.FromResult(_group.Delivered.DistinctBy(d => (d.Topic, d.Partition, d.Offset)).Count()),
+            seen => seen >= all,
+            explain: seen => $"Seed {seed}: {seen} of {all} records. {string.Join("; ", _members.Select(m => $"{m.Name}: {m.Trouble}"))}");
     }
 }

@@ -3,6 +3,7 @@ using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Kafka;
 
@@ -12,7 +13,7 @@ public sealed class KafkaPortTests
     [Fact]
     public async Task Port_0_takes_a_free_one_and_clients_are_told_what_they_can_reach()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
 
         MetadataResponse response = await AskAsync(server.Kafka);
 
@@ -25,7 +26,7 @@ public sealed class KafkaPortTests
     [Fact]
     public async Task Topic_named_for_the_first_time_is_complete_in_the_answer_that_created_it()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
 
         MetadataResponse response = await AskAsync(server.Kafka, "fresh", "not a name");
 
@@ -42,8 +43,9 @@ public sealed class KafkaPortTests
     [Fact]
     public async Task Advertised_address_is_a_setting_and_so_is_auto_creation()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync(
-            args: ["--set", "Kafka:AdvertisedListeners=internal://streams.example:9999", "--set", "Kafka:AutoCreateTopics=false"]);
+        await using EmbeddedServer server = await TestSite.Quiet
+            .With("Kafka:AdvertisedListeners=internal://streams.example:9999", "Kafka:AutoCreateTopics=false")
+            .StartEmbeddedAsync();
 
         MetadataResponse response = await AskAsync(server.Kafka, "fresh");
 
@@ -57,8 +59,7 @@ public sealed class KafkaPortTests
     [InlineData("Kafka:TlsCertificatePath=/nowhere/cert.pem", "/nowhere/cert.pem")]
     public async Task Settings_that_cannot_be_used_stop_the_start_by_name(string setting, string message)
     {
-        await using ServerProcess server = ServerProcess.Launch(
-            null, ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0", "--set", setting]);
+        await using ServerProcess server = TestSite.Quiet.With(setting).LaunchProcess();
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.InvalidConfiguration, server.Log);
         server.Log.ShouldContain(message);

@@ -1,6 +1,6 @@
 using System.Net;
 using StreamHouse.IntegrationTests.Support;
-using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Kafka;
 
@@ -11,8 +11,8 @@ namespace StreamHouse.IntegrationTests.Kafka;
 internal sealed class KafkaServer : IAsyncDisposable
 {
     private readonly RecordingProxy _proxy;
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-kafka-").FullName;
-    private readonly string[] _settings;
+    private readonly string _folder = TestSite.CreateFolder();
+    private readonly TestSite _site;
     private readonly IReadOnlyDictionary<string, string>? _environment;
     private bool _isChecked;
 
@@ -20,7 +20,7 @@ internal sealed class KafkaServer : IAsyncDisposable
     {
         _environment = environment;
         _proxy = new RecordingProxy(isRecorded);
-        _settings = [ClusterSite.NoRetention, .. settings];
+        _site = TestSite.Quiet.With(BackgroundWork.AllButRetention).In(_folder).With(settings);
     }
 
     /// <summary>The current server process.</summary>
@@ -99,8 +99,7 @@ internal sealed class KafkaServer : IAsyncDisposable
 
     private async Task StartProcessAsync()
     {
-        Process = await ServerProcess.StartAsync(
-            _folder, [.. _settings.SelectMany(s => new[] { "--set", s }), "--set", $"Kafka:AdvertisedListeners=internal://{Bootstrap}"], _environment);
+        Process = await _site.With($"Kafka:AdvertisedListeners=internal://{Bootstrap}").StartProcessAsync(_environment);
         _proxy.Server = IPEndPoint.Parse(Process.Kafka);
     }
 }

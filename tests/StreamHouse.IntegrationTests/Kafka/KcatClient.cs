@@ -120,7 +120,7 @@ internal sealed class KcatClient(string bootstrap) : IInteropClient
     {
         ProcessStartInfo start = new("kcat", arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
         using Process process = Process.Start(start)!;
-        using CancellationTokenSource patience = new(TimeSpan.FromSeconds(30));
+        using CancellationTokenSource patience = new(Eventually.Limit);
         using MemoryStream output = new();
         Task<string> errors = process.StandardError.ReadToEndAsync(patience.Token);
         try

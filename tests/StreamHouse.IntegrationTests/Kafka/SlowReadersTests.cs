@@ -8,6 +8,7 @@ using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Records;
 using StreamHouse.Tests.KafkaListening;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Kafka;
 
@@ -22,16 +23,14 @@ public sealed class SlowReadersTests(ITestOutputHelper output)
     private const int ClosedMin = 4;
     private const int AskedBytes = 50 << 20;
     private const long MemoryBytesMax = 400L << 20;
-    private static readonly TimeSpan RoundMax = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan TransferTimeout = TimeSpan.FromSeconds(2);
 
     [Fact]
     public async Task Memory_stays_bounded_and_others_are_served()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync(args:
-        [
-            "--set", "Kafka:FetchesBytesMax=33554432", "--set", $"Kafka:TransferTimeout={TransferTimeout.TotalSeconds}s", "--set", "Tail:RetainedBytesMax=0",
-        ]);
+        await using ServerProcess server = await TestSite.Quiet
+            .With("Kafka:FetchesBytesMax=33554432", $"Kafka:TransferTimeout={TransferTimeout.TotalSeconds}s", "Tail:RetainedBytesMax=0")
+            .StartProcessAsync();
         IPEndPoint address = IPEndPoint.Parse(server.Kafka);
         await using (DotnetClient dotnet = new(server.Grpc.ToString()))
         {
@@ -52,11 +51,11 @@ public sealed class SlowReadersTests(ITestOutputHelper output)
         for (; rounds == 0 || await ClosedAsync(http) < ClosedMin; rounds++)
         {
             List<int> read = [];
-            using CancellationTokenSource limit = new(RoundMax);
+            using CancellationTokenSource limit = new(Eventually.Limit);
             while (read.Count < produced)
             {
-                limit.IsCancellationRequested.ShouldBeFalse($"only {read.Count} of {produced} batches were read within {RoundMax}");
-                await ReadAsync(honest, read).WaitAsync(RoundMax);
+                limit.IsCancellationRequested.ShouldBeFalse($"only {read.Count} of {produced} batches were read within {Eventually.Limit}");
+                await ReadAsync(honest, read).WaitAsync(Eventually.Limit);
             }
             read.ShouldBe(Enumerable.Range(0, produced));
             await ProduceAsync(honest, produced++);
@@ -65,7 +64,7 @@ public sealed class SlowReadersTests(ITestOutputHelper output)
         long peak = ServerMemory.PeakBytes(server.Id);
         await stop.CancelAsync();
         await Task.WhenAll(slow);
-        peak.ShouldBeLessThan(MemoryBytesMax);
+        peak.ShouldBeLessInLongRun(MemoryBytesMax);
         output.WriteLine($"{produced} batches read {rounds} times beside {SlowReaders} slow readers; peak memory {peak >> 20} MiB");
     }
 
@@ -110,7 +109,7 @@ public sealed class SlowReadersTests(ITestOutputHelper output)
                 await socket.SendAsync(RawClient.Frame(request, 12, round), ct);
 
                 // Longer than the server's transfer timeout.
-                await Task.Delay(2 * TransferTimeout, ct);
+                await RealTime.PassAsync(2 * TransferTimeout, ct);
             }
         }
         catch (OperationCanceledException)

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Kafka;
 
@@ -22,8 +23,9 @@ public sealed class TlsProcessTests : IDisposable
     {
         await KafkaTools.RequireAsync();
         Issue(Authority, Certificate, Key);
-        await using ServerProcess server = await ServerProcess.StartAsync(
-            args: ["--set", $"Kafka:TlsCertificatePath={Certificate}", "--set", $"Kafka:TlsKeyPath={Key}"]);
+        await using ServerProcess server = await TestSite.Quiet
+            .With($"Kafka:TlsCertificatePath={Certificate}", $"Kafka:TlsKeyPath={Key}")
+            .StartProcessAsync();
         server.Log.ShouldContain($"Kafka listens on {server.Kafka} with TLS");
         string[] trusting = ["-b", server.Kafka, "-X", "security.protocol=ssl", "-X", $"ssl.ca.location={Authority}"];
 
@@ -49,11 +51,9 @@ public sealed class TlsProcessTests : IDisposable
         await KafkaTools.RequireAsync();
         Issue(Authority, Certificate, Key);
         File.AppendAllText(Certificate, File.ReadAllText(Key));
-        await using ServerProcess server = await ServerProcess.StartAsync(
-            args:
-            [
-                "--set", "Kafka:Listeners=secure://127.0.0.1:0", "--set", "Kafka:TlsListeners=secure", "--set", $"Kafka:TlsCertificatePath={Certificate}",
-            ]);
+        await using ServerProcess server = await TestSite.Quiet
+            .With("Kafka:Listeners=secure://127.0.0.1:0", "Kafka:TlsListeners=secure", $"Kafka:TlsCertificatePath={Certificate}")
+            .StartProcessAsync();
         string secure = server.KafkaListeners["secure"];
 
         (await Tool.RunAsync("kcat", ["-b", server.Kafka, "-P", "-t", "t", "-p", "0"], "in the clear\n")).ExitCode.ShouldBe(0);
@@ -104,12 +104,7 @@ public sealed class TlsProcessTests : IDisposable
                 }
                 break;
         }
-        await using ServerProcess server = ServerProcess.Launch(
-            null,
-            [
-                "--grpc-port", "0", "--http-port", "0", "--kafka-port", "0",
-                "--set", $"Kafka:TlsCertificatePath={certificate}", "--set", $"Kafka:TlsKeyPath={key}",
-            ]);
+        await using ServerProcess server = TestSite.Quiet.With($"Kafka:TlsCertificatePath={certificate}", $"Kafka:TlsKeyPath={key}").LaunchProcess();
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.InvalidConfiguration, server.Log);
         server.Log.ShouldContain(named);

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.KafkaAdmin;
@@ -13,7 +13,7 @@ public sealed class KafkaPythonAdminTests
     public async Task Topics_configs_offsets_and_groups_are_administered()
     {
         RequiredTools.Require(Python, "/usr/lib/python3/dist-packages/kafka/__init__.py");
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
 
         string[] told = await RunAsync(Path.Combine(AppContext.BaseDirectory, "KafkaAdmin", "admin.py"), server.Kafka);
 
@@ -40,7 +40,7 @@ public sealed class KafkaPythonAdminTests
 
     private static async Task<string[]> RunAsync(params string[] arguments)
     {
-        using CancellationTokenSource limit = new(TimeSpan.FromMinutes(2));
+        using CancellationTokenSource limit = new(Eventually.Limit);
         using Process process = Process.Start(new ProcessStartInfo(Python, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         Task<string> output = process.StandardOutput.ReadToEndAsync(limit.Token);
         Task<string> errors = process.StandardError.ReadToEndAsync(limit.Token);

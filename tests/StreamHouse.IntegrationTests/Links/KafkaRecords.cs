@@ -1,5 +1,4 @@
 using Confluent.Kafka;
-using StreamHouse.Tests.Clusters;
 
 namespace StreamHouse.IntegrationTests.Links;
 

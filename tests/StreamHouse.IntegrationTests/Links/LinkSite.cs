@@ -5,7 +5,7 @@ using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Hosting;
 using StreamHouse.Links;
 using StreamHouse.Links.Settings;
-using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Links;
@@ -20,8 +20,7 @@ internal sealed class LinkSite : IAsyncDisposable
 
     public static readonly string[] Quick = ["Regions:SyncInterval=100ms", "Regions:StandstillTime=500ms", "Groups:InitialRebalanceDelay=1ms"];
 
-    private string? _folder;
-    private StreamHouseServer _server = null!;
+    private EmbeddedServer _server = null!;
 
     public IBroker Broker { get; private set; } = null!;
 
@@ -29,7 +28,7 @@ internal sealed class LinkSite : IAsyncDisposable
 
     public StreamHouseClient Client { get; private set; } = null!;
 
-    public LogLines Log { get; private init; } = null!;
+    public LogLines Log => _server.Lines;
 
     public ServerEndpoints Endpoints => _server.Endpoints;
 
@@ -40,29 +39,17 @@ internal sealed class LinkSite : IAsyncDisposable
 
     /// <summary>Starts a single server.</summary>
     /// <param name="settings">As <c>key=value</c>.</param>
-    public static async Task<LinkSite> StartAsync(params string[] settings)
-    {
-        string folder = Directory.CreateTempSubdirectory("streamhouse-link-").FullName;
-        StreamHouseServerOptions options = new() { LoggerFactory = new LogLines(), Output = TextWriter.Null };
-        string[] all = [$"DataDir={folder}", "KafkaPort=0", "GrpcPort=0", "HttpPort=0", ClusterSite.NoRetention, .. Quick, .. settings];
-        foreach (string[] pair in all.Select(s => s.Split('=', 2)))
-        {
-            options.Settings[pair[0]] = pair[1];
-        }
-        LinkSite site = await StartAsync(options);
-        site._folder = folder;
-        return site;
-    }
+    public static Task<LinkSite> StartAsync(params string[] settings) => StartAsync(TestSite.Quiet.With(settings));
 
-    public static async Task<LinkSite> StartAsync(StreamHouseServerOptions options)
+    public static async Task<LinkSite> StartAsync(TestSite server)
     {
-        LinkSite site = new() { Log = (LogLines)options.LoggerFactory! };
-        site._server = await StreamHouseServer.StartAsync(
-            options, host => host with { WrapBroker = broker => site.Broker = broker }, TestContext.Current.CancellationToken);
+        Tier.RequireFull("mirrors on the real clock");
+        LinkSite site = new();
+        site._server = await server.WithDefaults(Quick).StartEmbeddedAsync(host => host with { WrapBroker = broker => site.Broker = broker });
         site.Client = new(new StreamHouseClientOptions
         {
             Addresses = [site.Endpoints.Grpc],
-            Login = options.Settings.ContainsKey("Security:CreateAdmin") ? new() { User = "admin", Password = Password } : new(),
+            Login = server.ToOptions().Settings.ContainsKey("Security:CreateAdmin") ? new() { User = "admin", Password = Password } : new(),
         });
         return site;
     }
@@ -73,29 +60,15 @@ internal sealed class LinkSite : IAsyncDisposable
     public Task CreateTopicAsync(string name, int partitions = 1) => Client.Admin.CreateTopicAsync(new(name) { Partitions = partitions });
 
     /// <summary>Waits until a mirror meets a condition. A failure shows its last status.</summary>
-    public async Task<MirrorStatus> AwaitMirrorAsync(string topic, Func<MirrorStatus, bool> condition)
-    {
-        MirrorStatus? last = null;
-        try
-        {
-            await Eventually.TrueAsync(async () => condition(last = (await Mirrors.DescribeAsync(topic, default)).Mirrors.Single()));
-            return last!;
-        }
-        finally
-        {
-            TestContext.Current.TestOutputHelper?.WriteLine($"{last}\n{string.Join('\n', last?.Partitions ?? [])}");
-        }
-    }
+    public Task<MirrorStatus> AwaitMirrorAsync(string topic, Func<MirrorStatus, bool> condition) => Eventually.ValueAsync(
+        async () => (await Mirrors.DescribeAsync(topic, default)).Mirrors.Single(),
+        condition,
+        explain: last => $"{last}\n{string.Join('\n', last.Partitions)}");
 
     public async ValueTask DisposeAsync()
     {
         await Client.DisposeAsync();
         await _server.DisposeAsync();
-        if (_folder is not null)
-        {
-            TestContext.Current.TestOutputHelper?.WriteLine(
-                string.Join('\n', Log.All.Where(line => !line.StartsWith("Info", StringComparison.Ordinal))));
-            Directory.Delete(_folder, recursive: true);
-        }
+        TestContext.Current.TestOutputHelper?.WriteLine(string.Join('\n', Log.All.Where(line => !line.StartsWith("Info", StringComparison.Ordinal))));
     }
 }

@@ -4,9 +4,9 @@ using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using StreamHouse.Client;
 using StreamHouse.Contracts.Mirrors;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Kafka;
 using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 using MirrorRequest = StreamHouse.Contracts.Mirrors.MirrorRequest;
 using MirrorState = StreamHouse.Contracts.Mirrors.MirrorState;
@@ -223,7 +223,7 @@ public sealed class MirrorSourceTests
         async Task<LinkSite[]> StartAsync(ClusterSite cluster, params string[] settings)
         {
             LinkSite[] nodes =
-                await Task.WhenAll(cluster.Seeds.Select(name => LinkSite.StartAsync(cluster.OptionsOf(name, [.. LinkSite.Quick, .. settings]))));
+                await Task.WhenAll(cluster.Seeds.Select(name => LinkSite.StartAsync(cluster.NodeOf(name, settings))));
             running.AddRange(nodes);
             return nodes;
         }

@@ -3,7 +3,6 @@ using StreamHouse.Broker.Links;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Kafka;
 using StreamHouse.Links;
-using StreamHouse.Tests.Clusters;
 
 namespace StreamHouse.IntegrationTests.Links;
 

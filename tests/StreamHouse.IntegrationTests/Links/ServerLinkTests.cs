@@ -6,7 +6,6 @@ using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Links;
 using StreamHouse.Links.Settings;
-using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Links;

@@ -1,6 +1,6 @@
 using StreamHouse.IntegrationTests.Http;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Metrics;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Monitoring;
 
@@ -12,8 +12,9 @@ public sealed class LoadAlertTests : IDisposable
     [Fact]
     public async Task A_hot_partition_fires_until_its_producer_stops()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync(
-            _folder, ["--set", "Balance:ReportInterval=2s", "--set", "Balance:HotBytesPerSecond=1", "--set", "Balance:HotAfter=0s"]);
+        await using EmbeddedServer server = await TestSite.Busy.In(_folder)
+            .With("Balance:ReportInterval=2s", "Balance:HotBytesPerSecond=1", "Balance:HotAfter=0s")
+            .StartEmbeddedAsync();
         await using PrometheusServer prometheus = new([server.Http]);
         using HttpCalls http = new(server.Http);
         await http.CreateTopicAsync("orders");

@@ -1,4 +1,5 @@
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Monitoring;
@@ -17,7 +18,7 @@ internal sealed class LoneServer : IAsyncDisposable
         mount.ExitCode.ShouldBe(0, mount.Error);
         (string certificate, string key) = IssueCertificate(days: 90);
         string[] all = [$"Kafka:TlsCertificatePath={certificate}", $"Kafka:TlsKeyPath={key}", "NodeLog:FileBytes=4194304", .. settings];
-        Process = await ServerProcess.StartAsync(Path.Combine(Disk, "data"), all.SelectMany(s => new[] { "--set", s }));
+        Process = await TestSite.Busy.In(Path.Combine(Disk, "data")).With(all).StartProcessAsync();
         return Process.Http;
     }
 

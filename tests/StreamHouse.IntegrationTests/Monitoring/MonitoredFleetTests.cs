@@ -5,7 +5,9 @@ using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Fleet;
 using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Metrics;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Monitoring;
 
@@ -21,7 +23,7 @@ public sealed class MonitoredFleetTests(S3Server s3) : IClassFixture<S3Server>
     [Fact]
     public async Task Dashboards_have_data_alerts_fire_and_cost_outlives_the_agents()
     {
-        await using TestFleet fleet = await TestFleet.StartWithAsync(Settings, s3, nodes: 2, apiServers: 1, "a", "a", "b");
+        await using TestFleet fleet = await TestSite.Busy.With(Settings).StartFleetAsync(s3, nodes: 2, apiServers: 1, zones: ["a", "a", "b"]);
         await using LoneServer lone = new();
         await using PrometheusServer prometheus = new([.. fleet.Nodes.Select(n => n.Http), await lone.StartAsync()]);
         FleetNode api = fleet.Nodes[2];

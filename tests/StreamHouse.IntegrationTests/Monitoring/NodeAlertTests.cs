@@ -7,7 +7,8 @@ namespace StreamHouse.IntegrationTests.Monitoring;
 /// <summary>A real Prometheus scrapes a server whose cluster is scripted. Runs only with <c>STREAMHOUSE_TEST_LONG=1</c>.</summary>
 public sealed class NodeAlertTests
 {
-    [Fact(Skip = "The alerts take a minute. ./test.sh --long waits for them.", SkipType = typeof(SlowAlertTests), SkipUnless = "IsLong")]
+    [Fact]
+    [Long("The alerts take a minute.")]
     public async Task Faults_of_a_cluster_fire_and_end()
     {
         NodesReport troubled = With(Voter(2) with { IsFull = true }, Voter(3) with { IsLive = false });

@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using StreamHouse.IntegrationTests.Guides;
-using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Monitoring;
@@ -12,8 +12,6 @@ namespace StreamHouse.IntegrationTests.Monitoring;
 internal sealed partial class PrometheusServer : IAsyncDisposable
 {
     private const int SecondsPerMinute = 2;
-
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-prometheus-").FullName;
     private readonly HttpClient _http = new() { BaseAddress = new Uri($"http://127.0.0.1:{FreePorts.Next()}") };
@@ -47,14 +45,19 @@ internal sealed partial class PrometheusServer : IAsyncDisposable
     /// <param name="meanwhile">Runs between two attempts.</param>
     public async Task UntilAsync(string query, Func<Task>? meanwhile = null)
     {
-        long began = Stopwatch.GetTimestamp();
-        while ((await QueryAsync(query)).Count == 0)
+        string alerts = "";
+        await Eventually.TrueAsync(HasResultAsync, query, () => $"Alerts: {alerts}");
+
+        async Task<bool> HasResultAsync()
         {
-            if (Stopwatch.GetElapsedTime(began) > Patience || _process.HasExited)
+            _process.HasExited.ShouldBeFalse();
+            if ((await QueryAsync(query)).Count > 0)
             {
-                throw new TimeoutException($"'{query}' has no result. Alerts: {(await QueryAsync("ALERTS")).ToJsonString()}");
+                return true;
             }
-            await Task.WhenAll(meanwhile?.Invoke() ?? Task.CompletedTask, Task.Delay(250, Ct));
+            alerts = (await QueryAsync("ALERTS")).ToJsonString();
+            await (meanwhile?.Invoke() ?? Task.CompletedTask);
+            return false;
         }
     }
 

@@ -1,5 +1,7 @@
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Regions;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Monitoring;
 
@@ -9,7 +11,7 @@ public sealed class RegionAlertTests
     [Fact]
     public async Task Dashboard_has_data_and_faults_of_links_fire()
     {
-        await using RegionRig rig = await RegionRig.StartAsync(2, "Regions:StateBytesMax=1024");
+        await using RegionRig rig = await TestSite.Busy.With("Regions:StateBytesMax=1024").StartRegionsAsync(2);
         (Region east, Region west) = rig;
         await using PrometheusServer prometheus = new([west.Http]);
         foreach (string topic in (string[])["orders", "paused", "forced", "replaced"])

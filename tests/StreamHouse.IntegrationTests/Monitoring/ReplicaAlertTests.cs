@@ -5,7 +5,8 @@ namespace StreamHouse.IntegrationTests.Monitoring;
 /// <summary>A real Prometheus scrapes the leader of quorum partitions. Runs only with <c>STREAMHOUSE_TEST_LONG=1</c>.</summary>
 public sealed class ReplicaAlertTests
 {
-    [Fact(Skip = "The alerts take a minute. ./test.sh --long waits for them.", SkipType = typeof(SlowAlertTests), SkipUnless = "IsLong")]
+    [Fact]
+    [Long("The alerts take a minute.")]
     public async Task Stopped_replica_fires_the_alerts_and_its_return_ends_them()
     {
         await using ReplicaCluster cluster = new();

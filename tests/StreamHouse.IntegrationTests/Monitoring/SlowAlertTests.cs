@@ -2,24 +2,24 @@ using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Fleet;
 using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Monitoring;
 
 /// <summary>Real faults fire their alerts, and the alerts end with the faults. Runs only with <c>STREAMHOUSE_TEST_LONG=1</c>.</summary>
+[Long("These faults take minutes.")]
 public sealed class SlowAlertTests(S3Server s3) : IClassFixture<S3Server>
 {
-    private const string Reason = "These faults take minutes. ./test.sh --long makes them.";
     private const string SharedBucket = "Broker:AllowOtherClusters=true";
     private const string ThreeRecords = """{"records":[{"value":"a"},{"value":"b"},{"value":"c"}]}""";
 
-    public static bool IsLong => Tier.IsLong;
-
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Fact(Skip = Reason, SkipUnless = nameof(IsLong))]
+    [Fact]
     public async Task Only_groups_whose_lag_does_not_shrink_fire()
     {
-        await using TestFleet fleet = await TestFleet.StartWithAsync([SharedBucket, "Metrics:LagInterval=200ms"], s3, nodes: 1, apiServers: 0);
+        await using TestFleet fleet = await TestSite.Busy.With(SharedBucket, "Metrics:LagInterval=200ms").StartFleetAsync(s3, nodes: 1);
         await using PrometheusServer prometheus = new([fleet.Nodes[0].Http]);
         using HttpCalls http = new(fleet.Nodes[0].Http);
         await using StreamHouseClient client = new(fleet.Nodes[0].Grpc);
@@ -48,11 +48,11 @@ public sealed class SlowAlertTests(S3Server s3) : IClassFixture<S3Server>
         Task CommitAsync(string group, long offset) => client.Admin.CommitGroupOffsetsAsync(group, [new GroupOffset("orders", 0, offset)], Ct);
     }
 
-    [Fact(Skip = Reason, SkipUnless = nameof(IsLong))]
+    [Fact]
     public async Task Faults_of_the_bucket_and_the_network_fire()
     {
         string[] settings = [SharedBucket, "ObjectUploads:FlushBytes=4096", "ObjectUploads:StallTimeMin=0s", "Postgres:CallTimeout=3s"];
-        await using TestFleet fleet = await TestFleet.StartWithAsync(settings, s3, nodes: 1, apiServers: 1);
+        await using TestFleet fleet = await TestSite.Busy.With(settings).StartFleetAsync(s3, nodes: 1, apiServers: 1);
         await using PrometheusServer prometheus = new(fleet.Nodes.Select(n => n.Http));
         (FleetNode agent, FleetNode api) = (fleet.Nodes[0], fleet.Nodes[1]);
         using HttpCalls direct = new(agent.Http);
@@ -85,7 +85,7 @@ public sealed class SlowAlertTests(S3Server s3) : IClassFixture<S3Server>
         await prometheus.UntilSilentAsync();
     }
 
-    [Fact(Skip = Reason, SkipUnless = nameof(IsLong))]
+    [Fact]
     public async Task Faults_of_files_fire()
     {
         await using LoneServer lone = new();

@@ -11,6 +11,7 @@ using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
 using StreamHouse.Storage.Objects;
 using StreamHouse.Tests.Objects;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Objects;
@@ -43,7 +44,7 @@ public sealed class AzureServerTests(Azurite azurite, ITestOutputHelper output) 
     public async Task A_server_moves_into_a_fleet_on_Azure()
     {
         string data = Path.Combine(_folder, "data");
-        await using (ServerProcess old = await ServerProcess.StartAsync(data))
+        await using (ServerProcess old = await TestSite.Busy.In(data).StartProcessAsync())
         {
             await Traffic.CreateAsync(old, "orders", RecordDurability.Object);
             await Traffic.ProduceAsync(old, "orders", "old", 3);
@@ -57,9 +58,9 @@ public sealed class AzureServerTests(Azurite azurite, ITestOutputHelper output) 
         CliRun moved = await MigrateAsync(stores);
         moved.ExitCode.ShouldBe(0, moved.Error);
 
-        await using ServerProcess fleet = await ServerProcess.StartAsync(
-            _folder, ["--set", $"EndpointsFile={_folder}/endpoints.json"],
-            new Dictionary<string, string>(stores) { ["STREAMHOUSE_MODE"] = "Distributed", ["AGENT_ID"] = "node-1" });
+        await using ServerProcess fleet = await TestSite.Busy.In(_folder)
+            .With($"EndpointsFile={_folder}/endpoints.json")
+            .StartProcessAsync(new Dictionary<string, string>(stores) { ["STREAMHOUSE_MODE"] = "Distributed", ["AGENT_ID"] = "node-1" });
         await Traffic.ProduceAsync(fleet, "orders", "new", 2);
         (await Traffic.ReadAsync(fleet, "orders")).ShouldBe([.. Traffic.Values("old", 3), .. Traffic.Values("new", 2)]);
         (await Site.StreamctlAsync(fleet, "status")).ShouldContain($"stored in {container}");
@@ -93,7 +94,7 @@ public sealed class AzureServerTests(Azurite azurite, ITestOutputHelper output) 
             ["STREAMHOUSE_CONTAINER"] = container.Container, ["AZURE_STORAGE_SERVICE_ENDPOINT"] = container.EndpointUrl!,
             ["SSL_CERT_FILE"] = authority.Path, ["AZURE_CLIENT_ID"] = Identity,
         };
-        await using (ServerProcess server = await ServerProcess.StartAsync(args: ["--create-bucket"], environment: environment))
+        await using (ServerProcess server = await TestSite.Busy.StartProcessAsync(environment, args: ["--create-bucket"]))
         {
             await Traffic.CreateAsync(server, "orders", RecordDurability.Object);
             await Traffic.ProduceAsync(server, "orders", "a", 2);
@@ -102,7 +103,7 @@ public sealed class AzureServerTests(Azurite azurite, ITestOutputHelper output) 
         asked.ShouldHaveSingleItem("The token is cached.").ShouldBe("https://storage.azure.com proof");
 
         environment["AZURE_CLIENT_ID"] = Guid.Empty.ToString();
-        await using ServerProcess refused = ServerProcess.Launch(null, ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0"], environment);
+        await using ServerProcess refused = TestSite.Busy.LaunchProcess(environment);
         (await refused.WaitForExitAsync()).ShouldBe(ExitCode.ObjectStoreUnusable, refused.Log);
         refused.Log.ShouldContain("No such identity", customMessage: refused.Log);
     }

@@ -90,7 +90,7 @@ public sealed class Azurite : IAsyncDisposable
         ProcessStartInfo start = new("node", arguments) { RedirectStandardOutput = true, WorkingDirectory = Path.GetTempPath() };
         start.Environment["AZURITE_ACCOUNTS"] = $"{Account}:{Key}";
         _process = Process.Start(start)!;
-        while (await _process.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromMinutes(3)) is { } line)
+        while (await _process.StandardOutput.ReadLineAsync().WaitAsync(Eventually.Limit) is { } line)
         {
             if (line.Split(" successfully listens on ") is [_, string address])
             {

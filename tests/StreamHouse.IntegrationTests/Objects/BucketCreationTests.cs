@@ -2,8 +2,8 @@ using System.Net;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Segments;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Storage.Objects;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Objects;
 
@@ -29,7 +29,7 @@ public sealed class BucketCreationTests
         (int, string)[] responses = [(404, Error("NoSuchBucket")), (409, Error("BucketAlreadyExists")), (listStatus, listBody)];
         foreach ((int status, string body) in responses)
         {
-            using HttpListenerResponse response = (await server.GetContextAsync().WaitAsync(TimeSpan.FromMinutes(1))).Response;
+            using HttpListenerResponse response = (await server.GetContextAsync().WaitAsync(Eventually.Limit)).Response;
             (response.StatusCode, response.ContentLength64, response.KeepAlive) = (status, body.Length, false);
             await response.OutputStream.WriteAsync(Encoding.ASCII.GetBytes(body));
         }

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Objects;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Objects;
 
@@ -10,8 +11,6 @@ namespace StreamHouse.IntegrationTests.Objects;
 public sealed class BucketStartTests : IDisposable
 {
     private const string Role = "arn:aws:iam::123456789012:role/streamhouse";
-
-    private static readonly string[] Ports = ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0"];
 
     private readonly string _home = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
     private readonly S3Mock _s3 = new();
@@ -41,7 +40,7 @@ public sealed class BucketStartTests : IDisposable
     {
         Use(kind);
 
-        await using ServerProcess server = await ServerProcess.StartAsync(environment: _environment);
+        await using ServerProcess server = await TestSite.Busy.StartProcessAsync(_environment);
 
         _s3.Calls.ShouldContain(c => c.Method == "PUT");
         foreach (S3Mock.Call call in _s3.Calls)
@@ -57,7 +56,7 @@ public sealed class BucketStartTests : IDisposable
     {
         Use("AssumeRoleWithWebIdentity");
         _issuerStatus = 503;
-        await using ServerProcess server = ServerProcess.Launch(null, [.. Ports, "--set", "StartTimeout=10m"], _environment);
+        await using ServerProcess server = TestSite.Busy.With("StartTimeout=10m").LaunchProcess(_environment);
         await server.WaitForLogAsync("Cannot start yet");
 
         _issuerStatus = 403;
@@ -104,8 +103,8 @@ public sealed class BucketStartTests : IDisposable
         _s3.Habit = call => call.Key.Contains("/probes/", StringComparison.Ordinal) ? S3Mock.Error(503, "SlowDown") : null;
 
         // Only the program that is not a single file maps each assembly under its name.
-        await using ServerProcess server = await ServerProcess.StartAsync(
-            environment: _environment, shell: $"exec '{Path.Combine(AppContext.BaseDirectory, "streamhouse")}' \"$@\"");
+        await using ServerProcess server = await TestSite.Busy
+            .StartProcessAsync(_environment, shell: $"exec '{Path.Combine(AppContext.BaseDirectory, "streamhouse")}' \"$@\"");
 
         server.Log.ShouldContain("503 SlowDown");
         string[] loaded = [.. File.ReadLines($"/proc/{server.Id}/maps").Select(line => Path.GetFileName(line))];
@@ -122,7 +121,7 @@ public sealed class BucketStartTests : IDisposable
 
     private async Task<string> RefusedAsync(int exitCode)
     {
-        await using ServerProcess server = ServerProcess.Launch(null, Ports, _environment);
+        await using ServerProcess server = TestSite.Busy.LaunchProcess(_environment);
         (await server.WaitForExitAsync()).ShouldBe(exitCode, server.Log);
         server.Log.ShouldNotContain("Ready ");
         return server.Log;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using StreamHouse.IntegrationTests.Objects;
-using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 [assembly: AssemblyFixture(typeof(S3Gateway))]
 

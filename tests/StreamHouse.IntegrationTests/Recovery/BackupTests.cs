@@ -73,7 +73,7 @@ public sealed class BackupTests
     [InlineData(false)]
     public async Task A_restore_that_accepts_a_damaged_object_names_its_offsets_and_brings_back_all_other_records(bool isMissing)
     {
-        await using RecoveryRig rig = await RecoveryRig.StartAsync("Topics:DurabilityDefault=Object", "Merging:Enabled=false");
+        await using RecoveryRig rig = await RecoveryRig.StartAsync("Topics:DurabilityDefault=Object");
         await rig.RunAsync("topic create hurt -p 1");
         await rig.RunAsync("produce hurt one");
         await rig.RunAsync($"backup create --to {rig.Vault}");
@@ -104,7 +104,7 @@ public sealed class BackupTests
     [Fact]
     public async Task The_drill_finds_damage_in_the_middle_and_pruning_spares_good_backups_and_foreign_files()
     {
-        await using RecoveryRig rig = await RecoveryRig.StartAsync("Topics:DurabilityDefault=Object", "Merging:Enabled=false");
+        await using RecoveryRig rig = await RecoveryRig.StartAsync("Topics:DurabilityDefault=Object");
         string foreign = Path.Combine(Directory.CreateDirectory(Path.Combine(rig.Vault, ".tmp")).FullName, "notes.txt");
         await File.WriteAllTextAsync(foreign, "mine");
         await rig.RunAsync($"backup create --to {rig.Vault}");
@@ -163,7 +163,7 @@ public sealed class BackupTests
     [InlineData(false)]
     public async Task A_lost_object_stops_backups_only_until_its_records_are_trimmed(bool isMissing)
     {
-        await using RecoveryRig rig = await RecoveryRig.StartAsync("Topics:DurabilityDefault=Object", "Merging:Enabled=false");
+        await using RecoveryRig rig = await RecoveryRig.StartAsync("Topics:DurabilityDefault=Object");
         string[] objects = RecoveryRig.FilesIn(rig.PathOf("a"), "*.seg");
         await rig.RunAsync("topic create quiet -p 1");
         await rig.RunAsync("produce quiet one");

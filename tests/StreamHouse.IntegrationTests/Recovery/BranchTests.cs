@@ -12,7 +12,7 @@ public sealed class BranchTests
     [Fact]
     public async Task Undelete_brings_back_records_that_were_only_in_the_node_log_with_offsets_and_settings()
     {
-        await using RecoveryRig rig = await RecoveryRig.StartAsync("LocalUploads:FlushInterval=1h");
+        await using RecoveryRig rig = await RecoveryRig.StartAsync();
         await rig.CommitAsync(2);
         await rig.RunAsync("topic alter orders -c retention.ms=123456789");
         await rig.RunAsync("topic delete orders", 0, "To undo this within 5 min 0 s: streamctl topic undelete orders");
@@ -75,7 +75,7 @@ public sealed class BranchTests
     {
         using S3Mock bucket = new();
         await using RecoveryRig rig = await RecoveryRig.StartAsync(
-            ["Topics:DurabilityDefault=Object", "LocalUploads:FlushInterval=1h", .. ClusterSite.SettingsOf(bucket)]);
+            ["Topics:DurabilityDefault=Object", .. ClusterSite.SettingsOf(bucket)]);
         await rig.RunAsync("topic create slow -p 1 --durability local");
         await rig.TimeOfAsync();
         TaskCompletionSource uploading = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -5,6 +5,7 @@ using StreamHouse.ReleaseGuard.Data;
 namespace StreamHouse.IntegrationTests.Recovery;
 
 /// <summary>Each version restores the backups of all earlier ones. eng/keep-backup.py has written them.</summary>
+[Quick]
 public sealed class KeptBackupTests
 {
     private const string Password = "a password of a test";

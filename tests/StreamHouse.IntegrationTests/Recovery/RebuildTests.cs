@@ -3,6 +3,7 @@ namespace StreamHouse.IntegrationTests.Recovery;
 public sealed class RebuildTests
 {
     [Fact]
+    [Quick]
     public async Task Rebuild_finds_later_records_partitions_and_topics_and_the_tail_in_the_node_log()
     {
         await using RecoveryRig rig = await RecoveryRig.StartAsync();
@@ -32,6 +33,7 @@ public sealed class RebuildTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Quick]
     public async Task A_deleted_topic_returns_by_an_undelete_just_before_the_loss_or_by_an_earlier_time(bool undeletes)
     {
         await using RecoveryRig rig = await RecoveryRig.StartAsync("Topics:DurabilityDefault=Object");
@@ -64,7 +66,7 @@ public sealed class RebuildTests
     [Fact]
     public async Task A_dry_run_and_the_drill_name_the_missing_first_records_of_an_unknown_topic()
     {
-        await using RecoveryRig rig = await RecoveryRig.StartAsync("Topics:DurabilityDefault=Object", "Merging:Enabled=false");
+        await using RecoveryRig rig = await RecoveryRig.StartAsync("Topics:DurabilityDefault=Object");
         await rig.TimeOfAsync();
         (string[] kept, string[] objects) = (rig.ListCheckpointFiles(), RecoveryRig.FilesIn(rig.PathOf("a"), "*.seg"));
         await rig.RunAsync("topic create late -p 1");
@@ -83,7 +85,7 @@ public sealed class RebuildTests
     [Fact]
     public async Task Gap_stops_the_rebuild_until_the_loss_is_accepted_and_an_older_checkpoint_replaces_a_damaged_one()
     {
-        await using RecoveryRig rig = await RecoveryRig.StartAsync("Topics:DurabilityDefault=Object", "Merging:Enabled=false");
+        await using RecoveryRig rig = await RecoveryRig.StartAsync("Topics:DurabilityDefault=Object");
         string older = await rig.TimeOfAsync();
         await rig.TimeOfAsync();
         string[] kept = rig.ListCheckpointFiles();

@@ -1,13 +1,14 @@
 using System.Security.Cryptography;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Recovery;
 
 /// <summary>Servers in this process, a folder for backups, and streamctl with the variables of an operator.</summary>
 internal sealed class RecoveryRig(int voters = 1) : IAsyncDisposable
 {
-    public TestCluster Servers { get; } = new(voters);
+    public TestCluster Servers { get; } = TestSite.Quiet.With(BackgroundWork.Checkpoints).CreateCluster(voters);
 
     public Dictionary<string, string> Variables { get; } = [];
 

@@ -13,7 +13,6 @@ public sealed class ReplicatedRecoveryTests(Azurite azurite)
     public async Task Cluster_undeletes_a_quorum_topic_and_is_restored_as_one_server_that_grows()
     {
         await using RecoveryRig rig = new(voters: 3), next = new();
-        rig.Servers.Site.Shared.Add("LocalUploads:FlushInterval=1h");
         await rig.Servers.FoundAsync(RecordDurability.Quorum);
         foreach (string node in rig.Servers.Site.Seeds)
         {
@@ -100,7 +99,7 @@ public sealed class ReplicatedRecoveryTests(Azurite azurite)
         rig.Servers.Site.Shared.AddRange(
         [
             "Mode=Distributed", "Cluster:Seeds", "Cluster:Voters", "Peers:SecretPath", "Cluster:HoldsReplicas=true", $"Postgres:Url={set["DATABASE_URL"]}",
-            "LocalUploads:FlushInterval=1h", "Lifecycle:MilestoneInterval=2s", .. ClusterSite.SettingsOf(bucket),
+            "Lifecycle:MilestoneInterval=2s", .. ClusterSite.SettingsOf(bucket),
         ]);
     }
 }

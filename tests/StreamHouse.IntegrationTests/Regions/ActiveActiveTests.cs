@@ -1,8 +1,9 @@
 using System.Net;
 using System.Text.Json;
 using StreamHouse.Client;
+using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Kafka;
-using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Regions;
 
@@ -11,7 +12,7 @@ public sealed class ActiveActiveTests
     [Fact]
     public async Task Three_regions_converge_with_each_kind_of_merge()
     {
-        await using RegionRig rig = await RegionRig.StartAsync(3);
+        await using RegionRig rig = await TestSite.Quiet.StartRegionsAsync(3);
         (Region east, Region west, Region south) = (rig.East, rig.West, rig.All[2]);
         await CreateTopicsAsync(rig);
 
@@ -42,7 +43,7 @@ public sealed class ActiveActiveTests
     [Fact]
     public async Task Bad_records_and_settings_are_refused()
     {
-        await using RegionRig rig = await RegionRig.StartAsync();
+        await using RegionRig rig = await TestSite.Quiet.StartRegionsAsync();
         Region east = rig.East;
         await CreateTopicsAsync(rig);
         await using Producer producer = east.Client.CreateProducer();

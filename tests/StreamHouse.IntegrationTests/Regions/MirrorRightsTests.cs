@@ -1,6 +1,6 @@
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Security;
-using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Regions;
 
@@ -9,12 +9,13 @@ public sealed class MirrorRightsTests
     [Fact]
     public async Task Status_hides_topics_without_a_right_and_a_reset_needs_no_right_on_its_masked_branch()
     {
-        await using Region east = new("east");
+        await using Region east = new("east", TestSite.Quiet);
         await east.StartAsync();
         await east.CreateAsync("orders", "a");
         await east.CreateAsync("salaries", "b");
-        await using EmbeddedServer west = await EmbeddedServer.StartAsync(
-            null, east.Link, "Security:CreateAdmin=true", $"Security:AdminPassword={SecuredServer.LoginOf("admin").Password}");
+        await using EmbeddedServer west = await TestSite.Quiet
+            .With(east.Link, "Security:CreateAdmin=true", $"Security:AdminPassword={SecuredServer.LoginOf("admin").Password}")
+            .StartEmbeddedAsync();
         await using StreamHouseClient admin = Connect("admin");
         await admin.Mirrors.CreatePatternAsync(".*", "east");
         await admin.Records.SetMasksAsync("orders", new RecordMasks { Paths = ["$.card"] });

@@ -2,7 +2,6 @@ using System.Net;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.Kafka;
-using StreamHouse.Tests.Clusters;
 
 namespace StreamHouse.IntegrationTests.Regions;
 

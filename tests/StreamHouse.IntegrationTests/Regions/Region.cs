@@ -3,18 +3,17 @@ using System.Text;
 using System.Text.Json;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Kafka;
 using StreamHouse.Records;
-using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.KafkaListening;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Regions;
 
 /// <summary>A cluster of one server in this process. It keeps its folder and its Kafka port when it starts again.</summary>
-internal sealed class Region(string name) : IAsyncDisposable
+internal sealed class Region(string name, TestSite site) : IAsyncDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-region-").FullName;
+    private readonly string _folder = TestSite.CreateFolder();
     private readonly int _port = FreePorts.Next();
     private string[] _settings = [];
     private EmbeddedServer? _server;
@@ -37,8 +36,8 @@ internal sealed class Region(string name) : IAsyncDisposable
     public async Task StartAsync(params string[] settings)
     {
         _settings = settings.Length > 0 ? settings : _settings;
-        _server = await EmbeddedServer.StartAsync(
-            _folder, [$"KafkaPort={_port}", $"Regions:Name={name}", "Regions:SyncInterval=100ms", "NodeLog:FileBytes=4194304", .. _settings]);
+        _server = await site.In(_folder).WithDefaults("Regions:SyncInterval=100ms", "NodeLog:FileBytes=4194304")
+            .With([$"KafkaPort={_port}", $"Regions:Name={name}", .. _settings]).StartEmbeddedAsync();
         _client = new StreamHouseClient(_server.Grpc.ToString());
     }
 
@@ -107,12 +106,8 @@ internal sealed class Region(string name) : IAsyncDisposable
     public Task UntilItHasAsync(string topic, params string[] values) =>
         Eventually.TrueAsync(async () => (await ReadAsync(topic)).SequenceEqual(values), $"{topic} at {name} has {string.Join(' ', values)}");
 
-    public async Task<MirrorInfo> UntilAsync(string topic, Func<MirrorInfo, bool> condition)
-    {
-        MirrorInfo mirror = null!;
-        await Eventually.TrueAsync(async () => condition(mirror = await Client.Mirrors.GetAsync(topic, Ct)), $"a state of {topic} at {name}");
-        return mirror;
-    }
+    public Task<MirrorInfo> UntilAsync(string topic, Func<MirrorInfo, bool> condition) =>
+        Eventually.ValueAsync(() => Client.Mirrors.GetAsync(topic, Ct), condition, $"a state of {topic} at {name}");
 
     public async Task<long?> ReadOffsetAsync(string group, string topic) =>
         (await Client.Admin.FetchGroupOffsetsAsync(group, ct: Ct)).Where(o => o.Topic == topic).Select(o => (long?)o.Offset).SingleOrDefault();

@@ -1,3 +1,5 @@
+using StreamHouse.Tests.Sites;
+
 namespace StreamHouse.IntegrationTests.Regions;
 
 /// <summary>Two or three clusters, each with a link to all others.</summary>
@@ -5,7 +7,7 @@ internal sealed class RegionRig : IAsyncDisposable
 {
     private static readonly string[] Names = ["east", "west", "south"];
 
-    private RegionRig(int count) => All = [.. Names.Take(count).Select(name => new Region(name))];
+    private RegionRig(TestSite site, int count) => All = [.. Names.Take(count).Select(name => new Region(name, site))];
 
     public Region[] All { get; }
 
@@ -13,12 +15,13 @@ internal sealed class RegionRig : IAsyncDisposable
 
     public Region West => All[1];
 
-    public static async Task<RegionRig> StartAsync(int count = 2, params string[] settings)
+    public static async Task<RegionRig> StartAsync(TestSite site, int count)
     {
-        RegionRig rig = new(count);
+        Tier.RequireFull("mirrors on the real clock");
+        RegionRig rig = new(site, count);
         try
         {
-            await Task.WhenAll(rig.All.Select(region => region.StartAsync([.. rig.All.Except([region]).Select(other => other.Link), .. settings])));
+            await Task.WhenAll(rig.All.Select(region => region.StartAsync([.. rig.All.Except([region]).Select(other => other.Link)])));
             return rig;
         }
         catch
@@ -31,7 +34,7 @@ internal sealed class RegionRig : IAsyncDisposable
     /// <summary>Starts two clusters. West has a mirror of east's topic "orders", with the values a, b and c.</summary>
     public static async Task<RegionRig> StartMirroredAsync()
     {
-        RegionRig rig = await StartAsync();
+        RegionRig rig = await StartAsync(TestSite.Quiet.With(BackgroundWork.Checkpoints), 2);
         try
         {
             await rig.East.CreateAsync("orders", "a", "b", "c");

@@ -3,6 +3,7 @@ using StreamHouse.IntegrationTests.Deploying;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Recovery;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Registry;
 
@@ -14,19 +15,19 @@ public sealed class RegistryRecoveryTests(S3Gateway gateway)
     [Fact]
     public async Task Registration_and_deletion_survive_a_kill_right_after_their_response()
     {
-        await using ServerProcess first = await ServerProcess.StartAsync();
+        await using ServerProcess first = await TestSite.Busy.StartProcessAsync();
         await using StreamHouseClient before = new(first.Grpc.ToString());
         int id = (await before.Schemas.RegisterAsync("s", Kept)).Schema.Id;
         await first.KillAsync();
 
-        await using ServerProcess second = await ServerProcess.StartAsync(first.DataFolder);
+        await using ServerProcess second = await TestSite.Busy.In(first.DataFolder).StartProcessAsync();
         await using StreamHouseClient between = new(second.Grpc.ToString());
         (await between.Schemas.GetAsync(id)).Definition.Text.ShouldBe(Kept.Text);
         await between.Schemas.DeleteSubjectAsync("s");
         await between.Schemas.DeleteSubjectAsync("s", permanent: true);
         await second.KillAsync();
 
-        await using ServerProcess third = await ServerProcess.StartAsync(first.DataFolder);
+        await using ServerProcess third = await TestSite.Busy.In(first.DataFolder).StartProcessAsync();
         await using StreamHouseClient after = new(third.Grpc.ToString());
         SchemaVersionInfo next = (await after.Schemas.RegisterAsync("s", Lost)).Schema;
         (next.Version, next.Id).ShouldBe((1, id + 1));
@@ -59,7 +60,7 @@ public sealed class RegistryRecoveryTests(S3Gateway gateway)
     [Fact]
     public async Task Migration_to_a_fleet_carries_the_schemas_and_cannot_be_undone_after_a_new_one()
     {
-        await using EmbeddedServer single = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer single = await TestSite.Busy.StartEmbeddedAsync();
         await using (StreamHouseClient client = new(single.Grpc.ToString()))
         {
             await client.Schemas.RegisterAsync("s", Kept);

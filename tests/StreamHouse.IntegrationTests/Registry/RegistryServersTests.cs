@@ -5,6 +5,7 @@ using StreamHouse.IntegrationTests.Fleet;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Registry;
 
@@ -34,7 +35,7 @@ public sealed class RegistryServersTests(S3Gateway gateway)
         await s3.InitializeAsync();
 
         // An append by reference would pass the leader's check.
-        await using TestFleet fleet = await TestFleet.StartWithAsync(["Cluster:AppendsByReference=true"], s3, nodes: 1, apiServers: 1);
+        await using TestFleet fleet = await TestSite.Busy.With("Cluster:AppendsByReference=true").StartFleetAsync(s3, nodes: 1, apiServers: 1);
         (FleetNode leader, FleetNode api) = (fleet.Nodes[0], fleet.Nodes[1]);
         await using StreamHouseClient client = new(api.Grpc);
         await client.Admin.CreateTopicAsync(
@@ -84,7 +85,7 @@ public sealed class RegistryServersTests(S3Gateway gateway)
         await s3.InitializeAsync();
 
         // With acks=0, a change of the leader loses records. A busy machine must not cause one.
-        await using TestFleet fleet = await TestFleet.StartWithAsync(["Cluster:SessionTimeToLive=60s"], s3, nodes: 2, apiServers: 0);
+        await using TestFleet fleet = await TestSite.Busy.With("Cluster:SessionTimeToLive=60s").StartFleetAsync(s3, nodes: 2);
         await fleet.UntilSettledAsync();
         await using StreamHouseClient client = new(fleet.Nodes[0].Grpc);
         await client.Admin.CreateTopicAsync(
@@ -114,7 +115,7 @@ public sealed class RegistryServersTests(S3Gateway gateway)
     {
         await using S3Server s3 = new(gateway);
         await s3.InitializeAsync();
-        await using TestFleet fleet = await TestFleet.StartAsync(s3, nodes: 1);
+        await using TestFleet fleet = await TestSite.Busy.StartFleetAsync(s3, nodes: 1, ownsPostgres: true);
         FleetNode node = fleet.Nodes[0];
         using HttpClient before = new(), after = new();
 
@@ -142,8 +143,7 @@ public sealed class RegistryServersTests(S3Gateway gateway)
         (await http.GetStringAsync(new Uri(nextB.Http, $"/schemas/ids/{id}/schema"))).ShouldBe(SchemaOf(1));
         (await RegisterAsync(http, nextC.Http, "t", 2)).ShouldBe(id + 1);
 
-        ServerProcess Launch(string name) => ServerProcess.Launch(
-            site.PathOf(name), site.OptionsOf(name, "DataDir").Settings.SelectMany(s => new[] { "--set", $"{s.Key}={s.Value}" }));
+        ServerProcess Launch(string name) => site.NodeOf(name).LaunchProcess();
     }
 
     private static string SchemaOf(int number) => $$"""{"type":"fixed","name":"F{{number}}","size":1}""";

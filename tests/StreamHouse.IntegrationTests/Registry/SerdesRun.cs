@@ -1,5 +1,6 @@
 using Confluent.SchemaRegistry;
 using StreamHouse.IntegrationTests.Security;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Registry;
@@ -70,8 +71,8 @@ public sealed class SerdesRun : IAsyncDisposable
     {
         Task<string?> python = RegistryTools.InstallPythonAsync();
         await Task.WhenAll(python, RegistryTools.InstallJavaScriptAsync());
-        _server = await SecuredServer.StartAsync();
-        Site = new(_server.Process.Http.ToString(), _server.Process.Kafka, "admin", "admin-secret", await RegistryTools.CompileProtosAsync());
+        _server = await SecuredServer.StartAsync(TestSite.Quiet);
+        Site = new(_server.Running.Http.ToString(), _server.Running.Kafka, "admin", "admin-secret", await RegistryTools.CompileProtosAsync());
         DotnetSerdes dotnet = new(Site);
         _clients[Dotnet] = dotnet;
         _clients[JavaScript] = new ScriptedSerdes("node", "confluent.cjs", Site);

@@ -7,7 +7,6 @@ using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Http;
 using StreamHouse.IntegrationTests.Monitoring;
-using StreamHouse.Tests.Clusters;
 
 namespace StreamHouse.IntegrationTests.Replicas;
 

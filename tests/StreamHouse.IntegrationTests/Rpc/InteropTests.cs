@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using StreamHouse.IntegrationTests.Server;
-using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Rpc;
@@ -9,7 +9,6 @@ namespace StreamHouse.IntegrationTests.Rpc;
 public sealed class InteropTests
 {
     private const string PythonGrpc = "/usr/lib/python3/dist-packages/grpc/__init__.py";
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
     private static readonly string Here = AppContext.BaseDirectory;
     private static readonly string Protos = Path.Combine(Here, "proto");
 
@@ -24,7 +23,7 @@ public sealed class InteropTests
             await RunAsync("/usr/bin/protoc", [$"-I{Protos}", $"--python_out={generated}", .. files], Here);
             string batch = Path.Combine(generated, "batch");
             await File.WriteAllBytesAsync(batch, GrpcCalls.BatchOf("a", "b", "c"));
-            await using ServerProcess server = await ServerProcess.StartAsync(args: ServerProcess.NoRetention);
+            await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
             string output = await RunAsync(
                 "/usr/bin/python3", [Path.Combine(Here, "Rpc", "server.py"), $"{server.Grpc.Port}", generated, batch], Here);
             Held(output).ShouldBe(26);
@@ -44,7 +43,7 @@ public sealed class InteropTests
         try
         {
             await File.WriteAllBytesAsync(batch, GrpcCalls.BatchOf("a", "b", "c"));
-            await using ServerProcess server = await ServerProcess.StartAsync(args: ServerProcess.NoRetention);
+            await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
             string output = await RunAsync("node", [Path.Combine(Here, "Rpc", "server.cjs"), $"{server.Grpc.Port}", Protos, modules, batch], Here);
             Held(output).ShouldBe(14);
         }
@@ -73,7 +72,7 @@ public sealed class InteropTests
     {
         ProcessStartInfo start = new(program, arguments) { WorkingDirectory = folder, RedirectStandardOutput = true, RedirectStandardError = true };
         using Process process = Process.Start(start)!;
-        using CancellationTokenSource patience = new(Patience);
+        using CancellationTokenSource patience = new(Eventually.Limit);
         Task<string> output = process.StandardOutput.ReadToEndAsync(patience.Token);
         Task<string> errors = process.StandardError.ReadToEndAsync(patience.Token);
         try

@@ -1,10 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
 using StreamHouse.Hosting;
-using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Security;
 
+[Quick]
 public sealed class AdminPasswordTests
 {
     [Theory]
@@ -13,7 +14,7 @@ public sealed class AdminPasswordTests
     public async Task Password_that_protects_nothing_causes_a_warning(bool createsAdmin)
     {
         await using EmbeddedServer server =
-            await EmbeddedServer.StartAsync(null, "Security:AdminPassword=admin-secret", $"Security:CreateAdmin={createsAdmin}");
+            await TestSite.Quiet.With("Security:AdminPassword=admin-secret", $"Security:CreateAdmin={createsAdmin}").StartEmbeddedAsync();
 
         server.Log.Contains("Security:AdminPassword has no effect").ShouldBe(!createsAdmin, server.Log);
     }
@@ -23,15 +24,8 @@ public sealed class AdminPasswordTests
     {
         DirectoryInfo folder = Directory.CreateTempSubdirectory("streamhouse-test-");
         await using PortWatch output = new(FreePorts.Next());
-        StreamHouseServerOptions options = new()
-        {
-            Settings =
-            {
-                ["DataDir"] = folder.FullName, ["KafkaPort"] = "0", ["GrpcPort"] = "0", ["HttpPort"] = $"{output.Port}",
-                ["Security:AdminPassword"] = "admin-secret", ["Security:CreateAdmin"] = "true",
-            },
-            Output = output,
-        };
+        StreamHouseServerOptions options = TestSite.Quiet.In(folder.FullName)
+            .With($"HttpPort={output.Port}", "Security:AdminPassword=admin-secret", "Security:CreateAdmin=true").ToOptions(output: output);
 
         await using (await StreamHouseServer.StartAsync(options))
         {

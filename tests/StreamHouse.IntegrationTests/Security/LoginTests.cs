@@ -2,10 +2,10 @@ using System.Net;
 using System.Text.Json;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
-using StreamHouse.IntegrationTests.Deploying;
 using StreamHouse.IntegrationTests.Kafka;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Security;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Security;
@@ -27,10 +27,10 @@ public sealed class LoginTests : IAsyncLifetime
         authority.Issue("server");
         authority.Issue("alice");
         await File.WriteAllTextAsync($"{_folder}/keys.json", _issuer.Keys);
-        _server = await SecuredServer.StartAsync(
+        _server = await SecuredServer.StartAsync(TestSite.Quiet.With(
             $"TlsCertificatePath={_folder}/server.pem", $"TlsKeyPath={_folder}/server.key", $"TlsAuthorityPath={Authority}",
             "Security:CertificatesOptional=true", "Security:CertificateRules=RULE:^CN=([a-z]+)$/$1/", $"Security:TokenKeys={_folder}/keys.json",
-            $"Security:TokenIssuer={TestIssuer.Name}", $"Security:TokenAudience={TestIssuer.Audience}");
+            $"Security:TokenIssuer={TestIssuer.Name}", $"Security:TokenAudience={TestIssuer.Audience}"));
         await _server.Admin.Admin.CreateTopicAsync(new NewTopic("t") { Partitions = 1 });
         await _server.Admin.Security.AddAclsAsync(
         [
@@ -52,7 +52,7 @@ public sealed class LoginTests : IAsyncLifetime
         await KafkaTools.RequireAsync();
         string plan = JsonSerializer.Serialize(new
         {
-            bootstrap = _server.Process.Kafka, authority = Authority, certificate = $"{_folder}/alice.pem", key = $"{_folder}/alice.key",
+            bootstrap = _server.Running.Kafka, authority = Authority, certificate = $"{_folder}/alice.pem", key = $"{_folder}/alice.key",
             token = _issuer.Issue("alice"), mechanisms = Mechanisms,
         });
         string[][] clients =
@@ -84,20 +84,20 @@ public sealed class LoginTests : IAsyncLifetime
 
         foreach ((string method, StreamHouseClientOptions options, string[] arguments) in ways)
         {
-            await using StreamHouseClient client = new(options with { Addresses = [_server.Process.Grpc.ToString()], TlsAuthorityPath = Authority });
+            await using StreamHouseClient client = new(options with { Addresses = [_server.Running.Grpc.ToString()], TlsAuthorityPath = Authority });
             await using Producer producer = client.CreateProducer();
             await producer.SendAsync("t", default, "x"u8.ToArray());
             (await client.Security.WhoAmIAsync()).ShouldBe(new ClientIdentity("alice", method, IsSuperUser: false, ServerHasLogins: true));
-            (await CliRun.RunAsync(_server.Process.Grpc, ["user", "whoami", "--tls-ca", Authority, .. arguments])).Lines
+            (await CliRun.RunAsync(_server.Running.Grpc, ["user", "whoami", "--tls-ca", Authority, .. arguments])).Lines
                 .ShouldBe([$"alice (login: {method})"]);
         }
 
         using TestAuthority stranger = new(_folder, "stranger");
         (string certificate, string key) = stranger.Issue("admin");
-        (await CliRun.RunAsync(_server.Process.Grpc, "user", "whoami", "--tls-ca", Authority, "--tls-cert", certificate, "--tls-key", key))
+        (await CliRun.RunAsync(_server.Running.Grpc, "user", "whoami", "--tls-ca", Authority, "--tls-cert", certificate, "--tls-key", key))
             .ExitCode.ShouldNotBe(0);
-        await Site.UntilAsync(
-            async () => (await File.ReadAllTextAsync($"{_server.Process.DataFolder}/audit.jsonl"))
+        await Eventually.TrueAsync(
+            async () => (await File.ReadAllTextAsync($"{_server.Running.DataFolder}/audit.jsonl"))
                 .Contains("\"failed\",\"user\":\"\",\"resource\":\"Certificate\"", StringComparison.Ordinal),
             "The refused certificate is in the audit log");
     }

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Security;
 
@@ -19,7 +20,7 @@ public sealed class ProtectedStartTests : IDisposable
     [InlineData("Kafka:Listeners=outside://0.0.0.0:0", "Kafka at 0.0.0.0")]
     public async Task Listener_beyond_loopback_without_logins_ends_the_start(string setting, string named)
     {
-        await using ServerProcess server = ServerProcess.Launch(_folder, ["--grpc-port", "0", "--http-port", "0", "--set", setting]);
+        await using ServerProcess server = TestSite.Quiet.In(_folder).With(setting).LaunchProcess();
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.InvalidConfiguration, server.Log);
 
@@ -44,7 +45,7 @@ public sealed class ProtectedStartTests : IDisposable
     // Logs in with the given password, or with the printed one. Then it kills the server, and returns the printed password.
     private async Task<string> RunAsync(string? password, params string[] args)
     {
-        await using ServerProcess server = await ServerProcess.StartAsync(_folder, args);
+        await using ServerProcess server = await TestSite.Quiet.In(_folder).StartProcessAsync(args: args);
         if (password is null)
         {
             await server.WaitForLogAsync("not shown again");

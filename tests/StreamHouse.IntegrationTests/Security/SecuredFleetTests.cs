@@ -4,9 +4,10 @@ using System.Text.RegularExpressions;
 using Grpc.Core;
 using Grpc.Net.Client;
 using StreamHouse.Client;
-using StreamHouse.IntegrationTests.Deploying;
 using StreamHouse.IntegrationTests.Fleet;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Security;
 
@@ -18,8 +19,9 @@ public sealed class SecuredFleetTests(S3Server s3) : IClassFixture<S3Server>
     [Fact]
     public async Task Changes_reach_all_servers_and_all_events_reach_the_topic_and_outsiders_reach_no_agent()
     {
-        await using TestFleet fleet = await TestFleet.StartWithAsync(
-            ["Security:CreateAdmin=true", "Security:AdminPassword=admin-secret"], s3, nodes: 2, apiServers: 1);
+        await using TestFleet fleet = await TestSite.Busy
+            .With("Security:CreateAdmin=true", "Security:AdminPassword=admin-secret")
+            .StartFleetAsync(s3, nodes: 2, apiServers: 1);
         StreamHouseClient[] admins = [.. fleet.Nodes.Select(node => ClientOf(node, "admin"))];
         StreamHouseClient[] alices = [.. fleet.Nodes.Select(node => ClientOf(node, "alice"))];
         await admins[2].Admin.CreateTopicAsync(new NewTopic("t"));
@@ -39,17 +41,17 @@ public sealed class SecuredFleetTests(S3Server s3) : IClassFixture<S3Server>
         }
         TestContext.Current.TestOutputHelper!.WriteLine($"Delays in ms: {string.Join(", ", delays.Select(d => (int)d.TotalMilliseconds))}");
         // A busy machine can delay one change, so the slowest does not count.
-        delays.Order().ElementAt(2).ShouldBeLessThan(TimeSpan.FromSeconds(2));
+        delays.Order().ElementAt(2).ShouldBeLessInLongRun(TimeSpan.FromSeconds(2));
 
         await ShouldRefuseAsync(fleet.Nodes[0], []);
         await ShouldRefuseAsync(fleet.Nodes[0], [new("authorization", $"Basic {Convert.ToBase64String("admin:admin-secret"u8)}")]);
         await ShouldRefuseAsync(fleet.Nodes[1], [new("streamhouse-peer-secret", new string('0', 64))]);
 
         HashSet<string> silent = [.. fleet.Nodes.Select(node => node.Name)];
-        await Site.UntilAsync(() => admins[2].Admin.ListTopicsAsync().AnyAsync(t => t.Name == "__audit").AsTask(), "The audit topic exists");
+        await Eventually.TrueAsync(() => admins[2].Admin.ListTopicsAsync().AnyAsync(t => t.Name == "__audit").AsTask(), "The audit topic exists");
         await using (Consumer consumer = admins[2].CreateConsumer())
         {
-            using CancellationTokenSource limit = new(TimeSpan.FromMinutes(1));
+            using CancellationTokenSource limit = new(Eventually.Limit);
             consumer.Assign("__audit", ConsumerStart.Earliest);
             await consumer.Select(record => JsonElement.Parse(record.Value!.Value.Span))
                 .Where(e => e.GetProperty("action").GetString() is "add_acl" or "remove_acl")
@@ -64,7 +66,7 @@ public sealed class SecuredFleetTests(S3Server s3) : IClassFixture<S3Server>
         new(new StreamHouseClientOptions { Addresses = [node.Grpc], Login = SecuredServer.LoginOf(user) });
 
     private static Task UntilAsync(StreamHouseClient client, bool seesTopic) =>
-        Site.UntilAsync(async () => await SeesTopicAsync(client) == seesTopic, "The server follows the change");
+        Eventually.TrueAsync(async () => await SeesTopicAsync(client) == seesTopic, "The server follows the change");
 
     private static async Task<bool> SeesTopicAsync(StreamHouseClient client)
     {

@@ -1,25 +1,25 @@
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Security;
 
-/// <summary>A server process with logins. It has the users admin, alice and bob. A password is the name followed by <c>-secret</c>.</summary>
-internal sealed class SecuredServer(ServerProcess process, string authority) : IAsyncDisposable
+/// <summary>A server with logins. It has the users admin, alice and bob. A password is the name followed by <c>-secret</c>.</summary>
+internal sealed class SecuredServer(IRunningServer running, string authority) : IAsyncDisposable
 {
-    public ServerProcess Process => process;
+    public IRunningServer Running => running;
 
     public StreamHouseClient Admin { get; } =
-        new(new StreamHouseClientOptions { Addresses = [process.Grpc.ToString()], Login = LoginOf("admin"), TlsAuthorityPath = authority });
+        new(new StreamHouseClientOptions { Addresses = [running.Grpc.ToString()], Login = LoginOf("admin"), TlsAuthorityPath = authority });
 
     public static LoginOptions LoginOf(string user) => new() { User = user, Password = $"{user}-secret" };
 
-    /// <param name="settings">More settings, as <c>key=value</c>.</param>
-    public static async Task<SecuredServer> StartAsync(params string[] settings)
+    public static async Task<SecuredServer> StartAsync(TestSite site, bool isProcess = false)
     {
-        string[] all = ["Security:AdminPassword=admin-secret", "Groups:InitialRebalanceDelay=1ms", .. settings];
+        site = site.WithDefaults("Security:CreateAdmin=true", "Security:AdminPassword=admin-secret", "Groups:InitialRebalanceDelay=1ms");
         SecuredServer server = new(
-            await ServerProcess.StartAsync(args: ["--create-admin", .. all.SelectMany(s => new[] { "--set", s })]),
-            Array.Find(all, s => s.StartsWith("TlsAuthorityPath=", StringComparison.Ordinal))?.Split('=', 2)[1] ?? "");
+            isProcess ? await site.StartProcessAsync() : await site.StartEmbeddedAsync(),
+            site.Given.FirstOrDefault(s => s.StartsWith("TlsAuthorityPath=", StringComparison.Ordinal))?.Split('=', 2)[1] ?? "");
         try
         {
             await server.Admin.Security.AddUserAsync("alice", "alice-secret");
@@ -36,6 +36,6 @@ internal sealed class SecuredServer(ServerProcess process, string authority) : I
     public async ValueTask DisposeAsync()
     {
         await Admin.DisposeAsync();
-        await process.DisposeAsync();
+        await running.DisposeAsync();
     }
 }

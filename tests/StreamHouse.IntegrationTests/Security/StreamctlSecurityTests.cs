@@ -1,6 +1,7 @@
 using System.Text;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Security;
 
@@ -15,7 +16,7 @@ public sealed class StreamctlSecurityTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await SecuredServer.StartAsync();
+        _server = await SecuredServer.StartAsync(TestSite.Quiet);
         _environment["XDG_CONFIG_HOME"] = _folder;
     }
 
@@ -28,7 +29,7 @@ public sealed class StreamctlSecurityTests : IAsyncLifetime
     [Fact]
     public async Task Users_rights_and_quotas_are_managed_through_contexts()
     {
-        string address = _server.Process.Grpc.GetLeftPart(UriPartial.Authority);
+        string address = _server.Running.Grpc.GetLeftPart(UriPartial.Authority);
         (await FailAsync($"topic list --addr {address}", NotAllowed)).ShouldContain("--user");
         (await RunAsync($"context add ops --addr {address} --user admin --password admin-secret")).Error.ShouldContain("warning");
         await RunAsync("user add carol", "carol-secret\n");
@@ -66,7 +67,7 @@ public sealed class StreamctlSecurityTests : IAsyncLifetime
     [Fact]
     public async Task Acls_for_subjects_are_added_listed_and_removed()
     {
-        await RunAsync($"context add ops --addr {_server.Process.Grpc.GetLeftPart(UriPartial.Authority)} --user admin --password admin-secret");
+        await RunAsync($"context add ops --addr {_server.Running.Grpc.GetLeftPart(UriPartial.Authority)} --user admin --password admin-secret");
 
         await RunAsync("acl add erin write --subject shop/größe.proto");
         await RunAsync("acl add erin describe --subject shop. --prefix");

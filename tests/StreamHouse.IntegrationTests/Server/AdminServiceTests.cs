@@ -6,6 +6,7 @@ using StreamHouse.Rpc.V1;
 namespace StreamHouse.IntegrationTests.Server;
 
 /// <summary>Topics, offsets, groups, segments and status of the real process, called without the client library.</summary>
+[Quick]
 public sealed class AdminServiceTests(SharedServer server) : IClassFixture<SharedServer>
 {
     private readonly GrpcChannel _channel = server.Channel;

@@ -3,6 +3,7 @@ using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Server;
 
@@ -18,7 +19,7 @@ public sealed class BucketServerTests(S3Server s3) : IClassFixture<S3Server>
         try
         {
             string topic;
-            await using (ServerProcess server = await ServerProcess.StartAsync(folder, environment: s3.Environment))
+            await using (ServerProcess server = await TestSite.Busy.In(folder).StartProcessAsync(s3.Environment))
             {
                 using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
                 topic = await channel.CreateTopicAsync(durability: TopicDurability.Object);
@@ -29,7 +30,7 @@ public sealed class BucketServerTests(S3Server s3) : IClassFixture<S3Server>
             }
             Directory.Exists(Path.Combine(folder, "objects")).ShouldBeFalse();
 
-            await using ServerProcess next = await ServerProcess.StartAsync(folder, environment: s3.Environment);
+            await using ServerProcess next = await TestSite.Busy.In(folder).StartProcessAsync(s3.Environment);
             using GrpcChannel again = GrpcChannel.ForAddress(next.Grpc);
             (await again.FetchAsync(topic, 0, 0)).ShouldBe([(0L, "a"), (1L, "b")]);
             using HttpClient http = new() { BaseAddress = next.Http };
@@ -50,7 +51,7 @@ public sealed class BucketServerTests(S3Server s3) : IClassFixture<S3Server>
         Dictionary<string, string> environment = s3.Environment;
         environment[variable] = value;
 
-        await using ServerProcess server = ServerProcess.Launch(null, ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0"], environment);
+        await using ServerProcess server = TestSite.Busy.LaunchProcess(environment);
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.ObjectStoreUnusable, server.Log);
         server.Log.ShouldContain(environment["STREAMHOUSE_BUCKET"]);
@@ -65,8 +66,7 @@ public sealed class BucketServerTests(S3Server s3) : IClassFixture<S3Server>
         Dictionary<string, string> environment = s3.Environment;
         environment["AWS_ENDPOINT_URL"] = proxy.Endpoint;
         environment["STREAMHOUSE_BUCKET"] = $"waited-{Guid.NewGuid():N}";
-        await using ServerProcess server = ServerProcess.Launch(
-            null, ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0", "--create-bucket"], environment);
+        await using ServerProcess server = TestSite.Busy.LaunchProcess(environment, args: ["--create-bucket"]);
         await server.WaitForLogAsync("Cannot start yet: The object store cannot be used");
         server.Log.ShouldContain("503");
 
@@ -83,8 +83,7 @@ public sealed class BucketServerTests(S3Server s3) : IClassFixture<S3Server>
         Dictionary<string, string> environment = s3.Environment;
         environment["AWS_ENDPOINT_URL"] = proxy.Endpoint;
 
-        await using ServerProcess server = ServerProcess.Launch(
-            null, ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0", "--set", "StartTimeout=2s"], environment);
+        await using ServerProcess server = TestSite.Busy.With("StartTimeout=2s").LaunchProcess(environment);
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.ObjectStoreUnusable, server.Log);
         server.Log.ShouldContain("503");
@@ -96,7 +95,7 @@ public sealed class BucketServerTests(S3Server s3) : IClassFixture<S3Server>
         Dictionary<string, string> environment = s3.Environment;
         environment["STREAMHOUSE_BUCKET"] = $"created-{Guid.NewGuid():N}";
 
-        await using (ServerProcess server = await ServerProcess.StartAsync(args: ["--create-bucket"], environment: environment))
+        await using (ServerProcess server = await TestSite.Busy.StartProcessAsync(environment, args: ["--create-bucket"]))
         {
             server.Log.ShouldContain($"Created bucket {environment["STREAMHOUSE_BUCKET"]}");
         }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Grpc.Core;
 using Grpc.Net.Client;
+using StreamHouse.IntegrationTests.Http;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.V1;
 
@@ -16,8 +17,10 @@ public sealed class ConsumerServiceTests(SharedServer server) : IClassFixture<Sh
     public async Task Fetch_that_waits_is_answered_by_the_next_append()
     {
         string topic = await _channel.CreateTopicAsync();
+        using HttpCalls http = new(server.Server.Http);
+        await http.UntilMetricAsync("streamhouse_waiting_fetches", count => count == 0);
         Task<List<(long Offset, string Value)>> waiting = _channel.FetchAsync(topic, 0, 0, maxWaitMs: 60_000);
-        await Task.Delay(50, Token);
+        await http.UntilMetricAsync("streamhouse_waiting_fetches", count => count > 0);
         waiting.IsCompleted.ShouldBeFalse();
 
         await _channel.ProduceAsync(topic, 0, "late");
@@ -37,6 +40,7 @@ public sealed class ConsumerServiceTests(SharedServer server) : IClassFixture<Sh
     }
 
     [Fact]
+    [Quick]
     public async Task Offset_out_of_range_tells_the_range()
     {
         string topic = await _channel.CreateTopicAsync();
@@ -65,6 +69,7 @@ public sealed class ConsumerServiceTests(SharedServer server) : IClassFixture<Sh
     }
 
     [Fact]
+    [Quick]
     public async Task Subscription_follows_all_partitions_and_goes_on_with_what_is_appended()
     {
         string topic = await _channel.CreateTopicAsync(partitions: 3);
@@ -167,7 +172,7 @@ public sealed class ConsumerServiceTests(SharedServer server) : IClassFixture<Sh
 
         await _channel.UnaryAsync(AdminService.DeleteTopic, new DeleteTopicRequest { Topic = topic });
 
-        (await end.WaitAsync(TimeSpan.FromSeconds(10), Token)).Detail()!.Code.ShouldBe(ErrorCode.UnknownTopic);
+        (await end.WaitAsync(Eventually.Limit, Token)).Detail()!.Code.ShouldBe(ErrorCode.UnknownTopic);
     }
 
     private static StartPosition At(StartPosition.Types.Kind kind) => new() { Kind = kind };

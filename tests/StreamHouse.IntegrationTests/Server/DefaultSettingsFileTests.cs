@@ -1,5 +1,6 @@
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Server;
 
@@ -15,7 +16,7 @@ public sealed class DefaultSettingsFileTests : IDisposable
     {
         Write("""{ "Logging": { "LogLevel": { "Default": "Information" } }, "AllowedHosts": "*" }""");
 
-        await using ServerProcess server = await ServerProcess.StartAsync(shell: $"cd '{_folder}'");
+        await using ServerProcess server = await TestSite.Busy.StartProcessAsync(shell: $"cd '{_folder}'");
 
         server.Log.ShouldContain("appsettings.json: it has the settings of another .NET program");
     }
@@ -28,7 +29,7 @@ public sealed class DefaultSettingsFileTests : IDisposable
         Write(json);
 
         await using ServerProcess server =
-            ServerProcess.Launch(null, ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0"], shell: $"cd '{_folder}'");
+            TestSite.Busy.LaunchProcess(shell: $"cd '{_folder}'");
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.InvalidConfiguration, server.Log);
         server.Log.ShouldContain($"{key}: there is no such setting");

@@ -7,12 +7,11 @@ using StreamHouse.Rpc.V1;
 namespace StreamHouse.IntegrationTests.Server;
 
 /// <summary>Consumer groups of the real process, called without the client library.</summary>
+[Quick]
 public sealed class GroupServiceTests(SharedServer server) : IClassFixture<SharedServer>
 {
     private readonly GrpcChannel _channel = server.Channel;
     private readonly string _group = $"g-{Guid.NewGuid():n}";
-
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Two_members_share_a_topic_and_one_takes_over_when_the_other_leaves()
@@ -23,10 +22,8 @@ public sealed class GroupServiceTests(SharedServer server) : IClassFixture<Share
         await SyncAsync(first, (first.MemberId, Assignment(topic, 0, 1, 2, 3)));
 
         Task<JoinGroupResponse> joining = JoinAsync();
-        while (!(await CallAsync(GroupService.Heartbeat, new GroupHeartbeatRequest { Group = _group, Member = Identity(first) })).RebalanceInProgress)
-        {
-            await Task.Delay(20, Token);
-        }
+        GroupHeartbeatRequest heartbeat = new() { Group = _group, Member = Identity(first) };
+        await Eventually.TrueAsync(async () => (await CallAsync(GroupService.Heartbeat, heartbeat)).RebalanceInProgress);
         first = await JoinAsync(first.MemberId);
         JoinGroupResponse second = await joining;
         (first.Generation, second.Generation, second.LeaderId).ShouldBe((2, 2, first.MemberId));
@@ -109,8 +106,8 @@ public sealed class GroupServiceTests(SharedServer server) : IClassFixture<Share
             Group = _group,
             MemberId = memberId,
             ClientId = "test",
-            SessionTimeoutMs = 10_000,
-            RebalanceTimeoutMs = 20_000,
+            SessionTimeoutMs = 600_000,
+            RebalanceTimeoutMs = 600_000,
             ProtocolType = "consumer",
             Protocols = { new GroupProtocol { Name = "range", Metadata = ByteString.CopyFrom(0, 0, 0, 0, 0, 0) } },
         };

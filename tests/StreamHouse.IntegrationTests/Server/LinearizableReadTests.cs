@@ -5,11 +5,11 @@ using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Http;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Sqlite;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 using FetchRequest = StreamHouse.Rpc.V1.FetchRequest;
 using Level = StreamHouse.Rpc.V1.ReadConsistency;
@@ -33,7 +33,7 @@ public sealed class LinearizableReadTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await EmbeddedServer.StartAsync();
+        _server = await TestSite.Busy.StartEmbeddedAsync();
         _channel = GrpcChannel.ForAddress(_server.Grpc);
         _led = await _channel.CreateTopicAsync(durability: TopicDurability.Object);
         _lost = await _channel.CreateTopicAsync(durability: TopicDurability.Object);

@@ -9,6 +9,7 @@ using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Rpc.Tls;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Server;
@@ -27,7 +28,7 @@ public sealed class MutualTlsTests : IAsyncLifetime
     {
         IssueAll(days: 1);
         string[] settings = [$"TlsCertificatePath={_folder}/server.pem", $"TlsKeyPath={_folder}/server.key", $"TlsAuthorityPath={_folder}/ca.pem"];
-        _server = await ServerProcess.StartAsync(args: settings.SelectMany(s => new[] { "--set", s }));
+        _server = await TestSite.Quiet.With(settings).StartProcessAsync();
     }
 
     public async ValueTask DisposeAsync()
@@ -82,7 +83,7 @@ public sealed class MutualTlsTests : IAsyncLifetime
         await _server.WaitForLogAsync("after SIGHUP");
 
         (await FindAnsweringAsync(old)).ShouldBeEmpty();
-        await Deploying.Site.UntilAsync(async () => (await createdBefore.Admin.GetStatusAsync()).IsReady, "The server is ready");
+        await Eventually.TrueAsync(async () => (await createdBefore.Admin.GetStatusAsync()).IsReady, "The server is ready");
         await ShouldReportExpiryAsync(connected);
         File.Delete($"{_folder}/server.key");
         _server.Signal(HangUp);

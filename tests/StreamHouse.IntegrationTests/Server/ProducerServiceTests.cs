@@ -8,6 +8,7 @@ using Record = StreamHouse.Rpc.V1.Record;
 
 namespace StreamHouse.IntegrationTests.Server;
 
+[Quick]
 public sealed class ProducerServiceTests(SharedServer server) : IClassFixture<SharedServer>
 {
     private readonly GrpcChannel _channel = server.Channel;

@@ -6,6 +6,7 @@ using Grpc.Health.V1;
 using Grpc.Net.Client;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Server;
 
@@ -15,7 +16,7 @@ public sealed partial class ServerLifetimeTests
     [Fact]
     public async Task Start_on_an_empty_folder_is_ready_and_serves_health()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using ServerProcess server = await TestSite.Quiet.StartProcessAsync();
 
         using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
         HealthCheckResponse health = await new Health.HealthClient(channel).CheckAsync(new HealthCheckRequest(), cancellationToken: TestContext.Current.CancellationToken);
@@ -28,7 +29,7 @@ public sealed partial class ServerLifetimeTests
     [Fact]
     public async Task Log_can_be_JSON()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync(args: ["--log-format", "Json"]);
+        await using ServerProcess server = await TestSite.Quiet.StartProcessAsync(args: ["--log-format", "Json"]);
 
         foreach (string line in server.Log.Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
@@ -46,7 +47,7 @@ public sealed partial class ServerLifetimeTests
         string path = Path.Combine(folder, "endpoints.json");
         try
         {
-            await using ServerProcess server = await ServerProcess.StartAsync(folder);
+            await using ServerProcess server = await TestSite.Quiet.In(folder).StartProcessAsync();
             using (var endpoints = JsonDocument.Parse(await File.ReadAllTextAsync(path)))
             {
                 endpoints.RootElement.GetProperty("pid").GetInt32().ShouldBe(server.Id);
@@ -77,7 +78,7 @@ public sealed partial class ServerLifetimeTests
         int port = ((IPEndPoint)occupant.LocalEndpoint).Port;
         string[] others = [.. new[] { "--grpc-port", "--http-port", "--kafka-port" }.Where(f => f != flag).SelectMany(f => new[] { f, "0" })];
 
-        await using ServerProcess server = ServerProcess.Launch(null, [flag, $"{port}", .. others, "--set", "StartTimeout=0s"]);
+        await using ServerProcess server = TestSite.Quiet.With("StartTimeout=0s").LaunchProcess(args: [flag, $"{port}", .. others]);
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.AddressUnusable, server.Log);
         server.Log.ShouldContain($"The {protocol} address 127.0.0.1:{port} is in use by another process. Choose another port with {flag}");
@@ -87,10 +88,9 @@ public sealed partial class ServerLifetimeTests
     [Fact]
     public async Task Data_folder_in_use_is_refused_with_the_holders_pid()
     {
-        await using ServerProcess first = await ServerProcess.StartAsync();
+        await using ServerProcess first = await TestSite.Quiet.StartProcessAsync();
 
-        await using ServerProcess second = ServerProcess.Launch(
-            first.DataFolder, ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0", "--set", "StartTimeout=0s"]);
+        await using ServerProcess second = TestSite.Quiet.In(first.DataFolder).With("StartTimeout=0s").LaunchProcess();
 
         (await second.WaitForExitAsync()).ShouldBe(ExitCode.DataFolderInUse, second.Log);
         second.Log.ShouldContain($"(pid {first.Id})");
@@ -100,10 +100,10 @@ public sealed partial class ServerLifetimeTests
     [Fact]
     public async Task Start_waits_for_the_folder_and_the_port_of_a_server_that_stops()
     {
-        await using ServerProcess first = await ServerProcess.StartAsync();
+        await using ServerProcess first = await TestSite.Quiet.StartProcessAsync();
         string[] ports = ["--grpc-port", "0", "--http-port", $"{first.Http.Port}", "--kafka-port", "0"];
-        await using ServerProcess sameFolder = ServerProcess.Launch(first.DataFolder, ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0"]);
-        await using ServerProcess samePort = ServerProcess.Launch(null, ports);
+        await using ServerProcess sameFolder = TestSite.Quiet.In(first.DataFolder).LaunchProcess();
+        await using ServerProcess samePort = TestSite.Quiet.LaunchProcess(args: ports);
         await sameFolder.WaitForLogAsync($"Cannot start yet: The data folder '{first.DataFolder}' is in use");
         await samePort.WaitForLogAsync("Cannot start yet: The HTTP address");
 
@@ -117,8 +117,8 @@ public sealed partial class ServerLifetimeTests
     [Fact]
     public async Task Sigterm_ends_a_start_that_waits()
     {
-        await using ServerProcess first = await ServerProcess.StartAsync();
-        await using ServerProcess second = ServerProcess.Launch(first.DataFolder, ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0"]);
+        await using ServerProcess first = await TestSite.Quiet.StartProcessAsync();
+        await using ServerProcess second = TestSite.Quiet.In(first.DataFolder).LaunchProcess();
         await second.WaitForLogAsync("Cannot start yet");
 
         (await second.StopAsync()).ShouldBe(ExitCode.Success, second.Log);
@@ -130,12 +130,12 @@ public sealed partial class ServerLifetimeTests
         string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
         try
         {
-            await using (ServerProcess first = await ServerProcess.StartAsync(folder))
+            await using (ServerProcess first = await TestSite.Quiet.In(folder).StartProcessAsync())
             {
                 await first.KillAsync();
             }
 
-            await using ServerProcess second = await ServerProcess.StartAsync(folder);
+            await using ServerProcess second = await TestSite.Quiet.In(folder).StartProcessAsync();
 
             (await second.StopAsync()).ShouldBe(ExitCode.Success, second.Log);
         }
@@ -151,7 +151,7 @@ public sealed partial class ServerLifetimeTests
         string file = Path.GetTempFileName();
         try
         {
-            await using ServerProcess server = ServerProcess.Launch(file, ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0"]);
+            await using ServerProcess server = TestSite.Quiet.In(file).LaunchProcess();
 
             (await server.WaitForExitAsync()).ShouldBe(ExitCode.DataFolderUnusable, server.Log);
             server.Log.ShouldContain(file);
@@ -166,7 +166,7 @@ public sealed partial class ServerLifetimeTests
     public async Task Data_folder_on_a_file_system_that_refuses_writes_is_refused()
     {
         // Root can write to read-only folders, but no user can create files in this one.
-        await using ServerProcess server = ServerProcess.Launch("/proc/self/fdinfo", ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0"]);
+        await using ServerProcess server = TestSite.Quiet.In("/proc/self/fdinfo").LaunchProcess();
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.DataFolderUnusable, server.Log);
         server.Log.ShouldContain("--data-dir");
@@ -175,10 +175,11 @@ public sealed partial class ServerLifetimeTests
     [Fact]
     public async Task Every_wrong_setting_is_reported_at_once_with_its_key()
     {
-        await using ServerProcess server = ServerProcess.Launch(
-            null,
-            ["--grpc-port", "70000", "--set", "NoSuchKey=1"],
-            new Dictionary<string, string> { ["STREAMHOUSE_HTTP_PORT"] = "eighty", ["STREAMHOUSE_BIND"] = "nowhere" });
+        await using ServerProcess server = TestSite.Quiet.WithUsualPorts()
+            .With("NoSuchKey=1")
+            .LaunchProcess(
+                new Dictionary<string, string> { ["STREAMHOUSE_HTTP_PORT"] = "eighty", ["STREAMHOUSE_BIND"] = "nowhere" },
+                args: ["--grpc-port", "70000"]);
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.InvalidConfiguration, server.Log);
         server.Log.ShouldContain("GrpcPort: 70000 is out of range, 0 to 65535 is allowed (--grpc-port)");
@@ -191,7 +192,7 @@ public sealed partial class ServerLifetimeTests
     public async Task Missing_certificate_is_found_before_the_data_folder_is_created()
     {
         string folder = Path.Combine(Path.GetTempPath(), $"streamhouse-test-{Guid.NewGuid():N}");
-        await using ServerProcess server = ServerProcess.Launch(folder, ["--set", "Kafka:TlsCertificatePath=/no/such.pem"]);
+        await using ServerProcess server = TestSite.Quiet.In(folder).With("Kafka:TlsCertificatePath=/no/such.pem").LaunchProcess();
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.InvalidConfiguration, server.Log);
 
@@ -203,7 +204,7 @@ public sealed partial class ServerLifetimeTests
     public async Task Sigterm_does_not_wait_for_open_streams()
     {
         // A stop that waited for the stream would outlast the test.
-        await using ServerProcess server = await ServerProcess.StartAsync(args: ["--set", "ShutdownTimeout=5m"]);
+        await using ServerProcess server = await TestSite.Quiet.With("ShutdownTimeout=5m").StartProcessAsync();
         using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
         using var watch = new Health.HealthClient(channel).Watch(new HealthCheckRequest(), cancellationToken: TestContext.Current.CancellationToken);
         (await watch.ResponseStream.MoveNext(TestContext.Current.CancellationToken)).ShouldBeTrue();

@@ -1,5 +1,5 @@
 using Grpc.Net.Client;
-using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Server;
 
@@ -12,7 +12,7 @@ public sealed class SharedServer : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Server = await EmbeddedServer.StartAsync();
+        Server = await TestSite.Quiet.StartEmbeddedAsync();
         Channel = GrpcChannel.ForAddress(Server.Grpc);
     }
 

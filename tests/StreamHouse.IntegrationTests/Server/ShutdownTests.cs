@@ -6,6 +6,7 @@ using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Server;
 
@@ -25,22 +26,22 @@ public sealed class ShutdownTests
             List<string> acknowledged = [];
             List<ErrorCode> refusals = [];
             string topic;
-            await using (ServerProcess server = await ServerProcess.StartAsync(folder))
+            await using (ServerProcess server = await TestSite.Busy.In(folder).StartProcessAsync())
             {
                 using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
                 topic = await channel.CreateTopicAsync(partitions: 4);
                 Task[] producers = [.. Enumerable.Range(0, 8).Select(i => ProduceUntilRefusedAsync(channel, topic, i, acknowledged, refusals))];
-                await UntilAsync(() => Count(acknowledged) > 200);
+                await Eventually.TrueAsync(() => Count(acknowledged) > 200);
 
                 long began = Stopwatch.GetTimestamp();
                 (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
 
-                Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromSeconds(10));
-                await Task.WhenAll(producers).WaitAsync(TimeSpan.FromSeconds(10), Token);
+                Stopwatch.GetElapsedTime(began).ShouldBeLessInLongRun(TimeSpan.FromSeconds(10));
+                await Task.WhenAll(producers).WaitAsync(Eventually.Limit, Token);
             }
             refusals.ShouldAllBe(code => code == ErrorCode.ShuttingDown || code == ErrorCode.None);
 
-            await using ServerProcess next = await ServerProcess.StartAsync(folder);
+            await using EmbeddedServer next = await TestSite.Busy.In(folder).StartEmbeddedAsync();
             using GrpcChannel again = GrpcChannel.ForAddress(next.Grpc);
             HashSet<string> kept = [];
             for (int partition = 0; partition < 4; partition++)
@@ -63,7 +64,7 @@ public sealed class ShutdownTests
     [Fact]
     public async Task Stream_of_produces_is_answered_in_order_up_to_the_stop()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using ServerProcess server = await TestSite.Busy.StartProcessAsync();
         using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
         string topic = await channel.CreateTopicAsync();
         ulong answered = 0;
@@ -101,7 +102,7 @@ public sealed class ShutdownTests
         }
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.Success, server.Log);
-        await writer.WaitAsync(TimeSpan.FromSeconds(10), Token);
+        await writer.WaitAsync(Eventually.Limit, Token);
         answered.ShouldBeGreaterThanOrEqualTo(100UL);
         (end is null || IsStop(end)).ShouldBeTrue($"{end?.Status}");
     }
@@ -110,7 +111,7 @@ public sealed class ShutdownTests
     public async Task Members_that_wait_for_a_rebalance_do_not_delay_the_stop()
     {
         // A stop that waited for the members would outlast the test.
-        await using ServerProcess server = await ServerProcess.StartAsync(args: ["--set", "ShutdownTimeout=5m"]);
+        await using ServerProcess server = await TestSite.Busy.With("ShutdownTimeout=5m").StartProcessAsync();
         using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
         JoinGroupResponse member = await JoinAsync(channel);
         GroupHeartbeatRequest heartbeat = new()
@@ -118,10 +119,7 @@ public sealed class ShutdownTests
             Group = "g", Member = new GroupMemberIdentity { MemberId = member.MemberId, Generation = member.Generation },
         };
         Task<JoinGroupResponse> waiting = JoinAsync(channel);
-        while (!(await channel.UnaryAsync(GroupService.Heartbeat, heartbeat)).RebalanceInProgress)
-        {
-            await Task.Delay(20, Token);
-        }
+        await Eventually.TrueAsync(async () => (await channel.UnaryAsync(GroupService.Heartbeat, heartbeat)).RebalanceInProgress);
 
         (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
 
@@ -131,7 +129,7 @@ public sealed class ShutdownTests
     [Fact]
     public async Task Second_signal_ends_the_process_at_once()
     {
-        await using ServerProcess server = await ServerProcess.StartAsync(args: ["--set", "ShutdownTimeout=00:01:00"]);
+        await using ServerProcess server = await TestSite.Busy.With("ShutdownTimeout=5m").StartProcessAsync();
         using System.Net.Sockets.TcpClient client = new();
         await client.ConnectAsync(server.Http.Host, server.Http.Port, Token);
         // A request without its body delays the shutdown. The status 100 shows that the server waits for the body.
@@ -140,14 +138,13 @@ public sealed class ShutdownTests
         using StreamReader response = new(client.GetStream());
         (await response.ReadLineAsync(Token)).ShouldBe("HTTP/1.1 100 Continue");
         server.Signal(Terminate);
-        await UntilAsync(() => server.Log.Contains("SIGTERM", StringComparison.Ordinal));
-        await Task.Delay(300, Token);
+        await Eventually.TrueAsync(() => server.Log.Contains("SIGTERM", StringComparison.Ordinal));
         long began = Stopwatch.GetTimestamp();
 
         server.Signal(Terminate);
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.Interrupted, server.Log);
-        Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromSeconds(5));
+        Stopwatch.GetElapsedTime(began).ShouldBeLessInLongRun(TimeSpan.FromSeconds(5));
     }
 
     [Fact]
@@ -159,7 +156,7 @@ public sealed class ShutdownTests
             string topic;
             List<string> acknowledged = [];
             // Ignore SIGXFSZ, which comes with EFBIG. Otherwise it would end the process before the process sees the error.
-            await using (ServerProcess server = await ServerProcess.StartAsync(folder, ServerProcess.NoUploads, shell: "trap '' XFSZ"))
+            await using (ServerProcess server = await TestSite.Quiet.In(folder).StartProcessAsync(shell: "trap '' XFSZ"))
             {
                 using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
                 topic = await channel.CreateTopicAsync();
@@ -176,7 +173,7 @@ public sealed class ShutdownTests
                 (await server.WaitForExitAsync()).ShouldBe(ExitCode.StorageFailed, server.Log);
                 failed.StatusCode.ShouldNotBe(StatusCode.OK);
             }
-            await using ServerProcess next = await ServerProcess.StartAsync(folder);
+            await using EmbeddedServer next = await TestSite.Busy.In(folder).StartEmbeddedAsync();
             using GrpcChannel again = GrpcChannel.ForAddress(next.Grpc);
             (await again.FetchAsync(topic, 0, 0)).Select(r => r.Value).Take(20).ShouldBe(acknowledged);
         }
@@ -233,15 +230,6 @@ public sealed class ShutdownTests
         lock (values)
         {
             return values.Count;
-        }
-    }
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(20));
-        while (!condition())
-        {
-            await Task.Delay(5, limit.Token);
         }
     }
 

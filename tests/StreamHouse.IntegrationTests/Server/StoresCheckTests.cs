@@ -7,6 +7,7 @@ using StreamHouse.Server.CommandLine;
 using StreamHouse.Services.Settings;
 using StreamHouse.Services.Starting;
 using StreamHouse.Storage.Objects;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Server;
@@ -28,7 +29,7 @@ public sealed class StoresCheckTests(S3Server s3) : IClassFixture<S3Server>, IDi
         first.ExitCode.ShouldBe(0, first.Output + first.Error);
         Directory.EnumerateFileSystemEntries(_folder).ShouldBeEmpty();
 
-        await using (ServerProcess server = await ServerProcess.StartAsync(data, [], new Dictionary<string, string>()))
+        await using (ServerProcess server = await TestSite.Busy.In(data).StartProcessAsync(new Dictionary<string, string>()))
         {
             await FillAsync(server);
             (await CheckAsync([], "--data-dir", data)).ShouldHave(ExitCode.Success, "ok       owner");
@@ -62,7 +63,7 @@ public sealed class StoresCheckTests(S3Server s3) : IClassFixture<S3Server>, IDi
         (await PostgresServer.QueryAsync(database, "SELECT count(*) FROM pg_stat_user_tables")).ShouldBe(0L);
         (await ListAsync()).ShouldBeEmpty();
 
-        await using (ServerProcess server = await ServerProcess.StartAsync(_folder, ["--set", $"EndpointsFile={_folder}/endpoints.json"], fleet))
+        await using (ServerProcess server = await TestSite.Busy.In(_folder).With($"EndpointsFile={_folder}/endpoints.json").StartProcessAsync(fleet))
         {
             await FillAsync(server);
             await server.StopAsync();

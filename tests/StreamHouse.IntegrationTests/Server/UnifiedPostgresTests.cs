@@ -2,6 +2,7 @@ using Grpc.Net.Client;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Server;
@@ -9,8 +10,6 @@ namespace StreamHouse.IntegrationTests.Server;
 /// <summary>A real unified server with its metadata in a real PostgreSQL.</summary>
 public sealed class UnifiedPostgresTests : IAsyncLifetime
 {
-    private static readonly string[] FreePorts = ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0"];
-
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
     private readonly Dictionary<string, string> _environment = [];
 
@@ -26,9 +25,9 @@ public sealed class UnifiedPostgresTests : IAsyncLifetime
     public async Task It_continues_at_once_after_a_kill_and_keeps_others_out()
     {
         string local, remote;
-        await using (ServerProcess server = await ServerProcess.StartAsync(_folder, ServerProcess.NoUploads, _environment))
+        await using (ServerProcess server = await TestSite.Quiet.In(_folder).StartProcessAsync(_environment))
         {
-            await using ServerProcess other = ServerProcess.Launch(null, [.. FreePorts, "--set", "StartTimeout=0s"], _environment);
+            await using ServerProcess other = TestSite.Busy.With("StartTimeout=0s").LaunchProcess(_environment);
             (await other.WaitForExitAsync()).ShouldBe(ExitCode.ClusterInUse, other.Log);
             other.Log.ShouldContain("a unified server");
 
@@ -41,7 +40,7 @@ public sealed class UnifiedPostgresTests : IAsyncLifetime
         }
         File.Exists(Path.Combine(_folder, "metadata.db")).ShouldBeFalse();
 
-        await using ServerProcess next = await ServerProcess.StartAsync(_folder, environment: _environment);
+        await using ServerProcess next = await TestSite.Busy.In(_folder).StartProcessAsync(_environment);
         next.Log.ShouldNotContain("may still run");
         using GrpcChannel again = GrpcChannel.ForAddress(next.Grpc);
         (await again.FetchAsync(local, 0, 0)).ShouldBe([(0L, "a"), (1L, "b")]);
@@ -52,12 +51,12 @@ public sealed class UnifiedPostgresTests : IAsyncLifetime
     [Fact]
     public async Task A_folder_with_metadata_of_its_own_is_refused()
     {
-        await using (ServerProcess server = await ServerProcess.StartAsync(_folder))
+        await using (ServerProcess server = await TestSite.Busy.In(_folder).StartProcessAsync())
         {
             await server.StopAsync();
         }
 
-        await using ServerProcess next = ServerProcess.Launch(_folder, FreePorts, _environment);
+        await using ServerProcess next = TestSite.Busy.In(_folder).LaunchProcess(_environment);
 
         (await next.WaitForExitAsync()).ShouldBe(ExitCode.DataRefused, next.Log);
     }
@@ -67,7 +66,7 @@ public sealed class UnifiedPostgresTests : IAsyncLifetime
     {
         _environment["DATABASE_URL"] += ";Database=nowhere";
 
-        await using ServerProcess server = ServerProcess.Launch(null, FreePorts, _environment);
+        await using ServerProcess server = TestSite.Busy.LaunchProcess(_environment);
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.DataRefused, server.Log);
         server.Log.ShouldContain("CREATE DATABASE");

@@ -1,8 +1,9 @@
 using System.Text;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Regions;
+using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Records.Partitioning;
-using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Splits;
 
@@ -19,7 +20,7 @@ public sealed class SplitClientTests
     [Fact]
     public async Task Late_producer_reroutes_its_records_in_order_except_those_for_a_chosen_partition()
     {
-        await using RegionRig rig = await RegionRig.StartAsync(1, Quick);
+        await using RegionRig rig = await TestSite.Quiet.With(Quick).StartRegionsAsync(1);
         StreamHouseClient client = rig.East.Client;
         await rig.East.CreateAsync("t");
         await using Producer producer = client.CreateProducer(new() { BatchRecordsMax = 3, MetadataAgeMax = TimeSpan.FromHours(1) });
@@ -55,7 +56,7 @@ public sealed class SplitClientTests
     [Fact]
     public async Task Consumer_holds_a_child_while_its_parent_is_paused_or_read_again_and_a_mirror_keeps_the_order()
     {
-        await using RegionRig rig = await RegionRig.StartAsync(2, Quick);
+        await using RegionRig rig = await TestSite.Quiet.With(Quick).StartRegionsAsync(2);
         (Region east, Region west) = rig;
         await east.CreateAsync("t");
         await west.Client.Mirrors.CreateAsync("t", east.Name, ct: Ct);
@@ -86,7 +87,7 @@ public sealed class SplitClientTests
     [Fact]
     public async Task Streamctl_reads_a_child_although_an_open_transaction_ends_its_parent_early()
     {
-        await using RegionRig rig = await RegionRig.StartAsync(1, Quick);
+        await using RegionRig rig = await TestSite.Quiet.With(Quick).StartRegionsAsync(1);
         await rig.East.CreateAsync("t", "before");
         await using Producer transactional = rig.East.CreateTransactionalProducer();
         await using ProducerTransaction open = await transactional.BeginTransactionAsync(Ct);

@@ -1,16 +1,16 @@
 using System.Net;
 using System.Text;
 using StreamHouse.Client;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Records;
 using StreamHouse.Records.Partitioning;
-using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.KafkaListening;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Splits;
 
+[Quick]
 public sealed class SplitNoticeTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -18,7 +18,7 @@ public sealed class SplitNoticeTests
     [Fact]
     public async Task Split_ends_the_connections_of_producers_and_Java_clients_and_so_does_a_late_batch()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(null, "Splits:QuietTime=10ms");
+        await using EmbeddedServer server = await TestSite.Quiet.With("Splits:QuietTime=10ms").StartEmbeddedAsync();
         await using StreamHouseClient client = new(server.Grpc.ToString());
         await client.Admin.CreateTopicAsync(new NewTopic("t") { Partitions = 1 }, Ct);
         byte[] moved = Enumerable.Range(0, 100).Select(n => Encoding.ASCII.GetBytes($"{n}")).First(key => KeyPartitioner.PartitionOf(key, 2) == 1);

@@ -27,7 +27,7 @@ internal sealed class DescriptorPeak : IDisposable
         while (!_isDisposed && Directory.Exists(folder))
         {
             _max = Math.Max(_max, Directory.GetFileSystemEntries(folder).Length);
-            Thread.Sleep(1);
+            RealTime.PassAsync(1).Wait();
         }
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 
 namespace StreamHouse.IntegrationTests.Support;
@@ -14,17 +13,8 @@ internal static class ServerMemory
 
     /// <summary>Waits until the resident memory is below a limit.</summary>
     /// <returns>The resident memory, in bytes.</returns>
-    public static async Task<long> FallsBelowAsync(int process, long limitBytes, TimeSpan patience)
-    {
-        long began = Stopwatch.GetTimestamp();
-        while (Bytes(process) >= limitBytes && Stopwatch.GetElapsedTime(began) < patience)
-        {
-            await Task.Delay(100);
-        }
-        long bytes = Bytes(process);
-        bytes.ShouldBeLessThan(limitBytes, $"after {Stopwatch.GetElapsedTime(began).TotalSeconds:0} s");
-        return bytes;
-    }
+    public static Task<long> FallsBelowAsync(int process, long limitBytes) =>
+        Eventually.ValueAsync(() => Task.FromResult(Bytes(process)), bytes => bytes < limitBytes);
 
     private static long Read(int process, string field)
     {

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
-using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Support;
 
@@ -12,8 +12,6 @@ namespace StreamHouse.IntegrationTests.Support;
 /// </summary>
 internal sealed class ServerProcess : IRunningServer
 {
-    private static readonly TimeSpan StartMax = TimeSpan.FromMinutes(3);
-
     private readonly Process _process;
     private readonly bool _ownsFolder;
     private readonly StringBuilder _log = new();
@@ -28,12 +26,6 @@ internal sealed class ServerProcess : IRunningServer
 
     /// <summary>The server's executable.</summary>
     public static string Executable { get; } = Tool.Published("streamhouse") ?? Path.Combine(AppContext.BaseDirectory, "streamhouse");
-
-    /// <summary><see cref="ClusterSite.NoUploads"/> as arguments.</summary>
-    public static string[] NoUploads { get; } = [.. ClusterSite.NoUploads.SelectMany(setting => new[] { "--set", setting })];
-
-    /// <summary><see cref="ClusterSite.NoRetention"/> as arguments.</summary>
-    public static string[] NoRetention { get; } = ["--set", ClusterSite.NoRetention];
 
     public string DataFolder { get; }
 
@@ -65,33 +57,11 @@ internal sealed class ServerProcess : IRunningServer
         }
     }
 
-    /// <summary>Starts a server and waits until it is ready.</summary>
-    /// <param name="dataFolder">The data folder, which is kept. Null for a temporary one.</param>
-    /// <param name="args">More arguments, such as <c>--set</c>, <c>NodeLog:FileBytes=1048576</c>.</param>
-    /// <param name="environment">More environment variables.</param>
-    /// <param name="shell">Shell commands to run before the server, such as <c>trap '' XFSZ</c>.</param>
-    /// <exception cref="InvalidOperationException">The process ended or was not ready in time. The message contains its log.</exception>
-    public static async Task<ServerProcess> StartAsync(
-        string? dataFolder = null, IEnumerable<string>? args = null, IReadOnlyDictionary<string, string>? environment = null, string? shell = null)
-    {
-        ServerProcess server = Launch(dataFolder, ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0", .. args ?? []], environment, shell);
-        try
-        {
-            await server.WaitUntilReadyAsync();
-            return server;
-        }
-        catch
-        {
-            await server.DisposeAsync();
-            throw;
-        }
-    }
-
     /// <summary>Starts the executable with only these arguments and <c>--data-dir</c>, and does not wait.</summary>
     public static ServerProcess Launch(string? dataFolder, IEnumerable<string> args, IReadOnlyDictionary<string, string>? environment = null, string? shell = null)
     {
         bool ownsFolder = dataFolder is null;
-        dataFolder ??= Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
+        dataFolder ??= TestSite.CreateFolder();
         ProcessStartInfo start = new(shell is null ? Executable : "/bin/sh")
         {
             RedirectStandardError = true,
@@ -130,48 +100,20 @@ internal sealed class ServerProcess : IRunningServer
     /// <summary>Waits for the <c>endpoints.json</c> of this process.</summary>
     public async Task WaitUntilReadyAsync()
     {
-        string path = Path.Combine(DataFolder, "endpoints.json");
-        long began = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(began) < StartMax)
-        {
-            if (_process.HasExited)
-            {
-                await WaitForExitAsync();
-                throw new InvalidOperationException($"The server ended with {_process.ExitCode}:\n{Log}");
-            }
-            if (await TryReadAsync(path) is { } text)
-            {
-                using var endpoints = JsonDocument.Parse(text);
-                if (endpoints.RootElement.GetProperty("pid").GetInt32() == _process.Id)
-                {
-                    Grpc = new Uri(endpoints.RootElement.GetProperty("grpc").GetString()!);
-                    Http = new Uri(endpoints.RootElement.GetProperty("http").GetString()!);
-                    Kafka = endpoints.RootElement.GetProperty("kafka").GetString()!;
-                    KafkaListeners = endpoints.RootElement.GetProperty("kafkaListeners").EnumerateObject().ToDictionary(l => l.Name, l => l.Value.GetString()!);
-                    // The server writes its addresses to the log after endpoints.json, and tests look for them.
-                    await WaitForLogAsync("Ready ");
-                    return;
-                }
-            }
-            await Task.Delay(10);
-        }
-        throw new InvalidOperationException($"The server was not ready after {StartMax}:\n{Log}");
+        JsonElement endpoints = default;
+        await UntilAsync("endpoints.json", async () => await TryReadAsync(Path.Combine(DataFolder, "endpoints.json")) is { } text
+            && (endpoints = JsonElement.Parse(text)).GetProperty("pid").GetInt32() == Id);
+        Grpc = new Uri(endpoints.GetProperty("grpc").GetString()!);
+        Http = new Uri(endpoints.GetProperty("http").GetString()!);
+        Kafka = endpoints.GetProperty("kafka").GetString()!;
+        KafkaListeners = endpoints.GetProperty("kafkaListeners").EnumerateObject().ToDictionary(l => l.Name, l => l.Value.GetString()!);
+        // The server writes its addresses to the log after endpoints.json, and tests look for them.
+        await WaitForLogAsync("Ready ");
     }
 
     /// <summary>Waits until the log contains a text.</summary>
-    /// <exception cref="InvalidOperationException">The process ended, or did not log it within three minutes.</exception>
-    public async Task WaitForLogAsync(string text)
-    {
-        long began = Stopwatch.GetTimestamp();
-        while (!Log.Contains(text, StringComparison.Ordinal))
-        {
-            if (_process.HasExited || Stopwatch.GetElapsedTime(began) > StartMax)
-            {
-                throw new InvalidOperationException($"The server did not log '{text}':\n{Log}");
-            }
-            await Task.Delay(10);
-        }
-    }
+    /// <exception cref="InvalidOperationException">The process ended without it.</exception>
+    public Task WaitForLogAsync(string text) => UntilAsync(text, () => Task.FromResult(Log.Contains(text, StringComparison.Ordinal)));
 
     /// <summary>Sends a signal, for example 15 (SIGTERM), 9 (SIGKILL), 19 (SIGSTOP) or 18 (SIGCONT).</summary>
     public void Signal(int signal)
@@ -200,18 +142,18 @@ internal sealed class ServerProcess : IRunningServer
         return WaitForExitAsync();
     }
 
-    /// <summary>Waits until the process has ended and <see cref="Log"/> is complete, at most 30 s.</summary>
+    /// <summary>Waits until the process has ended and <see cref="Log"/> is complete.</summary>
     /// <returns>The exit code.</returns>
     public async Task<int> WaitForExitAsync()
     {
-        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(30));
+        using CancellationTokenSource limit = new(Eventually.Limit);
         try
         {
             await _process.WaitForExitAsync(limit.Token);
         }
         catch (OperationCanceledException)
         {
-            throw new TimeoutException($"The server did not end within 30 s:\n{Log}");
+            throw new TimeoutException($"The server did not end:\n{Log}");
         }
         return _process.ExitCode;
     }
@@ -241,6 +183,19 @@ internal sealed class ServerProcess : IRunningServer
         catch (FileNotFoundException)
         {
             return null;
+        }
+    }
+
+    private async Task UntilAsync(string what, Func<Task<bool>> isWritten)
+    {
+        await Eventually.TrueAsync(async () => HasEnded || await isWritten(), $"The server writes '{what}'", () => Log);
+        if (HasEnded)
+        {
+            int exitCode = await WaitForExitAsync();
+            if (!await isWritten())
+            {
+                throw new InvalidOperationException($"The server ended with {exitCode} before it wrote '{what}':\n{Log}");
+            }
         }
     }
 

@@ -8,14 +8,13 @@ internal sealed record ToolRun(int ExitCode, string Output, string Error);
 /// <summary>Runs other programs to their end.</summary>
 internal static class Tool
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
-
     /// <summary>
     /// The program of build.sh, which readers run. It is faster than the one built for the tests. Null if <c>STREAMHOUSE_TEST_ARTIFACTS</c> does not
-    /// say where it is.
+    /// say where it is, and in the quick tier.
     /// </summary>
     public static string? Published(string program) =>
-        Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_ARTIFACTS") is { Length: > 0 } folder ? Path.Combine(folder, program) : null;
+        !Tier.IsQuick && Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_ARTIFACTS") is { Length: > 0 } folder
+            ? Path.Combine(folder, program) : null;
 
     /// <summary>Runs a program.</summary>
     /// <param name="program">The program's name or path.</param>
@@ -43,7 +42,7 @@ internal static class Tool
         {
             // The program ended without reading its input. Its exit code tells the result.
         }
-        using CancellationTokenSource limit = new(patience ?? Patience);
+        using CancellationTokenSource limit = new(patience ?? Eventually.Limit);
         try
         {
             await process.WaitForExitAsync(limit.Token);

@@ -4,6 +4,7 @@ using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Records;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Telemetry;
@@ -58,6 +59,6 @@ public sealed class FleetTraceTests(S3Server s3) : IClassFixture<S3Server>, IDis
             "Mode=Distributed", $"Cluster:AgentId={name}", $"EndpointsFile={folder}/endpoints.json", "Peers:Port=0",
             $"Peers:TlsCertificatePath={certificate}", $"Peers:TlsKeyPath={key}", $"Peers:TlsAuthorityPath={fleet.Path}", .. more,
         ];
-        return ServerProcess.StartAsync(folder, settings.SelectMany(s => new[] { "--set", s }), environment);
+        return TestSite.Busy.In(folder).With(settings).StartProcessAsync(environment);
     }
 }

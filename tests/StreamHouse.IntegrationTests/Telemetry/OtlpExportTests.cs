@@ -7,6 +7,7 @@ using StreamHouse.IntegrationTests.Server;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Telemetry;
@@ -23,7 +24,7 @@ public sealed class OtlpExportTests
         environment["OTEL_SERVICE_NAME"] = "events";
         environment["OTEL_RESOURCE_ATTRIBUTES"] = "stage=test";
         environment["OTEL_TRACES_SAMPLER"] = "parentbased_always_on";
-        await using ServerProcess server = await ServerProcess.StartAsync(environment: environment);
+        await using ServerProcess server = await TestSite.Busy.StartProcessAsync(environment);
         using GrpcChannel grpc = GrpcChannel.ForAddress(server.Grpc);
         using HttpClient http = new() { BaseAddress = server.Http, DefaultRequestHeaders = { { "traceparent", Context(3) } } };
         string topic = await grpc.CreateTopicAsync();
@@ -56,7 +57,7 @@ public sealed class OtlpExportTests
     {
         using TcpListener hanging = new(IPAddress.Loopback, 0);
         hanging.Start();
-        await using ServerProcess server = await ServerProcess.StartAsync(environment: new Dictionary<string, string>
+        await using ServerProcess server = await TestSite.Busy.StartProcessAsync(new Dictionary<string, string>
         {
             ["OTEL_EXPORTER_OTLP_ENDPOINT"] = $"http://{hanging.LocalEndpoint}",
             ["OTEL_EXPORTER_OTLP_METRICS_ENDPOINT"] = $"http://127.0.0.1:{FreePorts.Next()}",
@@ -83,7 +84,7 @@ public sealed class OtlpExportTests
     public async Task Server_without_a_collector_loads_no_library_and_adds_no_header()
     {
         // Not the published server: it is a single file, so the system cannot tell which libraries it has loaded.
-        await using ServerProcess server = await ServerProcess.StartAsync(shell: $"exec '{AppContext.BaseDirectory}streamhouse' \"$@\"");
+        await using ServerProcess server = await TestSite.Busy.StartProcessAsync(shell: $"exec '{AppContext.BaseDirectory}streamhouse' \"$@\"");
         using GrpcChannel grpc = GrpcChannel.ForAddress(server.Grpc);
         using HttpClient http = new() { BaseAddress = server.Http };
         string topic = await grpc.CreateTopicAsync();

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
@@ -51,12 +50,7 @@ internal sealed class OtlpReceiver : IAsyncDisposable
     /// <summary>Waits for an item.</summary>
     public static async Task<T> FindAsync<T>(ConcurrentQueue<T> received, Func<T, bool> matches)
     {
-        long began = Stopwatch.GetTimestamp();
-        while (!received.Any(matches))
-        {
-            Stopwatch.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromMinutes(1), $"Received only:\n{string.Join('\n', received.Distinct())}");
-            await Task.Delay(20);
-        }
+        await Eventually.TrueAsync(() => received.Any(matches), explain: () => $"Received only:\n{string.Join('\n', received.Distinct())}");
         return received.First(matches);
     }
 

@@ -15,7 +15,6 @@ namespace StreamHouse.IntegrationTests.Transactions;
 internal sealed class ExactlyOnceRun : IAsyncDisposable
 {
     private const int Partitions = 2;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
     private static readonly RetryOptions Quick = new() { BackoffMax = TimeSpan.FromMilliseconds(200) };
 
     private readonly string _bootstrap;
@@ -69,7 +68,7 @@ internal sealed class ExactlyOnceRun : IAsyncDisposable
                 CopyWorker[] victims = round == rounds - 1 && round < _workers.Length ? _workers[round..] : [_workers[round % _workers.Length]];
                 int before = _copies[victims[0].Target].Count;
                 await UntilAsync($"{victims[0].Target} copies in round {round}", () => _copies[victims[0].Target].Count > before, feeder, reader);
-                await Task.Delay(_random.Next(100), Ct);
+                await RealTime.PassAsync(_random.Next(100), Ct);
                 await Task.WhenAll(victims.Select(v => v.RestartAsync()).Append(restartServerAsync(round)));
             }
             TestContext.Current.TestOutputHelper?.WriteLine($"{rounds} rounds took {Stopwatch.GetElapsedTime(began).TotalSeconds:F0} s");
@@ -129,7 +128,7 @@ internal sealed class ExactlyOnceRun : IAsyncDisposable
                 byte[] value = Encoding.UTF8.GetBytes($"record {_inputs++}");
                 await producer.EnqueueAsync(CopyWorker.Source, value, value, ct: Ct);
             }
-            await Task.Delay(100, Ct);
+            await RealTime.PassAsync(100, Ct);
         }
         await producer.FlushAsync(Ct);
     }
@@ -147,18 +146,12 @@ internal sealed class ExactlyOnceRun : IAsyncDisposable
         }
     }
 
-    private async Task UntilAsync(string what, Func<bool> isSo, params Task[] helpers)
-    {
-        long began = Stopwatch.GetTimestamp();
-        while (!isSo())
+    private Task UntilAsync(string what, Func<bool> isSo, params Task[] helpers) => Eventually.TrueAsync(
+        async () =>
         {
             await Task.WhenAll(helpers.Where(h => h.IsFaulted).Concat(_workers.Select(w => w.WatchAsync())));
-            if (Stopwatch.GetElapsedTime(began) > Patience)
-            {
-                IEnumerable<string> workers = _workers.Select(w => $"--- {w.Target}: {_copies[w.Target].Count} of {_inputs}\n{w.Trouble}");
-                throw new TimeoutException($"'{what}' is not true after {Patience}:\n{string.Join('\n', workers)}\n{_logs()}");
-            }
-            await Task.Delay(50, Ct);
-        }
-    }
+            return isSo();
+        },
+        what,
+        () => string.Concat(_workers.Select(w => $"--- {w.Target}: {_copies[w.Target].Count} of {_inputs}\n{w.Trouble}\n")) + _logs());
 }

@@ -7,6 +7,7 @@ using StreamHouse.IntegrationTests.Fleet;
 using StreamHouse.IntegrationTests.Kafka;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Transactions;
 
@@ -20,7 +21,6 @@ public sealed class ExactlyOnceTests(S3Server s3) : IClassFixture<S3Server>
     private const string ShortSessions = "Groups:SessionTimeoutMin=1s";
 
     private static readonly int Rounds = Tier.IsLong ? 100 : 3;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -29,8 +29,8 @@ public sealed class ExactlyOnceTests(S3Server s3) : IClassFixture<S3Server>
     {
         await KafkaTools.RequireAsync();
         DirectoryInfo folder = Directory.CreateTempSubdirectory("streamhouse-once-");
-        string[] args = ["--grpc-port", $"{FreePorts.Next()}", "--kafka-port", $"{FreePorts.Next()}", "--http-port", "0", "--set", ShortSessions];
-        ServerProcess server = ServerProcess.Launch(folder.FullName, args);
+        TestSite site = TestSite.Busy.In(folder.FullName).With($"GrpcPort={FreePorts.Next()}", $"KafkaPort={FreePorts.Next()}", ShortSessions);
+        ServerProcess server = site.LaunchProcess();
         try
         {
             await server.WaitUntilReadyAsync();
@@ -39,7 +39,7 @@ public sealed class ExactlyOnceTests(S3Server s3) : IClassFixture<S3Server>
             {
                 server.HasEnded.ShouldBeFalse(server.Log);
                 await server.DisposeAsync();
-                server = ServerProcess.Launch(folder.FullName, args);
+                server = site.LaunchProcess();
                 await server.WaitUntilReadyAsync();
             });
         }
@@ -55,7 +55,7 @@ public sealed class ExactlyOnceTests(S3Server s3) : IClassFixture<S3Server>
     public async Task Each_input_is_copied_once_while_the_servers_of_a_fleet_and_the_workers_are_killed()
     {
         await KafkaTools.RequireAsync();
-        await using TestFleet fleet = await TestFleet.StartWithAsync([ShortSessions], s3, nodes: 2, apiServers: 1);
+        await using TestFleet fleet = await TestSite.Busy.With(ShortSessions).StartFleetAsync(s3, nodes: 2, apiServers: 1);
         await fleet.UntilSettledAsync();
         string[] agents = [.. fleet.Nodes.Where(n => !n.IsApi).Select(n => n.Grpc)];
         await using ExactlyOnceRun run = new(fleet.Bootstrap, fleet.Addresses, agents, fleet.Logs);
@@ -81,7 +81,7 @@ public sealed class ExactlyOnceTests(S3Server s3) : IClassFixture<S3Server>
     public async Task Kafka_clients_commit_abort_and_are_fenced_and_streamctl_shows_what_is_committed()
     {
         await KafkaTools.RequireAsync();
-        await using ServerProcess server = await ServerProcess.StartAsync();
+        await using EmbeddedServer server = await TestSite.Busy.StartEmbeddedAsync();
         Task<CliRun> StreamctlAsync(params string[] args) => CliRun.RunAsync(server.Grpc, args);
         await StreamctlAsync("topic", "create", "confluent", "--partitions", "1");
         await StreamctlAsync("topic", "create", "kafkajs", "--partitions", "1");
@@ -92,14 +92,14 @@ public sealed class ExactlyOnceTests(S3Server s3) : IClassFixture<S3Server>
 
         using IProducer<Null, string> old = StartConfluent(server);
         await BeginAsync(old, "committed");
-        old.CommitTransaction(Patience);
+        old.CommitTransaction(Eventually.Limit);
         await BeginAsync(old, "aborted");
-        old.AbortTransaction(Patience);
+        old.AbortTransaction(Eventually.Limit);
         await BeginAsync(old, "fenced");
         using IProducer<Null, string> successor = StartConfluent(server);
         await BeginAsync(successor, "successor");
-        successor.CommitTransaction(Patience);
-        Error refusal = Should.Throw<KafkaException>(() => old.CommitTransaction(Patience)).Error;
+        successor.CommitTransaction(Eventually.Limit);
+        Error refusal = Should.Throw<KafkaException>(() => old.CommitTransaction(Eventually.Limit)).Error;
         (refusal.Code, refusal.IsFatal).ShouldBe((ErrorCode.Local_Fenced, true));
         await BeginAsync(successor, "open");
 
@@ -119,11 +119,11 @@ public sealed class ExactlyOnceTests(S3Server s3) : IClassFixture<S3Server>
         (await StreamctlAsync("transaction", "describe", "typo")).ExitCode.ShouldBe(ExitCode.NotFound);
     }
 
-    private static IProducer<Null, string> StartConfluent(ServerProcess server)
+    private static IProducer<Null, string> StartConfluent(EmbeddedServer server)
     {
         ProducerConfig config = new() { BootstrapServers = server.Kafka, TransactionalId = "confluent" };
         IProducer<Null, string> producer = new ProducerBuilder<Null, string>(config).SetLogHandler(static (_, _) => { }).Build();
-        producer.InitTransactions(Patience);
+        producer.InitTransactions(Eventually.Limit);
         return producer;
     }
 

@@ -3,6 +3,7 @@ using StreamHouse.Services.Starting;
 namespace StreamHouse.Tests.Clusters;
 
 /// <summary>Nodes whose settings contradict those of the others.</summary>
+[Full]
 public sealed class ArrivalTests
 {
     [Fact]

@@ -34,6 +34,7 @@ internal sealed class BareNodes : IAsyncDisposable
 
     public async Task StartAsync(string name, Func<NodeOptions, NodePorts, ReplicatedNode>? create = null, bool hasFolder = true)
     {
+        Site.NodeOf(name).CheckTier();
         Undo undo = _opened[name] = new();
         Surroundings host = Site.SurroundingsOf(name) with { Clock = Clock };
         ClusterHost cluster = new(host, ClusterSecret.Read(Site.PathOf("secret")), null, undo)

@@ -7,6 +7,7 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.Tests.Clusters;
 
 /// <summary>What a fleet can do works on a cluster too.</summary>
+[Full]
 public sealed class ClusterFeatureTests
 {
     private const string Topic = TestCluster.Topic;

@@ -4,6 +4,7 @@ using StreamHouse.Hosting;
 using StreamHouse.Hosting.Engines;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.Tests.Objects;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Clusters;
@@ -14,23 +15,23 @@ internal sealed class ClusterSite : IDisposable
     /// <summary>Settings that keep all records in the tails. A checkpoint would upload them.</summary>
     public static string[] NoUploads { get; } = ["LocalUploads:FlushInterval=1h", "Recovery:Enabled=false"];
 
-    /// <summary>Tests write records with old times, which retention would delete soon after a checkpoint has uploaded them.</summary>
-    public const string NoRetention = "Lifecycle:RetentionInterval=1d";
-
     public const string Secret = "the secret of a cluster in a test";
 
-    private readonly string _root = Directory.CreateTempSubdirectory("streamhouse-cluster-").FullName;
+    private readonly string _root = TestSite.CreateFolder();
+    private readonly TestSite _site;
     private readonly Dictionary<string, (Socket Port, LogLines Log)> _nodes = [];
 
-    public ClusterSite(int voters)
+    /// <param name="site">Null keeps the background work on, except retention, because it writes the objects that a cluster copies.</param>
+    public ClusterSite(int voters, TestSite? site = null)
     {
+        _site = site ?? TestSite.Quiet.With(BackgroundWork.AllButRetention);
         Seeds = ["a", .. voters == 1 ? [] : new[] { "b", "c" }];
         File.WriteAllText(PathOf("secret"), Secret);
         Shared =
         [
             "Mode=Cluster", $"Cluster:Voters={voters}", SeedsOf(Seeds), $"Peers:SecretPath={PathOf("secret")}",
-            "KafkaPort=0", "GrpcPort=0", "HttpPort=0", "ShutdownTimeout=3s", "NodeLog:FrameBytesMax=1048576",
-            "Cluster:Tick=50ms", "Cluster:ScanInterval=200ms", "Cluster:ReservedBytes=16777216", NoRetention,
+            "NodeLog:FrameBytesMax=1048576", .. Tier.IsQuick ? [] : new[] { "ShutdownTimeout=3s" },
+            "Cluster:Tick=50ms", "Cluster:ScanInterval=200ms", "Cluster:ReservedBytes=16777216", .. _site.Given,
         ];
     }
 
@@ -52,20 +53,10 @@ internal sealed class ClusterSite : IDisposable
 
     public string SeedsOf(params string[] names) => $"Cluster:Seeds={string.Join(',', names.Select(AddressOf))}";
 
-    public StreamHouseServerOptions OptionsOf(string name, params string[] settings)
-    {
-        StreamHouseServerOptions options = new() { LoggerFactory = LogOf(name), Output = TextWriter.Null };
-        string[] all = [$"DataDir={PathOf(name)}", $"Cluster:AgentId={name}", $"Peers:Port={PortOf(name)}", .. Shared, .. settings];
-        foreach (string[] pair in all.Select(setting => setting.Split('=', 2)))
-        {
-            options.Settings.Remove(pair[0]);
-            if (pair.Length == 2)
-            {
-                options.Settings[pair[0]] = pair[1];
-            }
-        }
-        return options;
-    }
+    public TestSite NodeOf(string name, params string[] settings) =>
+        _site.In(PathOf(name)).With([$"Cluster:AgentId={name}", $"Peers:Port={PortOf(name)}", .. Shared, .. settings]);
+
+    public StreamHouseServerOptions OptionsOf(string name, params string[] settings) => NodeOf(name, settings).ToOptions(LogOf(name));
 
     public Surroundings SurroundingsOf(string name, params string[] settings)
     {

@@ -3,6 +3,7 @@ using StreamHouse.Services.Starting;
 namespace StreamHouse.Tests.Clusters;
 
 /// <summary><c>Objects:Copies</c> above the number of nodes.</summary>
+[Full]
 public sealed class CopyCountTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using StreamHouse.Services.Starting;
 namespace StreamHouse.Tests.Clusters;
 
 /// <summary>Flipped bits and deleted files.</summary>
+[Full]
 public sealed class DamagedFolderTests
 {
     [Theory]

@@ -4,6 +4,7 @@ using StreamHouse.Tests.Objects;
 namespace StreamHouse.Tests.Clusters;
 
 /// <summary>Single servers that cannot become the first node of a cluster as they are.</summary>
+[Full]
 public sealed class GrowthTests
 {
     [Theory]

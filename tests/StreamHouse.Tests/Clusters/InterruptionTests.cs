@@ -8,6 +8,7 @@ using StreamHouse.Tests.Objects;
 namespace StreamHouse.Tests.Clusters;
 
 /// <summary>A founding, a growth and a recovery end after each of their writes. The next attempt completes them.</summary>
+[Full]
 public sealed class InterruptionTests
 {
     private static readonly string[] LastSteps = ["rows", "roster", "Recovered", "no log", "empty log", "log", "Ready"];

@@ -9,6 +9,7 @@ using Terminal = StreamHouse.Cli.Shell.Terminal;
 namespace StreamHouse.Tests.Clusters;
 
 /// <summary>Nodes that come and go.</summary>
+[Full]
 public sealed class MembershipTests
 {
     /// <summary>The site's short limit is for nodes without a majority. A hand-over on a busy machine needs more.</summary>

@@ -12,6 +12,7 @@ namespace StreamHouse.Tests.Clusters;
 
 /// <summary>What the leader's peer port does with requests that it must not follow.</summary>
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class PeerPortTests(SharedNodes shared)
 {
     private readonly ReplicatedNode _leader = shared.Nodes.Leader!;

@@ -7,6 +7,7 @@ using StreamHouse.Tests.Objects;
 namespace StreamHouse.Tests.Clusters;
 
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class RaftTopicTests(SharedNodes nodes) : TopicStoreContract
 {
     protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
@@ -15,6 +16,7 @@ public sealed class RaftTopicTests(SharedNodes nodes) : TopicStoreContract
 }
 
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class RaftSessionTests(SharedNodes nodes) : SessionStoreContract
 {
     private protected override ISqlExecutor Sql => nodes.Sql;
@@ -25,6 +27,7 @@ public sealed class RaftSessionTests(SharedNodes nodes) : SessionStoreContract
 }
 
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class RaftLeaseTests(SharedNodes nodes) : LeaseStoreContract
 {
     protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
@@ -33,6 +36,7 @@ public sealed class RaftLeaseTests(SharedNodes nodes) : LeaseStoreContract
 }
 
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class RaftManifestTests(SharedNodes nodes) : ManifestStoreContract
 {
     protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
@@ -41,6 +45,7 @@ public sealed class RaftManifestTests(SharedNodes nodes) : ManifestStoreContract
 }
 
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class RaftGroupTests(SharedNodes nodes) : GroupStoreContract
 {
     protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
@@ -49,6 +54,7 @@ public sealed class RaftGroupTests(SharedNodes nodes) : GroupStoreContract
 }
 
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class RaftObjectLedgerTests(SharedNodes nodes) : ObjectLedgerContract
 {
     protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
@@ -57,6 +63,7 @@ public sealed class RaftObjectLedgerTests(SharedNodes nodes) : ObjectLedgerContr
 }
 
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class RaftUsageTests(SharedNodes nodes) : UsageStoreContract
 {
     protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
@@ -65,6 +72,7 @@ public sealed class RaftUsageTests(SharedNodes nodes) : UsageStoreContract
 }
 
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class RaftSettingTests(SharedNodes nodes) : SettingStoreContract
 {
     protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
@@ -73,6 +81,7 @@ public sealed class RaftSettingTests(SharedNodes nodes) : SettingStoreContract
 }
 
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class RaftMergeTests(SharedNodes nodes) : MergeStoreContract
 {
     private protected override ISqlExecutor Sql => nodes.Sql;
@@ -83,6 +92,7 @@ public sealed class RaftMergeTests(SharedNodes nodes) : MergeStoreContract
 }
 
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class RaftTransactionTests(SharedNodes nodes) : TransactionStoreContract
 {
     protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
@@ -91,6 +101,7 @@ public sealed class RaftTransactionTests(SharedNodes nodes) : TransactionStoreCo
 }
 
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class RaftCompactionTests(SharedNodes nodes) : CompactionStoreContract
 {
     protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
@@ -99,6 +110,7 @@ public sealed class RaftCompactionTests(SharedNodes nodes) : CompactionStoreCont
 }
 
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class RaftSharedObjectTests(SharedNodes nodes) : SharedObjectContract
 {
     protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
@@ -107,18 +119,21 @@ public sealed class RaftSharedObjectTests(SharedNodes nodes) : SharedObjectContr
 }
 
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class ReplicatedObjectTests(SharedNodes nodes) : ObjectStoreContract
 {
     protected override IObjectStore Store { get; } = nodes.OpenObjects(ofHolder: true);
 }
 
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class RemoteObjectTests(SharedNodes nodes) : ObjectStoreContract
 {
     protected override IObjectStore Store { get; } = nodes.OpenObjects(ofHolder: false);
 }
 
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class RaftReplicaTests(SharedNodes nodes) : ReplicaStoreContract
 {
     protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
@@ -127,6 +142,7 @@ public sealed class RaftReplicaTests(SharedNodes nodes) : ReplicaStoreContract
 }
 
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class RaftHoldTests(SharedNodes nodes) : HoldStoreContract
 {
     protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
@@ -135,6 +151,7 @@ public sealed class RaftHoldTests(SharedNodes nodes) : HoldStoreContract
 }
 
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class RaftMirrorTests(SharedNodes nodes) : MirrorStoreContract
 {
     protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
@@ -143,6 +160,7 @@ public sealed class RaftMirrorTests(SharedNodes nodes) : MirrorStoreContract
 }
 
 [Collection(nameof(SharedNodes))]
+[Full]
 public sealed class RaftSplitTests(SharedNodes nodes) : SplitStoreContract
 {
     protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();

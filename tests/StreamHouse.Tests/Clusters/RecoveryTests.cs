@@ -7,6 +7,7 @@ using StreamHouse.Services.Starting;
 namespace StreamHouse.Tests.Clusters;
 
 /// <summary><c>streamhouse --recover</c>.</summary>
+[Full]
 public sealed class RecoveryTests
 {
     [Fact]

@@ -5,11 +5,12 @@ using StreamHouse.Contracts;
 using StreamHouse.Hosting;
 using StreamHouse.Hosting.Running;
 using StreamHouse.Storage.Files;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Tests.Clusters;
 
 /// <summary>Whole servers with <c>Mode=Cluster</c> in the test's process. Their topic has one partition, whose records are numbered from 0.</summary>
-internal sealed class TestCluster(int voters) : IAsyncDisposable
+internal sealed class TestCluster(int voters, TestSite? site = null) : IAsyncDisposable
 {
     public const string Topic = "orders";
 
@@ -19,7 +20,7 @@ internal sealed class TestCluster(int voters) : IAsyncDisposable
     private readonly ConcurrentDictionary<string, Task<StreamHouseServer>> _servers = [];
     private readonly CancellationTokenSource _ended = new();
 
-    public ClusterSite Site { get; } = new(voters);
+    public ClusterSite Site { get; } = new(voters, site);
 
     public LoginOptions Login { get; set; } = new();
 
@@ -55,8 +56,11 @@ internal sealed class TestCluster(int voters) : IAsyncDisposable
         await WriteAsync("a");
     }
 
-    public Task<StreamHouseServer> StartAsync(string name, params string[] settings) =>
-        _servers[name] = StreamHouseServer.StartAsync(Site.OptionsOf(name, settings), _ended.Token);
+    public Task<StreamHouseServer> StartAsync(string name, params string[] settings)
+    {
+        Site.NodeOf(name, settings).CheckTier();
+        return LaunchAsync(name, settings);
+    }
 
     public Task StartAllAsync(params string[] names) => Task.WhenAll(names.Select(name => StartAsync(name)));
 
@@ -85,7 +89,7 @@ internal sealed class TestCluster(int voters) : IAsyncDisposable
     /// <summary>Checks that a start fails with an exit code, and with a message that has all <paramref name="phrases"/>.</summary>
     public async Task ShouldRefuseAsync(string name, string[] settings, int exitCode, params string[] phrases)
     {
-        StreamHouseServerException refusal = await Should.ThrowAsync<StreamHouseServerException>(StartAsync(name, settings));
+        StreamHouseServerException refusal = await Should.ThrowAsync<StreamHouseServerException>(LaunchAsync(name, settings));
         Array.ForEach(phrases, phrase => refusal.Message.Contains(phrase, StringComparison.Ordinal).ShouldBeTrue($"'{phrase}' in: {refusal}"));
         refusal.ExitCode.ShouldBe(exitCode, refusal.Message);
     }
@@ -131,31 +135,17 @@ internal sealed class TestCluster(int voters) : IAsyncDisposable
     public async Task AwaitNodesAsync(string name, Func<NodesInfo, bool> condition)
     {
         await using StreamHouseClient client = Connect(name);
-        NodesInfo? last = null;
-        try
-        {
-            await Eventually.TrueAsync(async () => condition(last = await client.Nodes.ListAsync()));
-        }
-        finally
-        {
-            TestContext.Current.TestOutputHelper?.WriteLine($"{last}\n{string.Join('\n', last?.Nodes ?? [])}");
-        }
+        await Eventually.ValueAsync(() => client.Nodes.ListAsync(), condition, explain: last => $"{last}\n{string.Join('\n', last.Nodes)}");
     }
 
     /// <summary>Waits until a node's description of the topic's partition meets a condition.</summary>
     public async Task<ReplicatedPartition> AwaitPartitionAsync(string name, Func<ReplicatedPartition, bool> condition)
     {
         await using StreamHouseClient client = Connect(name);
-        ReplicatedPartition? last = null;
-        try
-        {
-            await Eventually.TrueAsync(async () => (last = await client.Replicas.ListAsync(new(Topic)).FirstOrDefaultAsync()) is not null && condition(last));
-            return last!;
-        }
-        finally
-        {
-            TestContext.Current.TestOutputHelper?.WriteLine($"{last}\n{string.Join('\n', last?.Replicas ?? [])}");
-        }
+        return (await Eventually.ValueAsync(
+            () => client.Replicas.ListAsync(new(Topic)).FirstOrDefaultAsync().AsTask(),
+            partition => partition is not null && condition(partition),
+            explain: last => $"{last}\n{string.Join('\n', last?.Replicas ?? [])}"))!;
     }
 
     /// <summary>Waits until exactly these agents have the topic's replicas, all in sync.</summary>
@@ -173,4 +163,7 @@ internal sealed class TestCluster(int voters) : IAsyncDisposable
         _ended.Dispose();
         Site.Dispose();
     }
+
+    private Task<StreamHouseServer> LaunchAsync(string name, string[] settings) =>
+        _servers[name] = StreamHouseServer.StartAsync(Site.OptionsOf(name, settings), _ended.Token);
 }

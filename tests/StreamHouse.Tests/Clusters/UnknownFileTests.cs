@@ -1,6 +1,7 @@
 namespace StreamHouse.Tests.Clusters;
 
 /// <summary>Files in a node's folder that no scan has reached yet.</summary>
+[Full]
 public sealed class UnknownFileTests
 {
     [Fact]

@@ -9,6 +9,7 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Clusters;
 
+[Full]
 public sealed class UpgradeTests
 {
     [Fact]

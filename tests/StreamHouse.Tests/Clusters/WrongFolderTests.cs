@@ -4,6 +4,7 @@ using StreamHouse.Services.Starting;
 namespace StreamHouse.Tests.Clusters;
 
 /// <summary>Sound folders in the wrong place.</summary>
+[Full]
 public sealed class WrongFolderTests
 {
     [Fact]

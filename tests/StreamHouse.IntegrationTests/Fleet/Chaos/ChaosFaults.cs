@@ -38,13 +38,13 @@ internal sealed class ChaosFaults(ChaosFleet fleet, Func<Task> untilFlowing, Tim
     {
         await node.KillAsync();
         await untilFlowing();
-        await Task.Delay(hold);
+        await RealTime.PassAsync(hold);
     }
 
     private async Task KillDatabaseAsync()
     {
         await fleet.Database.KillPrimaryAsync();
-        await Task.Delay(hold);
+        await RealTime.PassAsync(hold);
     }
 
     private async Task FailOverAsync()
@@ -65,7 +65,7 @@ internal sealed class ChaosFaults(ChaosFleet fleet, Func<Task> untilFlowing, Tim
         node.Prelude = prelude;
         await fleet.UntilLedByAsync(fleet.Agents);
         await untilFlowing();
-        await Task.Delay(hold);
+        await RealTime.PassAsync(hold);
         await node.StopAsync();
     }
 
@@ -116,7 +116,7 @@ internal sealed class ChaosFaults(ChaosFleet fleet, Func<Task> untilFlowing, Tim
             await load.WriteAsync((int)(0.8 * fleet.Agents.Count * UplinkBytesPerSecond / RecordBytes));
             await untilFlowing();
             await node.KillAsync();
-            for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < hold * 4; await Task.Delay(hold / 2))
+            for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < hold * 4; await RealTime.PassAsync(hold / 2))
             {
                 fullest = Math.Max(fullest, (await Task.WhenAll(fleet.Agents.Except([node]).Select(TailShareAsync))).Max());
             }

@@ -1,8 +1,8 @@
 using System.Data.Common;
-using System.Diagnostics;
 using System.Net;
 using System.Runtime.InteropServices;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Fleet.Chaos;
 
@@ -15,9 +15,6 @@ internal sealed class ChaosFleet : IAsyncDisposable
     /// <summary>Shifts the wall clock of a process.</summary>
     public static readonly string FakeTime =
         $"/usr/lib/{(RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "aarch64" : "x86_64")}-linux-gnu/faketime/libfaketime.so.1";
-
-    /// <summary>The longest wait for anything. It is long, because the machine can be busy.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
     private const int AgentCount = 3;
 
@@ -38,7 +35,7 @@ internal sealed class ChaosFleet : IAsyncDisposable
         foreach ((int index, int minutes) in ClockMinutes.Index())
         {
             // The library keeps files in /dev/shm, which a killed process would leave behind.
-            FleetNode node = new(index + 1, isApi: index >= AgentCount, Settings, s3.Environment, Database.Primary)
+            FleetNode node = new(index + 1, isApi: index >= AgentCount, TestSite.Busy.With(Settings), s3.Environment, Database.Primary)
             {
                 Prelude = $"mount -t tmpfs tmpfs /dev/shm && export LD_PRELOAD={FakeTime} FAKETIME={minutes:+0;-0}m "
                     + "FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 FAKETIME_CACHE_DURATION=1000000",
@@ -73,21 +70,20 @@ internal sealed class ChaosFleet : IAsyncDisposable
     public static async Task UntilAsync(string what, Func<Task<bool>> isSo)
     {
         DbException? error = null;
-        for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < Patience; await Task.Delay(300))
+        await Eventually.TrueAsync(TryAsync, what, () => $"{error}");
+
+        async Task<bool> TryAsync()
         {
             try
             {
-                if (await isSo())
-                {
-                    return;
-                }
+                return await isSo();
             }
             catch (DbException e)
             {
                 error = e;
+                return false;
             }
         }
-        throw new TimeoutException($"'{what}' is not true after {Patience.TotalSeconds} s.", error);
     }
 
     /// <summary>Starts all that does not run, as a supervisor does. A server that has ended by itself is a problem.</summary>
@@ -121,7 +117,7 @@ internal sealed class ChaosFleet : IAsyncDisposable
     {
         const string Epochs = "SELECT CAST(sum(epoch) AS bigint) FROM partition_leases";
         long before = await Database.CountAsync(Epochs);
-        await Task.Delay(TimeSpan.FromSeconds(2));
+        await RealTime.PassAsync(TimeSpan.FromSeconds(2));
         return before == await Database.CountAsync(Epochs);
     });
 

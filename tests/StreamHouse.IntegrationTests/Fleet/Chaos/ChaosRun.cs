@@ -95,7 +95,7 @@ internal sealed class ChaosRun(ChaosFleet fleet, TimeSpan duration, Random rando
         }
 
         // In an hour, the fleet is healthy for half a minute between two faults.
-        await Task.Delay(duration / 120);
+        await RealTime.PassAsync(duration / 120);
     }
 
     private async Task WatchAsync(PeriodicTimer minutes)

@@ -127,7 +127,7 @@ internal sealed class ChaosTopic(string name, IChaosClient client, ChaosFleet fl
 
     private async Task SendAllAsync(int recordsPerSecond)
     {
-        for (long began = Stopwatch.GetTimestamp(); !_stopWriting.IsCancellationRequested; await Task.Delay(Tick))
+        for (long began = Stopwatch.GetTimestamp(); !_stopWriting.IsCancellationRequested; await RealTime.PassAsync(Tick))
         {
             for (double due = Stopwatch.GetElapsedTime(began).TotalSeconds * recordsPerSecond; _sent < due; _sent++)
             {
@@ -177,7 +177,7 @@ internal sealed class ChaosTopic(string name, IChaosClient client, ChaosFleet fl
             catch (Exception e)
             {
                 Fail("consumer", e);
-                await Task.Delay(Tick);
+                await RealTime.PassAsync(Tick);
             }
         }
     }

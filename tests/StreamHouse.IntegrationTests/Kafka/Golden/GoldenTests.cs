@@ -3,8 +3,8 @@ using System.IO.Enumeration;
 using System.Net;
 using StreamHouse.Contracts;
 using StreamHouse.IntegrationTests.Security;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.KafkaCodec;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Kafka.Golden;
 
@@ -49,6 +49,17 @@ public sealed class GoldenTests
         ShouldBeNone(accepted.Unused, "accepted differences that no response shows any more: remove them from accepted.json");
     }
 
+    [Fact]
+    [Quick]
+    public async Task Responses_that_need_no_real_time_are_those_of_Apache_Kafka()
+    {
+        RecordedSequence[] sequences =
+            [.. Directory.GetFiles(Path.Combine(Folder, "Recorded")).SelectMany(RecordedSequence.ReadFile).Where(s => !s.NeedsRealTime)];
+        sequences.Length.ShouldBeGreaterThan(500);
+
+        ShouldBeNone(await PlayAsync(sequences, new(Path.Combine(Folder, "accepted.json")), Platform.Native), "different responses");
+    }
+
     /// <summary>ACLs and quotas belong to the whole server, so the sequences run one after the other.</summary>
     [Theory]
     [InlineData(Platform.Native)]
@@ -61,13 +72,13 @@ public sealed class GoldenTests
         int played = 0;
         foreach ((string lifetime, string[] files) in new (string, string[])[] { ("0s", ["security", "quotas"]), ("1h", ["reauthentication"]) })
         {
-            await using SecuredServer server = await SecuredServer.StartAsync(
-                $"Security:SessionLifetime={lifetime}", "Limits:WrongPasswordsPerSecondMax=100", $"Platform={platform}");
+            await using SecuredServer server = await SecuredServer.StartAsync(TestSite.Quiet.With(
+                $"Security:SessionLifetime={lifetime}", "Limits:WrongPasswordsPerSecondMax=100", $"Platform={platform}"));
             foreach (RecordedSequence sequence in files.SelectMany(
                 f => RecordedSequence.ReadFile(Path.Combine(Folder, "RecordedSecurity", $"{f}.jsonl")))
                 .Where(s => name is null || FileSystemName.MatchesSimpleExpression(name, s.Name)))
             {
-                using SequencePlayer player = new(IPEndPoint.Parse(server.Process.Kafka), Schemas, accepted, $"gs-{played++}-");
+                using SequencePlayer player = new(IPEndPoint.Parse(server.Running.Kafka), Schemas, accepted, $"gs-{played++}-");
                 differences.AddRange(await player.PlayAsync(sequence));
             }
         }
@@ -80,6 +91,7 @@ public sealed class GoldenTests
     }
 
     [Fact]
+    [Quick]
     public async Task Different_response_is_reported_with_its_place_and_both_values()
     {
         const string Sequence = """
@@ -107,8 +119,8 @@ public sealed class GoldenTests
 
     private static async Task<List<StepDifference>> PlayAsync(RecordedSequence[] sequences, AcceptedDifferences accepted, Platform platform)
     {
-        await using ServerProcess server = await ServerProcess.StartAsync(
-            args: ["--set", "Groups:InitialRebalanceDelay=1ms", "--set", $"Platform={platform}", .. ServerProcess.NoRetention]);
+        await using EmbeddedServer server = await TestSite.Quiet.With(Tier.IsQuick ? BackgroundWork.None : BackgroundWork.AllButRetention)
+            .With("Groups:InitialRebalanceDelay=1ms", $"Platform={platform}").StartEmbeddedAsync();
         IPEndPoint address = IPEndPoint.Parse(server.Kafka);
         ConcurrentBag<(int Index, List<StepDifference> Differences)> played = [];
         await Parallel.ForEachAsync(sequences.Index(), new ParallelOptions { MaxDegreeOfParallelism = SequencesAtOnce }, async (sequence, _) =>

@@ -1,21 +1,33 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace StreamHouse.IntegrationTests.Kafka.Golden;
 
 /// <summary>Requests with the responses that Apache Kafka gave. It creates its own topics and groups, so it runs beside other sequences.</summary>
-internal sealed record RecordedSequence(string Name, IReadOnlyList<RecordedStep> Steps)
+internal sealed partial record RecordedSequence(string Name, IReadOnlyList<RecordedStep> Steps)
 {
     /// <summary>In other sequences a difference may follow from an earlier one. Here each step stands alone.</summary>
     public bool HasIndependentSteps => Name.StartsWith("api ", StringComparison.Ordinal);
+
+    /// <summary>Whether a slow machine could change a response: by the order of two connections, or by the end of a session or a wait.</summary>
+    public bool NeedsRealTime => Steps.Where((step, i) => step.NeedsHeadStart(Steps.ElementAtOrDefault(i + 1))).Any()
+        || Steps.Any(step => ShortTimer().IsMatch($"{step.Body}"));
 
     /// <summary>Reads a file with one sequence per line.</summary>
     public static IReadOnlyList<RecordedSequence> ReadFile(string path) => [.. File.ReadLines(path).Where(l => l.Length > 0).Select(Parse)];
 
     public static RecordedSequence Parse(string line)
     {
-        JsonElement json = JsonElement.Parse(line);
+        JsonElement json = JsonElement.Parse(RequestTimeout().Replace(line, $"{Eventually.Limit.TotalMilliseconds}"));
         return new RecordedSequence(json.GetProperty("name").GetString()!, [.. json.GetProperty("steps").EnumerateArray().Select(RecordedStep.Of)]);
     }
+
+    // In the recordings, these only guard against a hang.
+    [GeneratedRegex("""(?<="timeout_ms": ?)(5000|10000)\b""")]
+    private static partial Regex RequestTimeout();
+
+    [GeneratedRegex("""(_timeout_ms|max_wait_ms)": ?[1-5]?\d{4}\b""")]
+    private static partial Regex ShortTimer();
 }
 
 /// <summary>How to treat the response of a step.</summary>
@@ -64,6 +76,9 @@ internal sealed record RecordedStep(
 
     /// <summary>A message to send without a header, in place of a request.</summary>
     public string? Raw { get; init; }
+
+    /// <summary>Whether the server must have seen this request before the next one, on another connection.</summary>
+    public bool NeedsHeadStart(RecordedStep? next) => Kind == ResponseKind.Later && next?.Connection != Connection;
 
     public static RecordedStep Of(JsonElement json)
     {

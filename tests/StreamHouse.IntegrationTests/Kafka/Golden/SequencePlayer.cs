@@ -21,8 +21,6 @@ internal sealed class SequencePlayer(IPEndPoint server, IReadOnlyDictionary<stri
 {
     private const string Closed = "closed";
     private const string Silent = "silent";
-    private static readonly TimeSpan RepeatEvery = TimeSpan.FromMilliseconds(30);
-    private const int RepeatsMax = 333;
 
     // The server must have seen a request before the next one goes out on another connection. Nothing shows when it has.
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(100);
@@ -70,26 +68,24 @@ internal sealed class SequencePlayer(IPEndPoint server, IReadOnlyDictionary<stri
         {
             return [new ResponseDifference("", "answered", "a version without a schema")];
         }
-        for (int repeats = 0; ; repeats++)
+        if (step.Kind is ResponseKind.Later or ResponseKind.None)
         {
-            if (step.Body is { } body)
-            {
-                await SendAsync(step, new RequestWriter(_names, api, step.Version).Write(++_correlationId, body));
-            }
-            if (step.Kind is ResponseKind.Later or ResponseKind.None)
-            {
-                _ = step.Kind == ResponseKind.None ? _connections[step.Connection].Pending.Dequeue() : 0;
-                await Task.Delay(step.Kind == ResponseKind.Later && next?.Connection != step.Connection ? HeadStart : TimeSpan.Zero);
-                return [];
-            }
-            (WireStruct? response, string state) = await ReceiveAsync(step, api);
-            if (step.IsRepeated && repeats < RepeatsMax && IsEndingTransaction(response))
-            {
-                await Task.Delay(RepeatEvery);
-                continue;
-            }
-            return Compare(step, response, state);
+            await RequestAsync();
+            _ = step.Kind == ResponseKind.None ? _connections[step.Connection].Pending.Dequeue() : 0;
+            await (step.NeedsHeadStart(next) ? RealTime.PassAsync(HeadStart) : Task.CompletedTask);
+            return [];
         }
+        (WireStruct? response, string state) = await Eventually.ValueAsync(
+            async () =>
+            {
+                await RequestAsync();
+                return await ReceiveAsync(step, api);
+            },
+            answer => !step.IsRepeated || !IsEndingTransaction(answer.Response));
+        return Compare(step, response, state);
+
+        Task RequestAsync() =>
+            step.Body is { } body ? SendAsync(step, new RequestWriter(_names, api, step.Version).Write(++_correlationId, body)) : Task.CompletedTask;
     }
 
     private List<ResponseDifference> Compare(RecordedStep step, WireStruct? response, string state)

@@ -8,8 +8,6 @@ internal sealed class CommittedTopics(string bootstrap)
 {
     public const int Partitions = 2;
 
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     public async Task CreateAsync(params string[] topics)
     {
         using IAdminClient admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = bootstrap }).Build();
@@ -36,7 +34,7 @@ internal sealed class CommittedTopics(string bootstrap)
         HashSet<int> ended = [];
         while (ended.Count < Partitions)
         {
-            ConsumeResult<string, string> next = consumer.Consume(Patience) ?? throw new TimeoutException($"{topic} does not end.");
+            ConsumeResult<string, string> next = consumer.Consume(Eventually.Limit) ?? throw new TimeoutException($"{topic} does not end.");
             if (next.IsPartitionEOF)
             {
                 ended.Add(next.Partition);
@@ -50,14 +48,6 @@ internal sealed class CommittedTopics(string bootstrap)
     }
 
     /// <summary>Reads the committed records until there are enough.</summary>
-    public async Task<List<Message<string, string>>> ReadAsync(string topic, Func<List<Message<string, string>>, bool> isEnough)
-    {
-        using CancellationTokenSource patience = new(Patience);
-        List<Message<string, string>> read;
-        while (!isEnough(read = Read(topic)) && !patience.IsCancellationRequested)
-        {
-            await Task.Delay(200);
-        }
-        return read;
-    }
+    public Task<List<Message<string, string>>> ReadAsync(string topic, Func<List<Message<string, string>>, bool> isEnough) =>
+        Eventually.ValueAsync(() => Task.FromResult(Read(topic)), isEnough, explain: read => $"{topic} has {read.Count} records.");
 }

@@ -7,8 +7,6 @@ internal sealed class ConfluentCopier : IDisposable
 {
     public const int RecordsPerTransaction = 5;
 
-    private static readonly TimeSpan Patience = CommittedTopics.Patience;
-
     private readonly string _name;
     private readonly IProducer<string, string> _producer;
     private readonly IConsumer<string, string> _consumer;
@@ -20,7 +18,7 @@ internal sealed class ConfluentCopier : IDisposable
         {
             BootstrapServers = bootstrap, TransactionalId = name, TransactionTimeoutMs = timeoutMs, ReconnectBackoffMaxMs = 200,
         }).SetLogHandler(static (_, _) => { }).Build();
-        _producer.InitTransactions(Patience);
+        _producer.InitTransactions(Eventually.Limit);
 
         // A static member replaces its predecessor at once.
         _consumer = new ConsumerBuilder<string, string>(new ConsumerConfig
@@ -35,22 +33,22 @@ internal sealed class ConfluentCopier : IDisposable
     public void Prepare()
     {
         ConsumeResult<string, string>[] read =
-            [.. Enumerable.Range(0, RecordsPerTransaction).Select(_ => _consumer.Consume(Patience) ?? throw new TimeoutException("No input."))];
+            [.. Enumerable.Range(0, RecordsPerTransaction).Select(_ => _consumer.Consume(Eventually.Limit).ShouldNotBeNull("No input."))];
         _producer.BeginTransaction();
         Array.ForEach(read, record => _producer.Produce($"{_name}-out", record.Message));
-        _producer.Flush(Patience).ShouldBe(0);
+        _producer.Flush(Eventually.Limit).ShouldBe(0);
         _producer.SendOffsetsToTransaction(
             read.GroupBy(r => r.TopicPartition).Select(p => new TopicPartitionOffset(p.Key, p.Last().Offset + 1)), _consumer.ConsumerGroupMetadata,
-            Patience);
+            Eventually.Limit);
     }
 
-    public void Commit() => _producer.CommitTransaction(Patience);
+    public void Commit() => _producer.CommitTransaction(Eventually.Limit);
 
     /// <summary>Aborts, and returns to the group's offsets.</summary>
     public void Abort()
     {
-        _producer.AbortTransaction(Patience);
-        foreach (TopicPartitionOffset committed in _consumer.Committed(Patience))
+        _producer.AbortTransaction(Eventually.Limit);
+        foreach (TopicPartitionOffset committed in _consumer.Committed(Eventually.Limit))
         {
             _consumer.Seek(committed.Offset == Offset.Unset ? new TopicPartitionOffset(committed.TopicPartition, Offset.Beginning) : committed);
         }

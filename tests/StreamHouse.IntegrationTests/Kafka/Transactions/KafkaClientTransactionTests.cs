@@ -2,6 +2,8 @@ using System.Text.Json.Nodes;
 using Confluent.Kafka;
 using StreamHouse.IntegrationTests.Fleet;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Kafka.Transactions;
 
@@ -41,15 +43,18 @@ public sealed class KafkaClientTransactionTests(S3Gateway gateway)
         }
     }
 
-    [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    public async Task Open_transaction_survives_its_coordinator_in_a_fleet(int apiServers)
+    [Fact]
+    public Task Open_transaction_survives_its_coordinator_in_a_fleet() => KillCoordinatorAsync(apiServers: 0);
+
+    [Fact]
+    [Long("It starts a second fleet.")]
+    public Task Open_transaction_survives_its_coordinator_behind_an_API_server() => KillCoordinatorAsync(apiServers: 1);
+
+    private async Task KillCoordinatorAsync(int apiServers)
     {
-        Assert.SkipWhen(apiServers > 0 && !Tier.IsLong, "Runs with --long.");
         await using S3Server s3 = new(gateway);
         await s3.InitializeAsync();
-        await using TestFleet fleet = await TestFleet.StartAsync(s3, nodes: 2, apiServers);
+        await using TestFleet fleet = await TestSite.Busy.StartFleetAsync(s3, nodes: 2, apiServers);
         await fleet.UntilSettledAsync();
 
         await CopyAsync(fleet.Bootstrap, async () =>

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Kafka.Transactions;
 
@@ -9,22 +10,21 @@ public sealed class RandomLogTests
 {
     private const int Steps = 60;
 
-    private static readonly TimeSpan Patience = CommittedTopics.Patience;
-
     [Fact]
     public async Task Kafkajs_and_librdkafka_get_the_committed_records_from_any_offset_compacted_or_not()
     {
         await KafkaTools.RequireAsync();
-        await using KafkaServer server = await KafkaServer.StartAsync(
-            isRecorded: false, "Compaction:Interval=100ms", "LocalUploads:FlushInterval=100ms", "Groups:InitialRebalanceDelay=1ms");
-        await using ClientProcess kafkajs = ClientProcess.StartScript("committed-read.cjs", server.Bootstrap);
-        using IAdminClient admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = server.Bootstrap }).Build();
+        await using EmbeddedServer server = await TestSite.Quiet
+            .With("Compaction:Interval=100ms", "LocalUploads:FlushInterval=100ms", "Groups:InitialRebalanceDelay=1ms")
+            .StartEmbeddedAsync();
+        await using ClientProcess kafkajs = ClientProcess.StartScript("committed-read.cjs", server.Kafka);
+        using IAdminClient admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = server.Kafka }).Build();
         for (int seed = Tier.IsLong ? 10 : 1; seed > 0; seed--)
         {
             Random random = new(seed);
             string topic = $"log-{seed}";
             await admin.CreateTopicsAsync([new TopicSpecification { Name = topic, NumPartitions = 1 }]);
-            List<long> committed = await WriteAsync(server.Bootstrap, topic, random);
+            List<long> committed = await WriteAsync(server.Kafka, topic, random);
             await ShouldReadAsync();
 
             // The keys are distinct, so compaction removes only the aborted records.
@@ -33,11 +33,7 @@ public sealed class RandomLogTests
                 [new ConfigResource { Type = ResourceType.Topic, Name = topic }] =
                     [new() { Name = "cleanup.policy", Value = "compact" }, new() { Name = "max.compaction.lag.ms", Value = "1" }],
             });
-            using CancellationTokenSource patience = new(Patience);
-            while (Read(server.Bootstrap, topic, 0, 1 << 20, IsolationLevel.ReadUncommitted).Count > committed.Count)
-            {
-                await Task.Delay(100, patience.Token);
-            }
+            await Eventually.TrueAsync(() => Read(server.Kafka, topic, 0, 1 << 20, IsolationLevel.ReadUncommitted).Count <= committed.Count);
             await ShouldReadAsync();
 
             async Task ShouldReadAsync()
@@ -49,7 +45,7 @@ public sealed class RandomLogTests
                     JsonNode read = await kafkajs.CallAsync(
                         new JsonObject { ["op"] = "read", ["topic"] = topic, ["offset"] = offset, ["bytes"] = bytes });
                     read["offsets"]!.AsArray().Select(o => (long)o!).ShouldBe(expected, false, $"kafkajs, {topic} from {offset}, {bytes} bytes");
-                    Read(server.Bootstrap, topic, offset, bytes, IsolationLevel.ReadCommitted)
+                    Read(server.Kafka, topic, offset, bytes, IsolationLevel.ReadCommitted)
                         .ShouldBe(expected, false, $"librdkafka, {topic} from {offset}");
                 }
             }
@@ -64,7 +60,7 @@ public sealed class RandomLogTests
         {
             await Task.WhenAll(producers.Select(producer => Task.Run(() =>
             {
-                producer.InitTransactions(Patience);
+                producer.InitTransactions(Eventually.Limit);
                 producer.BeginTransaction();
             })));
             List<long> committed = [];
@@ -79,18 +75,18 @@ public sealed class RandomLogTests
                 }
                 if (random.Next(5) < 2)
                 {
-                    producers[who].CommitTransaction(Patience);
+                    producers[who].CommitTransaction(Eventually.Limit);
                     committed.AddRange(sent[who]);
                 }
                 else
                 {
-                    producers[who].AbortTransaction(Patience);
+                    producers[who].AbortTransaction(Eventually.Limit);
                 }
                 sent[who].Clear();
                 producers[who].BeginTransaction();
             }
             committed.Add(await SendAsync(0, "last"));
-            producers[0].CommitTransaction(Patience);
+            producers[0].CommitTransaction(Eventually.Limit);
             return [.. committed.Order()];
         }
         finally
@@ -113,7 +109,7 @@ public sealed class RandomLogTests
         List<long> offsets = [];
         for (string? key = null; key != "last";)
         {
-            ConsumeResult<string, string> next = consumer.Consume(Patience) ?? throw new TimeoutException($"{topic} lacks its last record.");
+            ConsumeResult<string, string> next = consumer.Consume(Eventually.Limit) ?? throw new TimeoutException($"{topic} lacks its last record.");
             offsets.Add(next.Offset);
             key = next.Message.Key;
         }

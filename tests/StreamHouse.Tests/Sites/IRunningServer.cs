@@ -1,4 +1,4 @@
-namespace StreamHouse.IntegrationTests.Support;
+namespace StreamHouse.Tests.Sites;
 
 /// <summary>A server that is ready, in a process of its own or in that of the tests.</summary>
 internal interface IRunningServer : IAsyncDisposable
@@ -10,4 +10,6 @@ internal interface IRunningServer : IAsyncDisposable
     Uri Http { get; }
 
     string Kafka { get; }
+
+    string Log { get; }
 }

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace StreamHouse.IntegrationTests.Support;
+namespace StreamHouse.Tests.Sites;
 
 /// <summary>Finds ports for servers that keep theirs when they start again.</summary>
 internal static class FreePorts
