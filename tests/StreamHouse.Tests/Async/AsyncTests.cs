@@ -19,12 +19,12 @@ public class AsyncTests
     public async Task A_signal_wakes_its_waiter_before_the_time_is_up()
     {
         AsyncSignal signal = new(TimeProvider.System);
-        Task<bool> waiting = signal.WaitAsync(TimeSpan.FromMinutes(1));
+        Task<bool> waiting = signal.WaitAsync(TimeSpan.FromDays(1));
         waiting.IsCompleted.ShouldBeFalse();
 
         signal.Set();
 
-        (await waiting.WaitAsync(TimeSpan.FromSeconds(10))).ShouldBeTrue();
+        (await waiting.WaitAsync(Eventually.Limit)).ShouldBeTrue();
     }
 
     [Fact]
@@ -38,10 +38,10 @@ public class AsyncTests
         third.IsCompleted.ShouldBeFalse();
 
         gate.Leave();
-        await third.WaitAsync(TimeSpan.FromSeconds(10));
+        await third.WaitAsync(Eventually.Limit);
         fourth.IsCompleted.ShouldBeFalse();
         gate.Leave();
-        await fourth.WaitAsync(TimeSpan.FromSeconds(10));
+        await fourth.WaitAsync(Eventually.Limit);
     }
 
     [Fact]

@@ -2,7 +2,6 @@ using System.Diagnostics.Metrics;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Leases;
 using StreamHouse.Tests.Support;
 
@@ -100,7 +99,7 @@ public sealed class BackgroundLoopsTests : IDisposable
             }
         };
 
-        await EngineRig.UntilAsync(() =>
+        await Eventually.TrueAsync(() =>
         {
             rig.Time.Advance(TimeSpan.FromSeconds(30));
             return Volatile.Read(ref calls) > 1;

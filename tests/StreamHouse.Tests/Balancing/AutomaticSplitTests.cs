@@ -3,7 +3,6 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records.Partitioning;
-using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.Balancing;
 
@@ -90,7 +89,7 @@ public sealed class AutomaticSplitTests : MeasuredServer
 
     private Task<BalanceReport> PlanAsync() => Rig.Broker.Loads.PlanAsync(Ct);
 
-    private Task AwaitOpenAsync(TopicDescription topic) => EngineRig.UntilAsync(() =>
+    private Task AwaitOpenAsync(TopicDescription topic) => Eventually.TrueAsync(() =>
     {
         Clock.Advance(TimeSpan.FromMilliseconds(100));
         return Rig.Broker.Topics.Find(topic.Id)!.Splits is { IsSplitting: false };

@@ -4,6 +4,7 @@ using StreamHouse.Tests.Clusters;
 namespace StreamHouse.Tests.Balancing;
 
 /// <summary>Whole servers of a Raft cluster. The busy partitions get the same records, however fast the machine is.</summary>
+[Full]
 public sealed class BalancedClusterTests
 {
     [Theory]

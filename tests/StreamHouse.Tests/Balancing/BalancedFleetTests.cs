@@ -5,7 +5,6 @@ using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
 
 namespace StreamHouse.Tests.Balancing;
@@ -94,10 +93,10 @@ public sealed class BalancedFleetTests : IAsyncLifetime
         (await _api.Broker.Cluster.Admin.ListAssignmentsAsync(new(), Ct)).Assignments;
 
     private Task SettleAsync() =>
-        EngineRig.UntilAsync(async () => await ListAsync() is { Count: 4 } all && all.All(p => p.State == AssignmentState.Active));
+        Eventually.TrueAsync(async () => await ListAsync() is { Count: 4 } all && all.All(p => p.State == AssignmentState.Active));
 
     // Each interval has one batch for each busy partition.
-    private Task UntilAsync(Func<Task<bool>> condition) => EngineRig.UntilAsync(async () =>
+    private Task UntilAsync(Func<Task<bool>> condition) => Eventually.TrueAsync(async () =>
     {
         await SettleAsync();
         byte[] batch = KeyedBatches.Of(KeyedBatches.Keys(percentOfOne: 40), valueBytes: 100);

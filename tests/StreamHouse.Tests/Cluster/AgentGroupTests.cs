@@ -24,8 +24,8 @@ public sealed class AgentGroupTests : IAsyncLifetime
         _rig = await ClusterRig.StartAsync();
         _production = await _rig.AddAsync("p", group: "production");
         _orders = new TopicPartition((await _production.Broker.TopicAdmin.CreateAsync("orders", 1, null, TopicConfig.Default, Ct)).Id, 0);
-        await EngineRig.UntilAsync(async () => await AppendAsync(_production.Broker) == BrokerErrorCode.None);
-        await EngineRig.UntilAsync(async () => await _production.TryDescribeAsync("billing") == BrokerErrorCode.None);
+        await Eventually.TrueAsync(async () => await AppendAsync(_production.Broker) == BrokerErrorCode.None);
+        await Eventually.TrueAsync(async () => await _production.TryDescribeAsync("billing") == BrokerErrorCode.None);
         (await _production.CommitAsync("billing", null, _orders, 0)).ShouldBe(BrokerErrorCode.None);
     }
 
@@ -101,7 +101,7 @@ public sealed class AgentGroupTests : IAsyncLifetime
     public async Task A_consumer_group_cannot_commit_for_a_topic_of_another_group()
     {
         ClusterProcess staging = await _rig.AddAsync("s", group: "staging");
-        await EngineRig.UntilAsync(async () => await staging.TryDescribeAsync("billing") == BrokerErrorCode.None);
+        await Eventually.TrueAsync(async () => await staging.TryDescribeAsync("billing") == BrokerErrorCode.None);
 
         (await staging.CommitAsync("billing", null, _orders, 1)).ShouldNotBe(BrokerErrorCode.None);
         (await _production.FetchAsync("billing", _orders)).ShouldBe(0);

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Health;
 using StreamHouse.Broker.Segments;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Objects;
 using StreamHouse.Tests.Support;
 
@@ -91,7 +90,7 @@ public sealed class BucketWatchTests
         await _objects.PutAsync("marker", [new byte[1]], Ct);
         _objects.BeforeRead = (_, _) => throw new ObjectStoreException("no route");
         Pass(seconds: 4);
-        await EngineRig.UntilAsync(() => _health.ReadFault is not null);
+        await Eventually.TrueAsync(() => _health.ReadFault is not null);
         _health.AnyFault.ShouldBeNull("a hand-over can still store its last records");
         (await Should.ThrowAsync<ObjectStoreException>(() => _reads.ReadAsync("marker", 0, new byte[1], Ct))).Message.ShouldBe("no route");
 
@@ -99,7 +98,7 @@ public sealed class BucketWatchTests
         _objects.BeforeRead = null;
         (await Should.ThrowAsync<ObjectStoreException>(() => _reads.ReadAsync("marker", 0, new byte[1], Ct))).Message.ShouldContain("other servers");
 
-        await EngineRig.UntilAsync(() =>
+        await Eventually.TrueAsync(() =>
         {
             Pass(seconds: 1);
             return _health.ReadFault is null;

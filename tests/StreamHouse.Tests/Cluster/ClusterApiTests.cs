@@ -20,7 +20,7 @@ namespace StreamHouse.Tests.Cluster;
 /// <summary>The cluster API of an API server, over gRPC and HTTP. The cluster also has the agent "a".</summary>
 public sealed class ClusterApiTests : IAsyncLifetime
 {
-    private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(2));
+    private readonly CancellationTokenSource _limit = new(Eventually.Limit);
     private ClusterRig _rig = null!;
     private ClusterProcess _api = null!;
     private GrpcTestServer _grpc = null!;

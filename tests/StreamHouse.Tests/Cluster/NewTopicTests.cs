@@ -20,6 +20,7 @@ using StreamHouse.Tests.Http;
 using StreamHouse.Tests.Kafka.Handlers;
 using StreamHouse.Tests.Rpc;
 using StreamHouse.Tests.Security;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Cluster;
 
@@ -98,8 +99,8 @@ public sealed class NewTopicTests : IAsyncLifetime
         using BrokerMetrics metrics = new();
         await using KafkaListener listener = KafkaFrontEnd.Create(
             _second.Broker, TestAccess.Open(),
-            new FrontEndMetrics(metrics.Meter), new BackgroundLoops(metrics.BackgroundLoopFailed, TimeProvider.System, NullLogger.Instance),
-            TimeProvider.System, new KafkaOptions { AutoCreateTopics = true },
+            new FrontEndMetrics(metrics.Meter), new BackgroundLoops(metrics.BackgroundLoopFailed, PacedClock.Instance, NullLogger.Instance),
+            PacedClock.Instance, new KafkaOptions { AutoCreateTopics = true },
             [new KafkaEndpoint("internal", new IPEndPoint(IPAddress.Loopback, 0), null, null)], NullLoggerFactory.Instance);
         using KafkaTestClient client = new(listener.Start()[0].Endpoint);
         TopicDescription topic = new(new TopicId(Guid.NewGuid()), "t", 1, Contracts.Topics.Durability.Object, TopicConfig.Default, DateTimeOffset.UnixEpoch);

@@ -45,7 +45,7 @@ public sealed class OverloadTests
             Task refused = UntilRefusedAsync(rig);
             Task<RecordMetadata>[] sent = Send(producer, Partitions, Records);
 
-            await refused.WaitAsync(TimeSpan.FromMinutes(1), Ct);
+            await refused.WaitAsync(Eventually.Limit, Ct);
             sent.ShouldAllBe(send => !send.IsCompleted);
             agents.ShouldAllBe(agent => agent.Broker.Server.Status.TailBytes <= Tail.UntieredBytesMax + (2 << 20));
             store.SetResult();
@@ -89,7 +89,7 @@ public sealed class OverloadTests
     private static async Task<IEnumerable<string>> ReadAsync(ClusterProcess agent, TopicPartition partition)
     {
         List<string> records = [];
-        await EngineRig.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             FetchRequest request = new([new FetchPartition(partition, records.Count, 8 << 20)], 1, 8 << 20, TimeSpan.Zero) { ReadsAsFollower = true };
             using FetchResult result = await agent.Broker.Partitions.FetchAsync(request, Ct);

@@ -42,7 +42,7 @@ public sealed class PeerKeeperTests : IAsyncLifetime
     {
         _watch.Death.SetResult();
 
-        await EngineRig.UntilAsync(() => Volatile.Read(ref _deaths) == 1);
+        await Eventually.TrueAsync(() => Volatile.Read(ref _deaths) == 1);
         (await _store.ListNodesAsync(Ct)).ShouldHaveSingleItem().Incarnation.ShouldBe(_me.Incarnation);
     }
 
@@ -84,7 +84,7 @@ public sealed class PeerKeeperTests : IAsyncLifetime
         watch.Death.SetResult();
 
         metadata.Unavailable = false;
-        await EngineRig.UntilAsync(() =>
+        await Eventually.TrueAsync(() =>
         {
             _time.Advance(TimeSpan.FromMilliseconds(100));
             return Volatile.Read(ref _deaths) == 1;

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Storage.Metadata;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Cluster;
@@ -22,7 +21,7 @@ public sealed class RegistrationTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _store.DisposeAsync();
 
     [Fact]
-    public async Task After_all_servers_were_killed_they_start_with_another_bucket()
+    public void After_all_servers_were_killed_they_start_with_another_bucket() => OneThread.Run(async () =>
     {
         await RegisterAsync("a", "bucket-1");
         await RegisterAsync("b", "bucket-1");
@@ -35,10 +34,10 @@ public sealed class RegistrationTests : IAsyncLifetime
         await RegisterAsync("b", "bucket-2");
 
         (await _store.ListNodesAsync(Ct)).Select(n => (n.AgentId, n.HasExpired)).ShouldBe([("a", false), ("b", false)]);
-    }
+    });
 
     [Fact]
-    public async Task A_server_that_renews_its_session_again_keeps_others_with_another_bucket_out()
+    public void A_server_that_renews_its_session_again_keeps_others_with_another_bucket_out() => OneThread.Run(async () =>
     {
         Guid running = await RegisterAsync("a", "bucket-1");
         _time.Advance(Ttl);
@@ -48,10 +47,10 @@ public sealed class RegistrationTests : IAsyncLifetime
 
         await Should.ThrowAsync<RegistrationRefusedException>(() => AdvanceUntilAsync(start));
         (await _store.ListNodesAsync(Ct)).ShouldHaveSingleItem().Incarnation.ShouldBe(running);
-    }
+    });
 
     [Fact]
-    public async Task A_server_gets_the_address_of_a_dead_one_but_not_of_a_running_one()
+    public void A_server_gets_the_address_of_a_dead_one_but_not_of_a_running_one() => OneThread.Run(async () =>
     {
         await RegisterAsync("a", "bucket", "node-1:9000");
         Task start = RegisterAsync("b", "bucket", "node-1:9000");
@@ -63,7 +62,7 @@ public sealed class RegistrationTests : IAsyncLifetime
         await Should.ThrowAsync<RegistrationRefusedException>(
             () => AdvanceUntilAsync(refused, () => _store.RenewSessionAsync(running, Ttl, SessionReport.None, Ct)));
         (await _store.ListNodesAsync(Ct)).ShouldContain(n => n.Incarnation == running);
-    }
+    });
 
     private async Task<Guid> RegisterAsync(string agent, string bucket, string? address = null)
     {
@@ -75,12 +74,12 @@ public sealed class RegistrationTests : IAsyncLifetime
 
     private async Task AdvanceUntilAsync(Task task, Func<Task>? each = null)
     {
-        await EngineRig.UntilAsync(async () =>
+        for (long began = _time.GetTimestamp(); !task.IsCompleted; await OneThread.IdleAsync())
         {
             _time.Advance(TimeSpan.FromMilliseconds(100));
             await (each?.Invoke() ?? Task.CompletedTask);
-            return task.IsCompleted;
-        });
+            _time.GetElapsedTime(began).ShouldBeLessThan(Ttl * 10);
+        }
         await task;
     }
 }

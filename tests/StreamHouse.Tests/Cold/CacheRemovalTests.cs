@@ -8,7 +8,7 @@ public sealed class CacheRemovalTests
         await using CacheRig rig = new();
         await rig.StartAsync();
         using ManualResetEventSlim disk = new();
-        rig.AfterWrite = () => disk.Wait(TimeSpan.FromSeconds(30));
+        rig.AfterWrite = () => disk.Wait(Eventually.Limit);
         string key = rig.AddSegment();
         rig.Bucket[key][7] ^= 1;
         await rig.HitsAsync(key, flushes: false);

@@ -145,7 +145,7 @@ public sealed class DiskCacheTests : IAsyncLifetime
 
         // Only the timer deletes the block.
         _rig.Clock.Advance(TimeSpan.FromHours(1));
-        await Clusters.Eventually.TrueAsync(() => _rig.Files.Length == 1);
+        await Eventually.TrueAsync(() => _rig.Files.Length == 1);
 
         (await _rig.HitsAsync(used)).ShouldBeTrue();
         File.Exists(foreign).ShouldBeTrue();

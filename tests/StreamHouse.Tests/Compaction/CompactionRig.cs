@@ -41,11 +41,15 @@ internal static class CompactionRig
         Task<AppendResult> append = rig.Append(topic, batch);
 
         // An upload may wait for a clock that only the test moves.
-        while (topic.Durability == Durability.Object && !append.IsCompleted)
+        await Eventually.TrueAsync(() =>
         {
+            if (topic.Durability != Durability.Object || append.IsCompleted)
+            {
+                return true;
+            }
             rig.Broker.Uploads.Objects.Flush();
-            await Task.WhenAny(append, Task.Delay(20));
-        }
+            return append.IsCompleted;
+        });
         AppendResult result = await append;
         result.Error.ShouldBe(BrokerErrorCode.None, result.Message);
         return result.BaseOffset;

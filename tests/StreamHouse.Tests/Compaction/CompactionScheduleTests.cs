@@ -100,7 +100,7 @@ public sealed class CompactionScheduleTests
 
         Task compaction = rig.CompactAsync();
         await rig.WriteAsync(topic, "b=1");
-        await EngineRig.UntilAsync(() =>
+        await Eventually.TrueAsync(() =>
         {
             _clock.Advance(TimeSpan.FromMilliseconds(100));
             return compaction.IsCompleted;

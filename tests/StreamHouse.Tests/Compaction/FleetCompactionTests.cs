@@ -1,7 +1,6 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Remote;
 using static StreamHouse.Tests.Compaction.CompactionRig;
 
@@ -41,7 +40,7 @@ public sealed class FleetCompactionTests : ReferenceRig
 
         await Agent.Broker.Compactor!.RunAsync(Ct);
 
-        await EngineRig.UntilAsync(async () => await LogAsync(Api.Broker, Partition) == "1:b=1 2:c=1 5:a=4");
+        await Eventually.TrueAsync(async () => await LogAsync(Api.Broker, Partition) == "1:b=1 2:c=1 5:a=4");
     }
 
     private async Task FillAsync(TopicConfig config)

@@ -1,4 +1,5 @@
 using StreamHouse.Broker;
+using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
@@ -9,8 +10,6 @@ namespace StreamHouse.Tests.Engine;
 
 public class AppendTests
 {
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
-
     [Fact]
     public async Task What_is_appended_is_read_back_in_order_at_dense_offsets()
     {
@@ -25,7 +24,7 @@ public class AppendTests
     }
 
     [Fact]
-    public async Task Nothing_is_acknowledged_or_shown_before_it_is_synced()
+    public void Nothing_is_acknowledged_or_shown_before_it_is_synced() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync();
         TopicDescription topic = await rig.CreateTopicAsync();
@@ -33,7 +32,7 @@ public class AppendTests
         rig.Log.Close();
 
         Task<AppendResult> answer = rig.Append(topic, EngineRig.Batch(["b"]));
-        await Task.Delay(100);
+        await OneThread.PassAsync(100);
 
         answer.IsCompleted.ShouldBeFalse();
         rig.Status(topic).HighWatermark.ShouldBe(1);
@@ -41,11 +40,11 @@ public class AppendTests
         (await rig.ReadAllAsync(topic)).ShouldBe(["0:a"]);
 
         rig.Log.Open();
-        AppendResult result = await answer.WaitAsync(Soon);
+        AppendResult result = await answer;
         result.BaseOffset.ShouldBe(1);
         result.Durability.ShouldBe(AckDurability.Local);
         (await rig.ReadAllAsync(topic)).ShouldBe(["0:a", "1:b"]);
-    }
+    });
 
     [Fact]
     public async Task Acks_leader_is_answered_from_memory_and_says_so()
@@ -54,7 +53,7 @@ public class AppendTests
         TopicDescription topic = await rig.CreateTopicAsync();
         rig.Log.Close();
 
-        AppendResult result = await rig.Append(topic, EngineRig.Batch(["a"]), acks: Acks.Leader).WaitAsync(Soon);
+        AppendResult result = await rig.Append(topic, EngineRig.Batch(["a"]), acks: Acks.Leader).WaitAsync(Eventually.Limit);
 
         result.Error.ShouldBe(BrokerErrorCode.None);
         result.Durability.ShouldBe(AckDurability.Eventual);
@@ -87,12 +86,12 @@ public class AppendTests
         await rig.AppendAsync(topic, "a");
         rig.Log.WriteFailure = new IOException("sync failed, says the test");
 
-        AppendResult result = await rig.Append(topic, EngineRig.Batch(["b"])).WaitAsync(Soon);
+        AppendResult result = await rig.Append(topic, EngineRig.Batch(["b"])).WaitAsync(Eventually.Limit);
 
         result.Error.ShouldBe(BrokerErrorCode.TimedOut, "the next start may find the batch in the log");
-        (await rig.Broker.Failed.WaitAsync(Soon)).Message.ShouldContain("says the test");
+        (await rig.Broker.Failed.WaitAsync(Eventually.Limit)).Message.ShouldContain("says the test");
         rig.Log.WriteFailure = null;
-        AppendResult later = await rig.Append(topic, EngineRig.Batch(["c"])).WaitAsync(Soon);
+        AppendResult later = await rig.Append(topic, EngineRig.Batch(["c"])).WaitAsync(Eventually.Limit);
         later.Error.ShouldBe(BrokerErrorCode.StorageFailed);
         (await rig.ReadAllAsync(topic)).ShouldBe(["0:a"]);
     }
@@ -105,14 +104,15 @@ public class AppendTests
         TopicDescription topic = await rig.CreateTopicAsync();
         await rig.AppendAsync(topic, "a");
         rig.Log.WriteFailure = new IOException("sync failed, says the test");
-        await rig.Append(topic, EngineRig.Batch(["b"])).WaitAsync(Soon);
+        await rig.Append(topic, EngineRig.Batch(["b"])).WaitAsync(Eventually.Limit);
 
         // The clock stands still, so a call that reads again and again would never return.
-        Task<FetchResult> fetch = await Task.Run(() => Task.FromResult(rig.FetchAsync(topic, 1, wait: TimeSpan.FromSeconds(2)))).WaitAsync(Soon);
+        Task<FetchResult> fetch =
+            await Task.Run(() => Task.FromResult(rig.FetchAsync(topic, 1, wait: TimeSpan.FromSeconds(2)))).WaitAsync(Eventually.Limit);
 
         fetch.IsCompleted.ShouldBeFalse("it waits, without reading again and again until its time is over");
         clock.Advance(TimeSpan.FromSeconds(2.1));
-        using FetchResult result = await fetch.WaitAsync(Soon);
+        using FetchResult result = await fetch.WaitAsync(Eventually.Limit);
         result.Partitions[0].Error.ShouldBe(BrokerErrorCode.None);
     }
 
@@ -162,7 +162,7 @@ public class AppendTests
     }
 
     [Fact]
-    public async Task Over_the_memory_limit_producers_wait_then_are_refused_and_go_on_in_order_when_objects_are_stored()
+    public void Over_the_memory_limit_producers_wait_then_are_refused_and_go_on_in_order_when_objects_are_stored() => OneThread.Simulate(async () =>
     {
         BrokerOptions options = EngineRig.Options with
         {
@@ -176,7 +176,7 @@ public class AppendTests
         {
             answers.Add(rig.Append(topic, EngineRig.Batch([new string((char)('a' + i), 40_000)])));
         }
-        await Task.Delay(200);
+        await OneThread.PassAsync(200);
 
         List<AppendResult> refused = [.. answers.Where(a => a.IsCompletedSuccessfully)
             .Select(a => a.Result).Where(r => r.Error == BrokerErrorCode.Overloaded)];
@@ -184,11 +184,11 @@ public class AppendTests
         answers.Count(a => !a.IsCompleted).ShouldBeGreaterThanOrEqualTo(4);
 
         rig.Objects.Open();
-        AppendResult[] all = await Task.WhenAll(answers).WaitAsync(Soon);
+        AppendResult[] all = await TaskWaits.AllAsync(answers);
         List<AppendResult> accepted = [.. all.Where(r => r.Error == BrokerErrorCode.None)];
         accepted.Select(r => r.BaseOffset).ShouldBe(Enumerable.Range(0, accepted.Count).Select(i => (long)i));
         (await rig.ReadAllAsync(topic)).Count.ShouldBe(accepted.Count);
-    }
+    });
 
     [Fact]
     public async Task Without_disk_space_appends_are_refused_retriably_reads_go_on_and_service_resumes()
@@ -202,7 +202,7 @@ public class AppendTests
         List<AppendResult> results = [];
         for (int i = 0; i < 40 && results.LastOrDefault().Error == BrokerErrorCode.None; i++)
         {
-            results.Add(await rig.Append(topic, EngineRig.Batch([new string('x', 50_000)])).WaitAsync(Soon));
+            results.Add(await rig.Append(topic, EngineRig.Batch([new string('x', 50_000)])).WaitAsync(Eventually.Limit));
         }
 
         results[^1].Error.ShouldBe(BrokerErrorCode.NoSpace);
@@ -210,7 +210,7 @@ public class AppendTests
         (await rig.ReadAllAsync(topic)).Count.ShouldBe(results.Count - 1);
 
         rig.Log.Full = false;
-        await EngineRig.UntilAsync(async () => (await rig.Append(topic, EngineRig.Batch(["more"]))).Error == BrokerErrorCode.None);
+        await Eventually.TrueAsync(async () => (await rig.Append(topic, EngineRig.Batch(["more"]))).Error == BrokerErrorCode.None);
         (await rig.ReadAllAsync(topic)).Count.ShouldBe(results.Count);
     }
 

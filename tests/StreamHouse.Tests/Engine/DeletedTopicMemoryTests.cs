@@ -31,8 +31,8 @@ public class DeletedTopicMemoryTests
 
         memory.RetainedCount.ShouldBe(0);
         memory.TotalBytes.ShouldBe(0);
-        await EngineRig.UntilAsync(() => log.Groups == 0);
-        await EngineRig.UntilAsync(() =>
+        await Eventually.TrueAsync(() => log.Groups == 0);
+        await Eventually.TrueAsync(() =>
         {
             rig.Broker.Uploads.Flush();
             GC.Collect();

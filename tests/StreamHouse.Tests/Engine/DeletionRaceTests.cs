@@ -54,7 +54,7 @@ public sealed class DeletionRaceTests
             rig.Metadata.AfterLeaseRead = () => Task.FromResult(asked.TrySetResult());
 
             (await rig.Append(topic, EngineRig.Batch(["a"]))).Error.ShouldNotBe(BrokerErrorCode.None);
-            await asked.Task.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+            await asked.Task.WaitAsync(Eventually.Limit, TestContext.Current.CancellationToken);
         }
 
         warnings.All.ShouldBeEmpty();
@@ -78,7 +78,7 @@ public sealed class DeletionRaceTests
             {
                 rig.Store.DeleteTopicAsync(topic.Id, CancellationToken.None).GetAwaiter().GetResult();
                 deleted.SetResult();
-                SpinWait.SpinUntil(() => rig.Status(topic).HighWatermark != 1, TimeSpan.FromSeconds(30)).ShouldBeTrue("The partition stays open.");
+                Eventually.True(() => rig.Status(topic).HighWatermark != 1);
 
                 // The engine learns of the deletion before its next change of a topic.
                 throw new MetadataUnavailableException("The reply is lost.");

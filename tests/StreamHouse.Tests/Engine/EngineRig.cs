@@ -17,13 +17,16 @@ using StreamHouse.Records;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.NodeLogs;
 using StreamHouse.Tests.Metrics;
+using StreamHouse.Tests.NodeLogs;
 using StreamHouse.Tests.Objects;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
 
 /// <summary>
 /// Runs the real engine on a real log folder, real SQL metadata and objects in memory. Tests can delay or fail the calls between them. Each start
 /// looks like a new process to the engine. <see cref="CrashAsync"/> abandons the old one and cuts it off from its stores.
+/// Within <see cref="OneThread.Simulate"/>, the rig uses that clock, and its log is in memory.
 /// </summary>
 internal sealed class EngineRig : IAsyncDisposable
 {
@@ -33,6 +36,7 @@ internal sealed class EngineRig : IAsyncDisposable
     private readonly TimeProvider _clock;
     private readonly ILoggerFactory _loggers;
     private readonly List<FolderLogDevice> _abandoned = [];
+    private readonly MemoryLogDevice? _memoryDevice = OneThread.Clock is null ? null : new() { RunsAtOnce = true };
     private FolderLogDevice? _folderDevice;
     private SqlMetadataStore? _sql;
 
@@ -77,13 +81,16 @@ internal sealed class EngineRig : IAsyncDisposable
         // The records of Batch are old, so retention would delete them in a test that a busy machine has delayed.
         Lifecycle = new LifecycleOptions { RetentionInterval = TimeSpan.FromDays(1) },
         NodeLog = new NodeLogOptions { FileBytes = 1 << 20 },
-        LocalUploads = UploadOptions.ForLocal with { RetryDelayMax = TimeSpan.FromMilliseconds(20) },
+
+        // Longer than any wait of a test, so that the timer cannot stand in for an upload that something else has to begin.
+        LocalUploads = UploadOptions.ForLocal with { FlushInterval = TimeSpan.FromMinutes(30), RetryDelayMax = TimeSpan.FromMilliseconds(20) },
         ObjectUploads = UploadOptions.ForObject with { RetryDelayMax = TimeSpan.FromMilliseconds(20) },
     };
 
     public static async Task<EngineRig> StartAsync(BrokerOptions? options = null, TimeProvider? clock = null, ILoggerFactory? loggers = null)
     {
-        EngineRig rig = new(options ?? Options, clock ?? TimeProvider.System, loggers ?? NullLoggerFactory.Instance);
+        clock ??= OneThread.Clock;
+        EngineRig rig = new(options ?? Options, clock ?? PacedClock.Instance, loggers ?? NullLoggerFactory.Instance);
         rig._sql = await SqlMetadataStore.OpenInMemoryAsync(rig._clock, CancellationToken.None);
         rig.Metadata = FaultyMetadata.Over(rig._sql);
         await rig.OpenAsync();
@@ -96,7 +103,7 @@ internal sealed class EngineRig : IAsyncDisposable
     public async Task RestartAsync(Func<Task> whileStopped)
     {
         await Broker.StopAsync(CancellationToken.None);
-        _folderDevice!.Dispose();
+        _folderDevice?.Dispose();
         await whileStopped();
         await OpenAsync();
     }
@@ -128,7 +135,8 @@ internal sealed class EngineRig : IAsyncDisposable
     /// <summary>Appends a batch of values and returns its base offset.</summary>
     public async Task<long> AppendAsync(TopicDescription topic, params string[] values)
     {
-        AppendResult result = await Append(topic, Batch(values)).WaitAsync(TimeSpan.FromSeconds(20));
+        Task<AppendResult> answer = Append(topic, Batch(values));
+        AppendResult result = await (OneThread.Clock is null ? answer.WaitAsync(Eventually.Limit) : answer);
         result.Error.ShouldBe(BrokerErrorCode.None, result.Message);
         return result.BaseOffset;
     }
@@ -186,22 +194,9 @@ internal sealed class EngineRig : IAsyncDisposable
     {
         long end = Status(topic, partition).HighWatermark;
         Broker.Uploads.Flush();
-        await UntilAsync(() => Status(topic, partition).TieredEndOffset >= end && Broker.Uploads.InFlight == 0);
-    }
+        await (OneThread.Clock is null ? Eventually.TrueAsync(IsTiered) : OneThread.UntilAsync(IsTiered));
 
-    public static Task UntilAsync(Func<bool> condition) => UntilAsync(() => Task.FromResult(condition()));
-
-    public static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        for (int i = 0; i < 2000; i++)
-        {
-            if (await condition())
-            {
-                return;
-            }
-            await Task.Delay(10);
-        }
-        (await condition()).ShouldBeTrue("it did not happen within 20 s");
+        bool IsTiered() => Status(topic, partition).TieredEndOffset >= end && Broker.Uploads.InFlight == 0;
     }
 
     public async ValueTask DisposeAsync()
@@ -209,7 +204,7 @@ internal sealed class EngineRig : IAsyncDisposable
         Log.Open();
         Objects.Failing = null;
         Objects.Open();
-        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(10));
+        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(10), PacedClock.Instance);
         await Broker.StopAsync(limit.Token);
         _folderDevice?.Dispose();
         _abandoned.Clear();
@@ -220,8 +215,8 @@ internal sealed class EngineRig : IAsyncDisposable
 
     private async Task OpenAsync()
     {
-        _folderDevice = new FolderLogDevice(Path.Combine(_folder, "wal"));
-        Log = new GatedLogDevice(_folderDevice);
+        _folderDevice = _memoryDevice is null ? new FolderLogDevice(Path.Combine(_folder, "wal")) : null;
+        Log = new GatedLogDevice((ILogDevice?)_memoryDevice ?? _folderDevice!);
         Objects = new FaultyObjectStore(_stored);
         Broker = await LocalBroker.StartAsync(
             new BrokerPorts((IMetadataStore)(object)Metadata, Objects, Log, _clock, new SystemRandom(), _metrics, _loggers)

@@ -1,6 +1,7 @@
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Tests.Objects;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
 
@@ -29,7 +30,10 @@ internal sealed class Gate
         Volatile.Write(ref _cutOff, true);
     }
 
-    public Task PassAsync(CancellationToken ct = default) => _open.Task.WaitAsync(ct);
+    public Task PassAsync(CancellationToken ct = default) => OpenedAsync().WaitAsync(ct);
+
+    // Resumes in the caller's context. WaitAsync alone would take a detour through the thread pool, for which OneThread does not wait.
+    private async Task OpenedAsync() => await _open.Task;
 
     private static TaskCompletionSource Opened()
     {
@@ -62,10 +66,7 @@ internal sealed class GatedLogDevice(ILogDevice inner) : ILogDevice
     {
         _gate.CutOff();
         _folderGate.CutOff();
-        while (Volatile.Read(ref _changing) > 0)
-        {
-            await Task.Delay(1);
-        }
+        await Eventually.TrueAsync(() => Volatile.Read(ref _changing) <= 0);
     }
 
     public ValueTask EnterAsync() => inner.EnterAsync();

@@ -92,7 +92,7 @@ public sealed class FetchBudgetTests
         }
         int budget = bufferBytes + 1;
         Task<FetchResult> wantsMore = FetchAsync(rig, budget, budget, TimeSpan.FromMinutes(5), (topic, 0, 0));
-        using (FetchResult cut = await wantsMore.WaitAsync(TimeSpan.FromSeconds(20)))
+        using (FetchResult cut = await wantsMore.WaitAsync(Eventually.Limit))
         {
             cut.Partitions[0].Slices.Count.ShouldBe(2, "waiting for more bytes than may be held would be in vain");
         }

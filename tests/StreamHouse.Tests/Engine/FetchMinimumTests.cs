@@ -8,7 +8,6 @@ public class FetchMinimumTests
 {
     // Longer than the test: a fetch that waits fails it.
     private static readonly TimeSpan Wait = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
 
     [Fact]
     public async Task A_fetch_reads_as_many_slices_as_it_needs()
@@ -22,7 +21,7 @@ public class FetchMinimumTests
         }
         await rig.RestartAsync();
 
-        using FetchResult result = await rig.FetchAsync(topic, 0, wait: Wait, bytesMin: 25_000).WaitAsync(Soon);
+        using FetchResult result = await rig.FetchAsync(topic, 0, wait: Wait, bytesMin: 25_000).WaitAsync(Eventually.Limit);
 
         result.Partitions[0].Bytes.ShouldBeGreaterThanOrEqualTo(25_000);
     }
@@ -40,7 +39,7 @@ public class FetchMinimumTests
             await rig.AppendAsync(topic, new string('y', 200));
         }
 
-        using FetchResult result = await rig.FetchAsync(topic, 0, wait: Wait, bytesMin: 10_000).WaitAsync(Soon);
+        using FetchResult result = await rig.FetchAsync(topic, 0, wait: Wait, bytesMin: 10_000).WaitAsync(Eventually.Limit);
 
         result.Partitions[0].Bytes.ShouldBeGreaterThanOrEqualTo(10_000);
         List<string> read = [];
@@ -62,7 +61,7 @@ public class FetchMinimumTests
             await rig.RestartAsync();
         }
 
-        using FetchResult result = await rig.FetchAsync(topic, 0, wait: Wait, bytesMin: 1000, bytesMax: 1000).WaitAsync(Soon);
+        using FetchResult result = await rig.FetchAsync(topic, 0, wait: Wait, bytesMin: 1000, bytesMax: 1000).WaitAsync(Eventually.Limit);
 
         (await rig.ReadAllAsync(topic)).Count.ShouldBe(2);
         result.Partitions[0].Bytes.ShouldBeInRange(600, 1000);

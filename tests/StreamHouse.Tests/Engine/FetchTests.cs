@@ -4,42 +4,41 @@ using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
 
 public class FetchTests
 {
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
-
     [Fact]
-    public async Task A_waiting_read_is_answered_as_soon_as_a_batch_is_durable()
+    public void A_waiting_read_is_answered_as_soon_as_a_batch_is_durable() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync();
         TopicDescription topic = await rig.CreateTopicAsync();
 
         Task<FetchResult> waiting = rig.FetchAsync(topic, 0, wait: TimeSpan.FromMinutes(5));
-        await Task.Delay(50);
+        await OneThread.PassAsync(50);
         waiting.IsCompleted.ShouldBeFalse();
         await rig.AppendAsync(topic, "a");
 
-        using FetchResult result = await waiting.WaitAsync(Soon);
+        using FetchResult result = await waiting;
         result.Partitions[0].Bytes.ShouldBeGreaterThan(0);
         result.Partitions[0].HighWatermark.ShouldBe(1);
-    }
+    });
 
     [Fact]
-    public async Task A_read_that_finds_nothing_ends_when_its_time_is_up()
+    public void A_read_that_finds_nothing_ends_when_its_time_is_up() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync();
         TopicDescription topic = await rig.CreateTopicAsync();
-        long started = TimeProvider.System.GetTimestamp();
+        long started = OneThread.Clock!.GetTimestamp();
 
-        using FetchResult result = await rig.FetchAsync(topic, 0, wait: TimeSpan.FromMilliseconds(150)).WaitAsync(Soon);
+        using FetchResult result = await rig.FetchAsync(topic, 0, wait: TimeSpan.FromMilliseconds(150));
 
         result.Partitions[0].Error.ShouldBe(BrokerErrorCode.None);
         result.Partitions[0].Bytes.ShouldBe(0);
-        TimeProvider.System.GetElapsedTime(started).ShouldBeGreaterThan(TimeSpan.FromMilliseconds(140));
-    }
+        OneThread.Clock.GetElapsedTime(started).ShouldBeGreaterThan(TimeSpan.FromMilliseconds(140));
+    });
 
     [Fact]
     public async Task A_read_loads_several_small_objects_at_the_same_time()
@@ -64,24 +63,24 @@ public class FetchTests
             return all.Task;
         };
 
-        (await rig.ReadAllAsync(topic).WaitAsync(Soon)).Count.ShouldBe(2 * Together);
+        (await rig.ReadAllAsync(topic).WaitAsync(Eventually.Limit)).Count.ShouldBe(2 * Together);
     }
 
     [Fact]
-    public async Task A_read_waits_for_its_minimum_of_bytes()
+    public void A_read_waits_for_its_minimum_of_bytes() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync();
         TopicDescription topic = await rig.CreateTopicAsync();
         Task<FetchResult> waiting = rig.FetchAsync(topic, 0, wait: TimeSpan.FromMinutes(5), bytesMin: 5000);
         await rig.AppendAsync(topic, "a");
-        await Task.Delay(50);
+        await OneThread.PassAsync(50);
         waiting.IsCompleted.ShouldBeFalse();
 
         await rig.AppendAsync(topic, new string('b', 6000));
 
-        using FetchResult result = await waiting.WaitAsync(Soon);
+        using FetchResult result = await waiting;
         result.Partitions[0].Bytes.ShouldBeGreaterThan(6000);
-    }
+    });
 
     [Fact]
     public async Task A_read_that_waits_for_more_holds_nothing_of_what_there_is()
@@ -94,11 +93,11 @@ public class FetchTests
             5000, 1 << 20, TimeSpan.FromMinutes(5)) { Budget = budget };
 
         Task<FetchResult> waiting = rig.Broker.Partitions.FetchAsync(request, CancellationToken.None).AsTask();
-        await EngineRig.UntilAsync(() => budget is { Granted: 1, Held: 0 });
+        await Eventually.TrueAsync(() => budget is { Granted: 1, Held: 0 });
         (waiting.IsCompleted, budget.Granted, budget.Held).ShouldBe((false, 1, 0));
         await rig.AppendAsync(topic, new string('b', 6000));
 
-        using (FetchResult result = await waiting.WaitAsync(Soon))
+        using (FetchResult result = await waiting.WaitAsync(Eventually.Limit))
         {
             result.Partitions[0].Bytes.ShouldBeGreaterThan(6000);
             budget.Held.ShouldBe(result.Partitions[0].Slices[0].Owner.Capacity);
@@ -136,11 +135,11 @@ public class FetchTests
         TopicDescription topic = await rig.CreateTopicAsync();
         using CancellationTokenSource cancel = new();
         Task<FetchResult> waiting = rig.FetchAsync(topic, 0, wait: TimeSpan.FromMinutes(5), ct: cancel.Token);
-        await Task.Delay(50);
+        waiting.IsCompleted.ShouldBeFalse();
 
         await cancel.CancelAsync();
 
-        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WaitAsync(Soon));
+        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WaitAsync(Eventually.Limit));
         await rig.AppendAsync(topic, "a");
     }
 
@@ -269,7 +268,8 @@ public class FetchTests
         await rig.AppendAsync(topic, "a", "b");
         await rig.AppendAsync(topic, "c");
 
-        (await rig.Broker.Partitions.DeleteRecordsAsync(new TopicPartition(topic.Id, 0), 2, CancellationToken.None).WaitAsync(Soon)).ShouldBe(2);
+        (await rig.Broker.Partitions.DeleteRecordsAsync(new TopicPartition(topic.Id, 0), 2, CancellationToken.None).WaitAsync(Eventually.Limit))
+            .ShouldBe(2);
 
         (await rig.ReadAllAsync(topic, 2)).ShouldBe(["2:c"]);
         await rig.CrashAsync();
@@ -292,7 +292,7 @@ public class FetchTests
             await rig.TierAsync(topic);
         };
 
-        using FetchResult result = await rig.FetchAsync(topic, 0, bytesMin: 1000).WaitAsync(Soon);
+        using FetchResult result = await rig.FetchAsync(topic, 0, bytesMin: 1000).WaitAsync(Eventually.Limit);
 
         List<string> read = [];
         EngineRig.Decode(result.Partitions[0], 0, read);
@@ -316,7 +316,7 @@ public class FetchTests
             rig.Objects.BeforeRead = () => rig.Broker.TopicAdmin.DeleteAsync(topic.Id, CancellationToken.None);
         };
 
-        using FetchResult result = await rig.FetchAsync(topic, 0, bytesMin: 1000).WaitAsync(Soon);
+        using FetchResult result = await rig.FetchAsync(topic, 0, bytesMin: 1000).WaitAsync(Eventually.Limit);
 
         List<string> read = [];
         EngineRig.Decode(result.Partitions[0], 0, read);
@@ -338,7 +338,7 @@ public class FetchTests
         await Should.ThrowAsync<BrokerException>(() => rig.Broker.Partitions.DeleteRecordsAsync(new TopicPartition(topic.Id, 0), 1, CancellationToken.None));
         (await rig.Store.PruneAsync(100, CancellationToken.None)).ShouldBe(1);
 
-        using FetchResult below = await rig.FetchAsync(topic, 0).WaitAsync(Soon);
+        using FetchResult below = await rig.FetchAsync(topic, 0).WaitAsync(Eventually.Limit);
 
         below.Partitions[0].Error.ShouldBe(BrokerErrorCode.OffsetOutOfRange);
         below.Partitions[0].LogStartOffset.ShouldBe(1);

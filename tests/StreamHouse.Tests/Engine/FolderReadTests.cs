@@ -65,7 +65,7 @@ public sealed class FolderReadTests
 
         (await rig.FetchAsync(topic, 0, bytesMax: 1000, ct: TestContext.Current.CancellationToken)).Dispose();
 
-        await EngineRig.UntilAsync(() => rig.Broker.Engine.Core.Cache.Bytes == 2 << 20);
+        await Eventually.TrueAsync(() => rig.Broker.Engine.Core.Cache.Bytes == 2 << 20);
     }
 
     private static async Task<TopicDescription> FillAsync(EngineRig rig, int partitions, int valueBytes)

@@ -7,10 +7,8 @@ namespace StreamHouse.Tests.Engine;
 
 public class IdempotenceTests
 {
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
-
     [Fact]
-    public async Task A_duplicate_of_a_pending_batch_waits_for_the_same_sync_and_gets_the_original_offset()
+    public void A_duplicate_of_a_pending_batch_waits_for_the_same_sync_and_gets_the_original_offset() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync();
         TopicDescription topic = await rig.CreateTopicAsync();
@@ -20,14 +18,14 @@ public class IdempotenceTests
 
         Task<AppendResult> first = rig.Append(topic, [.. batch]);
         Task<AppendResult> again = rig.Append(topic, [.. batch]);
-        await Task.Delay(50);
+        await OneThread.PassAsync(50);
         again.IsCompleted.ShouldBeFalse();
         rig.Log.Open();
 
-        (await first.WaitAsync(Soon)).BaseOffset.ShouldBe(1);
-        (await again.WaitAsync(Soon)).BaseOffset.ShouldBe(1);
+        (await first).BaseOffset.ShouldBe(1);
+        (await again).BaseOffset.ShouldBe(1);
         (await rig.ReadAllAsync(topic)).ShouldBe(["0:before", "1:a", "2:b"]);
-    }
+    });
 
     [Theory]
     [InlineData(false, false)]
@@ -53,11 +51,11 @@ public class IdempotenceTests
 
         await rig.CrashAsync();
 
-        (await rig.Append(topic, [.. second]).WaitAsync(Soon)).BaseOffset.ShouldBe(2);
-        (await rig.Append(topic, [.. first]).WaitAsync(Soon)).BaseOffset.ShouldBe(0);
-        (await rig.Append(topic, EngineRig.Batch(["e"], producer: 5, sequence: 4)).WaitAsync(Soon))
+        (await rig.Append(topic, [.. second]).WaitAsync(Eventually.Limit)).BaseOffset.ShouldBe(2);
+        (await rig.Append(topic, [.. first]).WaitAsync(Eventually.Limit)).BaseOffset.ShouldBe(0);
+        (await rig.Append(topic, EngineRig.Batch(["e"], producer: 5, sequence: 4)).WaitAsync(Eventually.Limit))
             .Error.ShouldBe(BrokerErrorCode.OutOfOrderSequence);
-        (await rig.Append(topic, EngineRig.Batch(["d"], producer: 5, sequence: 3)).WaitAsync(Soon)).BaseOffset.ShouldBe(3);
+        (await rig.Append(topic, EngineRig.Batch(["d"], producer: 5, sequence: 3)).WaitAsync(Eventually.Limit)).BaseOffset.ShouldBe(3);
         (await rig.ReadAllAsync(topic)).ShouldBe(["0:a", "1:b", "2:c", "3:d"]);
     }
 
@@ -74,7 +72,7 @@ public class IdempotenceTests
         await rig.TierAsync(topic);
         await rig.CrashAsync();
 
-        (await rig.Append(topic, [.. batch]).WaitAsync(Soon)).BaseOffset.ShouldBe(0);
+        (await rig.Append(topic, [.. batch]).WaitAsync(Eventually.Limit)).BaseOffset.ShouldBe(0);
         (await rig.ReadAllAsync(topic)).ShouldBe(["0:a", "1:plain"]);
     }
 
@@ -121,14 +119,14 @@ public class IdempotenceTests
         ManualTimeProvider clock = new();
         await using EngineRig rig = await EngineRig.StartAsync(clock: clock);
         TopicDescription topic = await rig.CreateTopicAsync(config: ("retention.ms", "-1"));
-        (await rig.Append(topic, EngineRig.Batch(["a"], producer: 5, sequence: 0)).WaitAsync(Soon)).Error.ShouldBe(BrokerErrorCode.None);
+        (await rig.Append(topic, EngineRig.Batch(["a"], producer: 5, sequence: 0)).WaitAsync(Eventually.Limit)).Error.ShouldBe(BrokerErrorCode.None);
         await rig.TierAsync(topic);
 
         clock.Advance(TimeSpan.FromDays(2));
         await rig.AppendAsync(topic, "plain");
         await rig.TierAsync(topic);
 
-        (await rig.Append(topic, EngineRig.Batch(["b"], producer: 5, sequence: 7)).WaitAsync(Soon)).Error.ShouldBe(BrokerErrorCode.None);
+        (await rig.Append(topic, EngineRig.Batch(["b"], producer: 5, sequence: 7)).WaitAsync(Eventually.Limit)).Error.ShouldBe(BrokerErrorCode.None);
     }
 
     [Fact]
@@ -137,13 +135,13 @@ public class IdempotenceTests
         ManualTimeProvider clock = new();
         await using EngineRig rig = await EngineRig.StartAsync(clock: clock);
         TopicDescription topic = await rig.CreateTopicAsync(config: ("retention.ms", "-1"));
-        (await rig.Append(topic, EngineRig.Batch(["a"], producer: 5, sequence: 0)).WaitAsync(Soon)).Error.ShouldBe(BrokerErrorCode.None);
+        (await rig.Append(topic, EngineRig.Batch(["a"], producer: 5, sequence: 0)).WaitAsync(Eventually.Limit)).Error.ShouldBe(BrokerErrorCode.None);
         await rig.TierAsync(topic);
 
         clock.Advance(TimeSpan.FromDays(2));
         rig.Broker.FreeIdleMemory();
 
-        (await rig.Append(topic, EngineRig.Batch(["b"], producer: 5, sequence: 7)).WaitAsync(Soon)).Error.ShouldBe(BrokerErrorCode.None);
+        (await rig.Append(topic, EngineRig.Batch(["b"], producer: 5, sequence: 7)).WaitAsync(Eventually.Limit)).Error.ShouldBe(BrokerErrorCode.None);
         await rig.TierAsync(topic);
         await rig.CrashAsync();
         (await rig.Broker.Partitions.ListProducersAsync(new TopicPartition(topic.Id, 0), CancellationToken.None))
@@ -157,18 +155,18 @@ public class IdempotenceTests
         await using EngineRig rig = await EngineRig.StartAsync(clock: clock);
         TopicDescription topic = await rig.CreateTopicAsync(config: ("retention.ms", "-1"));
         byte[] batch = EngineRig.Batch(["a"], producer: 5, sequence: 0);
-        await rig.Append(topic, [.. batch]).WaitAsync(Soon);
+        await rig.Append(topic, [.. batch]).WaitAsync(Eventually.Limit);
         await rig.TierAsync(topic);
         string key = rig.Segments().ShouldHaveSingleItem();
         byte[] lost = rig.Objects.Stored[key];
         await rig.Objects.Stored.DeleteAsync(key, CancellationToken.None);
         await rig.CrashAsync();
-        (await rig.Append(topic, [.. batch]).WaitAsync(Soon)).Error.ShouldBe(BrokerErrorCode.DataDamaged);
+        (await rig.Append(topic, [.. batch]).WaitAsync(Eventually.Limit)).Error.ShouldBe(BrokerErrorCode.DataDamaged);
 
         rig.Objects.Stored[key] = lost;
         clock.JumpWallClock(TimeSpan.FromHours(-1));
         clock.Advance(TimeSpan.FromSeconds(10));
 
-        await EngineRig.UntilAsync(async () => (await rig.Append(topic, [.. batch]).WaitAsync(Soon)).Error == BrokerErrorCode.None);
+        await Eventually.TrueAsync(async () => (await rig.Append(topic, [.. batch]).WaitAsync(Eventually.Limit)).Error == BrokerErrorCode.None);
     }
 }

@@ -37,7 +37,7 @@ public class IdleMemoryTests
         await rig.AppendAsync(topic, "b");
         int puts = rig.Objects.Puts;
         rig.Broker.Uploads.Flush();
-        await EngineRig.UntilAsync(() => rig.Objects.Puts >= puts + 2);
+        await Eventually.TrueAsync(() => rig.Objects.Puts >= puts + 2);
 
         for (int i = 0; i < 10; i++)
         {

@@ -11,8 +11,6 @@ namespace StreamHouse.Tests.Engine;
 
 public sealed class InvariantTests
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
-
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -33,8 +31,8 @@ public sealed class InvariantTests
         rig.Log.Open();
         rig.Objects.Open();
 
-        (await rig.Broker.Failed.WaitAsync(Limit, Ct)).ShouldBeOfType<BrokenInvariantException>().Message.ShouldContain("Readers see");
-        (await inFlight.WaitAsync(Limit, Ct)).Error.ShouldBe(BrokerErrorCode.TimedOut);
+        (await rig.Broker.Failed.WaitAsync(Eventually.Limit, Ct)).ShouldBeOfType<BrokenInvariantException>().Message.ShouldContain("Readers see");
+        (await inFlight.WaitAsync(Eventually.Limit, Ct)).Error.ShouldBe(BrokerErrorCode.TimedOut);
         foreach (Acks acks in Enum.GetValues<Acks>())
         {
             (await rig.Append(other, EngineRig.Batch(["after"]), acks: acks)).Error.ShouldBe(BrokerErrorCode.ShuttingDown);
@@ -73,7 +71,7 @@ public sealed class InvariantTests
 
         Should.Throw<ObjectDisposedException>(buffer.Release);
 
-        (await rig.Broker.Failed.WaitAsync(Limit, Ct)).ShouldBeOfType<BrokenInvariantException>();
+        (await rig.Broker.Failed.WaitAsync(Eventually.Limit, Ct)).ShouldBeOfType<BrokenInvariantException>();
         (await neighbour.AppendAsync(await neighbour.CreateTopicAsync(), "a")).ShouldBe(0);
         neighbour.Broker.Failed.IsCompleted.ShouldBeFalse();
     }
@@ -94,7 +92,7 @@ public sealed class InvariantTests
             Ct);
 
         passes.ShouldBe(1);
-        (await rig.Broker.Failed.WaitAsync(Limit, Ct)).Message.ShouldEndWith("This is not the first pass.");
+        (await rig.Broker.Failed.WaitAsync(Eventually.Limit, Ct)).Message.ShouldEndWith("This is not the first pass.");
     }
 
     [Fact]
@@ -113,15 +111,8 @@ public sealed class InvariantTests
     public void A_check_that_holds_allocates_nothing()
     {
         FailureLatch latch = new();
-        Invariant.Check(!latch.IsBroken, "The first call compiles the code.", latch);
-        long before = GC.GetAllocatedBytesForCurrentThread();
 
-        for (int i = 0; i < 1000; i++)
-        {
-            Invariant.Check(i < 1000, "The loop ends.", latch);
-        }
-
-        (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBe(0);
+        Allocations.Of(() => Invariant.Check(!latch.IsBroken, "The latch holds.", latch)).ShouldBe(0);
     }
 
     // Moves the start of a log beyond its end, and swallows the exception.

@@ -3,7 +3,6 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Storage.Checkpoints;
-using StreamHouse.Tests.Clusters;
 
 namespace StreamHouse.Tests.Engine;
 

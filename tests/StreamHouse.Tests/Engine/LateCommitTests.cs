@@ -5,8 +5,6 @@ namespace StreamHouse.Tests.Engine;
 
 public sealed class LateCommitTests
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
-
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -24,7 +22,7 @@ public sealed class LateCommitTests
         };
         List<string> expected = [$"{await rig.AppendAsync(topic, "a")}:a"];
         rig.Broker.Uploads.Flush();
-        ObjectCommit commit = await sent.Task.WaitAsync(Limit, Ct);
+        ObjectCommit commit = await sent.Task.WaitAsync(Eventually.Limit, Ct);
         rig.Metadata.BeforeCommit = null;
         if (hasLaterBatch)
         {

@@ -75,7 +75,7 @@ public sealed class LateSchemaTests : IAsyncLifetime
 
         _registry.Answer.SetResult(true);
 
-        await EngineRig.UntilAsync(() => !_registry.Seen.IsEmpty);
+        await Eventually.TrueAsync(() => !_registry.Seen.IsEmpty);
         _registry.Seen.ShouldBe(["new"]);
         await _rig.AppendAsync(_topic, "two");
         (await _rig.ReadAllAsync(_topic)).ShouldBe(["0:one", "1:two"]);

@@ -5,6 +5,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Tests.Segments;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
 
@@ -31,7 +32,7 @@ public class LifecycleTests
         await AppendAsync(rig, topic, now - 3_650_000, "old too");
         await AppendAsync(rig, topic, now, "young");
 
-        await EngineRig.UntilAsync(() => rig.Status(topic).LogStartOffset == 2);
+        await Eventually.TrueAsync(() => rig.Status(topic).LogStartOffset == 2);
         await UntilSegmentsAsync(rig, topic, 1);
         using (FetchResult below = await rig.FetchAsync(topic, 1))
         {
@@ -41,7 +42,7 @@ public class LifecycleTests
 
         rig.Segments().Count.ShouldBe(3, "a reader with an older manifest may still need them");
         clock.Shift(TimeSpan.FromMinutes(6));
-        await EngineRig.UntilAsync(() => rig.Segments().Count == 1);
+        await Eventually.TrueAsync(() => rig.Segments().Count == 1);
         (await rig.ReadAllAsync(topic, 2)).ShouldBe(["2:young"]);
 
         await rig.CrashAsync();
@@ -57,7 +58,7 @@ public class LifecycleTests
         await rig.AppendAsync(topic, "a");
 
         rig.Metadata.Unavailable = true;
-        await rig.Broker.StopAsync(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(20));
+        await rig.Broker.StopAsync(CancellationToken.None).WaitAsync(Eventually.Limit);
         rig.Metadata.Unavailable = false;
 
         await rig.CrashAsync();
@@ -65,9 +66,9 @@ public class LifecycleTests
     }
 
     [Fact]
-    public async Task Log_that_is_too_large_loses_its_oldest_slices()
+    public void Log_that_is_too_large_loses_its_oldest_slices() => OneThread.Simulate(async () =>
     {
-        ShiftedClock clock = new();
+        ManualTimeProvider clock = OneThread.Clock!;
         await using EngineRig rig = await EngineRig.StartAsync(Fast, clock);
         TopicDescription topic = await rig.CreateTopicAsync("t", 1, Durability.Local, ("retention.ms", "-1"), ("retention.bytes", "2500"));
         for (int i = 0; i < 6; i++)
@@ -75,10 +76,10 @@ public class LifecycleTests
             await AppendAsync(rig, topic, 1000, new string('x', 1000));
         }
 
-        await EngineRig.UntilAsync(() => rig.Status(topic).LogStartOffset == 3);
-        await Task.Delay(100, Ct);
+        await OneThread.UntilAsync(() => rig.Status(topic).LogStartOffset == 3);
+        await OneThread.PassAsync(100);
         rig.Status(topic).LogStartOffset.ShouldBe(3, "two slices of a little over 1,000 bytes would be less than the limit");
-    }
+    });
 
     [Fact]
     public async Task Whole_log_may_expire_and_goes_on_where_it_was()
@@ -89,7 +90,7 @@ public class LifecycleTests
         await AppendAsync(rig, topic, clock.GetUtcNow().ToUnixTimeMilliseconds(), "a");
         clock.Shift(TimeSpan.FromSeconds(5));
 
-        await EngineRig.UntilAsync(() => rig.Status(topic).LogStartOffset == 1);
+        await Eventually.TrueAsync(() => rig.Status(topic).LogStartOffset == 1);
         using (FetchResult empty = await rig.FetchAsync(topic, 1))
         {
             empty.Partitions[0].Error.ShouldBe(BrokerErrorCode.None);
@@ -111,7 +112,7 @@ public class LifecycleTests
         await Should.ThrowAsync<OperationCanceledException>(creation);
         reply.SetResult();
 
-        await EngineRig.UntilAsync(() => rig.Broker.Topics.Find("t") is not null);
+        await Eventually.TrueAsync(() => rig.Broker.Topics.Find("t") is not null);
         (await rig.AppendAsync(rig.Broker.Topics.Find("t")!, "a")).ShouldBe(0);
     }
 
@@ -127,11 +128,11 @@ public class LifecycleTests
 
         await rig.Broker.TopicAdmin.DeleteAsync(gone.Id, Ct);
         clock.Shift(TimeSpan.FromMinutes(1));
-        await EngineRig.UntilAsync(() => rig.Store.CountPendingDeletesAsync(Ct).Result == 1);
+        await Eventually.TrueAsync(() => rig.Store.CountPendingDeletesAsync(Ct).Result == 1);
         rig.Segments().Count.ShouldBe(2);
-        await EngineRig.UntilAsync(() => rig.Read("streamhouse.collector.pending") == 1);
+        await Eventually.TrueAsync(() => rig.Read("streamhouse.collector.pending") == 1);
         clock.Shift(TimeSpan.FromMinutes(6));
-        await EngineRig.UntilAsync(() => rig.Segments().Count == 1);
+        await Eventually.TrueAsync(() => rig.Segments().Count == 1);
 
         (await rig.ReadAllAsync(kept)).ShouldBe(["0:b"]);
         await rig.CrashAsync();
@@ -139,31 +140,31 @@ public class LifecycleTests
     }
 
     [Fact]
-    public async Task Object_of_newer_metadata_stops_collection_in_sight_of_the_operator()
+    public void Object_of_newer_metadata_stops_collection_in_sight_of_the_operator() => OneThread.Simulate(async () =>
     {
-        ShiftedClock clock = new();
+        ManualTimeProvider clock = OneThread.Clock!;
         // The pause between searches uses the timestamp, which the test does not shift. So the first search may run before the object exists.
         BrokerOptions searching = Fast with { Lifecycle = Fast.Lifecycle with { OrphanScanInterval = TimeSpan.FromMilliseconds(20) } };
         await using EngineRig rig = await EngineRig.StartAsync(searching, clock);
         TopicDescription gone = await rig.CreateTopicAsync("gone");
         await AppendAsync(rig, gone, 1000, "a");
-        await EngineRig.UntilAsync(() => rig.Read("streamhouse.collector.halted") == 0);
+        await OneThread.UntilAsync(() => rig.Read("streamhouse.collector.halted") == 0);
         using SegmentWorld other = new();
         SegmentBuilder newer = new(Guid.NewGuid(), rig.Broker.Server.Status.ClusterId, Guid.NewGuid(), clock.GetUtcNow());
         newer.AddSlice(other.Slice(0, 1, null, SegmentWorld.Batch(0, 5, 1000)));
         SegmentObject built = newer.Build();
         await rig.Objects.PutAsync(built.Key, built.Content, Ct);
 
-        clock.Shift(TimeSpan.FromHours(2));
-        await EngineRig.UntilAsync(() => rig.Read("streamhouse.collector.halted") == 1);
+        clock.JumpWallClock(TimeSpan.FromHours(2));
+        await OneThread.UntilAsync(() => rig.Read("streamhouse.collector.halted") == 1);
         await rig.Broker.TopicAdmin.DeleteAsync(gone.Id, Ct);
-        await EngineRig.UntilAsync(() => rig.Read("streamhouse.collector.pending") == 1);
-        clock.Shift(TimeSpan.FromMinutes(6));
-        await Task.Delay(200, Ct);
+        await OneThread.UntilAsync(() => rig.Read("streamhouse.collector.pending") == 1);
+        clock.JumpWallClock(TimeSpan.FromMinutes(6));
+        await OneThread.PassAsync(200);
 
         rig.Segments().Count.ShouldBe(2);
         rig.Segments().ShouldContain(built.Key);
-    }
+    });
 
     [Fact]
     public async Task Object_claimed_before_its_commit_is_uploaded_again_under_a_new_id()
@@ -195,11 +196,11 @@ public class LifecycleTests
     }
 
     private static async Task UntilSegmentsAsync(EngineRig rig, TopicDescription topic, int count) =>
-        await EngineRig.UntilAsync(() => rig.Broker.Partitions.ListSegmentsAsync(new(topic.Id, 0), 0, 9, Ct).Result.Count == count);
+        await Eventually.TrueAsync(() => rig.Broker.Partitions.ListSegmentsAsync(new(topic.Id, 0), 0, 9, Ct).Result.Count == count);
 }
 
-/// <summary>The system clock, which a test can move forward. Timers run in real time.</summary>
-internal sealed class ShiftedClock : TimeProvider
+/// <summary>A clock whose date a test can move forward. Timers do not notice.</summary>
+internal sealed class ShiftedClock : PacedClock
 {
     private long _ticks;
 

@@ -11,8 +11,6 @@ namespace StreamHouse.Tests.Engine;
 
 public class LinearizableReadTests
 {
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
-
     private static readonly BrokerOptions Impatient =
         EngineRig.Options with { Fetch = new FetchOptions { BarrierTimeout = TimeSpan.FromMilliseconds(200) } };
 
@@ -44,7 +42,7 @@ public class LinearizableReadTests
         await DeposeAsync(rig, topic);
 
         (await Should.ThrowAsync<BrokerException>(() => EndAsync(rig, topic))).Code.ShouldBe(BrokerErrorCode.NotLeader);
-        using FetchResult fetched = await FetchAsync(rig, topic, 1, partition: 0, wait: TimeSpan.FromMinutes(5)).WaitAsync(Soon);
+        using FetchResult fetched = await FetchAsync(rig, topic, 1, partition: 0, wait: TimeSpan.FromMinutes(5)).WaitAsync(Eventually.Limit);
         fetched.Partitions[0].Error.ShouldBe(BrokerErrorCode.NotLeader);
 
         // Neither reads at the default level nor the partition beside it count.
@@ -67,7 +65,7 @@ public class LinearizableReadTests
         {
             Consistency = ReadConsistency.Linearizable,
         };
-        using FetchResult fetched = await rig.Broker.Partitions.FetchAsync(request, CancellationToken.None).AsTask().WaitAsync(Soon);
+        using FetchResult fetched = await rig.Broker.Partitions.FetchAsync(request, CancellationToken.None).AsTask().WaitAsync(Eventually.Limit);
 
         fetched.Partitions.Select(p => (p.Error, p.Bytes > 0)).ShouldBe(
             [(BrokerErrorCode.NotLeader, false), (BrokerErrorCode.None, true), (BrokerErrorCode.UnknownPartition, false)]);
@@ -90,7 +88,7 @@ public class LinearizableReadTests
         await rig.Broker.TopicAdmin.AddPartitionsAsync(topic.Id, 2, CancellationToken.None);
         open.SetResult();
 
-        using FetchResult fetched = await fetching.WaitAsync(Soon);
+        using FetchResult fetched = await fetching.WaitAsync(Eventually.Limit);
         fetched.Partitions.Select(p => p.Error).ShouldBe([BrokerErrorCode.None, BrokerErrorCode.UnknownPartition]);
         (await EndAsync(rig, topic, partition: 1)).ShouldBe(0);
     }
@@ -104,9 +102,9 @@ public class LinearizableReadTests
         rig.Metadata.BeforeLeaseRead = () => never.Task;
         rig.Metadata.LeaseReadsIgnoreCancellation = true;
 
-        (await Should.ThrowAsync<BrokerException>(() => EndAsync(rig, topic).WaitAsync(Soon))).Code.ShouldBe(BrokerErrorCode.TimedOut);
+        (await Should.ThrowAsync<BrokerException>(() => EndAsync(rig, topic).WaitAsync(Eventually.Limit))).Code.ShouldBe(BrokerErrorCode.TimedOut);
         rig.Metadata.BeforeLeaseRead = null;
-        await EngineRig.UntilAsync(async () => await TryEndAsync(rig, topic) == 0);
+        await Eventually.TrueAsync(async () => await TryEndAsync(rig, topic) == 0);
         never.SetResult();
     }
 
@@ -142,15 +140,15 @@ public class LinearizableReadTests
         TaskCompletionSource never = new();
         rig.Metadata.BeforeLeaseRead = () => never.Task;
 
-        BrokerException end = await Should.ThrowAsync<BrokerException>(() => EndAsync(rig, topic).WaitAsync(Soon));
-        using FetchResult fetched = await FetchAsync(rig, topic, 0).WaitAsync(Soon);
+        BrokerException end = await Should.ThrowAsync<BrokerException>(() => EndAsync(rig, topic).WaitAsync(Eventually.Limit));
+        using FetchResult fetched = await FetchAsync(rig, topic, 0).WaitAsync(Eventually.Limit);
 
         end.Code.ShouldBe(BrokerErrorCode.TimedOut);
         end.Code.IsRetriable().ShouldBeTrue();
         (fetched.Partitions[0].Error, fetched.Partitions[0].Bytes).ShouldBe((BrokerErrorCode.TimedOut, 0));
         never.SetResult();
         rig.Metadata.BeforeLeaseRead = null;
-        await EngineRig.UntilAsync(async () => await TryEndAsync(rig, topic) == 1);
+        await Eventually.TrueAsync(async () => await TryEndAsync(rig, topic) == 1);
     }
 
     [Fact]
@@ -174,12 +172,12 @@ public class LinearizableReadTests
 
         Task<long> first = EndAsync(rig, topic);
         List<Task<long>> others = [.. Enumerable.Range(0, 30).Select(i => EndAsync(rig, topic, i % 3))];
-        await EngineRig.UntilAsync(() => rig.Metadata.LeaseReads.Count == 1);
+        await Eventually.TrueAsync(() => rig.Metadata.LeaseReads.Count == 1);
         // The first read is running and may already have looked. The thirty requests wait for the next one.
         rig.Metadata.LeaseReads[0].ShouldBe([new TopicPartition(topic.Id, 0)]);
         open.SetResult();
 
-        await Task.WhenAll(others.Append(first)).WaitAsync(Soon);
+        await Task.WhenAll(others.Append(first)).WaitAsync(Eventually.Limit);
         rig.Metadata.LeaseReads.Count.ShouldBe(2);
         rig.Metadata.LeaseReads[1].Count.ShouldBe(3);
     }
@@ -192,15 +190,15 @@ public class LinearizableReadTests
         TaskCompletionSource open = new();
         rig.Metadata.AfterLeaseRead = () => open.Task;
         Task<long> first = EndAsync(rig, topic);
-        await EngineRig.UntilAsync(() => rig.Metadata.LeaseReads.Count == 1);
+        await Eventually.TrueAsync(() => rig.Metadata.LeaseReads.Count == 1);
         await DeposeAsync(rig, topic);
 
         // The running read has seen the old lease. This request arrived after the lease was taken.
         Task<long> second = EndAsync(rig, topic);
         open.SetResult();
 
-        (await first.WaitAsync(Soon)).ShouldBe(0);
-        (await Should.ThrowAsync<BrokerException>(() => second.WaitAsync(Soon))).Code.ShouldBe(BrokerErrorCode.NotLeader);
+        (await first.WaitAsync(Eventually.Limit)).ShouldBe(0);
+        (await Should.ThrowAsync<BrokerException>(() => second.WaitAsync(Eventually.Limit))).Code.ShouldBe(BrokerErrorCode.NotLeader);
     }
 
     [Fact]
@@ -215,7 +213,7 @@ public class LinearizableReadTests
 
         given.Cancel();
 
-        await Should.ThrowAsync<OperationCanceledException>(() => asked.WaitAsync(Soon));
+        await Should.ThrowAsync<OperationCanceledException>(() => asked.WaitAsync(Eventually.Limit));
         open.SetResult();
     }
 
@@ -228,9 +226,9 @@ public class LinearizableReadTests
         rig.Metadata.BeforeLeaseRead = () => open.Task;
         List<Task<long>> waiting = [EndAsync(rig, topic), EndAsync(rig, topic)];
 
-        (await Should.ThrowAsync<BrokerException>(() => EndAsync(rig, topic).WaitAsync(Soon))).Code.ShouldBe(BrokerErrorCode.Overloaded);
+        (await Should.ThrowAsync<BrokerException>(() => EndAsync(rig, topic).WaitAsync(Eventually.Limit))).Code.ShouldBe(BrokerErrorCode.Overloaded);
         open.SetResult();
-        (await Task.WhenAll(waiting).WaitAsync(Soon)).ShouldBe([0, 0]);
+        (await Task.WhenAll(waiting).WaitAsync(Eventually.Limit)).ShouldBe([0, 0]);
         (await EndAsync(rig, topic)).ShouldBe(0);
     }
 
@@ -271,7 +269,7 @@ public class LinearizableReadTests
     }
 
     [Fact]
-    public async Task A_commit_that_the_collector_forestalled_leaves_no_fault_behind()
+    public void A_commit_that_the_collector_forestalled_leaves_no_fault_behind() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync(
             EngineRig.Options with { Tail = new TailOptions { WaitTimeout = TimeSpan.FromMilliseconds(300) } });
@@ -288,12 +286,12 @@ public class LinearizableReadTests
             }
         };
 
-        (await rig.Append(doomed, EngineRig.Batch(["a"])).WaitAsync(Soon)).Error.ShouldBe(BrokerErrorCode.UnknownTopic);
+        (await rig.Append(doomed, EngineRig.Batch(["a"]))).Error.ShouldBe(BrokerErrorCode.UnknownTopic);
         isClaimed.ShouldBeTrue();
-        await Task.Delay(500);
+        await OneThread.PassAsync(500);
 
         (await rig.AppendAsync(other, "b")).ShouldBe(0);
-    }
+    });
 
     private static async Task DeposeAsync(EngineRig rig, TopicDescription topic) =>
         (await rig.Store.TakeFromHolderAsync(new TopicPartition(topic.Id, 0), new Guid(7, 0, 0, new byte[8]), CancellationToken.None)).ShouldNotBeNull();

@@ -145,7 +145,7 @@ public sealed class LogBypassTests : IAsyncLifetime
             return hanging.Task.WaitAsync(ct);
         };
         Task<AppendResult> stuck = _rig.Append(_topic, EngineRig.Batch([new string('e', BypassBytes)]));
-        await EngineRig.UntilAsync(() => _rig.Objects.BeforePut is null);
+        await Eventually.TrueAsync(() => _rig.Objects.BeforePut is null);
 
         for (int i = 0; i < 40 && !stuck.IsCompleted; i++)
         {
@@ -156,7 +156,7 @@ public sealed class LogBypassTests : IAsyncLifetime
         try
         {
             // The clock stands still now, ten times the limit after the append.
-            await EngineRig.UntilAsync(() => stuck.IsCompleted);
+            await Eventually.TrueAsync(() => stuck.IsCompleted);
         }
         finally
         {
@@ -170,7 +170,7 @@ public sealed class LogBypassTests : IAsyncLifetime
         Task<AppendResult> first = await BypassAsync();
         _rig.Objects.Open();
         await AnswerAsync(first);
-        await EngineRig.UntilAsync(() => _rig.Broker.Uploads.InFlight == 0);
+        await Eventually.TrueAsync(() => _rig.Broker.Uploads.InFlight == 0);
         byte[] batch = EngineRig.Batch([new string('e', BypassBytes / 2)]);
         var queue = (UploadQueue<PartitionWriter>)typeof(SegmentUploader).GetField("_queue", BindingFlags.NonPublic | BindingFlags.Instance)!
             .GetValue(_rig.Broker.Uploads.Local)!;
@@ -185,7 +185,7 @@ public sealed class LogBypassTests : IAsyncLifetime
 
     private static async Task<AppendResult> AnswerAsync(Task<AppendResult> append)
     {
-        AppendResult answer = await append.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        AppendResult answer = await append.WaitAsync(Eventually.Limit, TestContext.Current.CancellationToken);
         answer.Error.ShouldBe(BrokerErrorCode.None, answer.Message);
         return answer;
     }
@@ -199,10 +199,10 @@ public sealed class LogBypassTests : IAsyncLifetime
         await _rig.AppendAsync(_topic, "a");
         _rig.Objects.Close();
         _rig.Broker.Uploads.Flush();
-        await EngineRig.UntilAsync(() => _rig.Broker.Uploads.InFlight == 1);
+        await Eventually.TrueAsync(() => _rig.Broker.Uploads.InFlight == 1);
         _rig.Log.Close();
         _ = _rig.Append(_topic, EngineRig.Batch(["b"]));
-        await EngineRig.UntilAsync(() => _rig.Broker.Engine.Core.NodeLog.PromisedBytes == 0);
+        await Eventually.TrueAsync(() => _rig.Broker.Engine.Core.NodeLog.PromisedBytes == 0);
         Task<AppendResult> logged = _rig.Append(_topic, EngineRig.Batch([new string('c', BypassBytes)]));
         Task<AppendResult> bypassed = _rig.Append(_topic, EngineRig.Batch([new string('d', BypassBytes)]), acks: acks);
         if (opensLog)
@@ -215,7 +215,7 @@ public sealed class LogBypassTests : IAsyncLifetime
 
     private async Task PassAsync(Task<AppendResult> append, TimeSpan step)
     {
-        await EngineRig.UntilAsync(() =>
+        await Eventually.TrueAsync(() =>
         {
             _clock.Advance(step);
             return append.IsCompleted;

@@ -5,6 +5,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Objects;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
 
@@ -87,10 +88,10 @@ public class LostMetadataTests
     [Fact]
     public async Task An_old_milestone_that_cannot_be_deleted_does_no_harm()
     {
-        await using SqlMetadataStore store = await SqlMetadataStore.OpenInMemoryAsync(TimeProvider.System, Ct);
+        await using SqlMetadataStore store = await SqlMetadataStore.OpenInMemoryAsync(PacedClock.Instance, Ct);
         (Guid cluster, _) = await store.GetOrCreateClusterAsync(Guid.NewGuid(), Ct);
         MilestoneObjects objects = new(cluster, new MemoryObjectStore { FailDelete = _ => true }, NullLogger.Instance);
-        OwnerServices services = new(store, objects, Guid.NewGuid(), TimeSpan.FromMinutes(1), TimeProvider.System, NullLogger.Instance);
+        OwnerServices services = new(store, objects, Guid.NewGuid(), TimeSpan.FromMinutes(1), PacedClock.Instance, NullLogger.Instance);
         Milestones milestones = new(services, new OwnerGuard(services, (await store.ReadOwnerAsync(null, Ct))!), lastSeen: null);
 
         for (int i = 1; i <= 8; i++)

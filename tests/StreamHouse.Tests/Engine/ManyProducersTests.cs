@@ -15,8 +15,6 @@ public class ManyProducersTests
 {
     private const int Producers = 400;
 
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
-
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -91,7 +89,7 @@ public class ManyProducersTests
             {
                 appends.Add(rig.Append(topic, EngineRig.Batch(["a"], producer, sequence: 0), partition));
             }
-            AppendResult[] results = await Task.WhenAll(appends).WaitAsync(Soon);
+            AppendResult[] results = await Task.WhenAll(appends).WaitAsync(Eventually.Limit);
             results.ShouldAllBe(r => r.Error == BrokerErrorCode.None);
             last = results[^1].BaseOffset;
         }
@@ -105,7 +103,7 @@ public class ManyProducersTests
         }
         counts.ShouldBe([50, 237, 237, 237, 237]);
         byte[] retry = EngineRig.Batch(["a"], Producers - 1, sequence: 0);
-        (await rig.Append(topic, retry, Partitions - 1).WaitAsync(Soon)).BaseOffset.ShouldBe(last);
+        (await rig.Append(topic, retry, Partitions - 1).WaitAsync(Eventually.Limit)).BaseOffset.ShouldBe(last);
     }
 
     [Fact]
@@ -146,7 +144,7 @@ public class ManyProducersTests
         await rig.Objects.Stored.DeleteAsync(key, Ct);
 
         await rig.CrashAsync();
-        AppendResult refused = await rig.Append(topic, EngineRig.Batch(["a"], producer: 5, sequence: 0)).WaitAsync(Soon);
+        AppendResult refused = await rig.Append(topic, EngineRig.Batch(["a"], producer: 5, sequence: 0)).WaitAsync(Eventually.Limit);
         refused.Error.ShouldBe(BrokerErrorCode.DataDamaged);
         refused.Message!.ShouldContain(key);
         refused.Message!.ShouldContain($"below offset {Producers}");
@@ -176,7 +174,7 @@ public class ManyProducersTests
 
         await rig.CrashAsync();
 
-        AppendResult refused = await rig.Append(topic, EngineRig.Batch(["a"], producer: 5, sequence: 0)).WaitAsync(Soon);
+        AppendResult refused = await rig.Append(topic, EngineRig.Batch(["a"], producer: 5, sequence: 0)).WaitAsync(Eventually.Limit);
         refused.Error.ShouldBe(BrokerErrorCode.DataDamaged);
         refused.Message!.ShouldContain($"below offset {Producers + 1}");
     }
@@ -225,7 +223,7 @@ public class ManyProducersTests
                 }
                 string[] values = ["a", "b"];
                 int first = known.Batches.Count == 0 ? 0 : known.Batches[^1].LastSequence + 1;
-                AppendResult result = await rig.Append(topic, EngineRig.Batch(values, id, first, known.Epoch)).WaitAsync(Soon);
+                AppendResult result = await rig.Append(topic, EngineRig.Batch(values, id, first, known.Epoch)).WaitAsync(Eventually.Limit);
                 result.Error.ShouldBe(BrokerErrorCode.None, result.Message);
                 ProducedBatch batch = new(first, first + 1, result.BaseOffset, 0);
                 model[id] = known with { Batches = [.. known.Batches.TakeLast(ProducerSnapshot.BatchesMax - 1), batch] };
@@ -269,13 +267,14 @@ public class ManyProducersTests
             int[] some = [.. Enumerable.Range(0, Partitions).Where(p => p % Objects == first)];
             await Task.WhenAll(some.Select(p => rig.Append(topic, EngineRig.Batch(["a"], producer: 1, sequence: 0), p)));
             rig.Broker.Uploads.Flush();
-            await EngineRig.UntilAsync(() => some.All(p => rig.Status(topic, p).TieredEndOffset == 1));
+            await Eventually.TrueAsync(() => some.All(p => rig.Status(topic, p).TieredEndOffset == 1));
         }
         await rig.CrashAsync();
         int before = rig.Objects.Stored.Reads;
 
         AppendResult[] again = await Task.WhenAll(
-            Enumerable.Range(0, Partitions).Select(p => rig.Append(topic, EngineRig.Batch(["a"], producer: 1, sequence: 0), p))).WaitAsync(Soon);
+            Enumerable.Range(0, Partitions).Select(p => rig.Append(topic, EngineRig.Batch(["a"], producer: 1, sequence: 0), p)))
+                .WaitAsync(Eventually.Limit);
 
         again.ShouldAllBe(r => r.Error == BrokerErrorCode.None && r.BaseOffset == 0);
         (rig.Objects.Stored.Reads - before).ShouldBeLessThan(4 * Objects);
@@ -293,7 +292,7 @@ public class ManyProducersTests
 
     private static async Task<long> AppendAsync(EngineRig rig, TopicDescription topic, int producer, int sequence)
     {
-        AppendResult result = await rig.Append(topic, EngineRig.Batch(["a"], producer: producer, sequence: sequence)).WaitAsync(Soon);
+        AppendResult result = await rig.Append(topic, EngineRig.Batch(["a"], producer: producer, sequence: sequence)).WaitAsync(Eventually.Limit);
         result.Error.ShouldBe(BrokerErrorCode.None, result.Message);
         return result.BaseOffset;
     }

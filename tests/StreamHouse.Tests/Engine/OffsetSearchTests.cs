@@ -101,7 +101,7 @@ public class OffsetSearchTests
         end.IsCompleted.ShouldBeFalse();
         rig.Log.Open();
 
-        (await end.WaitAsync(TimeSpan.FromSeconds(20))).Offset.ShouldBe(1);
+        (await end.WaitAsync(Eventually.Limit)).Offset.ShouldBe(1);
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public class OffsetSearchTests
         (await EndAsync(rig, topic)).Offset.ShouldBe(0, "nobody has an answer for it yet");
         await rig.Append(topic, EngineRig.Batch(["b"]), acks: Acks.Leader);
 
-        (await EndAsync(rig, topic).WaitAsync(TimeSpan.FromSeconds(20))).Offset.ShouldBe(0);
+        (await EndAsync(rig, topic).WaitAsync(Eventually.Limit)).Offset.ShouldBe(0);
 
         pending.IsCompleted.ShouldBeFalse();
     }
@@ -138,7 +138,7 @@ public class OffsetSearchTests
         {
             clock.Advance(wait);
             wait = TimeSpan.Zero;
-            (await answer.WaitAsync(TimeSpan.FromSeconds(10))).Offset.ShouldBe(0);
+            (await answer.WaitAsync(Eventually.Limit)).Offset.ShouldBe(0);
         }
     }
 

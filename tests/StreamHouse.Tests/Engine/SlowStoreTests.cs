@@ -13,8 +13,6 @@ public class SlowStoreTests
     private const int FlushBytes = 64 << 10;
     private const int BatchBytes = 20_000;
 
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
-
     private static readonly BrokerOptions SmallUploads = EngineRig.Options with
     {
         LocalUploads = EngineRig.Options.LocalUploads with { FlushBytes = FlushBytes },
@@ -31,11 +29,11 @@ public class SlowStoreTests
         TopicDescription topic = await rig.CreateTopicAsync(partitions: 2, durability: durability);
         rig.Objects.Failing = (new ObjectStoreException("503, says the test"), false);
         Task<AppendResult>[] answers = [.. Enumerable.Range(0, Batches).Select(i => rig.Append(topic, Large(i), partition: i % 2))];
-        await EngineRig.UntilAsync(() => rig.Broker.Partitions.Describe(topic.Id).Sum(p => p.TailBytes) > Batches * BatchBytes);
+        await Eventually.TrueAsync(() => rig.Broker.Partitions.Describe(topic.Id).Sum(p => p.TailBytes) > Batches * BatchBytes);
 
         rig.Objects.Failing = null;
 
-        (await Task.WhenAll(answers).WaitAsync(Soon)).ShouldAllBe(a => a.Error == BrokerErrorCode.None);
+        (await Task.WhenAll(answers).WaitAsync(Eventually.Limit)).ShouldAllBe(a => a.Error == BrokerErrorCode.None);
         for (int partition = 0; partition < 2; partition++)
         {
             await rig.TierAsync(topic, partition);
@@ -49,7 +47,7 @@ public class SlowStoreTests
         await rig.CrashAsync();
         for (int i = Batches - 10; i < Batches; i++)
         {
-            (await rig.Append(topic, Large(i), partition: i % 2).WaitAsync(Soon)).BaseOffset.ShouldBe(i / 2);
+            (await rig.Append(topic, Large(i), partition: i % 2).WaitAsync(Eventually.Limit)).BaseOffset.ShouldBe(i / 2);
         }
     }
 
@@ -92,9 +90,9 @@ public class SlowStoreTests
             throw new ObjectStoreFullException("full, says the test");
         };
         rig.Broker.Uploads.Flush();
-        await begun.Task.WaitAsync(Soon);
+        await begun.Task.WaitAsync(Eventually.Limit);
 
-        await rig.Broker.StopAsync(CancellationToken.None).WaitAsync(Soon);
+        await rig.Broker.StopAsync(CancellationToken.None).WaitAsync(Eventually.Limit);
 
         rig.Broker.Failed.IsCompleted.ShouldBeFalse();
         await rig.CrashAsync();

@@ -15,32 +15,30 @@ namespace StreamHouse.Tests.Engine;
 /// <summary>Appends without enough space: in the node log, in memory, in the object store, in the metadata.</summary>
 public class SpaceTests
 {
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
-
     private static readonly NodeLogOptions TinyLog = new() { FileBytes = 256 << 10, FilesMax = 3 };
 
     private static readonly TailOptions LittleMemory =
         new() { UntieredBytesMax = 256 << 10, RetainedBytesMax = 0, WaitTimeout = TimeSpan.FromMilliseconds(200) };
 
     [Fact]
-    public async Task A_record_larger_than_the_node_log_takes_is_refused_even_behind_a_waiting_append()
+    public void A_record_larger_than_the_node_log_takes_is_refused_even_behind_a_waiting_append() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { NodeLog = TinyLog });
         TopicDescription topic = await rig.CreateTopicAsync();
         byte[] tooLarge = EngineRig.Batch([new string('x', 400_000)]);
-        (await rig.Append(topic, tooLarge).WaitAsync(Soon)).Error.ShouldBe(BrokerErrorCode.BatchTooLarge);
+        (await rig.Append(topic, tooLarge)).Error.ShouldBe(BrokerErrorCode.BatchTooLarge);
         rig.Objects.Close();
         Task<AppendResult> waiting = await FillAsync(rig, topic);
 
-        AppendResult refused = await rig.Append(topic, tooLarge).WaitAsync(Soon);
+        AppendResult refused = await rig.Append(topic, tooLarge);
 
         refused.Error.ShouldBe(BrokerErrorCode.BatchTooLarge);
         refused.Message!.ShouldContain("NodeLog:FileBytes");
         rig.Objects.Open();
-        (await waiting.WaitAsync(Soon)).Error.ShouldBe(BrokerErrorCode.None);
+        (await waiting).Error.ShouldBe(BrokerErrorCode.None);
         rig.Broker.Failed.IsCompleted.ShouldBeFalse();
         (await rig.AppendAsync(topic, "goes on")).ShouldBeGreaterThan(0);
-    }
+    });
 
     [Fact]
     public async Task A_topic_may_allow_any_batch_size_and_the_servers_own_limit_is_named_when_it_is_exceeded()
@@ -51,8 +49,8 @@ public class SpaceTests
         TopicDescription local = await rig.CreateTopicAsync("local", config: any);
         TopicDescription objects = await rig.CreateTopicAsync("objects", durability: Durability.Object, config: any);
 
-        AppendResult refused = await rig.Append(local, large).WaitAsync(Soon);
-        AppendResult stored = await rig.Append(objects, large).WaitAsync(Soon);
+        AppendResult refused = await rig.Append(local, large).WaitAsync(Eventually.Limit);
+        AppendResult stored = await rig.Append(objects, large).WaitAsync(Eventually.Limit);
 
         refused.Error.ShouldBe(BrokerErrorCode.BatchTooLarge);
         refused.Message!.ShouldContain("NodeLog:FileBytes");
@@ -68,7 +66,7 @@ public class SpaceTests
         batch.Activate();
 
         AppendResult refused = await rig.Broker.Partitions.Append(
-            new AppendRequest(new TopicPartition(topic.Id, 0), new BufferSlice(batch, 0, batch.Capacity), Acks.All)).WaitAsync(Soon);
+            new AppendRequest(new TopicPartition(topic.Id, 0), new BufferSlice(batch, 0, batch.Capacity), Acks.All)).WaitAsync(Eventually.Limit);
 
         refused.Error.ShouldBe(BrokerErrorCode.BatchTooLarge);
         refused.Message!.ShouldContain($"at most {BufferPool.RentBytesMax}");
@@ -111,52 +109,52 @@ public class SpaceTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_append_that_waited_too_long_is_refused_with_the_error_that_kept_it_waiting(bool full)
+    public void An_append_that_waited_too_long_is_refused_with_the_error_that_kept_it_waiting(bool full) => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { Tail = LittleMemory });
         TopicDescription topic = await rig.CreateTopicAsync();
         rig.Objects.Failing = (full ? new ObjectStoreFullException("disk full, says the test")
             : new ObjectStoreException("503, says the test"), false);
 
-        AppendResult refused = await (await FillAsync(rig, topic)).WaitAsync(Soon);
+        AppendResult refused = await (await FillAsync(rig, topic));
 
         refused.Error.ShouldBe(full ? BrokerErrorCode.NoSpace : BrokerErrorCode.Overloaded);
         refused.Message!.ShouldContain("says the test");
         rig.Read("streamhouse.append.waiting").ShouldBe(0);
         rig.Objects.Failing = null;
-        await EngineRig.UntilAsync(async () => (await rig.Append(topic, EngineRig.Batch(["more"]))).Error == BrokerErrorCode.None);
-    }
+        await OneThread.UntilAsync(async () => (await rig.Append(topic, EngineRig.Batch(["more"]))).Error == BrokerErrorCode.None);
+    });
 
     [Fact]
-    public async Task A_full_metadata_store_is_named_to_producers_that_waited_too_long()
+    public void A_full_metadata_store_is_named_to_producers_that_waited_too_long() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { Tail = LittleMemory });
         TopicDescription topic = await rig.CreateTopicAsync();
         rig.Metadata.BeforeCommit = _ => throw new BrokerException(BrokerErrorCode.NoSpace, "metadata full, says the test");
 
-        AppendResult refused = await (await FillAsync(rig, topic)).WaitAsync(Soon);
+        AppendResult refused = await (await FillAsync(rig, topic));
 
         refused.Error.ShouldBe(BrokerErrorCode.NoSpace);
         refused.Message!.ShouldContain("metadata full, says the test");
         rig.Metadata.BeforeCommit = null;
-        await EngineRig.UntilAsync(async () => (await rig.Append(topic, EngineRig.Batch(["more"]))).Error == BrokerErrorCode.None);
-    }
+        await OneThread.UntilAsync(async () => (await rig.Append(topic, EngineRig.Batch(["more"]))).Error == BrokerErrorCode.None);
+    });
 
     [Fact]
-    public async Task A_store_that_is_only_slow_lets_appends_wait_no_longer_than_allowed()
+    public void A_store_that_is_only_slow_lets_appends_wait_no_longer_than_allowed() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { Tail = LittleMemory });
         TopicDescription topic = await rig.CreateTopicAsync();
         rig.Objects.Close();
 
-        AppendResult refused = await (await FillAsync(rig, topic)).WaitAsync(Soon);
+        AppendResult refused = await (await FillAsync(rig, topic));
 
         refused.Error.ShouldBe(BrokerErrorCode.Overloaded);
         refused.Message!.ShouldContain("0.2 s");
-    }
+    });
 
     [Fact]
-    public async Task Producers_of_object_topics_hear_that_uploads_fail_and_what_was_taken_on_is_kept_once()
+    public void Producers_of_object_topics_hear_that_uploads_fail_and_what_was_taken_on_is_kept_once() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync(
             EngineRig.Options with { Tail = new TailOptions { WaitTimeout = TimeSpan.FromMilliseconds(200) } });
@@ -164,21 +162,21 @@ public class SpaceTests
         rig.Objects.Failing = (new ObjectStoreFullException("bucket full, says the test"), false);
         byte[] first = EngineRig.Batch(["a"], producer: 7, sequence: 0);
 
-        AppendResult unknown = await rig.Append(topic, [.. first]).WaitAsync(Soon);
-        AppendResult again = await rig.Append(topic, [.. first]).WaitAsync(Soon);
+        AppendResult unknown = await rig.Append(topic, [.. first]);
+        AppendResult again = await rig.Append(topic, [.. first]);
         // Longer than the allowed wait. From now on the partition admits no batches.
-        await Task.Delay(300);
-        AppendResult next = await rig.Append(topic, EngineRig.Batch(["b"], producer: 7, sequence: 1)).WaitAsync(Soon);
+        await OneThread.PassAsync(300);
+        AppendResult next = await rig.Append(topic, EngineRig.Batch(["b"], producer: 7, sequence: 1));
 
         unknown.Error.ShouldBe(BrokerErrorCode.TimedOut);
         unknown.Message!.ShouldContain("bucket full, says the test");
         again.Error.ShouldBe(BrokerErrorCode.TimedOut);
         next.Error.ShouldBe(BrokerErrorCode.NoSpace);
         rig.Objects.Failing = null;
-        await EngineRig.UntilAsync(async () => await rig.Append(topic, [.. first]) is { Error: BrokerErrorCode.None, BaseOffset: 0 });
-        (await rig.Append(topic, EngineRig.Batch(["b"], producer: 7, sequence: 1)).WaitAsync(Soon)).BaseOffset.ShouldBe(1);
+        await OneThread.UntilAsync(async () => await rig.Append(topic, [.. first]) is { Error: BrokerErrorCode.None, BaseOffset: 0 });
+        (await rig.Append(topic, EngineRig.Batch(["b"], producer: 7, sequence: 1))).BaseOffset.ShouldBe(1);
         (await rig.ReadAllAsync(topic)).ShouldBe(["0:a", "1:b"]);
-    }
+    });
 
     [Fact]
     public async Task A_tiny_log_of_small_frames_is_tiered_before_appends_stall()
@@ -211,9 +209,8 @@ public class SpaceTests
         for (int i = 0; i < 100; i++)
         {
             Task<AppendResult> answer = rig.Append(topic, EngineRig.Batch(record));
-            await Task.WhenAny(answer, Task.Delay(100));
-            // On a busy machine the wait may already be over.
-            if (!answer.IsCompleted || (await answer).Error != BrokerErrorCode.None)
+            await OneThread.PassAsync(100);
+            if (!answer.IsCompleted)
             {
                 return answer;
             }

@@ -62,7 +62,7 @@ public sealed class StableOffsetTests : IAsyncLifetime
 
         await EndAsync(writer, commits: true);
 
-        using FetchResult read = await waiting.WaitAsync(TimeSpan.FromSeconds(20), Ct);
+        using FetchResult read = await waiting.WaitAsync(Eventually.Limit, Ct);
         read.Partitions[0].Records.ShouldBe(2);
     }
 
@@ -205,7 +205,7 @@ public sealed class StableOffsetTests : IAsyncLifetime
     {
         long end = _rig.Status(_topic).HighWatermark;
         await _rig.Broker.Transactions.EndAsync(writer.Id, writer.Producer, commits, bumpsEpoch: false, Ct);
-        await EngineRig.UntilAsync(() => _rig.Status(_topic).HighWatermark > end);
+        await Eventually.TrueAsync(() => _rig.Status(_topic).HighWatermark > end);
     }
 
     private async Task SendAsync(Writer writer, string value = "x") => (await Append(writer, value)).Error.ShouldBe(BrokerErrorCode.None);

@@ -105,7 +105,7 @@ public sealed class StoredCompressionTests
         Task<AppendResult>[] answers =
             [.. Enumerable.Range(0, 50).Select(i => rig.Append(topic, EngineRig.Batch([$"{i}", new string('x', 20_000)])))];
         rig.Log.Open();
-        AppendResult[] results = await Task.WhenAll(answers).WaitAsync(TimeSpan.FromSeconds(20));
+        AppendResult[] results = await Task.WhenAll(answers).WaitAsync(Eventually.Limit);
 
         results.Select(r => r.BaseOffset).ShouldBe(Enumerable.Range(0, 50).Select(i => i * 2L));
         (await rig.ReadAllAsync(topic)).Where((_, i) => i % 2 == 0).ShouldBe(Enumerable.Range(0, 50).Select(i => $"{i * 2}:{i}"));

@@ -36,7 +36,7 @@ public sealed class UnansweredChangeTests
         _clock.Advance(TimeSpan.FromSeconds(1));
         rig.Metadata.Unavailable = false;
 
-        await UntilAsync(() => rig.Broker.Topics.Find("t") is not null);
+        await AdvanceUntilAsync(() => rig.Broker.Topics.Find("t") is not null);
 
         (await rig.AppendAsync(rig.Broker.Topics.Find("t")!, "a")).ShouldBe(0);
     }
@@ -49,7 +49,7 @@ public sealed class UnansweredChangeTests
         rig.Metadata.LosesReplyOf = nameof(ITopicStore.DeleteTopicAsync);
         await Should.ThrowAsync<BrokerException>(() => rig.Broker.TopicAdmin.DeleteAsync(topic.Id, CancellationToken.None));
 
-        await UntilAsync(() => rig.Broker.Topics.Find("t") is null);
+        await AdvanceUntilAsync(() => rig.Broker.Topics.Find("t") is null);
 
         (await rig.Append(topic, EngineRig.Batch(["a"]))).Error.ShouldBe(BrokerErrorCode.UnknownTopic);
         TopicDescription next = await rig.CreateTopicAsync();
@@ -68,7 +68,7 @@ public sealed class UnansweredChangeTests
         rig.Metadata.LosesReplyOf = lost;
         await Should.ThrowAsync<BrokerException>(() => rig.Broker.TopicAdmin.AddPartitionsAsync(topic.Id, 3, CancellationToken.None));
 
-        await UntilAsync(() => rig.Broker.Topics.Find("t")!.Partitions == 3);
+        await AdvanceUntilAsync(() => rig.Broker.Topics.Find("t")!.Partitions == 3);
 
         (await rig.AppendAsync(topic, "b")).ShouldBe(1);
         (await rig.Append(topic, EngineRig.Batch(["c"]), partition: 2)).BaseOffset.ShouldBe(0);
@@ -83,20 +83,15 @@ public sealed class UnansweredChangeTests
         await Should.ThrowAsync<BrokerException>(
             () => rig.Broker.TopicAdmin.SetConfigAsync(topic.Id, TopicConfig.Default.With("max.message.bytes", "2000"), CancellationToken.None));
 
-        await UntilAsync(() => rig.Broker.Topics.Find("t")!.Config.MaxMessageBytes == 2000);
+        await AdvanceUntilAsync(() => rig.Broker.Topics.Find("t")!.Config.MaxMessageBytes == 2000);
 
         (await rig.Append(topic, EngineRig.Batch([new string('x', 3000)]))).Error.ShouldBe(BrokerErrorCode.BatchTooLarge);
     }
 
     // The clock triggers the read of the metadata, which completes some time later.
-    private async Task UntilAsync(Func<bool> condition)
+    private Task AdvanceUntilAsync(Func<bool> condition) => Eventually.TrueAsync(() =>
     {
-        long started = TimeProvider.System.GetTimestamp();
-        while (!condition())
-        {
-            TimeProvider.System.GetElapsedTime(started).ShouldBeLessThan(TimeSpan.FromSeconds(20));
-            _clock.Advance(TimeSpan.FromSeconds(1));
-            await Task.Delay(10);
-        }
-    }
+        _clock.Advance(TimeSpan.FromSeconds(condition() ? 0 : 1));
+        return condition();
+    });
 }

@@ -1,4 +1,5 @@
 using StreamHouse.Broker;
+using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Segments;
@@ -12,8 +13,6 @@ namespace StreamHouse.Tests.Engine;
 
 public class UploadTests
 {
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -24,14 +23,14 @@ public class UploadTests
         await rig.AppendAsync(topic, "a", "b");
         rig.Objects.Failing = (new ObjectStoreException("503, says the test"), stored);
         rig.Broker.Uploads.Flush();
-        await EngineRig.UntilAsync(() => rig.Objects.Puts >= 4);
+        await Eventually.TrueAsync(() => rig.Objects.Puts >= 4);
         await rig.AppendAsync(topic, "c");
         rig.Status(topic).TieredEndOffset.ShouldBe(0);
         (await rig.ReadAllAsync(topic)).ShouldBe(["0:a", "1:b", "2:c"]);
 
         rig.Objects.Failing = null;
 
-        await EngineRig.UntilAsync(() => rig.Status(topic).TieredEndOffset == 2);
+        await Eventually.TrueAsync(() => rig.Status(topic).TieredEndOffset == 2);
         IReadOnlyList<SegmentRow> rows = await rig.Broker.Partitions.ListSegmentsAsync(new TopicPartition(topic.Id, 0), 0, 10, CancellationToken.None);
         rows.ShouldHaveSingleItem().EndOffset.ShouldBe(2);
         int segments = rig.Objects.Stored.Keys.Count(k => k.EndsWith(".seg", StringComparison.Ordinal));
@@ -89,7 +88,7 @@ public class UploadTests
 
         rig.Broker.Uploads.Flush();
 
-        (await rig.Broker.Failed.WaitAsync(Soon)).ShouldBeOfType<InvalidCastException>();
+        (await rig.Broker.Failed.WaitAsync(Eventually.Limit)).ShouldBeOfType<InvalidCastException>();
         await rig.CrashAsync();
         rig.Metadata.BeforeCommit = null;
         (await rig.ReadAllAsync(topic)).ShouldBe(["0:a"]);
@@ -105,7 +104,7 @@ public class UploadTests
 
         rig.Broker.Uploads.Flush();
 
-        (await rig.Broker.Failed.WaitAsync(Soon)).Message.ShouldContain("a constraint");
+        (await rig.Broker.Failed.WaitAsync(Eventually.Limit)).Message.ShouldContain("a constraint");
     }
 
     [Fact]
@@ -116,7 +115,7 @@ public class UploadTests
 
         rig.Metadata.Failing.SetResult(new IOException("a sync failed, says the test"));
 
-        (await rig.Broker.Failed.WaitAsync(Soon)).Message.ShouldContain("a sync failed");
+        (await rig.Broker.Failed.WaitAsync(Eventually.Limit)).Message.ShouldContain("a sync failed");
     }
 
     [Fact]
@@ -125,7 +124,7 @@ public class UploadTests
         await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with
         {
             NodeLog = EngineRig.Options.NodeLog with { FileBytes = 256 << 10 },
-            LocalUploads = EngineRig.Options.LocalUploads with { FlushBytes = 64 << 10, FlushInterval = TimeSpan.FromMinutes(30) },
+            LocalUploads = EngineRig.Options.LocalUploads with { FlushBytes = 64 << 10 },
         });
         TopicDescription topic = await rig.CreateTopicAsync(partitions: 2);
         await rig.AppendAsync(topic, "seldom");
@@ -135,7 +134,7 @@ public class UploadTests
             (await rig.Append(topic, EngineRig.Batch(large), partition: 1)).Error.ShouldBe(BrokerErrorCode.None);
         }
 
-        await EngineRig.UntilAsync(() => rig.Broker.Server.Status.NodeLogBytes <= 4 * (256 << 10));
+        await Eventually.TrueAsync(() => rig.Broker.Server.Status.NodeLogBytes <= 4 * (256 << 10));
         rig.Status(topic).TieredEndOffset.ShouldBe(1);
     }
 
@@ -161,7 +160,7 @@ public class UploadTests
     }
 
     [Fact]
-    public async Task Producer_state_of_many_partitions_is_loaded_at_once_and_a_slow_one_holds_up_none()
+    public void Producer_state_of_many_partitions_is_loaded_at_once_and_a_slow_one_holds_up_none() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync();
         TopicDescription topic = await rig.CreateTopicAsync(partitions: 200);
@@ -185,7 +184,7 @@ public class UploadTests
             int now = Interlocked.Increment(ref reading);
             most = Math.Max(most, now);
             Interlocked.Add(ref alone, now <= 2 ? 1 : 0);
-            await (key == slowKey ? hold.Task : Task.Delay(100));
+            await (key == slowKey ? hold.Task : OneThread.PassAsync(100));
             Interlocked.Decrement(ref reading);
         };
         await rig.AppendAsync(slow, "b");
@@ -195,16 +194,16 @@ public class UploadTests
         }
 
         rig.Broker.Uploads.Flush();
-        await EngineRig.UntilAsync(() => Enumerable.Range(0, 200).All(i => rig.Status(topic, i).TieredEndOffset == 2));
+        await OneThread.UntilAsync(() => Enumerable.Range(0, 200).All(i => rig.Status(topic, i).TieredEndOffset == 2));
 
         alone.ShouldBeLessThan(100, "Most reads begin while another one runs, besides the slow one.");
         most.ShouldBeInRange(8, 34);
         rig.Status(slow).TieredEndOffset.ShouldBe(1);
         hold.SetResult();
-        await EngineRig.UntilAsync(() => rig.Status(slow).TieredEndOffset == 2);
+        await OneThread.UntilAsync(() => rig.Status(slow).TieredEndOffset == 2);
         rig.Objects.Stored.BeforeRead = null;
         (await rig.ReadAllAsync(slow)).ShouldBe(["0:a", "1:b"]);
-    }
+    });
 
     [Theory]
     [InlineData(Durability.Local)]
@@ -237,21 +236,22 @@ public class UploadTests
         int accepted = 0;
         do
         {
-            answer = await rig.Append(bad, EngineRig.Batch(large)).WaitAsync(Soon);
+            answer = await rig.Append(bad, EngineRig.Batch(large)).WaitAsync(Eventually.Limit);
             accepted += answer.Error == BrokerErrorCode.None ? 1 : 0;
         }
         while (answer.Error == BrokerErrorCode.None);
 
         answer.Error.ShouldBe(BrokerErrorCode.DataDamaged);
         answer.Message!.ShouldContain(key);
-        (await rig.Append(bad, EngineRig.Batch(["d"], producer: 7, sequence: 3)).WaitAsync(Soon)).Error.ShouldBe(BrokerErrorCode.DataDamaged);
+        (await rig.Append(bad, EngineRig.Batch(["d"], producer: 7, sequence: 3)).WaitAsync(Eventually.Limit))
+            .Error.ShouldBe(BrokerErrorCode.DataDamaged);
         for (int i = 0; i < 200; i++)
         {
             await rig.AppendAsync(good, large);
         }
         long end = rig.Status(bad).HighWatermark;
         end.ShouldBe((durability == Durability.Local ? 3 : 2) + accepted);
-        await EngineRig.UntilAsync(() => rig.Status(bad).TieredEndOffset == end);
+        await Eventually.TrueAsync(() => rig.Status(bad).TieredEndOffset == end);
         using (FetchResult read = await rig.FetchAsync(bad, 0))
         {
             read.Partitions[0].Bytes.ShouldBeGreaterThan(0, "what is in other objects can be read");
@@ -259,15 +259,17 @@ public class UploadTests
 
         // After the object is restored, the state is complete: no batch was forgotten and none is written twice.
         await rig.CrashAsync();
-        (await rig.Append(bad, EngineRig.Batch(["d"], producer: 7, sequence: 3)).WaitAsync(Soon)).Error.ShouldBe(BrokerErrorCode.DataDamaged);
+        (await rig.Append(bad, EngineRig.Batch(["d"], producer: 7, sequence: 3)).WaitAsync(Eventually.Limit))
+            .Error.ShouldBe(BrokerErrorCode.DataDamaged);
         rig.Objects.Stored[key] = lost;
         await rig.CrashAsync();
-        (await rig.Append(bad, EngineRig.Batch(["b"], producer: 7, sequence: 1)).WaitAsync(Soon)).BaseOffset.ShouldBe(1);
+        (await rig.Append(bad, EngineRig.Batch(["b"], producer: 7, sequence: 1)).WaitAsync(Eventually.Limit)).BaseOffset.ShouldBe(1);
         if (durability == Durability.Local)
         {
-            (await rig.Append(bad, EngineRig.Batch(["c"], producer: 7, sequence: 2)).WaitAsync(Soon)).BaseOffset.ShouldBe(2);
+            (await rig.Append(bad, EngineRig.Batch(["c"], producer: 7, sequence: 2)).WaitAsync(Eventually.Limit)).BaseOffset.ShouldBe(2);
         }
-        (await rig.Append(bad, EngineRig.Batch(["e"], producer: 7, sequence: 5)).WaitAsync(Soon)).Error.ShouldBe(BrokerErrorCode.OutOfOrderSequence);
+        (await rig.Append(bad, EngineRig.Batch(["e"], producer: 7, sequence: 5)).WaitAsync(Eventually.Limit))
+            .Error.ShouldBe(BrokerErrorCode.OutOfOrderSequence);
         (await rig.AppendAsync(bad, "f")).ShouldBe(end);
     }
 
@@ -286,13 +288,13 @@ public class UploadTests
         Task<AppendResult> late = rig.Append(topic, EngineRig.Batch(["zombie"]));
         await rig.AppendAsync(other, "b");
         rig.Broker.Uploads.Flush();
-        await EngineRig.UntilAsync(() => !rig.Status(topic).Online);
+        await Eventually.TrueAsync(() => !rig.Status(topic).Online);
 
         if (durability == Durability.Object)
         {
-            (await late.WaitAsync(Soon)).Error.ShouldBe(BrokerErrorCode.TimedOut, "its commit may have succeeded");
+            (await late.WaitAsync(Eventually.Limit)).Error.ShouldBe(BrokerErrorCode.TimedOut, "its commit may have succeeded");
         }
-        (await rig.Append(topic, EngineRig.Batch(["more"])).WaitAsync(Soon)).Error.ShouldBe(BrokerErrorCode.NotLeader);
+        (await rig.Append(topic, EngineRig.Batch(["more"])).WaitAsync(Eventually.Limit)).Error.ShouldBe(BrokerErrorCode.NotLeader);
         using FetchResult read = await rig.FetchAsync(topic, 0);
         read.Partitions[0].Error.ShouldBe(BrokerErrorCode.NotLeader);
         IReadOnlyList<SegmentRow> rows = await rig.Store.ListSegmentsAsync(new TopicPartition(topic.Id, 0), 0, 10, CancellationToken.None);
@@ -302,27 +304,27 @@ public class UploadTests
     }
 
     [Fact]
-    public async Task Object_topics_are_acknowledged_after_the_commit_and_not_before()
+    public void Object_topics_are_acknowledged_after_the_commit_and_not_before() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync();
         TopicDescription topic = await rig.CreateTopicAsync(durability: Durability.Object);
         rig.Objects.Close();
 
         Task<AppendResult> answer = rig.Append(topic, EngineRig.Batch(["a"]));
-        await Task.Delay(100);
+        await OneThread.PassAsync(100);
         answer.IsCompleted.ShouldBeFalse();
         rig.Status(topic).HighWatermark.ShouldBe(0);
         rig.Objects.Open();
 
-        AppendResult result = await answer.WaitAsync(Soon);
+        AppendResult result = await answer;
         result.Durability.ShouldBe(AckDurability.Object);
         rig.Status(topic).TieredEndOffset.ShouldBe(1);
         await rig.CrashAsync();
         (await rig.ReadAllAsync(topic)).ShouldBe(["0:a"]);
-    }
+    });
 
     [Fact]
-    public async Task Several_object_uploads_are_in_flight_and_commit_in_order()
+    public void Several_object_uploads_are_in_flight_and_commit_in_order() => OneThread.Simulate(async () =>
     {
         BrokerOptions options = EngineRig.Options with
         {
@@ -336,17 +338,17 @@ public class UploadTests
         for (int i = 0; i < 40; i++)
         {
             answers.Add(rig.Append(topic, EngineRig.Batch([$"r{i}"], producer: 3, sequence: i)));
-            await Task.Delay(5);
+            await OneThread.PassAsync(5);
         }
         rig.Objects.Open();
 
-        AppendResult[] all = await Task.WhenAll(answers).WaitAsync(Soon);
+        AppendResult[] all = await TaskWaits.AllAsync(answers);
 
         all.Select(r => r.BaseOffset).ShouldBe(Enumerable.Range(0, 40).Select(i => (long)i));
         IReadOnlyList<SegmentRow> rows = await rig.Broker.Partitions.ListSegmentsAsync(new TopicPartition(topic.Id, 0), 0, 100, CancellationToken.None);
         rows.Count.ShouldBeGreaterThan(1);
         rows.Zip(rows.Skip(1)).ShouldAllBe(pair => pair.First.EndOffset == pair.Second.BaseOffset);
-    }
+    });
 
     [Fact]
     public async Task A_deleted_topic_refuses_what_waits_and_its_name_starts_afresh()
@@ -360,8 +362,8 @@ public class UploadTests
 
         await rig.Broker.TopicAdmin.DeleteAsync(topic.Id, CancellationToken.None);
 
-        (await pending.WaitAsync(Soon)).Error.ShouldBe(BrokerErrorCode.UnknownTopic);
-        using FetchResult woken = await waiting.WaitAsync(Soon);
+        (await pending.WaitAsync(Eventually.Limit)).Error.ShouldBe(BrokerErrorCode.UnknownTopic);
+        using FetchResult woken = await waiting.WaitAsync(Eventually.Limit);
         woken.Partitions[0].Error.ShouldNotBe(BrokerErrorCode.None);
         rig.Log.Open();
         rig.Broker.Topics.Find("t").ShouldBeNull();
@@ -405,13 +407,13 @@ public class UploadTests
         {
             Task<AppendResult>[] answers = [.. Enumerable.Range(i, 25)
                 .Select(n => rig.Append(topic, EngineRig.Batch([$"{n}a".PadRight(400), $"{n}b"])))];
-            foreach (AppendResult result in await Task.WhenAll(answers).WaitAsync(Soon))
+            foreach (AppendResult result in await Task.WhenAll(answers).WaitAsync(Eventually.Limit))
             {
                 result.Error.ShouldBe(BrokerErrorCode.None);
             }
         }
 
-        List<string> seen = await reader.WaitAsync(TimeSpan.FromSeconds(60));
+        List<string> seen = await reader.WaitAsync(Eventually.Limit);
 
         seen.Count.ShouldBe(Batches * 2);
         for (int n = 0; n < Batches; n++)
@@ -428,8 +430,9 @@ public class UploadTests
         List<string> seen = [];
         while (seen.Count < count)
         {
-            seen.AddRange(await rig.ReadAllAsync(topic, seen.Count));
-            await Task.Delay(1);
+            using FetchResult read = await rig.FetchAsync(topic, seen.Count, wait: Eventually.Limit);
+            read.Partitions[0].Error.ShouldBe(BrokerErrorCode.None, read.Partitions[0].Message);
+            EngineRig.Decode(read.Partitions[0], seen.Count, seen);
         }
         return seen;
     }

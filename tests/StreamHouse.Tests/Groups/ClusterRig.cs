@@ -16,6 +16,7 @@ using StreamHouse.Storage.NodeLogs;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Objects;
 using StreamHouse.Tests.Remote;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Groups;
 
@@ -38,9 +39,9 @@ internal sealed class ClusterRig : IAsyncDisposable
     /// <summary>The metrics of all processes together.</summary>
     public BrokerMetrics Metrics => _metrics;
 
-    public TimeProvider Clock { get; init; } = TimeProvider.System;
+    public TimeProvider Clock { get; init; } = PacedClock.Instance;
 
-    public static Task<ClusterRig> StartAsync() => StartAsync(TimeProvider.System);
+    public static Task<ClusterRig> StartAsync() => StartAsync(PacedClock.Instance);
 
     public static async Task<ClusterRig> StartAsync(TimeProvider clock) =>
         new() { Clock = clock, Store = await SqlMetadataStore.OpenInMemoryAsync(clock, CancellationToken.None) };
@@ -80,7 +81,7 @@ internal sealed class ClusterRig : IAsyncDisposable
                 RenewInterval = TimeSpan.FromMinutes(1),
                 ScanInterval = TimeSpan.FromMilliseconds(20),
                 SettleTime = TimeSpan.Zero,
-                HandOverTimeout = TimeSpan.FromSeconds(20),
+                HandOverTimeout = TimeSpan.FromMinutes(1),
                 ViewWaitMax = TimeSpan.FromSeconds(20),
             },
             CancellationToken.None);
@@ -95,7 +96,7 @@ internal sealed class ClusterRig : IAsyncDisposable
     }
 
     /// <summary>Waits until each process leads its share of the shards.</summary>
-    public Task SettleAsync() => EngineRig.UntilAsync(async () =>
+    public Task SettleAsync() => Eventually.TrueAsync(async () =>
     {
         List<ClusterProcess> running = [.. _processes.Where(p => p.Leads && !p.Metadata.Unavailable)];
         ILookup<Guid?, Lease> held = (await Store.ListLeasesAsync(CancellationToken.None)).ToLookup(l => l.Holder);
@@ -110,7 +111,7 @@ internal sealed class ClusterRig : IAsyncDisposable
     public async Task<ClusterProcess> FindCoordinatorAsync(string group)
     {
         ClusterProcess? found = null;
-        await EngineRig.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             foreach (ClusterProcess process in _processes.Where(p => !p.Metadata.Unavailable))
             {

@@ -2,6 +2,7 @@ using StreamHouse.Broker.Groups;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Groups;
 
@@ -10,7 +11,7 @@ public sealed class DeletionTests
     private readonly TaskCompletionSource _gate = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     [Fact]
-    public async Task Group_that_somebody_joins_while_it_is_deleted_is_there_afterwards()
+    public void Group_that_somebody_joins_while_it_is_deleted_is_there_afterwards() => OneThread.Run(async () =>
     {
         await using GroupRig rig = new();
         TopicDescription topic = rig.AddTopic("t");
@@ -21,7 +22,7 @@ public sealed class DeletionTests
         JoinResult member = await rig.JoinAsync().Soon();
         Task<SyncResult> sync = rig.SyncAsync(member);
         Task<IReadOnlyList<GroupOffset>> read = rig.Coordinator.FetchOffsetsAsync(GroupRig.Group, null, default);
-        await Task.Delay(20);
+        await OneThread.IdleAsync();
         (sync.IsCompleted, read.IsCompleted).ShouldBe((false, false));
         _gate.SetResult();
 
@@ -30,7 +31,7 @@ public sealed class DeletionTests
         (await read.Soon()).ShouldBeEmpty();
         (await rig.Store.FindGroupAsync(GroupRig.Group, default)).ShouldNotBeNull().Generation.ShouldBe(member.Generation);
         (await rig.Coordinator.DeleteGroupsAsync([GroupRig.Group], default)).ShouldBe([BrokerErrorCode.GroupNotEmpty]);
-    }
+    });
 
     [Fact]
     public async Task Commits_while_a_group_is_deleted_come_after_the_deletion_and_in_their_order()
@@ -51,14 +52,14 @@ public sealed class DeletionTests
     }
 
     [Fact]
-    public async Task Deletion_takes_commits_with_it_that_are_still_on_their_way()
+    public void Deletion_takes_commits_with_it_that_are_still_on_their_way() => OneThread.Run(async () =>
     {
         await using GroupRig rig = new();
         TopicDescription topic = rig.AddTopic("t");
         rig.Store.BeforeCommit = () => _gate.Task;
         Task<BrokerErrorCode> commit = rig.CommitAsync(null, topic);
         Task<IReadOnlyList<BrokerErrorCode>> deletion = rig.Coordinator.DeleteGroupsAsync([GroupRig.Group], default);
-        await Task.Delay(20);
+        await OneThread.IdleAsync();
         deletion.IsCompleted.ShouldBeFalse();
         _gate.SetResult();
 
@@ -66,7 +67,7 @@ public sealed class DeletionTests
         (await deletion.Soon()).ShouldBe([BrokerErrorCode.None]);
         (await OffsetsAsync(rig)).ShouldBeEmpty();
         rig.Coordinator.Table.Count.ShouldBe(0);
-    }
+    });
 
     [Fact]
     public async Task Offset_that_a_new_member_commits_while_the_former_one_is_deleted_stays()

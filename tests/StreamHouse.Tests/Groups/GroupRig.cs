@@ -148,5 +148,5 @@ internal sealed class GroupRig : IAsyncDisposable
 internal static class GroupRigExtensions
 {
     /// <summary>Waits for a limited time, so that a missing answer fails the test.</summary>
-    public static Task<T> Soon<T>(this Task<T> task) => task.WaitAsync(TimeSpan.FromSeconds(10));
+    public static Task<T> Soon<T>(this Task<T> task) => task.WaitAsync(Eventually.Limit);
 }

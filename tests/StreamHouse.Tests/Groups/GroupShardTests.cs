@@ -6,7 +6,6 @@ using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Grpc.Errors;
 using StreamHouse.Rpc.Errors;
-using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.Groups;
 
@@ -79,7 +78,7 @@ public sealed class GroupShardTests : IAsyncLifetime
     public async Task Coordinator_that_has_lost_its_shard_unnoticed_cannot_write()
     {
         ClusterProcess old = await _rig.AddAsync("old");
-        await EngineRig.UntilAsync(async () => await old.TryDescribeAsync(Group) == BrokerErrorCode.None);
+        await Eventually.TrueAsync(async () => await old.TryDescribeAsync(Group) == BrokerErrorCode.None);
         TopicPartition partition = await CreateTopicAsync(old);
         MemberIdentity member = await old.JoinAsync(Group);
         old.Metadata.OnCall = call =>
@@ -91,7 +90,7 @@ public sealed class GroupShardTests : IAsyncLifetime
         };
         await _rig.Store.CloseSessionAsync(old.Broker.Server.Incarnation, Ct);
         ClusterProcess next = await _rig.AddAsync("new");
-        await EngineRig.UntilAsync(async () => await next.TryDescribeAsync(Group) == BrokerErrorCode.None);
+        await Eventually.TrueAsync(async () => await next.TryDescribeAsync(Group) == BrokerErrorCode.None);
         (await next.CommitAsync(Group, member, partition, 9)).ShouldBe(BrokerErrorCode.None);
 
         (await old.Groups.HeartbeatAsync(Group, member, Ct)).ShouldBe(BrokerErrorCode.None, "it has not noticed");
@@ -137,7 +136,7 @@ public sealed class GroupShardTests : IAsyncLifetime
     public async Task Groups_are_refused_until_they_are_loaded()
     {
         ClusterProcess first = await _rig.AddAsync("a");
-        await EngineRig.UntilAsync(async () => await first.TryDescribeAsync(Group) == BrokerErrorCode.None);
+        await Eventually.TrueAsync(async () => await first.TryDescribeAsync(Group) == BrokerErrorCode.None);
         TopicPartition partition = await CreateTopicAsync(first);
         MemberIdentity member = await first.JoinAsync(Group);
         ClusterProcess second = await _rig.AddAsync("b");
@@ -151,13 +150,13 @@ public sealed class GroupShardTests : IAsyncLifetime
         };
 
         await _rig.KillAsync(first);
-        await EngineRig.UntilAsync(async () => await second.TryDescribeAsync(Group) == BrokerErrorCode.Overloaded);
+        await Eventually.TrueAsync(async () => await second.TryDescribeAsync(Group) == BrokerErrorCode.Overloaded);
         (await second.CommitAsync(Group, member, partition, 5)).ShouldBe(BrokerErrorCode.Overloaded);
         (await second.Groups.HeartbeatAsync(Group, member, Ct)).ShouldBe(BrokerErrorCode.None);
         (await Should.ThrowAsync<BrokerException>(() => second.Groups.ListAsync(GroupFilter.All, Ct))).Code.ShouldBe(BrokerErrorCode.Overloaded);
 
         isAway = false;
-        await EngineRig.UntilAsync(async () => await second.CommitAsync(Group, member, partition, 5) == BrokerErrorCode.None);
+        await Eventually.TrueAsync(async () => await second.CommitAsync(Group, member, partition, 5) == BrokerErrorCode.None);
     }
 
     [Fact]

@@ -67,7 +67,7 @@ public sealed class LedShardTests : IAsyncDisposable
         _read.SetCanceled();
 
         (await waiting.Soon()).ShouldBe(-1);
-        await stopped.WaitAsync(TimeSpan.FromSeconds(10));
+        await stopped.WaitAsync(Eventually.Limit);
     }
 
     private LedShard Load()

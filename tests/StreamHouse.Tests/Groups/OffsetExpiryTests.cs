@@ -93,13 +93,12 @@ public sealed class OffsetExpiryTests
         rig.Coordinator.Start();
         rig.Clock.Advance(TimeSpan.FromDays(8));
 
-        for (int i = 0; i < 2000 && await OffsetsAsync(rig) > 0; i++)
+        await Eventually.TrueAsync(async () =>
         {
-            rig.Clock.Advance(TimeSpan.FromMinutes(1));
-            await Task.Delay(1);
-        }
+            rig.Clock.Advance(Options.OffsetsCheckInterval);
+            return await OffsetsAsync(rig) == 0;
+        });
 
-        (await OffsetsAsync(rig)).ShouldBe(0);
         failures.ShouldBeGreaterThan(2);
     }
 

@@ -76,7 +76,7 @@ public sealed class RandomGroupTests
         (rig.Coordinator.Table.Count, rig.Coordinator.Table.Watched, rig.Coordinator.Table.MemoryBytes).ShouldBe((0, 0, 0L));
         foreach (Task call in actors.SelectMany(a => a.Abandoned))
         {
-            await call.WaitAsync(TimeSpan.FromSeconds(10)).ContinueWith(_ => { }, TaskScheduler.Default);
+            await call.WaitAsync(Eventually.Limit).ContinueWith(_ => { }, TaskScheduler.Default);
             call.IsCompleted.ShouldBeTrue();
         }
     }

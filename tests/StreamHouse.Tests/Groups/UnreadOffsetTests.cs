@@ -2,6 +2,7 @@ using StreamHouse.Broker.Groups;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Groups;
 
@@ -92,7 +93,7 @@ public sealed class UnreadOffsetTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_is_committed_during_the_search_stays()
+    public void What_is_committed_during_the_search_stays() => OneThread.Run(async () =>
     {
         await CommitBothAsync();
         JoinResult member = await StableAsync("read");
@@ -103,14 +104,14 @@ public sealed class UnreadOffsetTests : IAsyncDisposable
         _rig.Store.BeforeCommit = () => gate.Task;
         Task<BrokerErrorCode> commit = _rig.CommitAsync(GroupRig.Identity(member), _unread, 7);
         Task search = _rig.Coordinator.Expiry.RunOnceAsync(default);
-        await Task.Delay(20);
+        await OneThread.IdleAsync();
         search.IsCompleted.ShouldBeFalse();
         gate.SetResult();
-        await search.WaitAsync(TimeSpan.FromSeconds(10));
+        await search.WaitAsync(Eventually.Limit);
 
         (await commit.Soon()).ShouldBe(BrokerErrorCode.None);
         (await TopicsAsync()).ShouldBe(["read", "unread"]);
-    }
+    });
 
     [Fact]
     public async Task Commits_of_a_group_without_members_keep_their_place_behind_its_expiry()
@@ -124,7 +125,7 @@ public sealed class UnreadOffsetTests : IAsyncDisposable
         Task<BrokerErrorCode> commit = _rig.CommitAsync(null, _read, 7);
         commit.IsCompleted.ShouldBeFalse();
         gate.SetResult();
-        await search.WaitAsync(TimeSpan.FromSeconds(10));
+        await search.WaitAsync(Eventually.Limit);
 
         (await commit.Soon()).ShouldBe(BrokerErrorCode.None);
         (await _rig.Coordinator.FetchOffsetsAsync(GroupRig.Group, null, default)).ShouldHaveSingleItem().Offset.ShouldBe(7);

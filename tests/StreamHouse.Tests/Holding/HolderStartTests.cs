@@ -3,6 +3,7 @@ using StreamHouse.Tests.Clusters;
 
 namespace StreamHouse.Tests.Holding;
 
+[Full]
 public sealed class HolderStartTests
 {
     [Fact]

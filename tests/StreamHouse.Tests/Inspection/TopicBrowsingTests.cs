@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using StreamHouse.Client;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.Inspection;
 
@@ -16,7 +15,7 @@ public sealed class TopicBrowsingTests(InspectionRig rig) : IClassFixture<Inspec
         await rig.Server.Engine.CreateTopicAsync("list.Wide", 5);
         await rig.FillAsync("list.small", 1);
         await rig.FillAsync("list.large", 3);
-        await EngineRig.UntilAsync(async () => (await Topics.SearchAsync("list.large")).Topics[0].Bytes > 0);
+        await Eventually.TrueAsync(async () => (await Topics.SearchAsync("list.large")).Topics[0].Bytes > 0);
 
         (await NamesAsync("LIST.", TopicOrder.Name)).ShouldBe(["list.Wide", "list.large", "list.small"]);
         (await NamesAsync("list.", TopicOrder.Size)).ShouldBe(["list.large", "list.small", "list.Wide"]);

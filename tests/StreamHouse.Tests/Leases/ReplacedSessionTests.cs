@@ -1,7 +1,7 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Leases;
 
@@ -23,6 +23,7 @@ public sealed class ReplacedSessionTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
     [Fact]
+    [Full]
     public async Task Partition_taken_while_the_session_is_replaced_does_not_stay_open()
     {
         TopicPartition partition = await _rig.LeadAsync();
@@ -34,7 +35,7 @@ public sealed class ReplacedSessionTests : IAsyncLifetime
             {
                 _ = ReplaceSessionAsync(before);
                 // The replacement either runs now, or waits until the partition is open.
-                SpinWait.SpinUntil(() => Incarnation != before, TimeSpan.FromMilliseconds(200));
+                RealTime.PassAsync(200).Wait();
             };
             return Task.CompletedTask;
         };
@@ -42,13 +43,8 @@ public sealed class ReplacedSessionTests : IAsyncLifetime
         await _rig.Store.ReleaseLeasesAsync(
             before, [new HeldLease(partition, _rig.Broker.Partitions.Describe(partition).LeaderEpoch)], successor: null, TimeSpan.Zero, Ct);
 
-        // A scan that has not set its timer yet misses a step of the clock.
-        for (int steps = 0; _rig.Metadata.AfterTake is not null && steps < 5; steps++)
-        {
-            _rig.Time.Advance(SharedRig.Membership.ScanInterval * 1.25);
-            SpinWait.SpinUntil(() => _rig.Metadata.AfterTake is null, TimeSpan.FromSeconds(3));
-        }
-        await EngineRig.UntilAsync(() => Incarnation != before && _rig.Log.All.Any(l => l.Contains("Leading t/0")));
+        await _rig.AdvanceUntilAsync(() => _rig.Metadata.AfterTake is null);
+        await Eventually.TrueAsync(() => Incarnation != before && _rig.Log.All.Any(l => l.Contains("Leading t/0")));
 
         // The process may have taken the lease again already, under its new session.
         PartitionStatus status = _rig.Broker.Partitions.Describe(partition);
@@ -58,29 +54,33 @@ public sealed class ReplacedSessionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Topic_created_while_the_session_is_replaced_does_not_stay_open()
+    public void Topic_created_while_the_session_is_replaced_does_not_stay_open() => SharedRig.Run(async rig =>
     {
-        Guid before = Incarnation;
-        _rig.Metadata.AfterTake = () => ReplaceSessionAsync(before);
+        Guid before = rig.Broker.Server.Incarnation;
+        TaskCompletionSource replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        rig.Metadata.AfterTake = async () =>
+        {
+            await rig.Store.CloseSessionAsync(before, Ct);
+            await OneThread.UntilAsync(() => rig.Broker.Server.Incarnation != before);
+            replaced.SetResult();
+        };
 
-        Task<TopicDescription> creating = CreateTopicAsync();
-        await _rig.AdvanceUntilAsync(() => Incarnation != before);
+        Task<TopicDescription> creating = rig.Broker.TopicAdmin.CreateAsync("t", 1, Durability.Object, TopicConfig.Default, Ct);
+        await replaced.Task;
 
         // The clock stands still now, so nothing takes the lease again.
-        await Task.Delay(TimeSpan.FromMilliseconds(100), Ct);
-        TopicPartition partition = new(_rig.Broker.Topics.Find("t")!.Id, 0);
-        await EngineRig.UntilAsync(() => !_rig.Broker.Partitions.Describe(partition).Online);
-        await _rig.AdvanceUntilAsync(() => creating.IsCompleted && _rig.Broker.Partitions.Describe(partition).Online);
-    }
-
-    private Task<TopicDescription> CreateTopicAsync() => _rig.Broker.TopicAdmin.CreateAsync("t", 1, Durability.Object, TopicConfig.Default, Ct);
+        await OneThread.IdleAsync();
+        TopicPartition partition = new(rig.Broker.Topics.Find("t")!.Id, 0);
+        rig.Broker.Partitions.Describe(partition).Online.ShouldBeFalse();
+        await rig.AdvanceUntilAsync(() => creating.IsCompleted && rig.Broker.Partitions.Describe(partition).Online);
+    });
 
     private async Task ReplaceSessionAsync(Guid incarnation)
     {
         await Task.Yield();
         await _rig.Store.CloseSessionAsync(incarnation, Ct);
         _rig.Time.Advance(SharedRig.Membership.RenewInterval);
-        await EngineRig.UntilAsync(() => Incarnation != incarnation);
+        await Eventually.TrueAsync(() => Incarnation != incarnation);
     }
 
     /// <summary>A clock that runs an action inside the next read of the time. The engine reads the time while it opens a partition.</summary>

@@ -103,13 +103,11 @@ internal sealed class SharedRig : IAsyncDisposable
         TimeSpan time = TimeSpan.Zero;
         if (SynchronizationContext.Current is OneThread)
         {
-            for (TimeSpan step = TimeSpan.FromMilliseconds(stepMs); !await condition(); time += step)
-            {
-                await Task.Delay(step, Time);
-            }
-            return time;
+            long began = Time.GetTimestamp();
+            await OneThread.UntilAsync(condition, stepMs);
+            return Time.GetElapsedTime(began);
         }
-        await EngineRig.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             bool isTrue = await condition();
             if (!isTrue)

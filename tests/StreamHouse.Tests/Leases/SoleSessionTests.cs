@@ -4,71 +4,51 @@ using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Storage.Metadata;
-using StreamHouse.Storage.NodeLogs;
 using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.NodeLogs;
 using StreamHouse.Tests.Objects;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Leases;
 
 /// <summary>Unified and distributed servers over one metadata store that all of them can reach.</summary>
-public sealed class SoleSessionTests : IAsyncLifetime
+public sealed class SoleSessionTests : IDisposable
 {
     private static readonly ClusterMembership Membership = new() { AgentId = "a" };
     private static readonly Dictionary<string, string> NoEndpoints = [];
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("sole").FullName;
     private readonly ManualTimeProvider _time = new();
     private readonly BrokerMetrics _metrics = new();
     private readonly MemoryObjectStore _objects = new();
     private readonly Stack<IAsyncDisposable> _started = [];
-    private readonly List<FolderLogDevice> _devices = [];
-    private SqlMetadataStore _store = null!;
     private FaultyMetadata _metadata = null!;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    public async ValueTask InitializeAsync()
-    {
-        _store = await SqlMetadataStore.OpenInMemoryAsync(_time, Ct);
-        _metadata = FaultyMetadata.Over(_store);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        _metadata.Unavailable = false;
-        while (_started.TryPop(out IAsyncDisposable? broker))
-        {
-            await broker.DisposeAsync();
-        }
-        _devices.ForEach(d => d.Dispose());
-        await _store.DisposeAsync();
-        _metrics.Dispose();
-        Directory.Delete(_folder, recursive: true);
-    }
+    public void Dispose() => _metrics.Dispose();
 
     [Fact]
-    public async Task A_live_server_keeps_others_out()
+    public void A_live_server_keeps_others_out() => Run(async () =>
     {
-        await StartAloneAsync("1");
+        await StartAloneAsync();
         await AdvanceAsync(Membership.SessionTimeToLive * 2);
 
-        (await Should.ThrowAsync<ClusterOccupiedException>(() => StartAloneAsync("2"))).Message.ShouldContain("the only one");
-        (await Should.ThrowAsync<ClusterOccupiedException>(StartSharedAsync)).Message.ShouldContain("A unified server uses this metadata");
-    }
+        (await Assert.ThrowsAsync<ClusterOccupiedException>(StartAloneAsync)).Message.ShouldContain("the only one");
+        (await Assert.ThrowsAsync<ClusterOccupiedException>(StartSharedAsync)).Message.ShouldContain("A unified server uses this metadata");
+    });
 
     [Fact]
-    public async Task A_member_of_a_cluster_keeps_a_unified_server_out()
+    public void A_member_of_a_cluster_keeps_a_unified_server_out() => Run(async () =>
     {
         await StartSharedAsync();
 
-        (await Should.ThrowAsync<ClusterOccupiedException>(() => StartAloneAsync("2"))).Message.ShouldContain("agent 'a'");
-    }
+        (await Assert.ThrowsAsync<ClusterOccupiedException>(StartAloneAsync)).Message.ShouldContain("agent 'a'");
+    });
 
     [Fact]
-    public async Task Another_server_takes_over_when_the_session_was_not_renewed_while_the_store_was_there()
+    public void Another_server_takes_over_when_the_session_was_not_renewed_while_the_store_was_there() => Run(async () =>
     {
-        LocalBroker first = await StartAloneAsync("1");
+        LocalBroker first = await StartAloneAsync();
         _metadata.OnCall = static name =>
         {
             if (name == nameof(ISessionStore.RenewSessionAsync))
@@ -78,25 +58,20 @@ public sealed class SoleSessionTests : IAsyncLifetime
         };
         _time.Advance(Membership.SessionTimeToLive);
 
-        Task<LocalBroker> second = StartAloneAsync("2");
+        Task<LocalBroker> second = StartAloneAsync();
         await AdvanceAsync(Membership.SessionTimeToLive);
         second.IsCompleted.ShouldBeFalse("the first may only have lost its connection");
-        await EngineRig.UntilAsync(() =>
-        {
-            _time.Advance(TimeSpan.FromMilliseconds(100));
-            return second.IsCompleted;
-        });
 
         await second;
         _metadata.OnCall = null;
         await AdvanceAsync(Membership.RenewInterval);
-        (await first.Failed.WaitAsync(TimeSpan.FromSeconds(10), Ct)).ShouldBeOfType<SupersededException>();
-    }
+        (await first.Failed).ShouldBeOfType<SupersededException>();
+    });
 
     [Fact]
-    public async Task A_start_that_waited_for_the_store_gives_the_others_time_to_renew()
+    public void A_start_that_waited_for_the_store_gives_the_others_time_to_renew() => Run(async () =>
     {
-        await StartAloneAsync("1");
+        await StartAloneAsync();
         int registrations = 0;
         _metadata.OnCall = name =>
         {
@@ -111,20 +86,15 @@ public sealed class SoleSessionTests : IAsyncLifetime
             }
         };
 
-        Task<LocalBroker> second = StartAloneAsync("2");
-        await EngineRig.UntilAsync(() =>
-        {
-            _time.Advance(TimeSpan.FromMilliseconds(100));
-            return second.IsCompleted;
-        });
+        Task<LocalBroker> second = StartAloneAsync();
 
-        await Should.ThrowAsync<ClusterOccupiedException>(() => second);
-    }
+        await Assert.ThrowsAsync<ClusterOccupiedException>(() => second);
+    });
 
     [Fact]
-    public async Task A_probe_costs_no_statement_and_sees_that_the_store_is_away()
+    public void A_probe_costs_no_statement_and_sees_that_the_store_is_away() => Run(async () =>
     {
-        LocalBroker broker = await StartAloneAsync("1");
+        LocalBroker broker = await StartAloneAsync();
         List<string> calls = [];
         _metadata.OnCall = calls.Add;
         (await broker.Server.CheckHealthAsync(Ct)).State.ShouldBe(HealthState.Ready);
@@ -135,15 +105,15 @@ public sealed class SoleSessionTests : IAsyncLifetime
         (await broker.Server.CheckHealthAsync(Ct)).Checks[0].Error.ShouldNotBeNull();
         _metadata.Unavailable = false;
         await AdvanceAsync(Membership.RenewInterval);
-        await EngineRig.UntilAsync(async () => (await broker.Server.CheckHealthAsync(Ct)).State == HealthState.Ready);
-    }
+        await OneThread.UntilAsync(async () => (await broker.Server.CheckHealthAsync(Ct)).State == HealthState.Ready);
+    });
 
-    private async Task<LocalBroker> StartAloneAsync(string log) =>
-        Started(await LocalBroker.StartAloneAsync(Ports(log), EngineRig.Options, Membership, Ct));
+    private async Task<LocalBroker> StartAloneAsync() =>
+        Started(await LocalBroker.StartAloneAsync(Ports(), EngineRig.Options, Membership, Ct));
 
     private async Task StartSharedAsync()
     {
-        LocalBroker broker = Started(await LocalBroker.StartSharedAsync(Ports("shared"), EngineRig.Options, Membership, Ct));
+        LocalBroker broker = Started(await LocalBroker.StartSharedAsync(Ports(), EngineRig.Options, Membership, Ct));
         await broker.JoinAsync(NoEndpoints, Ct);
     }
 
@@ -153,22 +123,23 @@ public sealed class SoleSessionTests : IAsyncLifetime
         return broker;
     }
 
-    private BrokerPorts Ports(string log)
-    {
-        FolderLogDevice device = new(Path.Combine(_folder, log));
-        _devices.Add(device);
-        return new BrokerPorts((IMetadataStore)(object)_metadata, _objects, device, _time, new SystemRandom(), _metrics, new LogLines());
-    }
+    private BrokerPorts Ports() => new(
+        (IMetadataStore)(object)_metadata, _objects, new MemoryLogDevice { RunsAtOnce = true }, _time, new SystemRandom(), _metrics, new LogLines());
 
-    // In small steps, so that renewals can respond in between.
-    private async Task AdvanceAsync(TimeSpan time)
-    {
-        for (TimeSpan done = TimeSpan.Zero; done < time; done += TimeSpan.FromSeconds(1))
+    private Task AdvanceAsync(TimeSpan time) => Task.Delay(time, _time, Ct);
+
+    private void Run(Func<Task> test) => OneThread.Run(
+        async () =>
         {
-            _time.Advance(TimeSpan.FromSeconds(1));
-            await Task.Delay(10, Ct);
-        }
-    }
+            await using SqlMetadataStore store = await SqlMetadataStore.OpenInMemoryAsync(_time, Ct);
+            _metadata = FaultyMetadata.Over(store);
+            await test();
+            while (_started.TryPop(out IAsyncDisposable? broker))
+            {
+                await broker.DisposeAsync();
+            }
+        },
+        _time);
 
     private sealed class SystemRandom : IRandomSource
     {

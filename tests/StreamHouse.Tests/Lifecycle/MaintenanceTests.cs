@@ -7,7 +7,6 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Storage.Metadata;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
 using StreamHouse.Tests.Support;
 
@@ -34,12 +33,12 @@ public sealed class MaintenanceTests
             (await rig.AddAsync(agent)).Metadata.OnCall = call => calls.Enqueue((agent, call));
         }
 
-        await EngineRig.UntilAsync(() => calls.Count(c => c == ("b", nameof(IClusterStore.HoldMaintenanceAsync))) > 20 && Done("a") + Done("b") >= 3);
+        await Eventually.TrueAsync(() => calls.Count(c => c == ("b", nameof(IClusterStore.HoldMaintenanceAsync))) > 20 && Done("a") + Done("b") >= 3);
         (string holder, string other) = Done("a") > 0 ? ("a", "b") : ("b", "a");
         Done(other).ShouldBe(0);
 
         await rig.KillAsync(rig.Find(holder));
-        await EngineRig.UntilAsync(() => Done(other) == Work.Length);
+        await Eventually.TrueAsync(() => Done(other) == Work.Length);
 
         int Done(string agent) => Work.Count(work => calls.Contains((agent, work)));
     }

@@ -294,7 +294,7 @@ public class ObjectCollectorTests
         using CancellationTokenSource stop = new();
         TaskCompletionSource second = new();
         int asked = 0;
-        rig.Objects.BeforeDelete = () => ++asked == 1 ? Task.Delay(Timeout.InfiniteTimeSpan, stop.Token) : second.Task;
+        rig.Objects.BeforeDelete = () => ++asked == 1 ? RealTime.HangAsync(stop.Token) : second.Task;
 
         Task pass = rig.Collector.RunOnceAsync(stop.Token);
         await stop.CancelAsync();

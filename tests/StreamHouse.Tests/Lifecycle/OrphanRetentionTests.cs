@@ -72,7 +72,7 @@ public sealed class OrphanRetentionTests
         rig.Objects.Failing = (new ObjectStoreException("503, says the test"), false);
 
         Task<long> append = rig.AppendAsync(topic, "a");
-        await EngineRig.UntilAsync(async () => await rig.Store.CountPendingDeletesAsync(LifecycleRig.Ct) > 0);
+        await Eventually.TrueAsync(async () => await rig.Store.CountPendingDeletesAsync(LifecycleRig.Ct) > 0);
         rig.Objects.Failing = null;
         await append;
 

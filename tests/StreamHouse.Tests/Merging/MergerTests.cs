@@ -62,7 +62,7 @@ public sealed class MergerTests
 
         await rig.FillAsync(topic, 10);
 
-        await EngineRig.UntilAsync(async () => (await rig.RowsAsync(topic)).Count <= 4);
+        await Eventually.TrueAsync(async () => (await rig.RowsAsync(topic)).Count <= 4);
         (await rig.EndsAsync(local)).ShouldBe([1, 2, 3, 4]);
     }
 
@@ -93,7 +93,7 @@ public sealed class MergerTests
 
         await rig.RestartAsync();
 
-        await EngineRig.UntilAsync(async () => (await rig.RowsAsync(topic)).Count == 2);
+        await Eventually.TrueAsync(async () => (await rig.RowsAsync(topic)).Count == 2);
     }
 
     [Fact]

@@ -151,6 +151,7 @@ public sealed class SqliteMemoryBalanceTests : BalanceStoreContract
     protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
 }
 
+[Full]
 public sealed class PostgresBalanceTests : BalanceStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);

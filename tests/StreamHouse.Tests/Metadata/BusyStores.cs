@@ -52,7 +52,7 @@ internal sealed class BusyStores(string url) : IAsyncDisposable
     private async Task<SqlMetadataStore> OpenAsync()
     {
         PostgresOptions options = new() { Url = url, CallTimeout = TimeSpan.FromMinutes(1) };
-        for (long began = Stopwatch.GetTimestamp(); ; await Task.Delay(TimeSpan.FromMilliseconds(250), Ct))
+        for (long began = Stopwatch.GetTimestamp(); ; await RealTime.PassAsync(TimeSpan.FromMilliseconds(250), Ct))
         {
             try
             {

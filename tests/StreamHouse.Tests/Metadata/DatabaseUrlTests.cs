@@ -8,6 +8,7 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.Tests.Metadata;
 
 /// <summary>A URL means what it means to <c>psql</c>. Both connect to the same server, which has TLS.</summary>
+[Full]
 public sealed class DatabaseUrlTests(DatabaseUrlTests.Server server) : IClassFixture<DatabaseUrlTests.Server>
 {
     private const string Refused = "refused";
@@ -161,10 +162,6 @@ public sealed class DatabaseUrlTests(DatabaseUrlTests.Server server) : IClassFix
 
         public async ValueTask InitializeAsync()
         {
-            if (Tier.IsQuick)
-            {
-                return;
-            }
             using TestAuthority right = new(_folder, "right") { Address = IPAddress.Loopback };
             using TestAuthority wrong = new(_folder, "wrong");
             (string certificate, string key) = right.Issue("server");
@@ -197,10 +194,7 @@ public sealed class DatabaseUrlTests(DatabaseUrlTests.Server server) : IClassFix
 
         public async ValueTask DisposeAsync()
         {
-            if (!Tier.IsQuick)
-            {
-                await PostgresServer.ScriptAsync("remove", Fill("{dir}/pg"));
-            }
+            await PostgresServer.ScriptAsync("remove", Fill("{dir}/pg"));
             Directory.Delete(_folder, recursive: true);
         }
     }

@@ -39,6 +39,7 @@ public sealed class DeletedObjectTests
     }
 
     [Fact]
+    [Full]
     public async Task PostgreSQL_does_not_read_the_deleted_objects()
     {
         const string RowsRead = "SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_xact_user_tables WHERE relname = 'objects'";

@@ -7,6 +7,7 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.Tests.Metadata;
 
 /// <summary>A hosted database that refuses a function, behind a pooler. Every call is a transaction there, which the refusal must not end.</summary>
+[Full]
 public sealed class HostedPoolerTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

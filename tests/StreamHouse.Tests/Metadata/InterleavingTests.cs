@@ -15,6 +15,7 @@ namespace StreamHouse.Tests.Metadata;
 /// Runs each pair of write transactions against each other on PostgreSQL, stopped between any two statements. The responses and the tables must be
 /// those of running one after the other, in either order.
 /// </summary>
+[Full]
 public sealed class InterleavingTests
 {
     /// <summary>The time of all transactions, in milliseconds since 1970.</summary>

@@ -1,11 +1,11 @@
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Postgres;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Metadata;
 
 /// <summary>Many servers share the connections of one PostgreSQL.</summary>
+[Full]
 public sealed class PostgresCrowdTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -56,7 +56,7 @@ public sealed class PostgresCrowdTests
         string name = DatabaseUrl.Parse(database).Database;
         await PostgresServer.QueryAsync(database, $"CREATE ROLE {name} LOGIN; ALTER {limited} {name} CONNECTION LIMIT 1");
         using PostgresHost host = new(DatabaseUrl.Parse($"{database};Username={name}"), 0, TimeSpan.FromSeconds(10));
-        await EngineRig.UntilAsync(async () => await PostgresServer.QueryAsync(
+        await Eventually.TrueAsync(async () => await PostgresServer.QueryAsync(
             $"{database};Database=postgres", $"SELECT count(*) FROM pg_stat_activity WHERE datname = '{name}'") is 0L);
 
         using PostgresConnection connection = new(host.Open().Connection, new PostgresDialect(name));

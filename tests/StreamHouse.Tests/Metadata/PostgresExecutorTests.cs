@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Storage.Metadata.Postgres;
-using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.Metadata;
 
@@ -12,6 +11,7 @@ public sealed class PostgresExecutorTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Full]
     public async Task A_call_that_ends_while_it_times_out_has_its_own_result()
     {
         PostgresOptions options = new() { Url = "postgres://nobody@127.0.0.1:1/nothing", CallTimeout = TimeSpan.FromMilliseconds(100) };
@@ -20,7 +20,7 @@ public sealed class PostgresExecutorTests
             options, new PostgresServers(url, options.CallTimeout, new PostgresDialect(url.ToString()), NullLogger.Instance));
         BusyContext busy = new();
         Task<int> call = busy.Run(() => executor.WriteAsync(_ => 1, Ct));
-        await EngineRig.UntilAsync(() => busy.HasWork);
+        await Eventually.TrueAsync(() => busy.HasWork);
 
         // Ends the call, before its caller has noticed the time-out.
         await executor.DisposeAsync();

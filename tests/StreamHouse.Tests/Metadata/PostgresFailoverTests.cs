@@ -4,16 +4,14 @@ using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Postgres;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Metadata;
 
 /// <summary>A primary with a standby, both real.</summary>
+[Full]
 public sealed class PostgresFailoverTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
-
     private readonly string _folder = Path.Combine(Path.GetTempPath(), $"streamhouse-postgres-{Guid.NewGuid():N}");
     private int _primary;
     private int _standby;
@@ -78,7 +76,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
 
         await Should.ThrowAsync<MetadataUnavailableException>(() => hasty.CommitAsync(commit, Ct));
         // The connection times out a second after the call. If it cancelled the commit, the object would be visible now.
-        await Task.Delay(TimeSpan.FromSeconds(2), Ct);
+        await RealTime.PassAsync(TimeSpan.FromSeconds(2), Ct);
         (await PostgresServer.QueryAsync(Connect(_primary), "SELECT count(*) FROM objects")).ShouldBe(0L);
         await PostgresServer.QueryAsync(
             Connect(_primary), "SELECT count(pg_cancel_backend(pid)) FROM pg_stat_activity WHERE wait_event = 'SyncRep'");
@@ -118,7 +116,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
         await CreateTopicAsync(safe, "t");
         safe.Failed.IsCompleted.ShouldBeFalse();
         await CreateTopicAsync(lossy, "u");
-        (await lossy.Failed.WaitAsync(Patience, Ct)).Message.ShouldContain("may have lost changes");
+        (await lossy.Failed.WaitAsync(Eventually.Limit, Ct)).Message.ShouldContain("may have lost changes");
     }
 
     [Fact]
@@ -133,7 +131,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
 
         await lossy.ListTopicsAsync(Ct);
 
-        (await lossy.Failed.WaitAsync(Patience, Ct)).Message.ShouldContain("may have lost changes");
+        (await lossy.Failed.WaitAsync(Eventually.Limit, Ct)).Message.ShouldContain("may have lost changes");
     }
 
     // Patroni turns synchronous replication off while no standby is up.
@@ -175,11 +173,11 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
         proxy.SwitchTo(DatabaseUrl.Parse(await PostgresServer.CreateDatabaseAsync()).Hosts[0].Port);
 
         (await store.Executor.QueryAsync(s => s.Scalar("SELECT CAST(1 AS bigint)"), Ct)).ShouldBe(1);
-        (await store.Failed.WaitAsync(Patience, Ct)).Message.ShouldContain("another installation");
+        (await store.Failed.WaitAsync(Eventually.Limit, Ct)).Message.ShouldContain("another installation");
     }
 
     // A standby accepts connections before it streams. And a commit with synchronous_commit=local does not wait for it.
-    private Task UntilReplicatedAsync() => EngineRig.UntilAsync(async () => await PostgresServer.QueryAsync(
+    private Task UntilReplicatedAsync() => Eventually.TrueAsync(async () => await PostgresServer.QueryAsync(
         Connect(_primary),
         "SELECT bool_or(sync_state = 'sync' AND state = 'streaming' AND flush_lsn >= pg_current_wal_flush_lsn()) FROM pg_stat_replication") is true);
 
@@ -237,11 +235,11 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
         const string Waiting = "FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
         await PostgresServer.ScriptAsync("stop", Standby);
         Task commit = CreateTopicAsync(store, "unsure");
-        while ((long)(await PostgresServer.QueryAsync(Connect(_primary), $"SELECT count(*) {Waiting}"))! == 0)
+        await Eventually.TrueAsync(async () =>
         {
             commit.IsCompleted.ShouldBeFalse();
-            await Task.Delay(5, Ct);
-        }
+            return await PostgresServer.QueryAsync(Connect(_primary), $"SELECT count(*) > 0 {Waiting}") is true;
+        });
         await PostgresServer.QueryAsync(Connect(_primary), $"SELECT pg_cancel_backend(pid) {Waiting}");
 
         (await Should.ThrowAsync<MetadataUnavailableException>(() => commit)).Message.ShouldContain("without its standbys");

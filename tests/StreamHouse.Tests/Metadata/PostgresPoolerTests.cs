@@ -9,6 +9,7 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.Tests.Metadata;
 
 /// <summary>Hosted databases and poolers, which keep part of PostgreSQL from their clients.</summary>
+[Full]
 public sealed class PostgresPoolerTests
 {
     private const string DropsOptions = "ignore_startup_parameters=options,search_path";

@@ -11,6 +11,7 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.Tests.Metadata;
 
 /// <summary>How the store uses a server that it shares with others. The clock is the server's.</summary>
+[Full]
 public sealed class PostgresRuleTests : IAsyncLifetime
 {
     private const string Ours = "FROM pg_stat_activity WHERE application_name = 'streamhouse' AND datname = current_database()";
@@ -59,7 +60,7 @@ public sealed class PostgresRuleTests : IAsyncLifetime
         Task creating = CreateTopicAsync("t");
         await EventuallyAsync($"SELECT count(*) > 0 {Ours} AND wait_event_type = 'Lock'");
         await PostgresServer.QueryAsync(_database, $"SELECT pg_terminate_backend(pid) {Ours}");
-        await Task.Delay(TimeSpan.FromSeconds(2.5), Ct);
+        await RealTime.PassAsync(TimeSpan.FromSeconds(2.5), Ct);
         await other.CloseAsync();
 
         await creating;
@@ -76,7 +77,7 @@ public sealed class PostgresRuleTests : IAsyncLifetime
         await using NpgsqlConnection other = await LockAsync("partition_leases");
         SliceCommit slice = new(partition, 1, 0, 5, 0, 10, 1000, 5, [new(1, 0)]);
         Task<IReadOnlyList<SliceOutcome>> commit = _store.CommitAsync(new ObjectCommit(Guid.NewGuid(), "key", 100, me, [slice]), Ct);
-        await Task.Delay(TimeSpan.FromSeconds(2.5), Ct);
+        await RealTime.PassAsync(TimeSpan.FromSeconds(2.5), Ct);
         await other.CloseAsync();
 
         (await commit).ShouldBe([SliceOutcome.Committed]);
@@ -107,10 +108,10 @@ public sealed class PostgresRuleTests : IAsyncLifetime
     public async Task Slow_reads_do_not_delay_writes()
     {
         using ManualResetEventSlim isRead = new();
-        Task[] reads = [.. Enumerable.Range(0, 8).Select(_ => _store.Executor.ReadAsync(_ => isRead.Wait(TimeSpan.FromSeconds(5)), Ct))];
+        Task[] reads = [.. Enumerable.Range(0, 8).Select(_ => _store.Executor.ReadAsync(_ => isRead.Wait(Timeout.Infinite), Ct))];
         try
         {
-            await _store.Executor.WriteAsync(_ => true, Ct).WaitAsync(TimeSpan.FromSeconds(2), Ct);
+            await _store.Executor.WriteAsync(_ => true, Ct).WaitAsync(Eventually.Limit, Ct);
         }
         finally
         {
@@ -144,7 +145,7 @@ public sealed class PostgresRuleTests : IAsyncLifetime
         await PostgresServer.QueryAsync(_database, $"UPDATE membership SET version = {version}");
 
         (await Should.ThrowAsync<MetadataUnavailableException>(() => _store.ReadChangesAsync(later, Ct))).Message.ShouldContain("lost changes");
-        (await _store.Failed.WaitAsync(TimeSpan.FromSeconds(5), Ct)).Message.ShouldContain("lost changes");
+        (await _store.Failed.WaitAsync(Eventually.Limit, Ct)).Message.ShouldContain("lost changes");
     }
 
     // Such updates touch neither an index nor another page, so commits stay fast however many partitions there are.
@@ -195,14 +196,8 @@ public sealed class PostgresRuleTests : IAsyncLifetime
         return connection;
     }
 
-    private async Task EventuallyAsync(string condition)
-    {
-        for (int i = 0; i < 500 && (await PostgresServer.QueryAsync(_database, condition)) is not true; i++)
-        {
-            await Task.Delay(10, Ct);
-        }
-        (await PostgresServer.QueryAsync(_database, condition)).ShouldBe(true);
-    }
+    private Task EventuallyAsync(string condition) =>
+        Eventually.TrueAsync(async () => await PostgresServer.QueryAsync(_database, condition) is true, condition);
 
     private async Task<TopicId> CreateTopicAsync(string name, int partitions = 1)
     {

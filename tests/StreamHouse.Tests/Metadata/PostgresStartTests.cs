@@ -12,6 +12,7 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.Tests.Metadata;
 
 /// <summary>Opening a database: upgrades of the schema, and what an operator reads when it cannot be used.</summary>
+[Full]
 public sealed class PostgresStartTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

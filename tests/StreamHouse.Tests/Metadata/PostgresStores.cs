@@ -6,61 +6,73 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Metadata;
 
+[Full]
 public sealed class PostgresTopicTests : TopicStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
 
+[Full]
 public sealed class PostgresSessionTests : SessionStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
 
+[Full]
 public sealed class PostgresUsageTests : UsageStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
 
+[Full]
 public sealed class PostgresSettingTests : SettingStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
 
+[Full]
 public sealed class PostgresLeaseTests : LeaseStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
 
+[Full]
 public sealed class PostgresCompactionTests : CompactionStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
 
+[Full]
 public sealed class PostgresMergeTests : MergeStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
 
+[Full]
 public sealed class PostgresSharedObjectTests : SharedObjectContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
 
+[Full]
 public sealed class PostgresTransactionTests : TransactionStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
 
+[Full]
 public sealed class PostgresManifestTests : ManifestStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
 
+[Full]
 public sealed class PostgresGroupTests : GroupStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
 
+[Full]
 public sealed class PostgresObjectLedgerTests : ObjectLedgerContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
@@ -82,21 +94,25 @@ internal static class PostgresStores
     }
 }
 
+[Full]
 public sealed class PostgresReplicaTests : ReplicaStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
 
+[Full]
 public sealed class PostgresHoldTests : HoldStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
 
+[Full]
 public sealed class PostgresMirrorTests : MirrorStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
 }
 
+[Full]
 public sealed class PostgresSplitTests : SplitStoreContract
 {
     protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);

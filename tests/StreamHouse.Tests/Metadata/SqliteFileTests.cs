@@ -189,7 +189,7 @@ public sealed class SqliteFileTests : IDisposable
         await Should.ThrowAsync<MetadataUnavailableException>(
             store.Executor.WriteAsync<int>(_ => throw new SqliteException("disk I/O error, says the test", IoError, SyncFailed), Ct));
 
-        (await store.Failed.WaitAsync(TimeSpan.FromSeconds(10), Ct)).Message.ShouldContain("says the test");
+        (await store.Failed.WaitAsync(Eventually.Limit, Ct)).Message.ShouldContain("says the test");
         (await Should.ThrowAsync<MetadataUnavailableException>(() => store.CreateTopicAsync(Topic("late"), Ct))).Message
             .ShouldContain("sync of it failed");
         (await store.ListTopicsAsync(Ct)).ShouldBeEmpty();
@@ -208,6 +208,7 @@ public sealed class SqliteFileTests : IDisposable
     }
 
     [Fact]
+    [Full]
     public async Task Full_disk_is_a_clear_error_and_space_heals_it()
     {
         string folder = Directory.CreateTempSubdirectory("streamhouse-full-").FullName;

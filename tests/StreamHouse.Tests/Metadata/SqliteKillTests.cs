@@ -8,6 +8,7 @@ using StreamHouse.Storage.Metadata.Sqlite;
 namespace StreamHouse.Tests.Metadata;
 
 /// <summary>Commits survive the kill of their process.</summary>
+[Full]
 public class SqliteKillTests
 {
     private const string FolderVariable = "STREAMHOUSE_TEST_COMMIT_UNTIL_KILLED";
@@ -71,11 +72,8 @@ public class SqliteKillTests
         using Process child = Process.Start(start)!;
         try
         {
-            while (Enumerable.Range(0, Groups).Any(group => Reported(folder, group) < commits))
-            {
-                child.HasExited.ShouldBeFalse();
-                await Task.Delay(20, Ct);
-            }
+            await Eventually.TrueAsync(() => child.HasExited || Enumerable.Range(0, Groups).All(group => Reported(folder, group) >= commits));
+            child.HasExited.ShouldBeFalse();
         }
         finally
         {

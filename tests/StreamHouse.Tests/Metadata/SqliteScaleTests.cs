@@ -7,6 +7,7 @@ using StreamHouse.Storage.Metadata;
 namespace StreamHouse.Tests.Metadata;
 
 /// <summary>Ten thousand partitions in one file. Prints the time of each step, but asserts only the results.</summary>
+[Full]
 public sealed class SqliteScaleTests : IDisposable
 {
     private const int Partitions = 10_000;

@@ -48,7 +48,7 @@ public abstract class FolderLogDeviceContract(Platform platform) : IDisposable
                     sent[group][i] = RandomNumberGenerator.GetBytes(1 + (i * 37 % 9000));
                     last = await AppendAsync(log, group, i, sent[group][i]);
                 }
-                await last.WaitAsync(TimeSpan.FromSeconds(30));
+                await last.WaitAsync(Eventually.Limit);
             })));
             log.FilesInUse.ShouldBeGreaterThan(3);
             log.Failed.IsCompleted.ShouldBeFalse();
@@ -110,7 +110,7 @@ public abstract class FolderLogDeviceContract(Platform platform) : IDisposable
         ValueTask begun = file.WriteDurablyAsync(0, new byte[4096], CancellationToken.None);
         device.Dispose();
 
-        await Should.ThrowAsync<ObjectDisposedException>(async () => await begun).WaitAsync(TimeSpan.FromSeconds(30));
+        await Should.ThrowAsync<ObjectDisposedException>(async () => await begun).WaitAsync(Eventually.Limit);
     }
 
     [Fact]
@@ -138,6 +138,7 @@ public abstract class FolderLogDeviceContract(Platform platform) : IDisposable
     }
 
     [Fact]
+    [Full]
     public async Task A_really_full_disk_stops_appends_and_lets_them_go_on_afterwards()
     {
         Directory.CreateDirectory(_folder);
@@ -162,12 +163,7 @@ public abstract class FolderLogDeviceContract(Platform platform) : IDisposable
             answer.ShouldBe(NodeLogAdmission.NoSpace);
             appended.ShouldBeGreaterThan(20);
             File.Delete(filler);
-            long deadline = Stopwatch.GetTimestamp() + (10 * Stopwatch.Frequency);
-            while (log.Admit(batch.Length) != NodeLogAdmission.Admitted)
-            {
-                (Stopwatch.GetTimestamp() < deadline).ShouldBeTrue();
-                await Task.Delay(5);
-            }
+            await Eventually.TrueAsync(() => log.Admit(batch.Length) == NodeLogAdmission.Admitted);
             await await AppendAdmitted(log, 1, appended, batch);
             log.Failed.IsCompleted.ShouldBeFalse();
             await log.DisposeAsync();
@@ -178,7 +174,7 @@ public abstract class FolderLogDeviceContract(Platform platform) : IDisposable
         }
     }
 
-    private static bool HappensSoon(Task task) => task.Wait(TimeSpan.FromSeconds(10));
+    private static bool HappensSoon(Task task) => task.Wait(Eventually.Limit);
 
     private static bool Mount(string folder, string size) =>
         Environment.UserName == "root" && Execute("mount", "-t", "tmpfs", "-o", "size=" + size, "tmpfs", folder);
@@ -201,15 +197,8 @@ public abstract class FolderLogDeviceContract(Platform platform) : IDisposable
         device, Small, 192L << 20, LogRig.ClusterId, groups, _pool, new LogRig.SeededRandom(new Random(1)),
             TimeProvider.System, new BrokerMetrics(), NullLogger.Instance, CancellationToken.None);
 
-    private static async Task<NodeLogAdmission> AdmitAsync(NodeLog log, int bytes)
-    {
-        NodeLogAdmission answer;
-        while ((answer = log.Admit(bytes)) == NodeLogAdmission.Wait)
-        {
-            await Task.Delay(1);
-        }
-        return answer;
-    }
+    private static Task<NodeLogAdmission> AdmitAsync(NodeLog log, int bytes) =>
+        Eventually.ValueAsync(() => Task.FromResult(log.Admit(bytes)), answer => answer != NodeLogAdmission.Wait);
 
     private async Task<Task> AppendAsync(NodeLog log, long group, long offset, byte[] bytes)
     {

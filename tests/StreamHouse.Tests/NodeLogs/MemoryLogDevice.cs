@@ -14,6 +14,9 @@ internal sealed class MemoryLogDevice : ILogDevice
 
     public Dictionary<string, byte[]> Files { get; private init; } = [];
 
+    /// <summary>True runs each operation without waiting for the test.</summary>
+    public bool RunsAtOnce { get; init; }
+
     /// <summary>True makes the creation of files fail.</summary>
     public bool Full { get; set; }
 
@@ -79,7 +82,7 @@ internal sealed class MemoryLogDevice : ILogDevice
 
     public IEnumerable<string> LogNames => Files.Keys.Where(n => n.EndsWith(".log", StringComparison.Ordinal)).Order(StringComparer.Ordinal);
 
-    public ValueTask EnterAsync() => new(Enqueue(() => 0));
+    public ValueTask EnterAsync() => new(RunsAtOnce ? YieldAsync() : Enqueue(() => 0));
 
     public Memory<byte> AllocateBuffer(int bytes) => new byte[bytes];
 
@@ -113,6 +116,8 @@ internal sealed class MemoryLogDevice : ILogDevice
         return 0;
     }));
 
+    private static async Task YieldAsync() => await Task.Yield();
+
     private void PumpUntil(Task task)
     {
         while (!task.IsCompleted)
@@ -140,6 +145,10 @@ internal sealed class MemoryLogDevice : ILogDevice
                 done.SetResult(result);
             },
             write));
+        if (RunsAtOnce)
+        {
+            Pump();
+        }
         return done.Task;
     }
 

@@ -4,6 +4,7 @@ using StreamHouse.Hosting.Stores;
 using StreamHouse.Server.CommandLine;
 using StreamHouse.Services.Settings;
 using StreamHouse.Storage.Objects;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Objects;
 
@@ -60,7 +61,7 @@ public sealed class AzureStoreOptionsTests
     public void Cost_reports_count_each_block_and_the_commit()
     {
         AzureStoreOptions options = new() { Container = "events", ConnectionString = "UseDevelopmentStorage=true" };
-        using IBucket store = options.Open(TimeProvider.System, NullLoggerFactory.Instance);
+        using IBucket store = options.Open(PacedClock.Instance, NullLoggerFactory.Instance);
 
         (store.RequestsToPut(1 << 20), store.RequestsToPut(17 << 20)).ShouldBe((1, 4));
         (options with { BlockBytes = 1 }).Validate().ShouldHaveSingleItem().ShouldContain("BlockBytes");

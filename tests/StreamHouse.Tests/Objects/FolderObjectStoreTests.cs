@@ -97,6 +97,7 @@ public sealed class FolderObjectStoreTests : ObjectStoreContract, IDisposable
     }
 
     [Fact]
+    [Full]
     public async Task Blocks_of_the_pool_can_be_read_past_the_page_cache()
     {
         const int Bytes = 1 << 20;

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Storage.Objects;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Objects;
 
@@ -11,7 +12,7 @@ public sealed class S3MockContractTests : ObjectStoreContract, IDisposable
     private readonly S3ObjectStore _store;
 
     public S3MockContractTests() =>
-        _store = new(_mock.Options with { MultipartFromBytes = 8 << 20 }, TimeProvider.System, NullLogger<S3ObjectStore>.Instance);
+        _store = new(_mock.Options with { MultipartFromBytes = 8 << 20 }, PacedClock.Instance, NullLogger<S3ObjectStore>.Instance);
 
     protected override IObjectStore Store => _store;
 

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Storage.Objects;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Objects;
 
@@ -65,5 +66,5 @@ public sealed class S3StubTests
     private static S3StoreOptions Options(S3Stub stub) =>
         new() { Bucket = "b", EndpointUrl = stub.Endpoint, AllowHttp = true, AccessKeyId = "key", SecretAccessKey = "hidden" };
 
-    private static S3ObjectStore Open(S3StoreOptions options) => new(options, TimeProvider.System, NullLogger<S3ObjectStore>.Instance);
+    private static S3ObjectStore Open(S3StoreOptions options) => new(options, PacedClock.Instance, NullLogger<S3ObjectStore>.Instance);
 }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Storage.Objects;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Objects;
 
@@ -12,7 +13,7 @@ public sealed class S3UploadTests : IDisposable
     private readonly S3Mock _mock = new();
     private readonly IBucket _store;
 
-    public S3UploadTests() => _store = (_mock.Options with { MultipartFromBytes = 8 << 20 }).Open(TimeProvider.System, NullLoggerFactory.Instance);
+    public S3UploadTests() => _store = (_mock.Options with { MultipartFromBytes = 8 << 20 }).Open(PacedClock.Instance, NullLoggerFactory.Instance);
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Storage.Objects;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Objects;
 
@@ -69,7 +70,7 @@ public sealed class StoreCheckTests : IDisposable
         _mock.Habit = call => call.Query.ContainsKey("versioning")
             ? S3Mock.Xml("<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
             : Without("If-None-Match")(call);
-        using IBucket bucket = _mock.Options.Open(TimeProvider.System, NullLoggerFactory.Instance);
+        using IBucket bucket = _mock.Options.Open(PacedClock.Instance, NullLoggerFactory.Instance);
 
         IReadOnlyList<StoreFinding> findings = await StoreCheck.ProbeAsync(bucket, null, Ct);
 
@@ -109,7 +110,7 @@ public sealed class StoreCheckTests : IDisposable
     public async Task A_listing_out_of_order_is_refused()
     {
         _mock.Habit = _ => S3Mock.Xml("<ListBucketResult><Contents><Key>b</Key></Contents><Contents><Key>a</Key></Contents></ListBucketResult>");
-        using IBucket bucket = _mock.Options.Open(TimeProvider.System, NullLoggerFactory.Instance);
+        using IBucket bucket = _mock.Options.Open(PacedClock.Instance, NullLoggerFactory.Instance);
 
         (await Should.ThrowAsync<ObjectStoreException>(bucket.ListAsync("", null, 5, Ct))).Message.ShouldContain("in order");
     }
@@ -118,7 +119,7 @@ public sealed class StoreCheckTests : IDisposable
     public async Task A_listing_in_the_order_of_folders_is_accepted_because_our_keys_sort_alike_in_it()
     {
         _mock.Habit = _ => S3Mock.Xml("<ListBucketResult><Contents><Key>a/b</Key></Contents><Contents><Key>a-b</Key></Contents></ListBucketResult>");
-        using IBucket bucket = _mock.Options.Open(TimeProvider.System, NullLoggerFactory.Instance);
+        using IBucket bucket = _mock.Options.Open(PacedClock.Instance, NullLoggerFactory.Instance);
         (await bucket.ListAsync("", null, 5, Ct)).Count.ShouldBe(2);
 
         (Guid cluster, Guid id, DateTimeOffset now) = (Guid.NewGuid(), Guid.NewGuid(), DateTimeOffset.UnixEpoch);
@@ -169,12 +170,12 @@ public sealed class StoreCheckTests : IDisposable
     public async Task The_probe_lies_under_a_clusters_prefix_only_if_its_marker_exists()
     {
         var cluster = Guid.NewGuid();
-        await StoreCheck.RunAsync(_mock.Options, cluster, TimeProvider.System, Ct);
+        await StoreCheck.RunAsync(_mock.Options, cluster, PacedClock.Instance, Ct);
         _mock.Calls.ShouldNotContain(c => c.Key.StartsWith($"{cluster}", StringComparison.Ordinal));
-        using IBucket bucket = _mock.Options.Open(TimeProvider.System, NullLoggerFactory.Instance);
+        using IBucket bucket = _mock.Options.Open(PacedClock.Instance, NullLoggerFactory.Instance);
         await bucket.PutAsync(SegmentKeys.Marker(cluster), [new byte[1]], Ct);
 
-        await StoreCheck.RunAsync(_mock.Options, cluster, TimeProvider.System, Ct);
+        await StoreCheck.RunAsync(_mock.Options, cluster, PacedClock.Instance, Ct);
 
         _mock.Calls.Last(c => c.Method == "PUT").Key.ShouldStartWith($"{cluster}/probes/");
         _mock.Keys.ShouldBe([SegmentKeys.Marker(cluster)]);
@@ -212,7 +213,7 @@ public sealed class StoreCheckTests : IDisposable
         return null;
     };
 
-    private Task<IReadOnlyList<StoreFinding>> CheckAsync() => StoreCheck.RunAsync(_mock.Options, null, TimeProvider.System, Ct);
+    private Task<IReadOnlyList<StoreFinding>> CheckAsync() => StoreCheck.RunAsync(_mock.Options, null, PacedClock.Instance, Ct);
 
     private async Task<StoreFinding> FailureAsync(string requirement, string text)
     {
@@ -227,7 +228,7 @@ public sealed class StoreCheckTests : IDisposable
     private async Task WarningAsync(string requirement, string text, S3StoreOptions options)
     {
         StoreFinding warning =
-            (await StoreCheck.RunAsync(options, null, TimeProvider.System, Ct)).Where(f => f.Verdict != StoreVerdict.Holds).ShouldHaveSingleItem();
+            (await StoreCheck.RunAsync(options, null, PacedClock.Instance, Ct)).Where(f => f.Verdict != StoreVerdict.Holds).ShouldHaveSingleItem();
         (warning.Requirement, warning.Verdict).ShouldBe((requirement, StoreVerdict.Warning));
         warning.Detail.ShouldContain(text);
         _mock.Keys.ShouldBeEmpty();

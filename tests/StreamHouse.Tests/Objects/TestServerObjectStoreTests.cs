@@ -1,9 +1,10 @@
 using StreamHouse.Broker.Segments;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Objects;
 
 /// <summary>The store of a test server in memory keeps the contract of the real ones.</summary>
 public sealed class TestServerObjectStoreTests : ObjectStoreContract
 {
-    protected override IObjectStore Store { get; } = new Testing.Resources.MemoryObjectStore(TimeProvider.System);
+    protected override IObjectStore Store { get; } = new Testing.Resources.MemoryObjectStore(PacedClock.Instance);
 }

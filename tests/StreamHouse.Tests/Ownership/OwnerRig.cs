@@ -31,7 +31,7 @@ internal sealed class OwnerRig : IAsyncDisposable
 
     public static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    public MemoryObjectStore Objects { get; } = new() { Clock = TimeProvider.System };
+    public MemoryObjectStore Objects { get; } = new() { Clock = PacedClock.Instance };
 
     public LogLines Log { get; } = new();
 
@@ -47,7 +47,7 @@ internal sealed class OwnerRig : IAsyncDisposable
         return database;
     }
 
-    public async Task<SqlMetadataStore> NewDatabaseAsync() => Keep(await SqlMetadataStore.OpenInMemoryAsync(TimeProvider.System, Ct));
+    public async Task<SqlMetadataStore> NewDatabaseAsync() => Keep(await SqlMetadataStore.OpenInMemoryAsync(PacedClock.Instance, Ct));
 
     /// <summary>Starts a server of a fleet.</summary>
     /// <param name="database">Its database.</param>
@@ -65,8 +65,11 @@ internal sealed class OwnerRig : IAsyncDisposable
             ScanInterval = TimeSpan.FromMilliseconds(50),
         };
         BrokerPorts ports = new(
-            (IMetadataStore)(object)metadata, objects, new NoLogDevice(), TimeProvider.System, new SystemRandomSource(), _metrics, Log);
-        OwnerServer server = new(await LocalBroker.StartSharedAsync(ports, options, membership, Ct).WaitAsync(TimeSpan.FromMinutes(1), Ct), metadata);
+            (IMetadataStore)(object)metadata, objects, new NoLogDevice(), PacedClock.Instance, new SystemRandomSource(), _metrics, Log);
+        Task<LocalBroker> start = LocalBroker.StartSharedAsync(ports, options, membership, Ct);
+
+        // A start that waits for the silence of a slow fleet takes longer, and fails the test.
+        OwnerServer server = new(await start.WaitAsync(Slow.Lifecycle.MilestoneInterval, PacedClock.Instance, Ct), metadata);
         lock (_servers)
         {
             _servers.Add(server);
@@ -86,7 +89,7 @@ internal sealed class OwnerRig : IAsyncDisposable
     public async Task NextMilestoneAsync()
     {
         string newest = Milestones[^1];
-        await EngineRig.UntilAsync(() => Milestones[^1] != newest);
+        await Eventually.TrueAsync(() => Milestones[^1] != newest);
     }
 
     public async ValueTask DisposeAsync()
@@ -115,7 +118,7 @@ internal sealed record OwnerServer(LocalBroker Broker, FaultyMetadata Metadata)
         batch.CopyTo(buffer.Span);
         Task<AppendResult> answer = Broker.Partitions.Append(new AppendRequest(partition, new BufferSlice(buffer, 0, batch.Length), Acks.All));
         buffer.Release();
-        AppendResult result = await answer.WaitAsync(TimeSpan.FromSeconds(30), OwnerRig.Ct);
+        AppendResult result = await answer.WaitAsync(Eventually.Limit, OwnerRig.Ct);
         result.Error.ShouldBe(BrokerErrorCode.None, result.Message);
         return result.BaseOffset;
     }
@@ -149,13 +152,13 @@ internal sealed record OwnerServer(LocalBroker Broker, FaultyMetadata Metadata)
     }
 
     /// <summary>Waits until the server wants its process to exit.</summary>
-    public Task<Exception> FailureAsync() => Broker.Failed.WaitAsync(TimeSpan.FromSeconds(30), OwnerRig.Ct);
+    public Task<Exception> FailureAsync() => Broker.Failed.WaitAsync(OwnerRig.Slow.Lifecycle.MilestoneInterval / 2, PacedClock.Instance, OwnerRig.Ct);
 
     private async Task<TopicPartition> FindPartitionAsync(string name)
     {
         TopicDescription topic = Broker.Topics.Find(name)
             ?? await Broker.TopicAdmin.CreateAsync(name, 1, Durability.Object, TopicConfig.Default, OwnerRig.Ct);
-        await EngineRig.UntilAsync(() => Broker.Partitions.Describe(topic.Id)[0].Online);
+        await Eventually.TrueAsync(() => Broker.Partitions.Describe(topic.Id)[0].Online);
         return new TopicPartition(topic.Id, 0);
     }
 }

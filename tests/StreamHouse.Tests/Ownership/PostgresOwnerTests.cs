@@ -11,6 +11,7 @@ using static StreamHouse.Tests.Ownership.OwnerRig;
 namespace StreamHouse.Tests.Ownership;
 
 /// <summary>Restores, moves, upgrades and failovers with PostgreSQL's own tools. Each needs at most one setting.</summary>
+[Full]
 public sealed class PostgresOwnerTests : IAsyncDisposable
 {
     private readonly string _folder = Path.Combine(Path.GetTempPath(), $"streamhouse-owner-{Guid.NewGuid():N}");

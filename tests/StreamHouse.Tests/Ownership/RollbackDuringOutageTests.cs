@@ -4,7 +4,7 @@ using StreamHouse.Broker.Ownership;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Storage.Metadata;
-using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Support;
 using static StreamHouse.Tests.Ownership.OwnerRig;
 
 namespace StreamHouse.Tests.Ownership;
@@ -29,7 +29,7 @@ public sealed class RollbackDuringOutageTests
                 throw new MetadataUnavailableException("away");
             }
         };
-        await EngineRig.UntilAsync(() => Volatile.Read(ref failed) >= 2);
+        await Eventually.TrueAsync(() => Volatile.Read(ref failed) >= 2);
 
         await ExecuteAsync(database, "UPDATE partition_leases SET end_offset = 0 WHERE topic_id IN (SELECT id FROM topics WHERE name = 't')");
         await server.AppendAsync("later", "other");
@@ -53,7 +53,7 @@ public sealed class RollbackDuringOutageTests
         OwnerState state = (await database.ReadOwnerAsync(null, Ct))!;
         MilestoneObjects milestones = new(state.ClusterId, rig.Objects, NullLogger.Instance);
         OwnerGuard guard = new(
-            new OwnerServices(database, milestones, Guid.NewGuid(), TimeSpan.FromMinutes(1), TimeProvider.System, NullLogger.Instance),
+            new OwnerServices(database, milestones, Guid.NewGuid(), TimeSpan.FromMinutes(1), PacedClock.Instance, NullLogger.Instance),
             state);
         guard.NoteCommit(lost, 1);
         await (wasChecked ? guard.CheckAsync(Ct) : Task.CompletedTask);

@@ -117,9 +117,9 @@ public sealed class RunningOwnerTests
     }
 
     [Fact]
-    public async Task Emptied_bucket_shows_in_health_and_log_within_a_minute()
+    public void Emptied_bucket_shows_in_health_and_log_within_a_minute() => OneThread.Simulate(async () =>
     {
-        (ManualTimeProvider clock, LogLines log) = (new(), new());
+        (ManualTimeProvider clock, LogLines log) = (OneThread.Clock!, new());
         await using EngineRig rig = await EngineRig.StartAsync(clock: clock, loggers: log);
         string marker = SegmentKeys.Marker(rig.Broker.Server.Status.ClusterId);
         byte[] content = rig.Objects.Stored[marker];
@@ -129,17 +129,18 @@ public sealed class RunningOwnerTests
         }
 
         clock.Advance(TimeSpan.FromSeconds(30));
-        await EngineRig.UntilAsync(() => log.All.Any(
-            line => line.StartsWith("Error: ", StringComparison.Ordinal) && line.Contains("emptied", StringComparison.Ordinal)));
+        await OneThread.IdleAsync();
+        log.All.ShouldContain(
+            line => line.StartsWith("Error: ", StringComparison.Ordinal) && line.Contains("emptied", StringComparison.Ordinal));
         HealthReport report = await rig.Broker.Server.CheckHealthAsync(Ct);
         report.State.ShouldNotBe(HealthState.Ready);
         report.Checks.Single(check => check.Name == "objectStore").Error.ShouldNotBeNull().ShouldContain(marker);
 
         rig.Objects.Stored[marker] = content;
-        await EngineRig.UntilAsync(async () =>
+        await OneThread.UntilAsync(async () =>
         {
             clock.Advance(TimeSpan.FromSeconds(30));
             return (await rig.Broker.Server.CheckHealthAsync(Ct)).State == HealthState.Ready;
         });
-    }
+    });
 }

@@ -2,7 +2,6 @@ using System.Text;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Ownership;
 using StreamHouse.Storage.Metadata;
-using StreamHouse.Tests.Engine;
 using static StreamHouse.Tests.Ownership.OwnerRig;
 
 namespace StreamHouse.Tests.Ownership;
@@ -95,7 +94,7 @@ public sealed class TakeOverTests
         });
 
         wasStopped.ShouldBeTrue();
-        await EngineRig.UntilAsync(() => !Newest(rig).IsStopped);
+        await Eventually.TrueAsync(() => !Newest(rig).IsStopped);
     }
 
     // An upgrade begins the same quiet time as a failover. A copy of the database would take over at once behind either of these milestones.

@@ -7,6 +7,7 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Parking;
 
+[Full]
 public sealed class BucketOutageTests
 {
     private const int TailBytes = 16 << 20;
@@ -40,7 +41,7 @@ public sealed class BucketOutageTests
 
         bucket.Habit = _ => S3Mock.Error(status, code);
         await WriteAsync(servers, "a", tails: 3);
-        for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < OutageMin; await Task.Delay(TimeSpan.FromSeconds(2)))
+        for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < OutageMin; await RealTime.PassAsync(TimeSpan.FromSeconds(2)))
         {
             await WriteAsync(servers, "a", tails: (double)RecordBytes / TailBytes);
         }

@@ -6,6 +6,7 @@ using StreamHouse.Replication.Parking;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Storage.Files;
 using StreamHouse.Tests.Segments;
+using StreamHouse.Tests.Support;
 using Store = StreamHouse.Testing.Resources.MemoryObjectStore;
 
 namespace StreamHouse.Tests.Parking;
@@ -16,8 +17,8 @@ public sealed class ParkedObjectTests : INodeLinks
     private static readonly string Key = SegmentKeys.Parked(SegmentWorld.Cluster, SegmentWorld.ObjectId(1));
     private static readonly CancellationToken None = CancellationToken.None;
 
-    private readonly Store _bucket = new(TimeProvider.System);
-    private readonly Store[] _files = [.. Enumerable.Range(0, 5).Select(_ => new Store(TimeProvider.System))];
+    private readonly Store _bucket = new(PacedClock.Instance);
+    private readonly Store[] _files = [.. Enumerable.Range(0, 5).Select(_ => new Store(PacedClock.Instance))];
     private readonly FleetDisks _disks;
     private readonly ParkingObjectStore _store;
     private readonly byte[] _segment;
@@ -27,7 +28,7 @@ public sealed class ParkedObjectTests : INodeLinks
     public ParkedObjectTests()
     {
         _disks = new(
-            this, () => _files.Select((_, i) => (new ReplicaHolder(i + 1, $"{i}", i, $"{Math.Max(2, i)}", $"{i}"), true)), TimeProvider.System);
+            this, () => _files.Select((_, i) => (new ReplicaHolder(i + 1, $"{i}", i, $"{Math.Max(2, i)}", $"{i}"), true)), PacedClock.Instance);
         _store = new(_bucket, _disks);
         using SegmentWorld world = new();
         _segment = [.. SegmentWorld.Build(1, world.Slice(0, 1, null, SegmentWorld.Batch(0, 100, 0))).Content.SelectMany(piece => piece.ToArray())];
@@ -120,7 +121,7 @@ public sealed class ParkedObjectTests : INodeLinks
         [.. (await Task.WhenAll(_files.Select(f => f.ListAsync(Key, null, 1, None)))).Index().Where(f => f.Item.Count > 0).Select(f => f.Index)];
 
     private Task<int> MoveAsync(int holder) => new Unparking(
-        SegmentWorld.Cluster, _files[holder], _disks, _bucket, new SystemRandomSource(), new(TimeProvider.System, NullLogger.Instance, e => throw e))
+        SegmentWorld.Cluster, _files[holder], _disks, _bucket, new SystemRandomSource(), new(PacedClock.Instance, NullLogger.Instance, e => throw e))
         .MoveAllAsync(None);
 
     private async Task<byte[]> ReadAsync()

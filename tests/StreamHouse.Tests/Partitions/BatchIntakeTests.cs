@@ -10,6 +10,7 @@ namespace StreamHouse.Tests.Partitions;
 public class BatchIntakeTests
 {
     [Fact]
+    [Full]
     public void Checking_a_batch_keeps_no_large_buffer()
     {
         // Not disposed, so that its arrays are not in the pool.

@@ -25,7 +25,7 @@ public class WaitTimeoutsTests
     }
 
     [Fact]
-    public async Task Waits_that_go_on_end_in_time_after_others_were_dropped()
+    public void Waits_that_go_on_end_in_time_after_others_were_dropped() => OneThread.Run(async () =>
     {
         WaitTimeouts timeouts = new(_clock);
         FetchWaiter[] waiters = [.. Enumerable.Range(0, 1000).Select(_ => new FetchWaiter(1))];
@@ -42,15 +42,15 @@ public class WaitTimeoutsTests
         for (int i = 0; i < 500 && !waiters[990].Woken.IsCompleted; i++)
         {
             _clock.Advance(TimeSpan.FromMilliseconds(5));
-            await Task.Delay(1);
+            await OneThread.IdleAsync();
         }
 
         waiters.Where((_, i) => i % 10 == 0).ShouldAllBe(w => w.Woken.IsCompleted);
         timeouts.Count.ShouldBe(0);
-    }
+    });
 
     [Fact]
-    public async Task Waits_that_end_at_about_the_same_time_are_woken_together_and_not_early()
+    public void Waits_that_end_at_about_the_same_time_are_woken_together_and_not_early() => OneThread.Run(async () =>
     {
         WaitTimeouts timeouts = new(_clock);
         FetchWaiter[] waiters = new FetchWaiter[500];
@@ -66,16 +66,16 @@ public class WaitTimeoutsTests
             int before = waiters.Count(w => w.Woken.IsCompleted);
             before.ShouldBeLessThanOrEqualTo(ms - 500 + 1);
             _clock.Advance(TimeSpan.FromMilliseconds(1));
-            await Task.Delay(1);
+            await OneThread.IdleAsync();
             wakings += waiters.Count(w => w.Woken.IsCompleted) > before ? 1 : 0;
         }
 
         waiters.ShouldAllBe(w => w.Woken.IsCompleted);
         wakings.ShouldBeLessThan(40);
-    }
+    });
 
     [Fact]
-    public async Task A_short_wait_ends_in_time_behind_a_long_one()
+    public void A_short_wait_ends_in_time_behind_a_long_one() => OneThread.Run(async () =>
     {
         WaitTimeouts timeouts = new(_clock);
         FetchWaiter longest = new(1);
@@ -86,10 +86,10 @@ public class WaitTimeoutsTests
         for (int ms = 0; ms < 30; ms++)
         {
             _clock.Advance(TimeSpan.FromMilliseconds(1));
-            await Task.Delay(1);
+            await OneThread.IdleAsync();
         }
 
         shortest.Woken.IsCompleted.ShouldBeTrue();
         longest.Woken.IsCompleted.ShouldBeFalse();
-    }
+    });
 }

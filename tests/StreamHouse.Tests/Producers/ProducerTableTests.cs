@@ -68,6 +68,7 @@ public class ProducerTableTests
     }
 
     [Fact]
+    [Full]
     public void Forgetting_producers_does_not_take_longer_the_more_there_are()
     {
         ProducerTable large = new(producersMax: 200_000);

@@ -5,6 +5,7 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Quorums;
 
+[Full]
 public sealed class QuorumDiskTests
 {
     [Fact]

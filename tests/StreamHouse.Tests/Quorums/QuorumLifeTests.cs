@@ -6,6 +6,7 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.Tests.Quorums;
 
 /// <summary>Servers come and go. Nothing is uploaded, so only the replicas have the records.</summary>
+[Full]
 public sealed class QuorumLifeTests
 {
     private const string Topic = TestCluster.Topic;

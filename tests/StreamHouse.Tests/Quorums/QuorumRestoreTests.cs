@@ -6,6 +6,7 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.Tests.Quorums;
 
 /// <summary>A fleet's database is restored to an older copy, and the agents keep their folders. See docs/operate/backup.md.</summary>
+[Full]
 public sealed class QuorumRestoreTests
 {
     private static readonly TopicPartition Partition = new(TestCluster.Topic, 0);

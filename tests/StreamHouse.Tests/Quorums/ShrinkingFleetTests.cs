@@ -8,6 +8,7 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Quorums;
 
+[Full]
 public sealed class ShrinkingFleetTests
 {
     [Fact]

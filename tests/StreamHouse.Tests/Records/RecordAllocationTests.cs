@@ -15,12 +15,10 @@ public sealed class RecordAllocationTests
         foreach (CompressionCodec codec in new[] { CompressionCodec.None, CompressionCodec.Snappy, CompressionCodec.Lz4, CompressionCodec.Zstd })
         {
             var options = new RecordBatchOptions { Codec = codec };
-            RoundTrip(builder, reader, options, key, value, headers);
-            long before = GC.GetAllocatedBytesForCurrentThread();
+            int headersRead = 0;
 
-            int headersRead = RoundTrip(builder, reader, options, key, value, headers);
+            long allocated = Allocations.Of(() => headersRead = RoundTrip(builder, reader, options, key, value, headers));
 
-            long allocated = GC.GetAllocatedBytesForCurrentThread() - before;
             headersRead.ShouldBe(200);
             allocated.ShouldBeLessThan(200, codec.ToString());
         }

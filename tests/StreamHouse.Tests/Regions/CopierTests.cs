@@ -15,6 +15,7 @@ namespace StreamHouse.Tests.Regions;
 public sealed class CopierTests : IAsyncLifetime
 {
     private readonly ScriptedSource _source = new();
+    private readonly ShiftedClock _clock = new();
     private EngineRig _rig = null!;
 
     private TopicDescription Topic => _rig.Broker.Topics.Find("t")!;
@@ -24,7 +25,7 @@ public sealed class CopierTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _rig = await EngineRig.StartAsync(
-            EngineRig.Options with { Regions = new() { SyncInterval = TimeSpan.FromMilliseconds(50), StandstillTime = TimeSpan.Zero } });
+            EngineRig.Options with { Regions = new() { SyncInterval = TimeSpan.FromMilliseconds(50), StandstillTime = TimeSpan.Zero } }, _clock);
         _rig.NextLinks = new Dictionary<string, IRemoteLog> { ["east"] = _source };
         await _rig.RestartAsync();
     }
@@ -67,7 +68,7 @@ public sealed class CopierTests : IAsyncLifetime
         _source.Show(5_000_000_001, 5_000_000_003, At(5_000_000_000, "gone", "a", "b"));
         await CreateAsync(Durability.Local, 5_000_000_003);
 
-        await EngineRig.UntilAsync(() => _rig.Status(Topic).LogStartOffset == 5_000_000_001);
+        await Eventually.TrueAsync(() => _rig.Status(Topic).LogStartOffset == 5_000_000_001);
         (await ReadAsync()).ShouldBe(["5000000001:a", "5000000002:b"]);
     }
 
@@ -81,7 +82,7 @@ public sealed class CopierTests : IAsyncLifetime
 
         (await ReadAsync()).ShouldBe(["0:kept"]);
         (_rig.Status(Topic).LastStableOffset, (await _rig.Broker.Partitions.ListProducersAsync(new(Topic.Id, 0), Ct)).Count).ShouldBe((4, 0));
-        await EngineRig.UntilAsync(async () => (await StatusAsync()).LagOffsets == 5);
+        await Eventually.TrueAsync(async () => (await StatusAsync()).LagOffsets == 5);
     }
 
     [Theory]
@@ -98,7 +99,7 @@ public sealed class CopierTests : IAsyncLifetime
         (await StoppedAsync(MirrorState.Failed)).ShouldContain(reason);
         _source.Show(0, 2, At(0, "a"), At(1, "b"));
         await _rig.Broker.Mirrors.ResumeAsync("t", Ct);
-        await EngineRig.UntilAsync(() => _rig.Status(Topic).HighWatermark == 2);
+        await Eventually.TrueAsync(() => _rig.Status(Topic).HighWatermark == 2);
     }
 
     [Theory]
@@ -111,13 +112,13 @@ public sealed class CopierTests : IAsyncLifetime
         await CreateAsync(Durability.Local, 2);
         _source.Show(start, end);
         (await StoppedAsync(state)).ShouldContain(reason);
-        await EngineRig.UntilAsync(async () => (await _rig.Store.ReadLinkProgressAsync(null, Ct)).Reports.Any(r => r.State == state));
+        await Eventually.TrueAsync(async () => (await _rig.Store.ReadLinkProgressAsync(null, Ct)).Reports.Any(r => r.State == state));
         await _rig.RestartAsync(() => Task.Run(() => _source.Show(0, 3, At(2, "other"))));
 
         await _rig.Broker.Mirrors.ResumeAsync("t", Ct);
         (await Should.ThrowAsync<BrokerException>(() => _rig.Broker.Mirrors.PromoteAsync("t", Promotion.Planned, Ct))).Message.ShouldContain(reason);
         await _rig.Broker.Mirrors.PromoteAsync("t", Promotion.Forced, Ct);
-        await EngineRig.UntilAsync(() => _rig.Broker.Engine.Led.All.Single().TakesProducers);
+        await Eventually.TrueAsync(() => _rig.Broker.Engine.Led.All.Single().TakesProducers);
         (await _rig.AppendAsync(Topic, "local")).ShouldBe(2);
     }
 
@@ -133,13 +134,17 @@ public sealed class CopierTests : IAsyncLifetime
         _source.Show(0, 1, At(0, "a"));
         await CreateAsync(Durability.Local, 1);
         await _rig.Broker.Mirrors.PauseAsync("t", Ct);
-        await _rig.RestartAsync(() => Task.Delay(20, Ct));
+        await _rig.RestartAsync(() =>
+        {
+            _clock.Shift(TimeSpan.FromMilliseconds(20));
+            return Task.CompletedTask;
+        });
 
         _source.Settings = new Dictionary<string, string>(_source.Settings) { ["delete.retention.ms"] = after };
         _source.Show(0, 6, At(0, "a"), At(5, "b"));
         await _rig.Broker.Mirrors.ResumeAsync("t", Ct);
 
-        await EngineRig.UntilAsync(async () => (await StatusAsync()).State is MirrorState.Behind or MirrorState.Copying);
+        await Eventually.TrueAsync(async () => (await StatusAsync()).State is MirrorState.Behind or MirrorState.Copying);
         ((await StatusAsync()).State, _rig.Status(Topic).LogEndOffset).ShouldBe((state, end));
     }
 
@@ -149,7 +154,7 @@ public sealed class CopierTests : IAsyncLifetime
         _source.Show(0, 1, At(0, "a"));
         await CreateAsync(Durability.Local, 1);
         await _rig.Broker.Mirrors.PromoteAsync("t", Promotion.Forced, Ct);
-        await EngineRig.UntilAsync(() => _rig.Broker.Engine.Led.All.Single().TakesProducers);
+        await Eventually.TrueAsync(() => _rig.Broker.Engine.Led.All.Single().TakesProducers);
         _rig.NextLinks = [];
         await _rig.RestartAsync();
 
@@ -195,16 +200,16 @@ public sealed class CopierTests : IAsyncLifetime
 
         await _rig.Broker.Mirrors.PromoteAsync("t", Promotion.Planned, Ct);
 
-        await EngineRig.UntilAsync(async () => (await StatusAsync()).Problem?.Contains("not compared its history") == true);
+        await Eventually.TrueAsync(async () => (await StatusAsync()).Problem?.Contains("not compared its history") == true);
         _source.RefusesLanes = false;
-        await EngineRig.UntilAsync(async () => (await StatusAsync()).State == MirrorState.Promoted);
+        await Eventually.TrueAsync(async () => (await StatusAsync()).State == MirrorState.Promoted);
     }
 
     [Fact]
     public async Task Mirror_that_still_has_to_remove_a_seal_cannot_be_deleted()
     {
         await CreateAsync(Durability.Local, 0);
-        await EngineRig.UntilAsync(async () => await _rig.Store.TryChangeMirrorAsync(
+        await Eventually.TrueAsync(async () => await _rig.Store.TryChangeMirrorAsync(
             (await _rig.Store.ReadLinksAsync(Ct)).Mirrors[0] with { Phase = MirrorPhase.Unsealing }, [], Ct));
 
         (await Should.ThrowAsync<BrokerException>(() => _rig.Broker.Mirrors.DeleteAsync("t", Ct))).Message.ShouldContain("remove the seal");
@@ -217,13 +222,13 @@ public sealed class CopierTests : IAsyncLifetime
         byte[] batch = EngineRig.Batch(["a"], producer: 3, sequence: 0);
         await _rig.Append(topic, batch);
         await _rig.Broker.TopicAdmin.SetConfigAsync(topic.Id, topic.Config.With(TopicConfig.SealedName, "true"), Ct);
-        await EngineRig.UntilAsync(async () => (await _rig.Broker.Mirrors.ReadFactsAsync(Topic, Ct))[LinkFacts.FinalOffsets] == "0:1");
+        await Eventually.TrueAsync(async () => (await _rig.Broker.Mirrors.ReadFactsAsync(Topic, Ct))[LinkFacts.FinalOffsets] == "0:1");
         await _rig.RestartAsync();
 
         (await _rig.Append(topic, batch)).BaseOffset.ShouldBe(0);
         (await _rig.Append(topic, EngineRig.Batch(["b"], producer: 3, sequence: 1))).Error.ShouldBe(BrokerErrorCode.TopicReadOnly);
         await _rig.Broker.TopicAdmin.SetConfigAsync(topic.Id, topic.Config, Ct);
-        await EngineRig.UntilAsync(async () => (await _rig.Append(topic, EngineRig.Batch(["b"], producer: 3, sequence: 1))) is var result
+        await Eventually.TrueAsync(async () => (await _rig.Append(topic, EngineRig.Batch(["b"], producer: 3, sequence: 1))) is var result
             && (result.BaseOffset == 1 || (result.Error.IsRetriable() ? false : throw new InvalidOperationException(result.Message))));
     }
 
@@ -254,14 +259,14 @@ public sealed class CopierTests : IAsyncLifetime
     private async Task CreateAsync(Durability durability, long end)
     {
         await _rig.Broker.Mirrors.CreateAsync(new MirrorRequest("east") { Topic = "t", Durability = durability }, Ct);
-        await EngineRig.UntilAsync(() => _rig.Status(Topic).HighWatermark == end);
+        await Eventually.TrueAsync(() => _rig.Status(Topic).HighWatermark == end);
     }
 
     private async Task<MirrorStatus> StatusAsync() => (await _rig.Broker.Mirrors.DescribeAsync("t", Ct)).Mirrors[0];
 
     private async Task<string> StoppedAsync(MirrorState state)
     {
-        await EngineRig.UntilAsync(async () => (await StatusAsync()).State == state);
+        await Eventually.TrueAsync(async () => (await StatusAsync()).State == state);
         return (await StatusAsync()).Problem!;
     }
 

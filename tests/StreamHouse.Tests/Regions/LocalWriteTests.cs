@@ -67,7 +67,7 @@ public sealed class LocalWriteTests
         (await rig.Append(other, Batch(("b", "1")))).Message!.ShouldContain("Regions:StateBytesMax");
         (await rig.Append(topic, Batch(("a", "2"), ("a", null)))).BaseOffset.ShouldBe(1);
         await rig.Broker.TopicAdmin.DeleteAsync(topic.Id, Ct);
-        await EngineRig.UntilAsync(async () => (await rig.Append(other, Batch(("b", "1")))).BaseOffset == 0);
+        await Eventually.TrueAsync(async () => (await rig.Append(other, Batch(("b", "1")))).BaseOffset == 0);
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public sealed class LocalWriteTests
         await rig.RestartAsync();
         TopicDescription topic = await CreateAsync(rig, "lww");
         await rig.Append(topic, Batch(("k", "1")));
-        await EngineRig.UntilAsync(
+        await Eventually.TrueAsync(
             async () => await rig.Store.TryChangeRegionAsync((await rig.Store.ReadLinksAsync(Ct)).Regions[0] with { Removed = ["gone"] }, Ct));
 
         BranchResult restored = await rig.Broker.Recovery!.BranchAsync(new BranchRequest(BranchKind.Restore, "t", "t"), Ct);

@@ -79,7 +79,7 @@ public sealed class StewardTests : IAsyncLifetime
         _source.ReadCommit = group => group == "good" ? Task.FromResult(0L) : throw new LinkException("No right.");
         await CreateAsync("t");
 
-        await EngineRig.UntilAsync(async () => (await _rig.Store.FetchOffsetsAsync("good", Ct)).Count == 1);
+        await Eventually.TrueAsync(async () => (await _rig.Store.FetchOffsetsAsync("good", Ct)).Count == 1);
         await UntilProblemAsync("The offsets of the group 'denied' cannot be read. No right.");
         await _rig.Broker.Mirrors.PromoteAsync("t", Promotion.Planned, Ct);
         await UntilProblemAsync("The source is not sealed yet. The offsets of the group 'denied'");
@@ -96,7 +96,7 @@ public sealed class StewardTests : IAsyncLifetime
         await UntilProblemAsync("The offsets of the group 'late' cannot be read.");
         _source.ReadCommit = _ => Task.FromResult(0L);
 
-        await EngineRig.UntilAsync(async () => (await StatusAsync()).State == MirrorState.Promoted);
+        await Eventually.TrueAsync(async () => (await StatusAsync()).State == MirrorState.Promoted);
         (await _rig.Store.FetchOffsetsAsync("late", Ct)).Count.ShouldBe(1);
     }
 
@@ -113,7 +113,7 @@ public sealed class StewardTests : IAsyncLifetime
         };
         await CreateAsync("t");
 
-        await EngineRig.UntilAsync(() => !_source.AskedEnds.IsEmpty);
+        await Eventually.TrueAsync(() => !_source.AskedEnds.IsEmpty);
 
         _source.AskedEnds.First().Select(p => p.Topic).ShouldBe(["t", "output"], ignoreOrder: true);
     }
@@ -127,7 +127,7 @@ public sealed class StewardTests : IAsyncLifetime
         _source.Partitions = 2;
         _source.Show(0, 3);
 
-        await EngineRig.UntilAsync(async () => (await StatusAsync()).Partitions is [{ StrayOffsets: 3 }, { Partition: 1, StrayOffsets: 3 }]);
+        await Eventually.TrueAsync(async () => (await StatusAsync()).Partitions is [{ StrayOffsets: 3 }, { Partition: 1, StrayOffsets: 3 }]);
     }
 
     private async Task RestartAsync(TimeSpan interval)
@@ -141,7 +141,7 @@ public sealed class StewardTests : IAsyncLifetime
     private async Task PromoteAsync(Promotion promotion)
     {
         await _rig.Broker.Mirrors.PromoteAsync("t", promotion, Ct);
-        await EngineRig.UntilAsync(async () => (await StatusAsync()).State == MirrorState.Promoted);
+        await Eventually.TrueAsync(async () => (await StatusAsync()).State == MirrorState.Promoted);
     }
 
     private Task<TopicDescription> SetAsync(string name, string value) =>
@@ -150,5 +150,5 @@ public sealed class StewardTests : IAsyncLifetime
     private async Task<MirrorStatus> StatusAsync() => (await _rig.Broker.Mirrors.DescribeAsync("t", Ct)).Mirrors[0];
 
     private Task UntilProblemAsync(string start) =>
-        EngineRig.UntilAsync(async () => (await StatusAsync()).Problem?.StartsWith(start, StringComparison.Ordinal) == true);
+        Eventually.TrueAsync(async () => (await StatusAsync()).Problem?.StartsWith(start, StringComparison.Ordinal) == true);
 }

@@ -34,7 +34,7 @@ public sealed class ApiServerTests : IAsyncLifetime
         _api = await _rig.AddAsync("api", capacity: 0);
         await _rig.SettleAsync();
         _topic = await _api.Broker.TopicAdmin.CreateAsync("t", Partitions, null, TopicConfig.Default, Ct);
-        await EngineRig.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             await _api.Broker.Cluster.ReadAsync(isFresh: true);
             return Enumerable.Range(0, Partitions).Select(Of).All(p =>
@@ -69,7 +69,7 @@ public sealed class ApiServerTests : IAsyncLifetime
         {
         }
         ValueTask<FetchResult> waiting = FetchAsync(0, 1, TimeSpan.FromHours(1));
-        await Task.Delay(50, Ct);
+        (await FetchAsync(0, 1, TimeSpan.FromMilliseconds(50))).Dispose();
         waiting.IsCompleted.ShouldBeFalse();
 
         await AppendAsync(0, "new");
@@ -253,7 +253,7 @@ public sealed class ApiServerTests : IAsyncLifetime
         batch.CopyTo(buffer.Span);
         Task<AppendResult> answer = api.Partitions.Append(new AppendRequest(Of(partition), new BufferSlice(buffer, 0, batch.Length), Acks.All));
         buffer.Release();
-        return await answer.WaitAsync(TimeSpan.FromSeconds(30), Ct);
+        return await answer.WaitAsync(Eventually.Limit, Ct);
     }
 
     private ValueTask<FetchResult> FetchAsync(int partition, long offset, TimeSpan wait) =>

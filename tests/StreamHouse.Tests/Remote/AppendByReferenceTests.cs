@@ -58,7 +58,7 @@ public sealed class AppendByReferenceTests : ReferenceRig
 
         (await AppendAsync(1)).BaseOffset.ShouldBe(1);
 
-        await EngineRig.UntilAsync(async () => await Rig.Store.CountPendingDeletesAsync(Ct) == 1);
+        await Eventually.TrueAsync(async () => await Rig.Store.CountPendingDeletesAsync(Ct) == 1);
         (await AppendAsync(2)).BaseOffset.ShouldBe(2);
         (await SlicesAsync()).ShouldBe([(1, true), (2, true), (3, true)]);
     }
@@ -83,7 +83,7 @@ public sealed class AppendByReferenceTests : ReferenceRig
     {
         TaskCompletionSource put = ApiPuts.Hold();
         Task<AppendResult> first = AppendAsync("first");
-        await EngineRig.UntilAsync(() => ApiPuts.Count == 1);
+        await Eventually.TrueAsync(() => ApiPuts.Count == 1);
         Task<AppendResult>[] later = [AppendAsync("second"), AppendAsync("weak", Acks.Leader), AppendAsync("last")];
 
         put.SetResult();
@@ -211,7 +211,7 @@ public sealed class AppendByReferenceTests : ReferenceRig
     {
         TaskCompletionSource commits = HoldCommits();
         Task<AppendResult> lost = AppendAsync(0);
-        await EngineRig.UntilAsync(() => Agent.Metadata.Commits.Count == 1);
+        await Eventually.TrueAsync(() => Agent.Metadata.Commits.Count == 1);
         ClusterProcess next = await TakeOverAsync();
 
         commits.SetResult();

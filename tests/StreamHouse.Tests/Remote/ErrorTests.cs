@@ -55,10 +55,11 @@ public sealed class ErrorTests : IAsyncLifetime
         })
         {
             await api.Broker.TopicAdmin.CreateAsync(name, 1, null, TopicConfig.Parse(new Dictionary<string, string> { [key] = value }), Ct);
-            await EngineRig.UntilAsync(() =>
+            await Eventually.TrueAsync(() =>
                 _agent.Broker.Topics.Find(name) is { } topic && _agent.Broker.Partitions.Describe(new TopicPartition(topic.Id, 0)).Online);
         }
-        await EngineRig.UntilAsync(async () => await AskAsync(_servers[1], c => ProduceAsync(c, "t", EngineRig.Batch(["old"]))) is { IsError: false });
+        await Eventually.TrueAsync(
+            async () => await AskAsync(_servers[1], c => ProduceAsync(c, "t", EngineRig.Batch(["old"]))) is { IsError: false });
         await ProduceAsync(_servers[1].Channel.CreateCallInvoker(), "t", EngineRig.Batch(["a"], Producer, 0, epoch: 1)).Soon();
         await _agent.Broker.Partitions.DeleteRecordsAsync(new TopicPartition(_agent.Broker.Topics.Find("t")!.Id, 0), 1, Ct);
         _member = await _agent.JoinAsync("g");
@@ -89,16 +90,10 @@ public sealed class ErrorTests : IAsyncLifetime
         foreach ((ErrorCode code, Func<CallInvoker, Task<IMessage>> request) in Requests())
         {
             Answer direct = await AskAsync(_servers[0], request);
-            Answer forwarded = await AskAsync(_servers[1], request);
-            for (int retries = 0; retries < 20 && forwarded != direct; retries++)
-            {
-                // An API server learns of deleted records a moment later than the agent.
-                await Task.Delay(50, Ct);
-                forwarded = await AskAsync(_servers[1], request);
-            }
-
             direct.Text.ShouldContain($"\"name\": \"{code}\"", Case.Sensitive);
-            forwarded.ShouldBe(direct, $"{code}");
+
+            // An API server learns of deleted records a moment later than the agent.
+            await Eventually.ValueAsync(() => AskAsync(_servers[1], request), forwarded => forwarded == direct, $"{direct}");
         }
     }
 
@@ -126,7 +121,7 @@ public sealed class ErrorTests : IAsyncLifetime
             GetStatusResponse status = new();
 
             // On a busy machine, a health check can time out.
-            await EngineRig.UntilAsync(async () =>
+            await Eventually.TrueAsync(async () =>
                 !(status = await admin.GetStatusAsync(new GetStatusRequest { WithoutUsage = true }, cancellationToken: Ct)).IsUnavailable);
 
             (status.Zone, status.Objects).ShouldBe((zone, null));

@@ -28,9 +28,8 @@ public sealed class PeerConnectionTests : IAsyncLifetime
     private static readonly TopicId Topic = new(new Guid("3fa85f64-5717-4562-b3fc-2c963f66afa6"));
 
     // On a busy machine a connection can take longer than a fleet allows.
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
-    private readonly GrpcPeerCalls _calls = new(tls: null, NullLogger.Instance) { ConnectTimeout = Patience };
+    private readonly GrpcPeerCalls _calls = new(tls: null, NullLogger.Instance) { ConnectTimeout = Eventually.Limit };
     private readonly ConcurrentQueue<string> _requests = new();
     private ClusterRig _rig = null!;
     private ClusterProcess _agent = null!;
@@ -74,12 +73,14 @@ public sealed class PeerConnectionTests : IAsyncLifetime
     }
 
     [Fact]
+    [Full]
     public async Task Idle_connection_closes_and_the_next_batch_opens_another()
     {
-        await using GrpcPeerCalls calls = new(tls: null, NullLogger.Instance) { IdleMax = TimeSpan.FromMilliseconds(200), ConnectTimeout = Patience };
+        await using GrpcPeerCalls calls =
+            new(tls: null, NullLogger.Instance) { IdleMax = TimeSpan.FromMilliseconds(200), ConnectTimeout = Eventually.Limit };
         (await AppendAsync(calls, _node)).Arrival.ShouldBe(PeerArrival.Answered);
 
-        await EngineRig.UntilAsync(() => Task.FromResult(_server.Connections == 0));
+        await Eventually.TrueAsync(() => Task.FromResult(_server.Connections == 0));
 
         (await AppendAsync(calls, _node)).Arrival.ShouldBe(PeerArrival.Answered);
     }
@@ -92,7 +93,7 @@ public sealed class PeerConnectionTests : IAsyncLifetime
         dying.Start();
 
         Task<PeerAnswer> answer = AppendAsync(_calls, NodeAt($"{dying.LocalEndpoint}"));
-        await EngineRig.UntilAsync(() => dying.Pending() || answer.IsCompleted);
+        await Eventually.TrueAsync(() => dying.Pending() || answer.IsCompleted);
         dying.Stop();
 
         (await answer).Arrival.ShouldBe(PeerArrival.NotSent);
@@ -162,6 +163,7 @@ public sealed class PeerConnectionTests : IAsyncLifetime
     }
 
     [Fact]
+    [Full]
     public async Task Sender_that_reads_no_responses_has_to_wait()
     {
         using AsyncDuplexStreamingCall<Wire.AppendRequest, Wire.AppendResponse> call = Stranger.Append(cancellationToken: Ct);
@@ -176,8 +178,7 @@ public sealed class PeerConnectionTests : IAsyncLifetime
         {
             (++sent).ShouldBeLessThan(100_000);
             writing = call.RequestStream.WriteAsync(request, Ct);
-            await writing.WaitAsync(TimeSpan.FromMilliseconds(500), Ct).ConfigureAwait(
-                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await Task.WhenAny(writing, RealTime.PassAsync(500, Ct));
         }
 
         for (; sent > 0; sent--)

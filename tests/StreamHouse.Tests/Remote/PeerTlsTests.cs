@@ -236,12 +236,6 @@ public sealed class PeerTlsTests : IDisposable
         new("peer", "Peers:Port", new(IPAddress.Loopback, 0), 100) { Tls = tls }, new LogLines(),
         services => services.Configure<KestrelServerOptions>(kestrel => kestrel.ConfigureEndpointDefaults(listen => listen.Protocols = HttpProtocols.Http2)), map);
 
-    private async Task ShouldLogAsync(string text)
-    {
-        for (int i = 0; i < 500 && !_log.All.Any(l => l.Contains(text, StringComparison.Ordinal)); i++)
-        {
-            await Task.Delay(20);
-        }
-        string.Join('\n', _log.All).ShouldContain(text);
-    }
+    private Task ShouldLogAsync(string text) =>
+        Eventually.ValueAsync(() => Task.FromResult(string.Join('\n', _log.All)), log => log.Contains(text, StringComparison.Ordinal), text);
 }

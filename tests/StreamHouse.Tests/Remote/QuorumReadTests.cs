@@ -6,11 +6,11 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Peers;
 using StreamHouse.Records;
-using StreamHouse.Tests.Clusters;
 
 namespace StreamHouse.Tests.Remote;
 
 /// <summary>Servers that do not lead a quorum partition serve its tail, which the metadata does not know.</summary>
+[Full]
 public sealed class QuorumReadTests(QuorumServers servers) : IClassFixture<QuorumServers>
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -57,7 +57,7 @@ public abstract class ReferenceRig : IAsyncLifetime
     }
 
     /// <summary>Waits until a process leads the partition, above an epoch, and the API server knows that.</summary>
-    private protected Task UntilLedAsync(ClusterProcess leader, long above = 0) => EngineRig.UntilAsync(async () =>
+    private protected Task UntilLedAsync(ClusterProcess leader, long above = 0) => Eventually.TrueAsync(async () =>
     {
         await Api.Broker.Cluster.ReadAsync(isFresh: true);
         return leader.Broker.Topics.Find(Partition.Topic) is not null && leader.Broker.Partitions.Describe(Partition) is { Online: true } led
@@ -78,7 +78,7 @@ public abstract class ReferenceRig : IAsyncLifetime
         bytes.CopyTo(buffer.Span);
         Task<AppendResult> answer = append(new BufferSlice(buffer, 0, bytes.Length));
         buffer.Release();
-        return answer.WaitAsync(TimeSpan.FromSeconds(60), Ct);
+        return answer.WaitAsync(Eventually.Limit, Ct);
     }
 
     /// <summary>Reads the log from an offset to its end, as "offset:value".</summary>
@@ -108,7 +108,7 @@ public abstract class ReferenceRig : IAsyncLifetime
         return open;
     }
 
-    protected Task UntilSequencedAsync(long end) => EngineRig.UntilAsync(() => Agent.Broker.Partitions.Describe(Partition).LogEndOffset == end);
+    protected Task UntilSequencedAsync(long end) => Eventually.TrueAsync(() => Agent.Broker.Partitions.Describe(Partition).LogEndOffset == end);
 
     /// <summary>An object store whose PUTs of segments a test can hold or fail.</summary>
     private protected sealed class HookedPuts(IObjectStore inner) : IObjectStore

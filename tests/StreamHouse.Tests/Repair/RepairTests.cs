@@ -47,10 +47,10 @@ public sealed class RepairTests : IAsyncLifetime
         await _rig.AppendAsync(topic, "logged");
         _rig.Metadata.BeforeCommit = _ => new TaskCompletionSource().Task;
         _rig.Broker.Uploads.Flush();
-        await EngineRig.UntilAsync(() => _rig.Segments().Count == 1);
+        await Eventually.TrueAsync(() => _rig.Segments().Count == 1);
         _rig.Log.Close();
         _ = _rig.Append(topic, EngineRig.Batch(["never acknowledged"]));
-        await EngineRig.UntilAsync(() => _rig.Segments().Count == 2);
+        await Eventually.TrueAsync(() => _rig.Segments().Count == 2);
         await _rig.CrashAsync();
         await _rig.AppendAsync(topic, "acknowledged");
 
@@ -70,16 +70,16 @@ public sealed class RepairTests : IAsyncLifetime
         source.Show(0, 1, At(0, "shared"));
         await _rig.Broker.Mirrors.CreateAsync(new("east") { Topic = "t", Durability = durability }, Ct);
         TopicDescription topic = _rig.Broker.Topics.Find("t")!;
-        await EngineRig.UntilAsync(() => _rig.Status(topic).HighWatermark == 1);
+        await Eventually.TrueAsync(() => _rig.Status(topic).HighWatermark == 1);
         await DumpAsync();
         await _rig.Broker.Mirrors.PromoteAsync("t", Promotion.Forced, Ct);
-        await EngineRig.UntilAsync(() => _rig.Broker.Engine.Led.All.Single().TakesProducers);
+        await Eventually.TrueAsync(() => _rig.Broker.Engine.Led.All.Single().TakesProducers);
         await _rig.AppendAsync(topic, "local");
         source.Show(0, 3, At(0, "shared"), At(1, "stray"), At(2, "stray"));
 
         await RestoreAsync();
 
-        await EngineRig.UntilAsync(async () => (await _rig.Broker.Mirrors.DescribeAsync("t", Ct)).Mirrors[0] is var mirror
+        await Eventually.TrueAsync(async () => (await _rig.Broker.Mirrors.DescribeAsync("t", Ct)).Mirrors[0] is var mirror
             && (mirror.State is MirrorState.Diverged or MirrorState.Promoted || _rig.Status(topic).HighWatermark == 3));
         (await _rig.ReadAllAsync(topic)).ShouldBe(["0:shared", "1:local"]);
 
@@ -193,7 +193,7 @@ public sealed class RepairTests : IAsyncLifetime
         _rig.Segments().ShouldContain(key => key.Contains("/mixed/"));
         await StopAndRestoreAsync();
         BrokerPorts ports = new(
-            (IMetadataStore)(object)_rig.Metadata, _rig.Objects.Stored, new NoLogDevice(), TimeProvider.System, new SystemRandomSource(),
+            (IMetadataStore)(object)_rig.Metadata, _rig.Objects.Stored, new NoLogDevice(), PacedClock.Instance, new SystemRandomSource(),
             _rig.Metrics, _log);
         Guid cluster = await ClusterAsync();
 
@@ -268,7 +268,7 @@ public sealed class RepairTests : IAsyncLifetime
         await _rig.ExecuteAsync("CREATE TABLE decided AS SELECT * FROM transactional_ids");
         await (copyHasMarker ? Task.CompletedTask : DumpAsync());
         await _rig.Broker.Transactions.EndAsync("x", producer, true, bumps, Ct);
-        await EngineRig.UntilAsync(() => _rig.Status(topic).FirstOpenOffset is null);
+        await Eventually.TrueAsync(() => _rig.Status(topic).FirstOpenOffset is null);
         await _rig.TierAsync(topic);
         if (copyHasMarker)
         {
@@ -325,6 +325,7 @@ public sealed class RepairTests : IAsyncLifetime
     }
 
     [Fact]
+    [Full]
     public async Task Appends_wait_until_the_metadata_knows_that_the_cut_is_over()
     {
         TopicDescription topic = await CreateAsync("t");
@@ -351,7 +352,7 @@ public sealed class RepairTests : IAsyncLifetime
             async () =>
             {
                 List<Task<AppendResult>> appends = [];
-                for (; appends.Count == 0 || !appends[0].IsCompleted; await Task.WhenAny(appends[0], Task.Delay(5, Ct)))
+                for (; appends.Count == 0 || !appends[0].IsCompleted; await Task.WhenAny(appends[0], RealTime.PassAsync(5, Ct)))
                 {
                     appends.Add(_rig.Append(topic, CompactionRig.Batch("c=1")));
                 }
@@ -489,6 +490,6 @@ public sealed class RepairTests : IAsyncLifetime
     private async Task EndAsync(string id, ProducerIdentity producer, TopicDescription topic, bool commits)
     {
         await _rig.Broker.Transactions.EndAsync(id, producer, commits, bumpsEpoch: false, Ct);
-        await EngineRig.UntilAsync(async () => await _rig.Store.ReadStableOffsetAsync(new(topic.Id, 0), Ct) == _rig.Status(topic).LogEndOffset);
+        await Eventually.TrueAsync(async () => await _rig.Store.ReadStableOffsetAsync(new(topic.Id, 0), Ct) == _rig.Status(topic).LogEndOffset);
     }
 }

@@ -139,6 +139,7 @@ public sealed class SegmentFormatTests
     }
 
     [Fact]
+    [Full]
     public void Ten_thousand_slices_are_built_fast_and_with_little_memory()
     {
         using var world = new SegmentWorld();

@@ -8,7 +8,6 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Records.Partitioning;
 using StreamHouse.Storage.Checkpoints;
 using StreamHouse.Storage.Metadata;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Regions;
 
 namespace StreamHouse.Tests.Splits;
@@ -44,14 +43,14 @@ public sealed class CopiedSplitTests : SplitRig
         await Broker.Groups.CommitOffsetsAsync("local", null, [new OffsetCommit(new(Topic.Id, 0), 0)], Ct);
 
         source.Settings = FactsOf("1:5,2:7,3:-1");
-        await EngineRig.UntilAsync(() => Topic.Partitions == 4);
+        await Eventually.TrueAsync(() => Topic.Partitions == 4);
         Offsets().ShouldBe([5L, 7L, null]);
         (await Rig.Store.FetchOffsetsAsync("local", Ct)).Select(o => o.Partition.Partition).ShouldBe([0, 2, 3]);
         (await Should.ThrowAsync<BrokerException>(() => SplitAsync(KeyHash.Crc32))).Message.ShouldContain("It is a mirror");
         await Broker.Mirrors.PromoteAsync("t", Promotion.Forced, Ct);
 
-        await EngineRig.UntilAsync(() => Offsets().All(offset => offset == 0));
-        await EngineRig.UntilAsync(async () => (await AppendAsync(0, KeysOf(3, 4, KeyHash.Crc32).First())).Error == BrokerErrorCode.KeyMoved);
+        await Eventually.TrueAsync(() => Offsets().All(offset => offset == 0));
+        await Eventually.TrueAsync(async () => (await AppendAsync(0, KeysOf(3, 4, KeyHash.Crc32).First())).Error == BrokerErrorCode.KeyMoved);
 
         IEnumerable<long?> Offsets() => Topic.Splits!.Children.Select(child => child.SplitOffset);
     }

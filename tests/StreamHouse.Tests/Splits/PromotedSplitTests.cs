@@ -4,7 +4,6 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Records;
-using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.Splits;
 
@@ -23,12 +22,12 @@ public sealed class PromotedSplitTests : SplitRig
         Rig.NextLinks = new Dictionary<string, IRemoteLog> { ["east"] = source };
         await Rig.RestartAsync();
         await Broker.Mirrors.CreateAsync(new MirrorRequest("east") { Topic = "t" }, Ct);
-        await EngineRig.UntilAsync(() => Rig.Status(Topic).HighWatermark == 5);
+        await Eventually.TrueAsync(() => Rig.Status(Topic).HighWatermark == 5);
         await Broker.Groups.CommitOffsetsAsync("g", null, [new OffsetCommit(new(Topic.Id, 0), 1)], Ct);
         (await Broker.Splits.ListWaitingAsync("g", Ct)).Count.ShouldBe(1);
 
         await Broker.Mirrors.PromoteAsync("t", Promotion.Forced, Ct);
-        await EngineRig.UntilAsync(async () => (await AppendAsync(0, KeyOf(1, 2))).Error == BrokerErrorCode.KeyMoved);
+        await Eventually.TrueAsync(async () => (await AppendAsync(0, KeyOf(1, 2))).Error == BrokerErrorCode.KeyMoved);
 
         (await Rig.Store.ListTopicsAsync(Ct)).Single(t => t.Name == "t").Splits!.Of(1)!.Value.SplitOffset.ShouldBe(5);
     }

@@ -4,7 +4,6 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
 using StreamHouse.Records.Partitioning;
-using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.Splits;
 
@@ -107,7 +106,7 @@ public sealed class SplitAppendTests : SplitRig
         await Xunit.Record.ExceptionAsync(() => Broker.Splits.SplitAsync(Topic.Id, KeyHash.Murmur2, dryRun: false, Ct));
 
         await UntilOpenAsync();
-        await EngineRig.UntilAsync(async () => (await AppendAsync(0, KeyOf(1, 2))).Error == BrokerErrorCode.KeyMoved);
+        await Eventually.TrueAsync(async () => (await AppendAsync(0, KeyOf(1, 2))).Error == BrokerErrorCode.KeyMoved);
         (await AppendAsync(1, KeyOf(1, 2))).Error.ShouldBe(BrokerErrorCode.None);
     }
 }

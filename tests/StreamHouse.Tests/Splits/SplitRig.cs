@@ -69,5 +69,5 @@ public abstract class SplitRig : IAsyncLifetime
         await UntilOpenAsync();
     }
 
-    protected Task UntilOpenAsync() => EngineRig.UntilAsync(() => Topic.Splits is { IsSplitting: false });
+    protected Task UntilOpenAsync() => Eventually.TrueAsync(() => Topic.Splits is { IsSplitting: false });
 }

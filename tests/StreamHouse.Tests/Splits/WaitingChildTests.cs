@@ -2,7 +2,6 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.Splits;
 
@@ -113,7 +112,7 @@ public sealed class WaitingChildTests : SplitRig
         .ShouldAllBe(error => error == BrokerErrorCode.None);
 
     private Task UntilAssignedAsync(bool isClassic, params int[] partitions) =>
-        EngineRig.UntilAsync(async () => (await StepAsync(isClassic)).SequenceEqual(partitions));
+        Eventually.TrueAsync(async () => (await StepAsync(isClassic)).SequenceEqual(partitions));
 
     private async Task<int[]> StepAsync(bool isClassic)
     {

@@ -10,9 +10,38 @@ internal sealed class OneThread : SynchronizationContext
     private static readonly TimeSpan ClockTimeMax = TimeSpan.FromMinutes(10);
 
     private readonly BlockingCollection<(SendOrPostCallback Callback, object? State)> _ready = [];
+    private readonly ManualTimeProvider? _clock;
 
-    private OneThread()
+    private OneThread(ManualTimeProvider? clock) => _clock = clock;
+
+    /// <summary>The clock that the caller's thread moves, if any.</summary>
+    public static ManualTimeProvider? Clock => (Current as OneThread)?._clock;
+
+    /// <summary>Runs work with a new <see cref="Clock"/>.</summary>
+    public static void Simulate(Func<Task> work) => Run(work, new ManualTimeProvider());
+
+    /// <summary>Lets time pass on the <see cref="Clock"/>. All work that is due before has run by then.</summary>
+    public static Task PassAsync(int milliseconds) => Task.Delay(TimeSpan.FromMilliseconds(milliseconds), Clock.ShouldNotBeNull());
+
+    /// <summary>Lets time pass on the <see cref="Clock"/> until a condition is true.</summary>
+    public static Task UntilAsync(Func<bool> condition) => UntilAsync(() => Task.FromResult(condition()));
+
+    /// <inheritdoc cref="UntilAsync(Func{bool})"/>
+    public static async Task UntilAsync(Func<Task<bool>> condition, int stepMs = 10)
     {
+        while (!await condition())
+        {
+            await PassAsync(stepMs);
+        }
+    }
+
+    /// <summary>Completes when no other work is ready to run. No time passes.</summary>
+    public static async Task IdleAsync()
+    {
+        while (Current.ShouldBeOfType<OneThread>()._ready.Count > 0)
+        {
+            await Task.Yield();
+        }
     }
 
     /// <param name="work">The work.</param>
@@ -23,7 +52,7 @@ internal sealed class OneThread : SynchronizationContext
     public static void Run(Func<Task> work, ManualTimeProvider? clock = null)
     {
         SynchronizationContext? before = Current;
-        OneThread context = new();
+        OneThread context = new(clock);
         SetSynchronizationContext(context);
         try
         {
@@ -51,9 +80,13 @@ internal sealed class OneThread : SynchronizationContext
 
     public override void Post(SendOrPostCallback d, object? state)
     {
-        if (!_ready.IsAddingCompleted)
+        try
         {
             _ready.Add((d, state));
+        }
+        catch (InvalidOperationException)
+        {
+            // The work has ended.
         }
     }
 

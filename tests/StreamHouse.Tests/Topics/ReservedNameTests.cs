@@ -36,7 +36,7 @@ public sealed class ReservedNameTests
 
         ClusterProcess agent = await rig.AddAsync("a");
 
-        await EngineRig.UntilAsync(async () => await agent.TryDescribeAsync("billing") == BrokerErrorCode.None);
+        await Eventually.TrueAsync(async () => await agent.TryDescribeAsync("billing") == BrokerErrorCode.None);
         (await agent.CommitAsync("billing", null, new TopicPartition(stored.Id, 0), 0)).ShouldBe(BrokerErrorCode.None);
         agent.Broker.Topics.List().ShouldHaveSingleItem().Id.ShouldBe(stored.Id);
     }

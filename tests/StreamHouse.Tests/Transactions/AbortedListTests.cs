@@ -2,7 +2,6 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Tests.Compaction;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Kafka.Handlers;
 using StreamHouse.Tests.KafkaListening;
 
@@ -75,7 +74,7 @@ public sealed class AbortedListTests
                     break;
             }
         }
-        await EngineRig.UntilAsync(() => rig.Engine.Status(topic) is var status && status.LastStableOffset == status.LogEndOffset);
+        await Eventually.TrueAsync(() => rig.Engine.Status(topic) is var status && status.LastStableOffset == status.LogEndOffset);
         return committed;
 
         static List<(long, string)> Numbered(long offset, string[] keys) => [.. keys.Select((key, i) => (offset + i, key))];

@@ -110,7 +110,7 @@ public abstract class CoordinatorRig : IAsyncLifetime
     /// <summary>Advances the clock until a call ends.</summary>
     protected async Task AfterWaitAsync(Task call)
     {
-        await EngineRig.UntilAsync(() =>
+        await Eventually.TrueAsync(() =>
         {
             Clock.Advance(TimeSpan.FromSeconds(call.IsCompleted ? 0 : 1));
             return call.IsCompleted;

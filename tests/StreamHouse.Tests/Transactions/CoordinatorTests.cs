@@ -4,7 +4,6 @@ using StreamHouse.Broker.Transactions;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Transactions;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Metrics;
 
 namespace StreamHouse.Tests.Transactions;
@@ -149,8 +148,8 @@ public sealed class CoordinatorTests : CoordinatorRig
         await StageAsync(producer, 5);
         await CommitSlowlyAsync(producer);
         held.SetResult();
-        await EngineRig.UntilAsync(() => Markers.Count == 2);
-        BeforeMarker = (_, ct) => Task.Delay(Timeout.Infinite, ct);
+        await Eventually.TrueAsync(() => Markers.Count == 2);
+        BeforeMarker = (_, ct) => RealTime.HangAsync(ct);
         for (int i = 0; i < 3; i++)
         {
             await late.Scan.RunOnceAsync(Ct);
@@ -224,7 +223,7 @@ public sealed class CoordinatorTests : CoordinatorRig
             : Task.CompletedTask;
 
         await AfterWaitAsync(EndAsync(producer, commits: true));
-        await EngineRig.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             Clock.Advance(TimeSpan.FromSeconds(1));
             return (await Coordinator.DescribeAsync(Id, Ct))!.State == TransactionState.CompleteCommit;

@@ -8,7 +8,6 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 using StreamHouse.Records;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
 
 namespace StreamHouse.Tests.Transactions;
@@ -50,7 +49,7 @@ public sealed class FleetTransactionTests : IAsyncLifetime
         await _rig.KillAsync(first);
         first.Metadata.OnCall = null;
 
-        await EngineRig.UntilAsync(async () => (await _rig.Store.FindTransactionAsync("", "x", Ct))!.State == TransactionState.CompleteCommit);
+        await Eventually.TrueAsync(async () => (await _rig.Store.FindTransactionAsync("", "x", Ct))!.State == TransactionState.CompleteCommit);
         second.Broker.Partitions.Describe(partition).HighWatermark.ShouldBe(1);
     }
 
@@ -73,7 +72,7 @@ public sealed class FleetTransactionTests : IAsyncLifetime
 
         producer = await transactions.InitAsync("x", TimeSpan.FromMilliseconds(1), null, Ct);
         await transactions.AddPartitionsAsync("x", producer, [partition], Ct);
-        await EngineRig.UntilAsync(async () => (await transactions.DescribeAsync("x", Ct))!.State == TransactionState.CompleteAbort);
+        await Eventually.TrueAsync(async () => (await transactions.DescribeAsync("x", Ct))!.State == TransactionState.CompleteAbort);
         agent.Broker.Partitions.Describe(partition).HighWatermark.ShouldBe(2);
     }
 
@@ -88,7 +87,7 @@ public sealed class FleetTransactionTests : IAsyncLifetime
         ProducerIdentity producer = await api.Broker.Transactions.InitAsync("x", Minute, null, Ct);
         await api.Broker.Transactions.AddPartitionsAsync("x", producer, [partition], Ct);
         producer = await api.Broker.Transactions.EndAsync("x", producer, commits: true, bumpsEpoch: true, Ct);
-        await EngineRig.UntilAsync(async () => (await api.Broker.Transactions.DescribeAsync("x", Ct))!.State == TransactionState.CompleteCommit);
+        await Eventually.TrueAsync(async () => (await api.Broker.Transactions.DescribeAsync("x", Ct))!.State == TransactionState.CompleteCommit);
         TaskCompletionSource queued = new(TaskCreationOptions.RunContinuationsAsynchronously);
         agent.Metadata.BeforeTransactionRead = () => queued.Task;
 
@@ -111,7 +110,7 @@ public sealed class FleetTransactionTests : IAsyncLifetime
         await agent.Broker.TopicAdmin.DeleteAsync(deleted.Topic, Ct);
         await agent.Broker.Transactions.EndAsync("x", producer, commits: true, bumpsEpoch: false, Ct);
 
-        await EngineRig.UntilAsync(async () => (await agent.Broker.Transactions.DescribeAsync("x", Ct))!.State == TransactionState.CompleteCommit);
+        await Eventually.TrueAsync(async () => (await agent.Broker.Transactions.DescribeAsync("x", Ct))!.State == TransactionState.CompleteCommit);
         agent.Broker.Partitions.Describe(kept).HighWatermark.ShouldBe(1);
     }
 
@@ -137,7 +136,7 @@ public sealed class FleetTransactionTests : IAsyncLifetime
     public async Task Each_agent_group_has_its_own_ids_and_offsets()
     {
         ClusterProcess[] agents = [await _rig.AddAsync("a"), await _rig.AddAsync("b", group: "east")];
-        await EngineRig.UntilAsync(async () => await agents[0].TryDescribeAsync("x") == 0 && await agents[1].TryDescribeAsync("x") == 0);
+        await Eventually.TrueAsync(async () => await agents[0].TryDescribeAsync("x") == 0 && await agents[1].TryDescribeAsync("x") == 0);
         TopicPartition partition = await CreateAsync(agents[1]);
         ITransactionCoordinator west = agents[0].Broker.Transactions, east = agents[1].Broker.Transactions;
         ProducerIdentity producer = await east.InitAsync("x", Minute, null, Ct);

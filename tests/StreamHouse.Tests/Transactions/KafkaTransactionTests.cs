@@ -3,7 +3,6 @@ using StreamHouse.Contracts.Transactions;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Services.Security;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Kafka.Handlers;
 using StreamHouse.Tests.Security;
 
@@ -106,7 +105,7 @@ public sealed class KafkaTransactionTests
 
         await broker.CommitOffsetsAsync(new TransactionalCommit("x", producer, "billing", null, [new(new(topic.Id, 0), 5)]) { Begins = true }, Ct);
 
-        await EngineRig.UntilAsync(() => rig.Audit.Any(e => $"{e}".Contains("t:0=5", StringComparison.Ordinal)));
+        await Eventually.TrueAsync(() => rig.Audit.Any(e => $"{e}".Contains("t:0=5", StringComparison.Ordinal)));
         $"{rig.Audit[^1]}".ShouldContain("billing");
     }
 

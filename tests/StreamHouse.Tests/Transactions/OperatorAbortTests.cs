@@ -7,7 +7,6 @@ using StreamHouse.Contracts.Transactions;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Services.Security;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
 using StreamHouse.Tests.Kafka.Handlers;
 using StreamHouse.Tests.Security;
@@ -126,7 +125,7 @@ public sealed class OperatorAbortTests : IAsyncLifetime
 
         await api.Broker.Transactions.AbortAsync(hanging.Producer, [partitions[0]], Ct);
 
-        await EngineRig.UntilAsync(() => partitions.All(p => agents.Any(a => a.Broker.Partitions.Describe(p).HighWatermark == 1)));
+        await Eventually.TrueAsync(() => partitions.All(p => agents.Any(a => a.Broker.Partitions.Describe(p).HighWatermark == 1)));
         (await fleet.Store.FindTransactionAsync("", "x", Ct))!.State.ShouldBeOneOf(TransactionState.PrepareAbort, TransactionState.CompleteAbort);
     }
 
@@ -140,7 +139,7 @@ public sealed class OperatorAbortTests : IAsyncLifetime
 
         await new CheckedBroker(rig.Engine.Broker, rig.CallerOf("admin")).AbortTransactionAsync(hanging.Producer, [partition], Ct);
 
-        await EngineRig.UntilAsync(() => rig.Audit.Any(e => $"{e}".Contains("epoch=0, t:0", StringComparison.Ordinal)));
+        await Eventually.TrueAsync(() => rig.Audit.Any(e => $"{e}".Contains("epoch=0, t:0", StringComparison.Ordinal)));
         $"{rig.Audit[^1]}".ShouldContain($"producer {hanging.Producer.Id}");
     }
 
