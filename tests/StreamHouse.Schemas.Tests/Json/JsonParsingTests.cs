@@ -91,7 +91,7 @@ public sealed class JsonParsingTests
         }
     }
 
-    [Fact]
+    [Fact, Full]
     public void Damaged_schemas_are_refused_or_print_stably()
     {
         Random random = new(36);
