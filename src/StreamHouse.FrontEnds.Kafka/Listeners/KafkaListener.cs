@@ -59,6 +59,9 @@ internal sealed class KafkaListener : IAsyncDisposable
     /// <summary>Number of open connections.</summary>
     public int Connections => _table.Count;
 
+    /// <summary>What all connections share, such as the memory for requests.</summary>
+    public KafkaServices Services => _services;
+
     /// <summary>Number of open connections of one listener.</summary>
     public int ConnectionsOf(string listener) => _table.Connections.Count(connection => connection.Client.Listener == listener);
 

@@ -28,6 +28,8 @@ public sealed class BrowsingRig : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         Server = await SecuredRig.StartAsync();
+        // A page ends when its time is over.
+        Server.Clock.Stop();
         Admin = Server.ClientOf("admin");
     }
 

@@ -5,7 +5,6 @@ using StreamHouse.Contracts.Security;
 using StreamHouse.Records;
 using StreamHouse.Records.Partitioning;
 using StreamHouse.Services.Security.Rules;
-using StreamHouse.Tests.Engine;
 using static StreamHouse.Tests.Browsing.BrowsingRig;
 
 namespace StreamHouse.Tests.Browsing;
@@ -96,7 +95,7 @@ public sealed class MaskTests(BrowsingRig rig)
         await rig.Records.SetSchemaAsync(topic, null);
         await rig.Records.SetMasksAsync(topic, new RecordMasks());
         (await other.ReadAsync(default)).Records.Keys.ShouldNotContain(topic);
-        await EngineRig.UntilAsync(() => Events(topic).Count(e => e.StartsWith("change_", StringComparison.Ordinal)) == 4);
+        await Eventually.TrueAsync(() => Events(topic).Count(e => e.StartsWith("change_", StringComparison.Ordinal)) == 4);
         Events(topic).ShouldContain(e => e.StartsWith("change_masks", StringComparison.Ordinal) && e.Contains("$..email"));
     }
 
@@ -121,7 +120,7 @@ public sealed class MaskTests(BrowsingRig rig)
             "timestamp":77,"key":"anna","valueBase64":"/wA=","headers":[{"key":"h","value":null}]
             """);
         (copies[1].Key, copies[1].Value).ShouldBe((null, null));
-        await EngineRig.UntilAsync(() => Events(target).Contains($"replay_records 2 of 3 records from {source}"));
+        await Eventually.TrueAsync(() => Events(target).Contains($"replay_records 2 of 3 records from {source}"));
     }
 
     [Fact]

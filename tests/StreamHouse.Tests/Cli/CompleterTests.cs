@@ -1,5 +1,6 @@
 using StreamHouse.Cli;
 using StreamHouse.Cli.Shell;
+using StreamHouse.Tests.Client;
 
 namespace StreamHouse.Tests.Cli;
 
@@ -54,7 +55,8 @@ public sealed class CompleterTests
         using MemoryStream output = new();
         Terminal terminal = new()
         {
-            Input = Stream.Null, Output = output, Error = error, Environment = name => name == "STREAMHOUSE_ADDR" ? "http://127.0.0.1:1" : null,
+            Input = Stream.Null, Output = output, Error = error,
+            Environment = name => name == "STREAMHOUSE_ADDR" ? ClosedPort.Address : null,
         };
 
         (await Streamctl.RunAsync(["complete", "--", .. line.Split(' ')], terminal, CancellationToken.None)).ShouldBe(ExitCode.Success);

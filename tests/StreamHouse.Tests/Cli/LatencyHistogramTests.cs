@@ -46,15 +46,7 @@ public sealed class LatencyHistogramTests
     {
         LatencyHistogram histogram = new();
         SendTimes times = new();
-        for (int round = 0; round < 2; round++)
-        {
-            Send();
-        }
-        long before = GC.GetAllocatedBytesForCurrentThread();
-
-        Send();
-
-        (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBe(0);
+        Allocations.Of(Send).ShouldBe(0);
 
         void Send()
         {

@@ -10,6 +10,7 @@ public sealed class UnreadableValueTests
 {
     public static TheoryData<string> Commands => [.. LeavesOf(Streamctl.Build(TerminalTo(TextWriter.Null)), "").Select(leaf => leaf.Path)];
 
+    [Full]
     [Theory]
     [MemberData(nameof(Commands))]
     public async Task Options_say_what_they_do_not_understand(string path)

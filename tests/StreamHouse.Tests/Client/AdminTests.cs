@@ -9,7 +9,7 @@ public sealed class AdminTests
     [InlineData(-1)]
     public async Task Topics_without_partitions_are_refused_before_a_request(int partitions)
     {
-        await using StreamHouseClient client = new("http://127.0.0.1:1");
+        await using StreamHouseClient client = new(ClosedPort.Address);
 
         await Should.ThrowAsync<ArgumentOutOfRangeException>(client.Admin.CreateTopicAsync(new NewTopic("t") { Partitions = partitions }));
         await Should.ThrowAsync<ArgumentOutOfRangeException>(client.Admin.AlterTopicAsync("t", new TopicChanges { Partitions = partitions }));

@@ -78,7 +78,7 @@ public sealed class ConnectionErrorTests
         {
             RemoteCertificateValidationCallback = (_, presented, _, _) => presented?.GetCertHashString() == certificate.GetCertHashString(),
         };
-        await using StreamHouseClient client = new(new StreamHouseClientOptions { Addresses = [address], Tls = trusting });
+        await using StreamHouseClient client = new(PatientClient.Options(address) with { Tls = trusting });
 
         await client.Admin.CreateTopicAsync(new NewTopic("t"));
 
@@ -100,14 +100,14 @@ public sealed class ConnectionErrorTests
     }
 
     // Makes one attempt and gives it much time. The back-off is too long for a second one.
-    private static async Task<string> MessageAsync(string address, int connectTimeoutMs = 30_000)
+    private static async Task<string> MessageAsync(string address, int connectTimeoutMs = 120_000)
     {
         await using StreamHouseClient client = new(new StreamHouseClientOptions
         {
             Addresses = [address],
-            CallTimeout = TimeSpan.FromMinutes(1),
+            CallTimeout = Eventually.Limit,
             ConnectTimeout = TimeSpan.FromMilliseconds(connectTimeoutMs),
-            Retry = new RetryOptions { BackoffInitial = TimeSpan.FromHours(1), BackoffMax = TimeSpan.FromHours(1) },
+            Retry = PatientClient.NoRetry,
         });
         return (await Should.ThrowAsync<StreamHouseException>(client.Admin.GetTopicAsync("t"))).Message;
     }

@@ -9,7 +9,7 @@ namespace StreamHouse.Tests.Client;
 /// <summary>The client in a service collection, without a server.</summary>
 public sealed class DependencyInjectionTests
 {
-    private const string Nowhere = "http://127.0.0.1:1";
+    private static readonly string Nowhere = ClosedPort.Address;
 
     [Fact]
     public void Container_that_is_disposed_of_synchronously_closes_the_client()
@@ -66,7 +66,7 @@ public sealed class DependencyInjectionTests
     {
         ServiceCollection services = new();
         services.AddStreamHouse(options => options.Addresses = [Nowhere]);
-        services.AddStreamHouse("archive", options => options.Consumer = new ConsumerOptions { Group = "copy" });
+        services.AddStreamHouse("archive", options => (options.Addresses, options.Consumer) = ([Nowhere], new ConsumerOptions { Group = "copy" }));
         services.AddTransient<Copier>();
         using ServiceProvider provider = services.BuildServiceProvider();
 

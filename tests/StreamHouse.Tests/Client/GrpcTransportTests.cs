@@ -33,7 +33,7 @@ public sealed class GrpcTransportTests : IAsyncDisposable
     public async Task Records_reach_the_log_in_order_and_come_back()
     {
         await using GrpcTestServer server = await StartAsync();
-        await using StreamHouseClient client = new(server.Address.ToString());
+        await using StreamHouseClient client = new(PatientClient.Options(server.Address.ToString()));
         await ProduceAsync(client, 2000, new ProducerOptions { BatchRecordsMax = 50 });
 
         _cluster.Partition(Topic, 0).Values.ShouldBe(Expected(2000));
@@ -59,7 +59,7 @@ public sealed class GrpcTransportTests : IAsyncDisposable
         _survivesBefore = _ => random.Next(20) != 0;
         _survivesAfter = _ => random.Next(20) != 0;
         await using GrpcTestServer server = await StartAsync();
-        await using StreamHouseClient client = new(server.Address.ToString());
+        await using StreamHouseClient client = new(PatientClient.Options(server.Address.ToString()));
         await ProduceAsync(client, 2000, new ProducerOptions { BatchRecordsMax = 10 });
 
         _cluster.Partition(Topic, 0).Values.ShouldBe(Expected(2000));
@@ -70,7 +70,7 @@ public sealed class GrpcTransportTests : IAsyncDisposable
     {
         _answers = request => request != 3;
         await using GrpcTestServer server = await StartAsync();
-        await using StreamHouseClient client = new(server.Address.ToString());
+        await using StreamHouseClient client = new(PatientClient.Options(server.Address.ToString()));
         await ProduceAsync(client, 10, new ProducerOptions { BatchRecordsMax = 1, RequestTimeout = TimeSpan.FromMilliseconds(500) });
 
         _cluster.Partition(Topic, 0).Values.ShouldBe(Expected(10));
@@ -80,7 +80,7 @@ public sealed class GrpcTransportTests : IAsyncDisposable
     public async Task Address_that_does_not_answer_is_passed_over()
     {
         await using GrpcTestServer server = await StartAsync();
-        await using StreamHouseClient client = new(new StreamHouseClientOptions { Addresses = ["http://127.0.0.1:1", server.Address.ToString()] });
+        await using StreamHouseClient client = new(new StreamHouseClientOptions { Addresses = [ClosedPort.Address, server.Address.ToString()] });
         await ProduceAsync(client, 10, new ProducerOptions());
 
         _cluster.Partition(Topic, 0).Values.ShouldBe(Expected(10));
@@ -90,7 +90,7 @@ public sealed class GrpcTransportTests : IAsyncDisposable
     public async Task Typed_errors_arrive_with_what_they_say()
     {
         await using GrpcTestServer server = await StartAsync();
-        await using StreamHouseClient client = new(server.Address.ToString());
+        await using StreamHouseClient client = new(PatientClient.Options(server.Address.ToString()));
 
         StreamHouseException error = await Should.ThrowAsync<StreamHouseException>(client.Admin.GetTopicAsync("nowhere"));
 
@@ -102,31 +102,27 @@ public sealed class GrpcTransportTests : IAsyncDisposable
     [Fact]
     public async Task Nobody_there_is_told_within_the_call_timeout()
     {
-        await using StreamHouseClient client = new(new StreamHouseClientOptions
-        {
-            Addresses = ["http://127.0.0.1:1"],
-            CallTimeout = TimeSpan.FromSeconds(5), // The first attempt must end within it, even on a busy machine.
-        });
+        await using StreamHouseClient client = new(PatientClient.Options(ClosedPort.Address) with { Retry = PatientClient.NoRetry });
 
         StreamHouseException error = await Should.ThrowAsync<StreamHouseException>(client.Admin.GetTopicAsync(Topic));
 
         error.Code.ShouldBe(StreamHouseErrorCode.Unavailable);
         error.IsRetriable.ShouldBeTrue();
         error.Topic.ShouldBe(Topic);
-        error.Message.ShouldStartWith("The connection failed: Connection refused (127.0.0.1:1)");
+        error.Message.ShouldStartWith($"The connection failed: Connection refused ({ClosedPort.Endpoint})");
     }
 
     [Fact]
     public async Task Closed_client_refuses_calls_at_once()
     {
         await using GrpcTestServer server = await StartAsync();
-        StreamHouseClient client = new(server.Address.ToString());
+        StreamHouseClient client = new(PatientClient.Options(server.Address.ToString()));
         await using Producer producer = client.CreateProducer();
         await producer.SendAsync(Topic, default, "v"u8);
         await client.DisposeAsync();
 
         (await Should.ThrowAsync<StreamHouseException>(client.Admin.GetTopicAsync(Topic))).Message.ShouldBe("The client was closed.");
-        await Should.ThrowAsync<Exception>(producer.SendAsync(Topic, default, "v"u8).AsTask().WaitAsync(TimeSpan.FromSeconds(10)));
+        await Should.ThrowAsync<Exception>(producer.SendAsync(Topic, default, "v"u8).AsTask().WaitAsync(Eventually.Limit));
     }
 
     [Fact]
@@ -151,7 +147,7 @@ public sealed class GrpcTransportTests : IAsyncDisposable
         }
         for (int i = 0; i < count; i++)
         {
-            (await sends[i].WaitAsync(TimeSpan.FromSeconds(30))).Offset.ShouldBe(i);
+            (await sends[i].WaitAsync(Eventually.Limit)).Offset.ShouldBe(i);
         }
     }
 
@@ -230,7 +226,7 @@ public sealed class GrpcTransportTests : IAsyncDisposable
                 }
                 if (!test._answers(number))
                 {
-                    await Task.Delay(Timeout.Infinite, context.CancellationToken);
+                    await RealTime.HangAsync(context.CancellationToken);
                 }
                 ProduceStreamResponse response = new() { Correlation = message.Correlation };
                 if (outcome.Error is { } error)
@@ -258,7 +254,7 @@ public sealed class GrpcTransportTests : IAsyncDisposable
                 await responseStream.WriteAsync(
                     new SubscribeResponse { HighWatermark = next, NextOffset = next, LeaderEpoch = 1, Batches = ByteString.CopyFrom(bytes) });
             }
-            await Task.Delay(Timeout.Infinite, context.CancellationToken);
+            await RealTime.HangAsync(context.CancellationToken);
         }
     }
 }

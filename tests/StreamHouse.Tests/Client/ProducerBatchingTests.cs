@@ -116,7 +116,7 @@ public sealed class ProducerBatchingTests
             rig.Cluster.Held.Count.ShouldBe(2);
         }));
         // If time stood still, this would loop forever.
-        await run.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await run.WaitAsync(Eventually.Limit, TestContext.Current.CancellationToken);
     }
 
     [Fact]

@@ -29,12 +29,12 @@ public sealed class TopicReaderTests
 
         reader.Cursors.Add(DisposeUnderLock(), ConsumerStart.Earliest);
 
-        await disposed.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+        await disposed.WaitAsync(Eventually.Limit, TestContext.Current.CancellationToken);
 
         IEnumerable<int> DisposeUnderLock()
         {
             retry.Start();
-            SpinWait.SpinUntil(() => retry.ThreadState.HasFlag(ThreadState.WaitSleepJoin), TimeSpan.FromSeconds(10)).ShouldBeTrue();
+            Eventually.True(() => retry.ThreadState.HasFlag(ThreadState.WaitSleepJoin));
             disposed = reader.DisposeAsync().AsTask();
             yield break;
         }

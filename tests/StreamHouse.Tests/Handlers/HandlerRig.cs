@@ -4,6 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using StreamHouse.Client;
 using StreamHouse.Testing;
+using StreamHouse.Tests.Client;
 
 namespace StreamHouse.Tests.Handlers;
 
@@ -13,7 +14,7 @@ public sealed record Order(int Id, string City = "München");
 public abstract class HandlerRig : IAsyncLifetime
 {
     private readonly List<IHost> _hosts = [];
-    private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(2));
+    private readonly CancellationTokenSource _patience = new(Eventually.Limit);
 
     protected TestServer Server { get; private set; } = null!;
 
@@ -32,7 +33,7 @@ public abstract class HandlerRig : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         Server = await TestServer.StartAsync(new TestServerOptions { Topics = { ["orders"] = 2 } });
-        Client = new(Server.GrpcAddress);
+        Client = new(PatientClient.Options(Server.GrpcAddress));
         Producer = Client.CreateProducer();
     }
 
@@ -56,6 +57,7 @@ public abstract class HandlerRig : IAsyncLifetime
         builder.Services.AddStreamHouse(options => options.Addresses = [Server.GrpcAddress])
             .AddConsumer<Order, Handler>("orders", group: "billing", options =>
         {
+            options.StopTimeout = Eventually.Limit;
             options.CommitInterval = TimeSpan.FromMilliseconds(20);
             options.Retry = new() { BackoffInitial = TimeSpan.FromMilliseconds(5) };
             options.Consumer = new() { Membership = new() { HeartbeatInterval = TimeSpan.FromMilliseconds(50) } };
@@ -81,18 +83,8 @@ public abstract class HandlerRig : IAsyncLifetime
     protected async Task<string> DegradedAsync(IHost host)
     {
         HealthCheckService health = host.Services.GetRequiredService<HealthCheckService>();
-        await UntilAsync(async () => (await health.CheckHealthAsync(Ct)).Status == HealthStatus.Degraded);
+        await Eventually.TrueAsync(async () => (await health.CheckHealthAsync(Ct)).Status == HealthStatus.Degraded);
         return (await health.CheckHealthAsync(Ct)).Entries.Single().Value.Description!;
-    }
-
-    protected Task UntilAsync(Func<bool> holds) => UntilAsync(() => Task.FromResult(holds()));
-
-    protected async Task UntilAsync(Func<Task<bool>> holds)
-    {
-        while (!await holds())
-        {
-            await Task.Delay(10, Ct);
-        }
     }
 
     private sealed class Handler(HandlerRig rig, Func<ConsumedRecord<Order>, CancellationToken, Task>? handle) : IRecordHandler<Order>, IDisposable

@@ -17,16 +17,17 @@ public sealed class HandlerTests : HandlerRig
         await SendAsync(200, keys: 20, partition: 0);
 
         await StartAsync((record, _) => record.Offset == 5 ? slow.Task.WaitAsync(Ct) : Task.CompletedTask);
-        await UntilAsync(async () => Done.Count > 100 && await CommittedAsync() >= 5);
+        await Eventually.TrueAsync(async () => Done.Count > 100 && await CommittedAsync() >= 5);
 
         (await CommittedAsync()).ShouldBe(5);
         Done.ShouldNotContain(record => record.Key == "5");
         slow.SetResult();
-        await UntilAsync(async () => await CommittedAsync() == 200);
+        await Eventually.TrueAsync(async () => await CommittedAsync() == 200);
         ShouldHaveEachOnceInOrder(200);
         Disposed.Distinct().Count().ShouldBe(200);
     }
 
+    [Full]
     [Fact]
     public async Task Members_that_come_and_go_repeat_nothing_and_keep_each_key_in_order()
     {
@@ -35,13 +36,13 @@ public sealed class HandlerTests : HandlerRig
         for (int round = 0; round < 4; round++, sent += 1000)
         {
             await SendAsync(1000, keys: 50, first: sent);
-            IHost newer = await StartAsync((_, ct) => Task.Delay(1, ct), options => options.StopTimeout = TimeSpan.FromSeconds(25));
-            await UntilAsync(() => Done.Count > sent + (200 * round));
+            IHost newer = await StartAsync((_, ct) => RealTime.PassAsync(1, ct));
+            await Eventually.TrueAsync(() => Done.Count > sent + (200 * round));
             await (older?.StopAsync(Ct) ?? Task.CompletedTask);
             older = newer;
         }
 
-        await UntilAsync(async () => await CommittedAsync() == sent);
+        await Eventually.TrueAsync(async () => await CommittedAsync() == sent);
         ShouldHaveEachOnceInOrder(sent);
     }
 
@@ -56,7 +57,7 @@ public sealed class HandlerTests : HandlerRig
 
         await StartAsync(
             (record, _) => record.Attempt < 3 || (record.Value?.Id == 0 && !isMended) ? throw new IOException("away") : Task.CompletedTask);
-        await UntilAsync(async () => await CommittedAsync() == 4);
+        await Eventually.TrueAsync(async () => await CommittedAsync() == 4);
 
         Done.Select(record => (record.Offset, record.Attempt, record.IsTombstone)).ShouldBe([(2, 3, false), (3, 3, true)]);
         BrowsedRecord[] dead = await Client.Records.LookupAsync(DeadLetters, [new(0, 0), new(0, 1), new(0, 2)]).ToArrayAsync(Ct);
@@ -66,7 +67,7 @@ public sealed class HandlerTests : HandlerRig
         dead[1].Value!.Value.ToArray().ShouldBe("no json"u8.ToArray());
         isMended = true;
         await Client.Records.ReplayAsync(DeadLetters, [dead[0].Position], Header(dead[0], DeadLetterHeaders.Topic), Ct);
-        await UntilAsync(() => Done.Any(record => record is { Key: "a", Value.Id: 0 }));
+        await Eventually.TrueAsync(() => Done.Any(record => record is { Key: "a", Value.Id: 0 }));
 
         static string Header(BrowsedRecord record, string name) =>
             Encoding.UTF8.GetString(record.Headers.Single(h => h.Key == name).Value!.Value.Span);
@@ -86,7 +87,7 @@ public sealed class HandlerTests : HandlerRig
         (await DegradedAsync(host)).ShouldMatch($"orders/0 has stopped at offset 3: .*{cause}");
         await SendAsync(3, keys: 1, partition: 0);
         await SendAsync(10, keys: 1, partition: 1);
-        await UntilAsync(() => Done.Count >= 13);
+        await Eventually.TrueAsync(() => Done.Count >= 13);
         await host.StopAsync(Ct);
         (Done.Count, await CommittedAsync()).ShouldBe((13, 13));
     }
@@ -101,12 +102,13 @@ public sealed class HandlerTests : HandlerRig
         using (AppendFault held = Server.HoldAppends(DeadLetters))
         {
             await StartAsync();
-            await UntilAsync(() => Done.Count > 50);
-            await Task.Delay(100, Ct);
-            (await CommittedAsync()).ShouldBe(0);
+            await Eventually.TrueAsync(() => Done.Count > 50);
+            // The commit of a later record in the other partition would take this partition along.
+            await SendAsync(1, keys: 20, partition: 1, first: Done.First().Value.Id);
+            (await Eventually.ValueAsync(CommittedAsync, committed => committed > 0)).ShouldBe(1);
         }
 
-        await UntilAsync(async () => await CommittedAsync() == 101);
+        await Eventually.TrueAsync(async () => await CommittedAsync() == 102);
     }
 
     [Fact]
@@ -114,15 +116,15 @@ public sealed class HandlerTests : HandlerRig
     {
         await SendAsync(10, keys: 1);
         IHost host = await StartAsync(
-            (record, ct) => Task.Delay(record.Offset == 4 ? -1 : 0, ct),
+            (record, ct) => record.Offset == 4 ? RealTime.HangAsync(ct) : Task.CompletedTask,
             options => (options.StopTimeout, options.AttemptsMax) = (TimeSpan.FromMilliseconds(50), 1));
-        await UntilAsync(async () => await CommittedAsync() == 4);
+        await Eventually.TrueAsync(async () => await CommittedAsync() == 4);
 
         await host.StopAsync(Ct);
         await Server.RestartAsync(Ct);
         await StartAsync();
 
-        await UntilAsync(async () => await CommittedAsync() == 10);
+        await Eventually.TrueAsync(async () => await CommittedAsync() == 10);
         ShouldHaveEachOnceInOrder(10);
     }
 
@@ -135,7 +137,7 @@ public sealed class HandlerTests : HandlerRig
             (record, ct) => record.Offset == 1 ? HangAsync(ct) : Task.CompletedTask,
             options => (options.AttemptTimeout, options.AttemptsMax) = (TimeSpan.FromMilliseconds(20), 2));
 
-        await UntilAsync(async () => await CommittedAsync() == 3);
+        await Eventually.TrueAsync(async () => await CommittedAsync() == 3);
         Done.Select(record => record.Value.Id).ShouldBe([0, 2]);
         await using Consumer letters = Client.CreateConsumer();
         letters.Assign(DeadLetters, ConsumerStart.Earliest);
@@ -147,7 +149,7 @@ public sealed class HandlerTests : HandlerRig
         static Task HangAsync(CancellationToken ct)
         {
             ct.Register(() => throw new OperationCanceledException());
-            return Task.Delay(-1, ct);
+            return RealTime.HangAsync(ct);
         }
     }
 
@@ -162,7 +164,7 @@ public sealed class HandlerTests : HandlerRig
 
         await StartAsync();
 
-        await UntilAsync(async () => await CommittedAsync() == 45);
+        await Eventually.TrueAsync(async () => await CommittedAsync() == 45);
         ShouldHaveEachOnceInOrder(45);
     }
 
@@ -180,7 +182,7 @@ public sealed class HandlerTests : HandlerRig
         await Task.WhenAll(Enumerable.Range(1000, 150).Select(id => fresh.SendAsync("orders", 0, new Order(id)).AsTask()));
         replaced.SetResult();
 
-        await UntilAsync(async () => await CommittedAsync() == 150);
+        await Eventually.TrueAsync(async () => await CommittedAsync() == 150);
         Done.Select(record => record.Value.Id).Where(id => id >= 1000).ShouldBe(Enumerable.Range(1000, 150));
     }
 
@@ -194,7 +196,7 @@ public sealed class HandlerTests : HandlerRig
         IHost host = await StartAsync(configure: options => options.Consumer = new() { DecompressedBytesMax = 100_000 });
 
         (await DegradedAsync(host)).ShouldContain("stopped at offset 100");
-        await UntilAsync(async () => await CommittedAsync() == 100);
+        await Eventually.TrueAsync(async () => await CommittedAsync() == 100);
     }
 
     private void ShouldHaveEachOnceInOrder(int count)

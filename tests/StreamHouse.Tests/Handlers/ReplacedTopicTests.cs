@@ -79,7 +79,7 @@ public sealed class ReplacedTopicTests : HandlerRig
         await using Consumer consumer = await ReadOldTopicAsync(isMember: true);
         await consumer.CommitAsync(Ct);
         consumer.Seek("orders", 0, start switch { "offset" => ConsumerStart.At(8), "latest" => ConsumerStart.Latest, _ => ConsumerStart.Committed });
-        await UntilAsync(() => consumer.Position("orders", 0) > 0);
+        await Eventually.TrueAsync(() => consumer.Position("orders", 0) > 0);
         await ReplaceAsync(15);
 
         consumer.Resume("orders");

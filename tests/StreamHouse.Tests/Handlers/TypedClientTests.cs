@@ -68,7 +68,7 @@ public sealed class TypedClientTests : HandlerRig
             .Message.ShouldContain("[JsonSerializable(typeof(Order))]");
         await StartAsync(configure: options => options.Consumer = new() { Serializer = new OneByte() });
 
-        await UntilAsync(() => !Done.IsEmpty);
+        await Eventually.TrueAsync(() => !Done.IsEmpty);
         Done.Single().Value.Id.ShouldBe(9);
     }
 

@@ -7,7 +7,7 @@ namespace StreamHouse.Tests.Http;
 
 public sealed class ConsumeEndpointTests : HttpApiTest
 {
-    internal override HttpApiOptions Options => new() { FetchWaitMax = TimeSpan.FromSeconds(20) };
+    internal override HttpApiOptions Options => new() { FetchWaitMax = TimeSpan.FromSeconds(300) };
 
     [Fact]
     public async Task Reading_resumes_at_the_next_offset()
@@ -49,10 +49,10 @@ public sealed class ConsumeEndpointTests : HttpApiTest
     public async Task A_wait_ends_with_the_first_new_record()
     {
         await Server.CreateTopicAsync("t");
-        Task<Answer> waiting = Server.GetAsync("/v1/topics/t/partitions/0/records?wait=20s");
-        await UntilAsync(() => Broker.WaitingFetches == 1);
+        Task<Answer> waiting = Server.GetAsync("/v1/topics/t/partitions/0/records?wait=300s");
+        await Eventually.TrueAsync(() => Broker.WaitingFetches == 1);
         await Server.PostAsync("/v1/topics/t/records", """{"records":[{"value":"new"}]}""");
-        Values(await waiting.WaitAsync(TimeSpan.FromSeconds(5))).ShouldBe(["new"]);
+        Values(await waiting).ShouldBe(["new"]);
     }
 
     [Fact]
@@ -69,20 +69,20 @@ public sealed class ConsumeEndpointTests : HttpApiTest
     {
         await Server.CreateTopicAsync("t");
         using var leaving = new CancellationTokenSource();
-        Task<HttpResponseMessage> waiting = Server.Client.GetAsync("/v1/topics/t/partitions/0/records?wait=20s", leaving.Token);
-        await UntilAsync(() => Broker.WaitingFetches == 1);
+        Task<HttpResponseMessage> waiting = Server.Client.GetAsync("/v1/topics/t/partitions/0/records?wait=300s", leaving.Token);
+        await Eventually.TrueAsync(() => Broker.WaitingFetches == 1);
         await leaving.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(waiting);
-        await UntilAsync(() => Broker.WaitingFetches == 0);
+        await Eventually.TrueAsync(() => Broker.WaitingFetches == 0);
     }
 
     [Fact]
     public async Task A_wait_ends_with_a_retriable_error_when_the_server_stops()
     {
         await Server.CreateTopicAsync("t");
-        Task<Answer> waiting = Server.GetAsync("/v1/topics/t/partitions/0/records?wait=20s");
-        await UntilAsync(() => Broker.WaitingFetches == 1);
-        await Server.StopAsync(TimeSpan.FromSeconds(5));
+        Task<Answer> waiting = Server.GetAsync("/v1/topics/t/partitions/0/records?wait=300s");
+        await Eventually.TrueAsync(() => Broker.WaitingFetches == 1);
+        await Server.StopAsync(Eventually.Limit);
         (await waiting).ShouldBeProblem(HttpStatusCode.ServiceUnavailable, BrokerErrorCode.ShuttingDown, "shutting down");
     }
 
@@ -118,7 +118,7 @@ public sealed class ConsumeEndpointTests : HttpApiTest
     [Theory]
     [InlineData("wait=-1", "'wait'")]
     [InlineData("wait=-5s", "'wait'")]
-    [InlineData("wait=21s", "20 s")]
+    [InlineData("wait=301s", "300 s")]
     [InlineData("wait=soon", "'wait'")]
     [InlineData("wait=NaN", "'wait'")]
     [InlineData("limit=0", "'limit'")]

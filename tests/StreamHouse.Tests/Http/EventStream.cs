@@ -5,7 +5,7 @@ internal sealed class EventStream : IAsyncDisposable
 {
     private readonly HttpResponseMessage _response;
     private readonly StreamReader _reader;
-    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromSeconds(15));
+    private readonly CancellationTokenSource _timeout = new(Eventually.Limit);
 
     private EventStream(HttpResponseMessage response, Stream stream)
     {

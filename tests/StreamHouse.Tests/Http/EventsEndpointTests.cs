@@ -16,7 +16,7 @@ public sealed class EventsEndpointTests : HttpApiTest
         await Server.CreateTopicAsync("t", 2);
         await ProduceAsync(0, "before");
         await using EventStream events = await EventStream.OpenAsync(Server, "/v1/topics/t/events");
-        await UntilAsync(() => Broker.WaitingFetches == 1);
+        await Eventually.TrueAsync(() => Broker.WaitingFetches == 1);
         await ProduceAsync(1, "one");
         ServerEvent first = (await events.ReadAsync())!;
         (first.Kind, first.Value, (int)first.Json["partition"]!, first.Id).ShouldBe(("message", "one", 1, "0:1,1:1"));
@@ -43,7 +43,7 @@ public sealed class EventsEndpointTests : HttpApiTest
             seen.Add(next.Value);
             lastId = next.Id;
             await events.DisposeAsync();
-            await UntilAsync(() => Server.Service<EventStreams>().Open == 0);
+            await Eventually.TrueAsync(() => Server.Service<EventStreams>().Open == 0);
         }
         seen.Order().ShouldBe(Enumerable.Range(0, 10).Select(i => $"{i}"));
         seen.Where(v => int.Parse(v) % 2 == 0).ShouldBeInOrder();
@@ -112,7 +112,7 @@ public sealed class EventsEndpointTests : HttpApiTest
     {
         await Server.CreateTopicAsync("t");
         await using EventStream events = await EventStream.OpenAsync(Server, "/v1/topics/t/events");
-        await UntilAsync(() => Broker.WaitingFetches == 1);
+        await Eventually.TrueAsync(() => Broker.WaitingFetches == 1);
         await Server.SendAsync(HttpMethod.Delete, "/v1/topics/t");
         ServerEvent problem = (await events.ReadAsync())!;
         (problem.Kind, (string?)problem.Json["code"]).ShouldBe(("problem", "UnknownTopic"));
@@ -124,9 +124,9 @@ public sealed class EventsEndpointTests : HttpApiTest
     {
         await Server.CreateTopicAsync("t");
         EventStream events = await EventStream.OpenAsync(Server, "/v1/topics/t/events");
-        await UntilAsync(() => Broker.WaitingFetches == 1);
+        await Eventually.TrueAsync(() => Broker.WaitingFetches == 1);
         await events.DisposeAsync();
-        await UntilAsync(() => Broker.WaitingFetches == 0 && Server.Service<EventStreams>().Open == 0);
+        await Eventually.TrueAsync(() => Broker.WaitingFetches == 0 && Server.Service<EventStreams>().Open == 0);
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class EventsEndpointTests : HttpApiTest
         third.ShouldBeProblem(HttpStatusCode.TooManyRequests, BrokerErrorCode.Overloaded, "2 event streams");
         third.Headers["Retry-After"].ShouldBe("1");
         await first.DisposeAsync();
-        await UntilAsync(() => Server.Service<EventStreams>().Open == 1);
+        await Eventually.TrueAsync(() => Server.Service<EventStreams>().Open == 1);
         await using EventStream again = await EventStream.OpenAsync(Server, "/v1/topics/t/events");
     }
 
@@ -148,7 +148,7 @@ public sealed class EventsEndpointTests : HttpApiTest
     {
         await Server.CreateTopicAsync("t");
         await using EventStream events = await EventStream.OpenAsync(Server, "/v1/topics/t/events");
-        await Server.StopAsync(TimeSpan.FromMinutes(1)).WaitAsync(TimeSpan.FromSeconds(20));
+        await Server.StopAsync(Timeout.InfiniteTimeSpan).WaitAsync(Eventually.Limit);
         (await events.ReadAsync()).ShouldBeNull();
     }
 

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using StreamHouse.Broker;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
 
 namespace StreamHouse.Tests.Http;
@@ -28,7 +27,7 @@ public sealed class FleetTopicTests : IAsyncLifetime
         _asked = (await _rig.AddAsync("b")).Broker;
         await _rig.SettleAsync();
         TopicDescription topic = await _asked.TopicAdmin.CreateAsync("t", Partitions, null, TopicConfig.Default, Ct);
-        await EngineRig.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             await _asked.Cluster.ReadAsync(isFresh: true);
             _here = [.. _asked.Partitions.Describe(topic.Id).Where(p => p.Online).Select(p => p.Partition.Partition)];
@@ -83,7 +82,7 @@ public sealed class FleetTopicTests : IAsyncLifetime
         int[] moved = [.. _here.Intersect(last.Json["partitions"]!.AsArray().Select(p => (int)p!["partition"]!))];
         moved.ShouldNotBeEmpty(last.Data);
         ShouldName(last, moved);
-        await EngineRig.UntilAsync(async () => await _asked.Cluster.ReadAsync(isFresh: true) is { } view
+        await Eventually.TrueAsync(async () => await _asked.Cluster.ReadAsync(isFresh: true) is { } view
             && _here.All(p => view.LeaderOf(new TopicPartition(_asked.Topics.Find("t")!.Id, p)).Node?.AgentId == "a"));
         await using EventStream third = await EventStream.OpenAsync(_server, "/v1/topics/t/events?from=earliest", first.Id);
         ShouldName(await third.ReadAsync(), [.. Enumerable.Range(0, Partitions)]);

@@ -128,7 +128,8 @@ public sealed class GroupEndpointTests : HttpApiTest
     private Task<JoinResult> JoinAsync() => Broker.Groups.JoinAsync(
         new JoinRequest
         {
-            Group = "g", ProtocolType = "consumer", Protocols = [new("range", default)], SessionTimeout = TimeSpan.FromSeconds(30), RebalanceTimeout = TimeSpan.FromSeconds(30),
+            Group = "g", ProtocolType = "consumer", Protocols = [new("range", default)],
+            SessionTimeout = Eventually.Limit, RebalanceTimeout = Eventually.Limit,
         },
         default);
 

@@ -1,4 +1,6 @@
+using Microsoft.Extensions.DependencyInjection;
 using StreamHouse.FrontEnds.Http;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Http;
 
@@ -11,21 +13,13 @@ public abstract class HttpApiTest : IAsyncLifetime
 
     internal virtual HttpApiOptions Options => new();
 
-    public async ValueTask InitializeAsync() => Server = await HttpTestServer.StartAsync(Broker, Options);
+    internal virtual TimeProvider Clock => PacedClock.Instance;
+
+    public async ValueTask InitializeAsync() => Server = await HttpTestServer.StartAsync(Broker, Options, services => services.AddSingleton(Clock));
 
     public async ValueTask DisposeAsync()
     {
         await Server.DisposeAsync();
         GC.SuppressFinalize(this);
-    }
-
-    /// <summary>Waits until a condition holds that another thread brings about.</summary>
-    internal static async Task UntilAsync(Func<bool> condition)
-    {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(10));
-        while (!condition())
-        {
-            await Task.Delay(5, timeout.Token);
-        }
     }
 }

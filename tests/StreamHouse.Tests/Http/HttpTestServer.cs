@@ -14,6 +14,7 @@ using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Tests.Security;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Http;
 
@@ -31,8 +32,8 @@ internal sealed class HttpTestServer : IAsyncDisposable
             services =>
             {
                 services.AddSingleton(broker).AddSingleton<IMetricSource>(Metrics).AddSingleton(new FrontEndMetrics(Metrics.Meter)).AddSingleton(Identity);
-                services.AddSingleton(new FetchMemory(new KafkaOptions().FetchesBytesMax, TimeProvider.System)).AddHttpApi(options);
-                services.AddSingleton(TestAccess.Open()).AddGuideLinks();
+                services.AddSingleton(new FetchMemory(new KafkaOptions().FetchesBytesMax, PacedClock.Instance)).AddHttpApi(options);
+                services.AddSingleton(TestAccess.Open()).AddSingleton<TimeProvider>(PacedClock.Instance).AddGuideLinks();
                 register?.Invoke(services);
             },
             static app =>
@@ -55,7 +56,7 @@ internal sealed class HttpTestServer : IAsyncDisposable
     };
 
     /// <summary>Closes a connection at once when a test stops reading from it.</summary>
-    public HttpClient Client { get; } = new(new SocketsHttpHandler { ResponseDrainTimeout = TimeSpan.Zero }) { Timeout = TimeSpan.FromSeconds(30) };
+    public HttpClient Client { get; } = new(new SocketsHttpHandler { ResponseDrainTimeout = TimeSpan.Zero }) { Timeout = Eventually.Limit };
 
     public T Service<T>()
         where T : notnull => _listener.Services.GetRequiredService<T>();

@@ -268,7 +268,7 @@ public sealed class ProduceEndpointTests : HttpApiTest
         await Server.PostAsync("/v1/topics/t/records", """{"records":[{"value":"a"}]}""");
         await Server.PostAsync("/v1/topics/t/records", "{");
         await Server.PostAsync("/v1/topics/t/records", new string(' ', 70_000));
-        await UntilAsync(() => Server.Service<RequestBodies>().BytesInMemory == 0);
+        await Eventually.TrueAsync(() => Server.Service<RequestBodies>().BytesInMemory == 0);
     }
 
     private async Task<JsonNode> OneAsync(int partition, long offset) =>

@@ -23,7 +23,7 @@ public sealed class RequestBodyMemoryTests : HttpApiTest
         Answer refused = await Server.PostAsync("/v1/topics/t/records", new string('x', 30 * 1024), "application/octet-stream");
         refused.ShouldBeProblem(HttpStatusCode.TooManyRequests, BrokerErrorCode.Overloaded, "memory");
         refused.Headers["Retry-After"].ShouldBe("1");
-        await UntilAsync(() => Server.Service<RequestBodies>().BytesInMemory == 0);
+        await Eventually.TrueAsync(() => Server.Service<RequestBodies>().BytesInMemory == 0);
         (await Server.PostAsync("/v1/topics/t/records", new string('x', 10 * 1024), "application/octet-stream")).Status.ShouldBe(HttpStatusCode.OK);
     }
 
@@ -34,7 +34,7 @@ public sealed class RequestBodyMemoryTests : HttpApiTest
 
         refused.ShouldBeProblem(HttpStatusCode.TooManyRequests, BrokerErrorCode.Overloaded, "memory");
         (await Server.PostAsync("/v1/topics", "\uFEFF{\"name\":\"t\"}")).Status.ShouldBe(HttpStatusCode.Created);
-        await UntilAsync(() => Server.Service<RequestBodies>().BytesInMemory == 0);
+        await Eventually.TrueAsync(() => Server.Service<RequestBodies>().BytesInMemory == 0);
     }
 
     [Fact]

@@ -12,6 +12,8 @@ namespace StreamHouse.Tests.Http;
 
 public sealed class ServiceEndpointTests : HttpApiTest
 {
+    internal override ManualTimeProvider Clock { get; } = new();
+
     internal override HttpApiOptions Options =>
         new() { HealthCheckTimeout = TimeSpan.FromMilliseconds(200), HealthCacheTime = TimeSpan.FromMilliseconds(300) };
 
@@ -38,7 +40,7 @@ public sealed class ServiceEndpointTests : HttpApiTest
             """.Trim());
 
         Broker.Health = _ => Task.FromResult(new HealthReport(HealthState.Unavailable, [metadata, objects]));
-        await Task.Delay(400);
+        Clock.Advance(Options.HealthCacheTime);
         Answer unavailable = await Server.GetAsync("/health/ready");
         unavailable.ShouldBeProblem(HttpStatusCode.ServiceUnavailable, BrokerErrorCode.StorageFailed, "125 s after its last success: The bucket is gone.");
         ((string?)unavailable.Json["checks"]![1]!["status"]).ShouldBe("failing");
@@ -49,8 +51,12 @@ public sealed class ServiceEndpointTests : HttpApiTest
     public async Task A_hanging_check_makes_the_server_not_ready()
     {
         Broker.Health = _ => new TaskCompletionSource<HealthReport>().Task;
-        (await Server.GetAsync("/health/ready").WaitAsync(TimeSpan.FromSeconds(30)))
-            .ShouldBeProblem(HttpStatusCode.ServiceUnavailable, BrokerErrorCode.StorageFailed, "0.2 s");
+        int timers = Clock.PendingTimers;
+        Task<Answer> probe = Server.GetAsync("/health/ready");
+        // One timer cancels the check, and the other ends the wait for it.
+        await Eventually.TrueAsync(() => Clock.PendingTimers >= timers + 2);
+        Clock.Advance(2 * Options.HealthCheckTimeout);
+        (await probe).ShouldBeProblem(HttpStatusCode.ServiceUnavailable, BrokerErrorCode.StorageFailed, "0.2 s");
     }
 
     [Fact]
@@ -59,7 +65,7 @@ public sealed class ServiceEndpointTests : HttpApiTest
         var release = new TaskCompletionSource<HealthReport>();
         Broker.Health = _ => release.Task;
         Task<Answer>[] probes = [.. Enumerable.Range(0, 5).Select(_ => Server.GetAsync("/health/ready"))];
-        await UntilAsync(() => Broker.HealthChecks > 0);
+        await Eventually.TrueAsync(() => Broker.HealthChecks > 0);
         release.SetResult(new HealthReport(HealthState.Ready, []));
         (await Task.WhenAll(probes)).ShouldAllBe(a => a.Status == HttpStatusCode.OK);
         Broker.HealthChecks.ShouldBe(1);
@@ -97,7 +103,7 @@ public sealed class ServiceEndpointTests : HttpApiTest
     }
 
     [Fact]
-    public async Task Metrics_count_requests_and_pass_promtool()
+    public async Task Metrics_count_requests()
     {
         await Server.CreateTopicAsync("t");
         await Server.PostAsync("/v1/topics/t/records", """{"records":[{"value":"v"}]}""");
@@ -112,8 +118,14 @@ public sealed class ServiceEndpointTests : HttpApiTest
         lines.ShouldContain("streamhouse_produce_requests_total{front_end=\"http\",code=\"invalid_request\"} 1");
         lines.ShouldContain("streamhouse_fetch_requests_total{front_end=\"http\",code=\"offset_out_of_range\"} 1");
         lines.ShouldContain("streamhouse_produce_duration_seconds_count{front_end=\"http\"} 2");
-        RequiredTools.Require("promtool");
-        (await PromTool.CheckAsync(page)).ShouldBeEmpty();
+    }
+
+    [Full]
+    [Fact]
+    public async Task Metrics_pass_promtool()
+    {
+        await Metrics_count_requests();
+        (await PromTool.CheckAsync((await Server.GetAsync("/metrics")).Text)).ShouldBeEmpty();
     }
 
     [Fact]

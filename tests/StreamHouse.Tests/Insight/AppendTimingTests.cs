@@ -82,7 +82,7 @@ public sealed class AppendTimingTests
         };
 
         AppendResult result = await rig.Append(topic, EngineRig.Batch(["first"]), acks: Acks.Leader);
-        await EngineRig.UntilAsync(() => rig.Status(topic).HighWatermark == 1);
+        await Eventually.TrueAsync(() => rig.Status(topic).HighWatermark == 1);
         result.Timing!.Answered();
 
         SlowAppend append = Slowest(rig).ShouldHaveSingleItem();
@@ -96,17 +96,19 @@ public sealed class AppendTimingTests
         TopicPartition partition = new(new TopicId(Guid.NewGuid()), 0);
         Count(0);
 
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        for (int i = 1; i <= 1000; i++)
-        {
-            Count(i * 7 % 1000);
-        }
-        long allocated = GC.GetAllocatedBytesForCurrentThread() - before;
-
-        allocated.ShouldBe(0);
+        CountMany();
         ledger.TakeLatency().Slowest.Select(a => a.Steps.Total).ShouldBe([998, 996, 994, 999, 997, 995]);
         ledger.TakeLatency().Slowest.ShouldBeEmpty();
         ledger.TakeTraffic().ShouldHaveSingleItem().Value.ShouldBe(new Traffic(1001, 100_100, 2002, 200_200));
+        Allocations.Of(CountMany).ShouldBe(0);
+
+        void CountMany()
+        {
+            for (int i = 1; i <= 1000; i++)
+            {
+                Count(i * 7 % 1000);
+            }
+        }
 
         void Count(int microseconds)
         {

@@ -36,7 +36,7 @@ public sealed class InsightApiTests
             new ProduceRequest { Topic = "unary", Records = new() { Records = { new StreamHouse.Rpc.V1.Record() } } },
             [new("authorization", $"{SecuredRig.Basic("admin", "admin-secret")}")], cancellationToken: Ct);
 
-        await EngineRig.UntilAsync(async () => (await client.Insight.GetLatencyAsync(15, ct: Ct)).Appends >= 4);
+        await Eventually.TrueAsync(async () => (await client.Insight.GetLatencyAsync(15, ct: Ct)).Appends >= 4);
         LatencyInfo latency = await client.Insight.GetLatencyAsync(15, ct: Ct);
         latency.Appends.ShouldBe(4);
         latency.Slowest.Select(a => a.Partition.Topic).ShouldBe(["kafka", "http", "stream", "unary"], ignoreOrder: true);
@@ -64,7 +64,7 @@ public sealed class InsightApiTests
 
         // Rates last ten seconds. On a busy machine that may not be enough for all calls.
         string expected = "secret mine, mine, mine, , mine", seen = "";
-        await EngineRig.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             await rig.Engine.AppendAsync(secret, new string('x', 1000));
             await rig.Engine.AppendAsync(mine, "x");
@@ -72,7 +72,6 @@ public sealed class InsightApiTests
             seen = string.Join(", ", await NamesAsync(admin, ["secret", "mine"]), await NamesAsync(admin, ["mine", "none"]),
                 await NamesAsync(alice, null, limit: 1), await NamesAsync(alice, ["secret"]), string.Join(' ', overHttp.Select(t => t!["topic"])));
             seen[seen.IndexOf(',')..].ShouldNotContain("secret");
-            await Task.Delay(seen == expected ? 0 : 200, Ct);
             return seen == expected;
         });
 
@@ -80,6 +79,7 @@ public sealed class InsightApiTests
             string.Join(' ', (await insight.GetTopicRatesAsync(topics, limit, Ct)).Select(r => r.Topic));
     }
 
+    [Full]
     [Fact]
     public async Task Event_stream_sends_each_point_once_and_ends_when_its_user_loses_the_right()
     {

@@ -65,14 +65,11 @@ public sealed class FetchTests
         };
         byte[] bytes = new MessageCodec<FetchRequest>().Write(request, version);
         FetchRequestView view = new();
-        KafkaReader first = new(bytes);
-        view.Read(ref first, version);
-
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        KafkaReader second = new(bytes);
-        view.Read(ref second, version);
-
-        (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBe(0);
+        Allocations.Of(() =>
+        {
+            KafkaReader reader = new(bytes);
+            view.Read(ref reader, version);
+        }).ShouldBe(0);
         view.Partitions.Length.ShouldBe(50);
     }
 

@@ -26,7 +26,7 @@ public sealed class FuzzTests
 
         for (int length = 0; length < bytes.Length; length++)
         {
-            Reads(codec, bytes.AsSpan(0, length), version).ShouldBeFalse($"{message} version {version} cut to {length} of {bytes.Length} bytes");
+            Reads(codec, bytes[..length], version).ShouldBeFalse($"{message} version {version} cut to {length} of {bytes.Length} bytes");
         }
     }
 
@@ -122,9 +122,7 @@ public sealed class FuzzTests
 
             bool expected = Reads(codec, bytes, version);
 
-            long before = GC.GetAllocatedBytesForCurrentThread();
-            bool actual = isProduce ? ReadsProduce(bytes, version) : ReadsFetch(bytes, version);
-            CheckAllocation(before, bytes.Length);
+            bool actual = Reads(bytes.Length, isProduce ? () => ReadProduce(bytes, version) : () => ReadFetch(bytes, version));
 
             // Only the generated code checks the content of tagged fields. The views skip them.
             (actual || !expected).ShouldBeTrue($"round {round}");
@@ -162,64 +160,48 @@ public sealed class FuzzTests
         }
     }
 
-    private static bool ReadsProduce(byte[] bytes, short version)
+    private static void ReadProduce(byte[] bytes, short version)
     {
-        try
+        KafkaReader reader = new(bytes);
+        ProduceRequestView view = new();
+        view.Read(ref reader, version);
+        foreach (ProducePartitionView partition in view.Partitions)
         {
-            KafkaReader reader = new(bytes);
-            ProduceRequestView view = new();
-            view.Read(ref reader, version);
-            foreach (ProducePartitionView partition in view.Partitions)
-            {
-                _ = bytes.AsSpan(partition.RecordsPosition, Math.Max(0, partition.RecordsBytes));
-            }
-
-            return true;
-        }
-        catch (KafkaFormatException)
-        {
-            return false;
+            _ = bytes.AsSpan(partition.RecordsPosition, Math.Max(0, partition.RecordsBytes));
         }
     }
 
-    private static bool ReadsFetch(byte[] bytes, short version)
+    private static void ReadFetch(byte[] bytes, short version)
     {
-        try
-        {
-            KafkaReader reader = new(bytes);
-            new FetchRequestView().Read(ref reader, version);
-            return true;
-        }
-        catch (KafkaFormatException)
-        {
-            return false;
-        }
+        KafkaReader reader = new(bytes);
+        new FetchRequestView().Read(ref reader, version);
     }
 
-    private static bool Reads(MessageCodec codec, ReadOnlySpan<byte> bytes, int version)
+    private static bool Reads(MessageCodec codec, byte[] bytes, int version) => Reads(bytes.Length, () => codec.Read(bytes, version, out _));
+
+    private static bool Reads(int frameBytes, Action read)
     {
+        long bytesMax = (AllocationPerByteMax * (long)frameBytes) + AllocationBytesMax;
         long before = GC.GetAllocatedBytesForCurrentThread();
-        bool reads;
-        try
+        bool reads = Succeeds(read);
+        // One run includes the runtime's allocations. The exact count costs several runs, so it is only taken in doubt.
+        if (GC.GetAllocatedBytesForCurrentThread() - before > bytesMax)
         {
-            codec.Read(bytes, version, out _);
-            reads = true;
+            Allocations.Of(() => Succeeds(read)).ShouldBeLessThanOrEqualTo(bytesMax, $"for a frame of {frameBytes} bytes");
         }
-        catch (KafkaFormatException)
-        {
-            reads = false;
-        }
-
-        CheckAllocation(before, bytes.Length);
         return reads;
     }
 
-    private static void CheckAllocation(long before, int frameBytes)
+    private static bool Succeeds(Action read)
     {
-        long allocated = GC.GetAllocatedBytesForCurrentThread() - before;
-        if (allocated > (AllocationPerByteMax * (long)frameBytes) + AllocationBytesMax)
+        try
         {
-            Assert.Fail($"{allocated} bytes were allocated for a frame of {frameBytes}.");
+            read();
+            return true;
+        }
+        catch (KafkaFormatException)
+        {
+            return false;
         }
     }
 

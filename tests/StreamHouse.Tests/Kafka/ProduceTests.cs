@@ -87,15 +87,12 @@ public sealed class ProduceTests
     {
         byte[] bytes = new MessageCodec<ProduceRequest>().Write(new ProduceRequest { TopicData = [Topic("orders", 40), Topic("payments", 3)] }, version);
         ProduceRequestView view = new();
-        KafkaReader first = new(bytes);
-        view.Read(ref first, version);
-
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        KafkaReader second = new(bytes);
-        view.Read(ref second, version);
-        view.JoinRepeated();
-
-        (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBe(0);
+        Allocations.Of(() =>
+        {
+            KafkaReader reader = new(bytes);
+            view.Read(ref reader, version);
+            view.JoinRepeated();
+        }).ShouldBe(0);
         view.Partitions.Length.ShouldBe(43);
 
         static ProduceRequest.Topic Topic(string name, int partitions) => new()

@@ -40,6 +40,7 @@ public sealed class TsharkTests
         ["SyncGroup"] = new(4, 5),
     };
 
+    [Full]
     [Fact]
     public async Task No_message_is_malformed()
     {

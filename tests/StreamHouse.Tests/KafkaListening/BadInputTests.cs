@@ -81,18 +81,16 @@ public sealed class BadInputTests
         RawClient other = await rig.ConnectAsync();
         byte[] request = RawClient.Frame(new MetadataRequest { Topics = [.. Enumerable.Range(0, 200).Select(i => new MetadataRequest.Topic { Name = $"t{i}" })] }, 9, 1);
 
-        Task dribble = Task.Run(async () =>
+        // Each byte arrives in time, but the whole request would take a minute.
+        int sent = 0;
+        await Should.ThrowAsync<IOException>(() => Eventually.TrueAsync(async () =>
         {
-            // Each byte arrives in time, but the whole request would take half a minute.
-            for (int i = 0; i < request.Length; i++)
-            {
-                await slow.SendAsync(request.AsMemory(i, 1));
-                await Task.Delay(20);
-            }
-        });
+            await slow.SendAsync(request.AsMemory(sent++, 1));
+            rig.Clock.Advance(TimeSpan.FromMilliseconds(50));
+            return sent == request.Length;
+        }));
 
-        await slow.ShouldBeClosedAsync();
-        await Should.ThrowAsync<IOException>(() => dribble.WaitAsync(TimeSpan.FromSeconds(30)));
+        rig.Rejected.ShouldBe(1);
         (await other.CallAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0)).ErrorCode.ShouldBe(KafkaErrorCode.None);
     }
 
@@ -103,7 +101,7 @@ public sealed class BadInputTests
         await rig.CreateTopicAsync();
         RawClient client = await rig.ConnectAsync();
 
-        await client.SendAsync(RawClient.FetchOf("t", 0, waitMs: 60_000), 12, 4);
+        await client.SendAsync(RawClient.FetchOf("t", 0, waitMs: RawClient.EndlessMs), 12, 4);
         client.FinishSending();
 
         (await client.ReceiveAsync<FetchResponse>(12)).CorrelationId.ShouldBe(4);
@@ -191,7 +189,7 @@ public sealed class BadInputTests
     [Fact]
     public async Task Slow_requests_are_given_up_and_do_not_hold_memory_that_others_need()
     {
-        KafkaOptions options = new() { RequestsBytesMax = 1 << 20, TransferTimeout = TimeSpan.FromSeconds(10) };
+        KafkaOptions options = new() { RequestsBytesMax = 1 << 20 };
         await using ListenerRig rig = await ListenerRig.StartAsync(options);
         await rig.CreateTopicAsync();
         byte[] large = RawClient.Produce("t", EngineRig.Batch([new string('x', 900_000)]), 1);
@@ -202,13 +200,16 @@ public sealed class BadInputTests
         {
             await client.SendAsync(large.AsMemory(0, 5));
         }
-        await Task.Delay(50);
+        await Eventually.TrueAsync(() => rig.Listener.Services.Memory.Used > 900_000);
 
         RawClient honest = await rig.ConnectAsync();
-        await honest.SendAsync(large);
+        Task sending = honest.SendAsync(large);
+        await Eventually.TrueAsync(() => rig.Listener.Services.Memory.IsContested);
+        rig.Clock.Advance(options.TransferTimeout / 10);
+        await rig.AdvanceDuringAsync(slow.ShouldBeClosedAsync());
+        await sending;
 
         (await honest.ReceiveAsync<ProduceResponse>(9)).Response.Responses[0].PartitionResponses[0].ErrorCode.ShouldBe(KafkaErrorCode.None);
-        await slow.ShouldBeClosedAsync();
     }
 
     [Fact]
@@ -220,7 +221,7 @@ public sealed class BadInputTests
 
         await slow.SendAsync(new byte[] { 0, 0 });
 
-        await slow.ShouldBeClosedAsync();
+        await rig.AdvanceDuringAsync(slow.ShouldBeClosedAsync());
         (await idle.CallAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0)).ErrorCode.ShouldBe(KafkaErrorCode.None, "an idle connection is not slow");
         rig.Rejected.ShouldBe(1);
     }
@@ -242,7 +243,7 @@ public sealed class BadInputTests
             await client.SendAsync(RawClient.FetchOf("t", 0, maxBytes: 50 << 20, partitionMaxBytes: 50 << 20), 12, i);
         }
 
-        await rig.WaitForConnectionsAsync(0);
+        await rig.AdvanceDuringAsync(rig.WaitForConnectionsAsync(0));
         rig.Rejected.ShouldBe(1);
         await rig.ShouldStillServeAsync();
     }

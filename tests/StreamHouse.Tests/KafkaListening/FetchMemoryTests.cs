@@ -10,7 +10,7 @@ public sealed class FetchMemoryTests
 {
     private const int Batch = (1 << 20) + 12;
     private const int LimitBytes = 16 << 20;
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Long = Eventually.Limit;
 
     private readonly FetchMemory _memory = new(LimitBytes, TimeProvider.System);
 
@@ -18,22 +18,24 @@ public sealed class FetchMemoryTests
     public async Task Fetches_at_once_never_hold_more_than_the_limit_and_all_are_served()
     {
         long most = 0;
+        TaskCompletionSource allAsked = new(TaskCreationOptions.RunContinuationsAsynchronously);
         async Task FetchAsync()
         {
-            await Task.Yield();
             int reserved = await _memory.ReserveAsync(50 << 20, Long, CancellationToken.None);
             reserved.ShouldBeGreaterThanOrEqualTo(Batch);
             for (long held = _memory.Held, seen = most; held > seen; seen = most)
             {
                 Interlocked.CompareExchange(ref most, held, seen);
             }
-            await Task.Delay(2);
+            await allAsked.Task;
             _memory.Release(reserved - 1000);
             await Task.Yield();
             _memory.Release(1000);
         }
 
-        await Task.WhenAll(Enumerable.Range(0, 500).Select(_ => FetchAsync())).WaitAsync(Long);
+        Task all = Task.WhenAll(Enumerable.Range(0, 500).Select(_ => FetchAsync()));
+        allAsked.SetResult();
+        await all.WaitAsync(Long);
 
         most.ShouldBeInRange(LimitBytes / 2, LimitBytes);
         _memory.Held.ShouldBe(0);
@@ -123,32 +125,21 @@ public sealed class FetchMemoryTests
         {
             clients.Add(await rig.ConnectAsync());
         }
-        using CancellationTokenSource done = new();
-        Task<long> measured = PeakAsync(rig, done.Token);
 
         foreach (RawClient client in clients)
         {
             await client.SendAsync(RawClient.FetchOf("t", 0, waitMs: 1000, minBytes: minBytes, maxBytes: 50 << 20, partitionMaxBytes: 50 << 20), 4, 1);
         }
 
-        foreach (RawClient client in clients)
-        {
-            FetchResponse response = (await client.ReceiveAsync<FetchResponse>(4)).Response;
-            response.Responses.Single().Partitions.Single().Records!.Length.ShouldBeGreaterThan(900_000);
-        }
-        await done.CancelAsync();
-        (await measured - before).ShouldBeLessThan(LimitBytes + (4 * CacheBytes));
-    }
-
-    private static async Task<long> PeakAsync(ListenerRig rig, CancellationToken done)
-    {
-        long peak = 0;
-        while (!done.IsCancellationRequested)
+        await Eventually.TrueAsync(() => rig.Listener.Services.AreFetchesWaiting() || clients.TrueForAll(client => client.Socket.Available > 0));
+        long peak = rig.Engine.Broker.Buffers.Bytes;
+        await foreach (var answer in Task.WhenEach(clients.Select(client => client.ReceiveAsync<FetchResponse>(4))))
         {
             peak = Math.Max(peak, rig.Engine.Broker.Buffers.Bytes);
-            await Task.Delay(1, CancellationToken.None);
+            (await answer).Response.Responses.Single().Partitions.Single().Records!.Length.ShouldBeGreaterThan(900_000);
         }
-        return peak;
+
+        (peak - before).ShouldBeLessThan(LimitBytes + (4 * CacheBytes));
     }
 
     private async Task FillAsync()

@@ -66,8 +66,8 @@ public sealed class FetchRequestTests
         await using ListenerRig rig = await ListenerRig.StartAsync();
         TopicDescription topic = await rig.CreateTopicAsync();
         RawClient client = await rig.ConnectAsync();
-        await client.SendAsync(RawClient.FetchOf("t", 0, waitMs: 30_000), 12, 1);
-        await Task.Delay(50);
+        await client.SendAsync(RawClient.FetchOf("t", 0, waitMs: RawClient.EndlessMs), 12, 1);
+        await Eventually.TrueAsync(() => rig.WaitingFetches == 1);
         client.Socket.Available.ShouldBe(0);
 
         await rig.Engine.AppendAsync(topic, "a");
@@ -84,7 +84,7 @@ public sealed class FetchRequestTests
         await rig.CreateTopicAsync();
         RawClient client = await rig.ConnectAsync();
 
-        FetchResponse response = await client.FetchAsync(RawClient.FetchOf("t", 0, waitMs: 60_000, minBytes: minBytes)).WaitAsync(TimeSpan.FromSeconds(20));
+        FetchResponse response = await client.FetchAsync(RawClient.FetchOf("t", 0, waitMs: RawClient.EndlessMs, minBytes: minBytes));
 
         Offsets(One(response)).ShouldBe([]);
     }
@@ -95,11 +95,11 @@ public sealed class FetchRequestTests
         await using ListenerRig rig = await ListenerRig.StartAsync();
         TopicDescription topic = await rig.CreateTopicAsync();
         RawClient client = await rig.ConnectAsync();
-        FetchRequest request = RawClient.FetchOf("t", 0, waitMs: 30_000);
+        FetchRequest request = RawClient.FetchOf("t", 0, waitMs: RawClient.EndlessMs);
         FetchRequest.Partition[] known = request.Topics[0].Partitions;
         request.Topics[0].Partitions = [.. known, new FetchRequest.Partition { PartitionIndex = 5, PartitionMaxBytes = known[0].PartitionMaxBytes }];
         Task<FetchResponse> answer = client.FetchAsync(request);
-        await Task.Delay(200);
+        await Eventually.TrueAsync(() => rig.WaitingFetches == 1);
         answer.IsCompleted.ShouldBeFalse();
 
         await rig.Engine.AppendAsync(topic, "a");
@@ -115,11 +115,12 @@ public sealed class FetchRequestTests
         await using ListenerRig rig = await ListenerRig.StartAsync();
         TopicDescription topic = await rig.CreateTopicAsync();
         RawClient client = await rig.ConnectAsync();
-        FetchRequest request = RawClient.FetchOf("t", 0, waitMs: 30_000);
+        FetchRequest request = RawClient.FetchOf("t", 0, waitMs: RawClient.EndlessMs);
         request.Topics = [.. request.Topics, .. RawClient.FetchOf("deleted", 0).Topics];
         await client.SendAsync(request, 12, 1);
         RawClient other = await rig.ConnectAsync();
-        One(await other.FetchAsync(RawClient.FetchOf("deleted", 0, waitMs: 30_000))).ErrorCode.ShouldBe(KafkaErrorCode.UnknownTopicOrPartition);
+        One(await other.FetchAsync(RawClient.FetchOf("deleted", 0, waitMs: RawClient.EndlessMs))).ErrorCode
+            .ShouldBe(KafkaErrorCode.UnknownTopicOrPartition);
         client.Socket.Available.ShouldBe(0);
 
         await rig.Engine.AppendAsync(topic, "a");
@@ -164,8 +165,8 @@ public sealed class FetchRequestTests
         (await ErrorOf(RawClient.FetchOf("nowhere", 0))).ShouldBe(KafkaErrorCode.UnknownTopicOrPartition);
         (await ErrorOf(RawClient.FetchOf("t", 0, partition: 9))).ShouldBe(KafkaErrorCode.UnknownTopicOrPartition);
         (await ErrorOf(RawClient.FetchOf("t", 0), version: 13)).ShouldBe(KafkaErrorCode.UnknownTopicId);
-        (await ErrorOf(RawClient.FetchOf("t", 2, waitMs: 10_000))).ShouldBe(KafkaErrorCode.OffsetOutOfRange);
-        (await ErrorOf(RawClient.FetchOf("t", -1, waitMs: 10_000))).ShouldBe(KafkaErrorCode.OffsetOutOfRange);
+        (await ErrorOf(RawClient.FetchOf("t", 2, waitMs: RawClient.EndlessMs))).ShouldBe(KafkaErrorCode.OffsetOutOfRange);
+        (await ErrorOf(RawClient.FetchOf("t", -1, waitMs: RawClient.EndlessMs))).ShouldBe(KafkaErrorCode.OffsetOutOfRange);
         (await ErrorOf(Epoch(current - 1))).ShouldBe(KafkaErrorCode.FencedLeaderEpoch);
         (await ErrorOf(Epoch(current + 1))).ShouldBe(KafkaErrorCode.UnknownLeaderEpoch);
         (await ErrorOf(Epoch(current))).ShouldBe(KafkaErrorCode.None);
@@ -175,16 +176,17 @@ public sealed class FetchRequestTests
     public async Task Fetch_that_finds_too_many_waiting_is_told_what_consumers_retry()
     {
         await using ListenerRig rig = await ListenerRig.StartAsync(broker: EngineRig.Options with { Fetch = new() { WaitingFetchesMax = 1 } });
-        await rig.CreateTopicAsync();
+        TopicDescription topic = await rig.CreateTopicAsync();
         RawClient first = await rig.ConnectAsync();
         RawClient second = await rig.ConnectAsync();
 
-        await first.SendAsync(RawClient.FetchOf("t", 0, waitMs: 2000), 12, 1);
-        await second.SendAsync(RawClient.FetchOf("t", 0, waitMs: 2000), 12, 1);
+        await first.SendAsync(RawClient.FetchOf("t", 0, waitMs: RawClient.EndlessMs), 12, 1);
+        await second.SendAsync(RawClient.FetchOf("t", 0, waitMs: RawClient.EndlessMs), 12, 1);
 
         Task<(int, FetchResponse)>[] answers = [first.ReceiveAsync<FetchResponse>(12), second.ReceiveAsync<FetchResponse>(12)];
         (int _, FetchResponse refused) = await await Task.WhenAny(answers);
         One(refused).ErrorCode.ShouldBe(KafkaErrorCode.NotLeaderOrFollower, "all consumers retry this code, and some fail on others");
+        await rig.Engine.AppendAsync(topic, "a");
         await Task.WhenAll(answers);
     }
 
@@ -214,8 +216,8 @@ public sealed class FetchRequestTests
         {
             using RawClient client = await RawClient.ConnectAsync(rig.Endpoint);
             await client.SendAsync(RawClient.FetchOf("t", 0, maxBytes: 50 << 20, partitionMaxBytes: 50 << 20), 12, 1);
-            await client.SendAsync(RawClient.FetchOf("t", 20, waitMs: 60_000), 12, 2);
-            await Task.Delay(30);
+            await client.SendAsync(RawClient.FetchOf("t", 20, waitMs: RawClient.EndlessMs), 12, 2);
+            await Eventually.TrueAsync(() => client.Socket.Available > 0);
             client.Reset();
         }
         await rig.WaitForConnectionsAsync(0);

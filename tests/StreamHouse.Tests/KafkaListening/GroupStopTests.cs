@@ -1,6 +1,5 @@
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Kafka.Handlers;
 
 namespace StreamHouse.Tests.KafkaListening;
@@ -18,7 +17,7 @@ public sealed class GroupStopTests
         RawClient waiting = await rig.ConnectAsync();
         await BeginRebalanceAsync(slow, waiting);
 
-        await rig.Listener.StopAsync(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(5));
+        await rig.Listener.StopAsync(CancellationToken.None).WaitAsync(Eventually.Limit);
 
         (await waiting.ReceiveAsync<JoinGroupResponse>(Join)).Response.ErrorCode.ShouldBe(KafkaErrorCode.NotCoordinator);
     }
@@ -35,7 +34,7 @@ public sealed class GroupStopTests
         SyncGroupRequest sync = new() { GroupId = "g", MemberId = joined.MemberId, GenerationId = joined.GenerationId };
         await waiting.BeginAsync(RawClient.Frame(sync, Sync, 1));
 
-        await rig.Listener.StopAsync(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(5));
+        await rig.Listener.StopAsync(CancellationToken.None).WaitAsync(Eventually.Limit);
 
         (await waiting.ReceiveAsync<SyncGroupResponse>(Sync)).Response.ErrorCode.ShouldBe(KafkaErrorCode.NotCoordinator);
     }
@@ -47,7 +46,7 @@ public sealed class GroupStopTests
         joined.ErrorCode.ShouldBe(KafkaErrorCode.None);
         await joining.SendAsync(GroupTests.Join(""), Join, 1);
         HeartbeatRequest heartbeat = new() { GroupId = "g", MemberId = joined.MemberId, GenerationId = joined.GenerationId };
-        await EngineRig.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
             (await member.CallAsync<HeartbeatRequest, HeartbeatResponse>(heartbeat, 4)).ErrorCode == KafkaErrorCode.RebalanceInProgress);
         return joined.MemberId;
     }

@@ -32,7 +32,7 @@ public sealed class KafkaConnectionTests
         using KafkaClient client = new(ListenerRig.Loopback("internal"), address, address, TestAccess.Open());
         KafkaConnection connection = new(transport, client, services);
         Task served = connection.RunAsync();
-        await transport.Stalled.Task.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+        await transport.Stalled.Task.WaitAsync(Eventually.Limit, TestContext.Current.CancellationToken);
 
         time.Advance(options.TransferTimeout * 2);
         connection.CheckTimeouts(time.GetTimestamp()).ShouldNotBeNull();
@@ -61,7 +61,7 @@ public sealed class KafkaConnectionTests
         using KafkaClient client = new(ListenerRig.Loopback("internal"), address, address, TestAccess.Open());
         KafkaConnection connection = new(transport, client, services);
         Task served = connection.RunAsync();
-        await transport.Sending.Task.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+        await transport.Sending.Task.WaitAsync(Eventually.Limit, TestContext.Current.CancellationToken);
 
         time.Advance(options.TransferTimeout / 5);
 

@@ -42,12 +42,13 @@ public sealed class LimitTests
     public async Task Idle_connections_are_closed_but_not_those_that_wait_for_an_answer()
     {
         await using ListenerRig rig = await ListenerRig.StartAsync(new KafkaOptions { IdleTimeout = TimeSpan.FromMilliseconds(400) });
-        await rig.CreateTopicAsync();
-        RawClient idle = await rig.ConnectAsync();
+        var topic = await rig.CreateTopicAsync();
         RawClient waiting = await rig.ConnectAsync();
-        await waiting.SendAsync(RawClient.FetchOf("t", 0, waitMs: 1500), 12, 3);
+        await waiting.BeginAsync(RawClient.Frame(RawClient.FetchOf("t", 0, waitMs: RawClient.EndlessMs), 12, 3));
+        RawClient idle = await rig.ConnectAsync();
 
-        await idle.ShouldBeClosedAsync();
+        await rig.AdvanceDuringAsync(idle.ShouldBeClosedAsync());
+        await rig.Engine.AppendAsync(topic, "a");
 
         (await waiting.ReceiveAsync<FetchResponse>(12)).CorrelationId.ShouldBe(3);
         rig.Rejected.ShouldBe(0, "being idle is no fault");

@@ -15,6 +15,7 @@ using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Tls;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Security;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.KafkaListening;
 
@@ -25,6 +26,7 @@ internal sealed class ListenerRig : IAsyncDisposable
     private readonly List<RawClient> _clients = [];
     private readonly MeterListener _counters = new();
     private long _rejected;
+    private long _waitingFetches;
 
     private ListenerRig(EngineRig engine, BrokerMetrics metrics, KafkaListener listener, IReadOnlyList<(string Name, IPEndPoint Endpoint)> endpoints)
     {
@@ -38,13 +40,23 @@ internal sealed class ListenerRig : IAsyncDisposable
             {
                 counters.EnableMeasurementEvents(instrument);
             }
+            else if (instrument.Meter == engine.Metrics.Meter && instrument.Name == "streamhouse.waiting.fetches")
+            {
+                counters.EnableMeasurementEvents(instrument);
+            }
         };
-        _counters.SetMeasurementEventCallback<long>((_, count, _, _) => Interlocked.Add(ref _rejected, count));
+        _counters.SetMeasurementEventCallback<long>(
+            (instrument, count, _, _) => Interlocked.Add(ref instrument.Meter == metrics.Meter ? ref _rejected : ref _waitingFetches, count));
         _counters.Start();
     }
 
     /// <summary>Number of connections closed because of their clients.</summary>
     public long Rejected => Volatile.Read(ref _rejected);
+
+    public long WaitingFetches => Volatile.Read(ref _waitingFetches);
+
+    /// <summary>The clock of the listener's time limits. The engine has another one.</summary>
+    public ManualTimeProvider Clock => (ManualTimeProvider)Listener.Services.Clock;
 
     public Meter Meter => _metrics.Meter;
 
@@ -68,10 +80,12 @@ internal sealed class ListenerRig : IAsyncDisposable
         {
             endpoints = [Loopback("internal")];
         }
+        TimeSpan endless = TimeSpan.FromMilliseconds(RawClient.EndlessMs);
+        options ??= new KafkaOptions { TlsHandshakeTimeout = endless };
         KafkaListener listener = KafkaFrontEnd.Create(
             engine.Broker, TestAccess.Open(),
             new FrontEndMetrics(metrics.Meter), new BackgroundLoops(metrics.BackgroundLoopFailed, TimeProvider.System, NullLogger.Instance),
-            TimeProvider.System, options ?? new KafkaOptions(), endpoints, logs);
+            new ManualTimeProvider(), options with { FetchWaitMax = endless }, endpoints, logs);
         return new ListenerRig(engine, metrics, listener, listener.Start());
     }
 
@@ -88,13 +102,17 @@ internal sealed class ListenerRig : IAsyncDisposable
     public Task<TopicDescription> CreateTopicAsync(string name = "t", int partitions = 1) => Engine.CreateTopicAsync(name, partitions);
 
     /// <summary>Waits until the listener has <paramref name="count"/> connections.</summary>
-    public async Task WaitForConnectionsAsync(int count)
+    public Task WaitForConnectionsAsync(int count) => Eventually.TrueAsync(() => Listener.Connections == count);
+
+    /// <summary>Moves the clock until the task ends. The steps are too small to reach a default limit of the listener.</summary>
+    public async Task AdvanceDuringAsync(Task task)
     {
-        for (int i = 0; i < 2000 && Listener.Connections != count; i++)
+        await Eventually.TrueAsync(() =>
         {
-            await Task.Delay(5);
-        }
-        Listener.Connections.ShouldBe(count);
+            Clock.Advance(TimeSpan.FromMilliseconds(50));
+            return task.IsCompleted;
+        });
+        await task;
     }
 
     /// <summary>Checks that the server still serves other connections.</summary>

@@ -8,7 +8,6 @@ namespace StreamHouse.Tests.KafkaListening;
 /// <summary>All producers wait while the node log's thread sends responses. So one connection must not keep it for long.</summary>
 public sealed class LogThreadTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
     private static readonly byte[] Versions = RawClient.Frame(new ApiVersionsRequest(), 0, 3);
 
     private readonly MeterListener _meters = new();
@@ -74,7 +73,7 @@ public sealed class LogThreadTests : IAsyncLifetime
         _rig.Engine.Log.BeforeWrite = _ => WaitForRequests(2);
 
         await _client.SendAsync((byte[])[.. RawClient.Produce("t", EngineRig.Batch(["a"]), 1), .. Versions]);
-        await EngineRig.UntilAsync(() => _rig.Engine.Status(topic).HighWatermark == 1);
+        await Eventually.TrueAsync(() => _rig.Engine.Status(topic).HighWatermark == 1);
         await _rig.Engine.AppendAsync(topic, "of another producer");
 
         sends.ShouldBeLessThanOrEqualTo(32);
@@ -95,5 +94,5 @@ public sealed class LogThreadTests : IAsyncLifetime
         _hasEncodedMetadata.ShouldBeFalse();
     }
 
-    private void WaitForRequests(int count) => SpinWait.SpinUntil(() => Volatile.Read(ref _requests) >= count, Patience);
+    private void WaitForRequests(int count) => Eventually.True(() => Volatile.Read(ref _requests) >= count);
 }

@@ -17,11 +17,11 @@ public sealed class PipelineTests
         await using ListenerRig rig = await ListenerRig.StartAsync(new KafkaOptions { RequestsBytesMax = 1 << 20 });
         await rig.CreateTopicAsync();
         RawClient consumer = await rig.ConnectAsync();
-        await consumer.SendAsync(RawClient.FetchOf("t", 0, waitMs: 60_000), Fetch, 1);
-        await Task.Delay(200);
+        await consumer.SendAsync(RawClient.FetchOf("t", 0, waitMs: RawClient.EndlessMs), Fetch, 1);
+        await Eventually.TrueAsync(() => rig.WaitingFetches == 1);
         RawClient producer = await rig.ConnectAsync();
 
-        await producer.SendAsync(RawClient.Produce("t", new byte[2 << 20], 2)).WaitAsync(TimeSpan.FromSeconds(20));
+        await producer.SendAsync(RawClient.Produce("t", new byte[2 << 20], 2)).WaitAsync(Eventually.Limit);
 
         (await producer.ReceiveAsync<ProduceResponse>(Produce)).CorrelationId.ShouldBe(2);
     }
@@ -33,7 +33,7 @@ public sealed class PipelineTests
             new KafkaOptions { RequestsBytesMax = 1 << 20, TransferTimeout = TimeSpan.FromMinutes(10) });
         RawClient hostile = await rig.ConnectAsync();
         await hostile.SendAsync(RawClient.Produce("t", new byte[2 << 20], 1).AsMemory(0, 8192));
-        await Task.Delay(200);
+        await Eventually.TrueAsync(() => rig.Listener.Services.Memory.Used > 1 << 20);
 
         await rig.ShouldStillServeAsync();
     }
@@ -46,9 +46,7 @@ public sealed class PipelineTests
         RawClient client = await rig.ConnectAsync();
         rig.Engine.Log.Close();
 
-        await client.SendAsync(RawClient.Produce("t", EngineRig.Batch(["a"]), correlationId: 1));
-        await client.SendAsync(new ApiVersionsRequest(), 0, correlationId: 2);
-        await Task.Delay(100);
+        await client.BeginAsync([.. RawClient.Produce("t", EngineRig.Batch(["a"]), 1), .. RawClient.Frame(new ApiVersionsRequest(), 0, 2)]);
         client.Socket.Available.ShouldBe(0, "the second answer must wait for the first");
         rig.Engine.Log.Open();
 
@@ -67,7 +65,7 @@ public sealed class PipelineTests
 
         byte[] burst = [.. Enumerable.Range(0, Count).SelectMany(i => RawClient.Produce("t", EngineRig.Batch([$"v{i}"]), i))];
         await client.SendAsync(burst);
-        await EngineRig.UntilAsync(() => rig.Engine.Broker.Partitions.Describe(topic.Id)[0].LogEndOffset >= Count);
+        await Eventually.TrueAsync(() => rig.Engine.Broker.Partitions.Describe(topic.Id)[0].LogEndOffset >= Count);
         rig.Engine.Broker.Partitions.Describe(topic.Id)[0].LogEndOffset.ShouldBe(Count, "all of them are sequenced before the first is acknowledged");
         rig.Engine.Log.Open();
 
@@ -88,9 +86,9 @@ public sealed class PipelineTests
         RawClient client = await rig.ConnectAsync();
         rig.Engine.Log.Close();
 
-        await client.SendAsync(Enumerable.Range(0, 20).SelectMany(i => RawClient.Produce("t", EngineRig.Batch([$"v{i}"]), i)).ToArray());
-        await EngineRig.UntilAsync(() => rig.Engine.Broker.Partitions.Describe(topic.Id)[0].LogEndOffset >= 4);
-        await Task.Delay(200);
+        await client.BeginAsync(Enumerable.Range(0, 20).SelectMany(i => RawClient.Produce("t", EngineRig.Batch([$"v{i}"]), i)).ToArray());
+        await Eventually.TrueAsync(() => rig.Engine.Broker.Partitions.Describe(topic.Id)[0].LogEndOffset >= 4);
+        await rig.ShouldStillServeAsync();
         rig.Engine.Broker.Partitions.Describe(topic.Id)[0].LogEndOffset.ShouldBe(4);
         rig.Engine.Log.Open();
 
@@ -110,8 +108,8 @@ public sealed class PipelineTests
         RawClient[] clients = [await rig.ConnectAsync(), await rig.ConnectAsync(), await rig.ConnectAsync()];
 
         Task[] sending = [.. clients.Select(c => c.SendAsync(Enumerable.Range(0, 3).SelectMany(i => RawClient.Produce("t", EngineRig.Batch([value]), i)).ToArray()))];
-        await EngineRig.UntilAsync(() => rig.Engine.Broker.Partitions.Describe(topic.Id)[0].LogEndOffset >= 3);
-        await Task.Delay(300);
+        await Eventually.TrueAsync(() => rig.Engine.Broker.Partitions.Describe(topic.Id)[0].LogEndOffset >= 3);
+        await Eventually.TrueAsync(() => rig.Listener.Services.Memory.IsContested);
         rig.Engine.Broker.Partitions.Describe(topic.Id)[0].LogEndOffset.ShouldBe(3, "three requests of 300 KB fit into 1 MiB");
         rig.Engine.Log.Open();
 
@@ -138,14 +136,14 @@ public sealed class PipelineTests
         RawClient waiting = await rig.ConnectAsync();
         RawClient producer = await rig.ConnectAsync();
         using KafkaBuffer fetch = new();
-        KafkaFrame.WriteRequest(fetch, Fetch, 1, new string('x', nameLength), RawClient.FetchOf("t", 0, waitMs: 60_000));
+        KafkaFrame.WriteRequest(fetch, Fetch, 1, new string('x', nameLength), RawClient.FetchOf("t", 0, waitMs: RawClient.EndlessMs));
 
         _ = waiting.SendAsync(Enumerable.Repeat(fetch.WrittenSpan.ToArray(), count).SelectMany(f => f).ToArray());
-        await Task.Delay(300);
+        await Eventually.TrueAsync(() => rig.Listener.Services.MemoryOf(ApiKey.Fetch).IsContested);
 
-        await rig.ShouldStillServeAsync().WaitAsync(TimeSpan.FromSeconds(5));
+        await rig.ShouldStillServeAsync();
         byte[] large = EngineRig.Batch([new string('x', 5_000)]);
-        (await producer.ProduceAsync("t", large).WaitAsync(TimeSpan.FromSeconds(5))).ErrorCode.ShouldBe(KafkaErrorCode.None);
+        (await producer.ProduceAsync("t", large)).ErrorCode.ShouldBe(KafkaErrorCode.None);
     }
 
     [Fact]
@@ -168,11 +166,11 @@ public sealed class PipelineTests
 
         for (int i = 0; i < 20; i++)
         {
-            await rig.ShouldStillServeAsync().WaitAsync(TimeSpan.FromSeconds(10));
+            await rig.ShouldStillServeAsync();
         }
 
         await enough.CancelAsync();
-        await sending.WaitAsync(TimeSpan.FromSeconds(10));
+        await sending.WaitAsync(Eventually.Limit);
     }
 
     [Fact]
@@ -200,10 +198,11 @@ public sealed class PipelineTests
         RawClient client = await rig.ConnectAsync();
         rig.Engine.Log.Close();
 
+        await client.SendAsync(RawClient.FetchOf("t", 0, waitMs: RawClient.EndlessMs), Fetch, 0);
         await client.SendAsync(RawClient.Produce("t", EngineRig.Batch(["a"]), 1));
-        await client.SendAsync(RawClient.FetchOf("t", 0, waitMs: 60_000), Fetch, 2);
+        await client.SendAsync(RawClient.FetchOf("t", 0, waitMs: RawClient.EndlessMs), Fetch, 2);
         client.FinishSending();
-        await Task.Delay(50);
+        (await client.ReceiveAsync<FetchResponse>(Fetch)).CorrelationId.ShouldBe(0, "the server has seen the end");
         rig.Engine.Log.Open();
 
         (await client.ReceiveAsync<ProduceResponse>(Produce)).CorrelationId.ShouldBe(1);
@@ -223,7 +222,7 @@ public sealed class PipelineTests
         await rig.WaitForConnectionsAsync(3);
         rig.Engine.Log.Close();
         await producing.BeginAsync(RawClient.Produce("t", EngineRig.Batch(["a"]), 1));
-        await waiting.BeginAsync(RawClient.Frame(RawClient.FetchOf("t", 0, waitMs: 60_000), Fetch, 2));
+        await waiting.BeginAsync(RawClient.Frame(RawClient.FetchOf("t", 0, waitMs: RawClient.EndlessMs), Fetch, 2));
 
         Task stopping = rig.Listener.StopAsync(CancellationToken.None);
         await idle.ShouldBeClosedAsync();
@@ -232,7 +231,7 @@ public sealed class PipelineTests
         rig.Engine.Log.Open();
         (await producing.ReceiveAsync<ProduceResponse>(Produce)).Response.Responses[0].PartitionResponses[0].ErrorCode.ShouldBe(KafkaErrorCode.None);
 
-        await stopping.WaitAsync(TimeSpan.FromSeconds(10));
+        await stopping.WaitAsync(Eventually.Limit);
         await Should.ThrowAsync<System.Net.Sockets.SocketException>(() => RawClient.ConnectAsync(rig.Endpoint));
     }
 
@@ -244,10 +243,10 @@ public sealed class PipelineTests
         RawClient producing = await rig.ConnectAsync();
         rig.Engine.Log.Close();
         await producing.SendAsync(RawClient.Produce("t", EngineRig.Batch(["a"]), 1));
-        await EngineRig.UntilAsync(() => rig.Engine.Status(topic).LogEndOffset == 1);
+        await Eventually.TrueAsync(() => rig.Engine.Status(topic).LogEndOffset == 1);
 
         using CancellationTokenSource limit = new(100);
-        await rig.Listener.StopAsync(limit.Token).WaitAsync(TimeSpan.FromSeconds(5));
+        await rig.Listener.StopAsync(limit.Token).WaitAsync(Eventually.Limit);
 
         await producing.ShouldBeClosedAsync();
         rig.Engine.Log.Open();

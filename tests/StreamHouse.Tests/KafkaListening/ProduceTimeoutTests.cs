@@ -21,32 +21,32 @@ public sealed class ProduceTimeoutTests
         RawClient client = await rig.ConnectAsync();
         rig.Engine.Log.Close();
 
-        ProduceResponse.Partition answer = await CallAsync(client, "late", timeoutMs, sequence: 0);
+        ProduceResponse.Partition answer = await ExpireAsync(rig, client, "late", timeoutMs, sequence: 0);
 
         answer.ErrorCode.ShouldBe(KafkaErrorCode.RequestTimedOut);
         answer.BaseOffset.ShouldBe(-1);
         rig.Engine.Log.Open();
         // The client retries, like idempotent producers do.
-        answer = await CallAsync(client, "late", 20_000, sequence: 0);
+        answer = await CallAsync(client, "late", RawClient.EndlessMs, sequence: 0);
         (answer.ErrorCode, answer.BaseOffset).ShouldBe((KafkaErrorCode.None, 0L));
-        (await CallAsync(client, "next", 20_000, sequence: 1)).BaseOffset.ShouldBe(1);
+        (await CallAsync(client, "next", RawClient.EndlessMs, sequence: 1)).BaseOffset.ShouldBe(1);
         (await rig.Engine.ReadAllAsync(topic)).ShouldBe(["0:late", "1:next"]);
     }
 
     [Fact]
     public async Task Batch_that_found_no_space_in_time_is_refused_and_never_stored()
     {
-        TailOptions littleMemory = new() { UntieredBytesMax = 64 << 10, RetainedBytesMax = 0, WaitTimeout = TimeSpan.FromMinutes(1) };
+        TailOptions littleMemory = new() { UntieredBytesMax = 64 << 10, RetainedBytesMax = 0, WaitTimeout = 2 * Eventually.Limit };
         await using ListenerRig rig = await ListenerRig.StartAsync(broker: EngineRig.Options with { Tail = littleMemory });
         TopicDescription topic = await rig.CreateTopicAsync();
         RawClient client = await rig.ConnectAsync();
         rig.Engine.Objects.Close();
         await rig.Engine.AppendAsync(topic, new string('x', 70_000));
 
-        (await CallAsync(client, "late", 50, sequence: 0)).ErrorCode.ShouldBe(KafkaErrorCode.NotEnoughReplicas);
+        (await ExpireAsync(rig, client, "late", 50, sequence: 0)).ErrorCode.ShouldBe(KafkaErrorCode.NotEnoughReplicas);
 
         rig.Engine.Objects.Open();
-        (await CallAsync(client, "late", 20_000, sequence: 0)).BaseOffset.ShouldBe(1);
+        (await CallAsync(client, "late", RawClient.EndlessMs, sequence: 0)).BaseOffset.ShouldBe(1);
         (await rig.Engine.ReadAllAsync(topic, offset: 1)).ShouldBe(["1:late"]);
     }
 
@@ -62,7 +62,8 @@ public sealed class ProduceTimeoutTests
         await client.SendAsync(Request("hasty", 1, 1), 9, 2);
         await client.SendAsync(new ApiVersionsRequest(), 0, 3);
         using RawClient other = await RawClient.ConnectAsync(rig.Endpoint);
-        (await CallAsync(other, "hasty too", 1, -1)).ErrorCode.ShouldBe(KafkaErrorCode.RequestTimedOut, "by then the hasty one has expired as well");
+        (await ExpireAsync(rig, other, "hasty too", 1, -1)).ErrorCode
+            .ShouldBe(KafkaErrorCode.RequestTimedOut, "by then the hasty one has expired as well");
         rig.Engine.Log.Open();
 
         (int first, ProduceResponse patient) = await client.ReceiveAsync<ProduceResponse>(9);
@@ -82,14 +83,22 @@ public sealed class ProduceTimeoutTests
         RawClient client = await rig.ConnectAsync();
         rig.Engine.Log.Close();
         string large = new('x', 600_000);
-        (await CallAsync(client, large, 0, -1)).ErrorCode.ShouldBe(KafkaErrorCode.RequestTimedOut);
+        (await ExpireAsync(rig, client, large, 0, -1)).ErrorCode.ShouldBe(KafkaErrorCode.RequestTimedOut);
 
         await client.SendAsync(Request(large, 0, -1), 9, 2);
         Task<(int CorrelationId, ProduceResponse)> second = client.ReceiveAsync<ProduceResponse>(9);
-        (await Task.WhenAny(second, Task.Delay(TimeSpan.FromSeconds(2.5)))).ShouldNotBe(second, "there is no room for a second one while the first lies there");
+        await Eventually.TrueAsync(() => rig.Listener.Services.Memory.IsContested);
+        second.IsCompleted.ShouldBeFalse("there is no room for a second one while the first lies there");
         rig.Engine.Log.Open();
 
         (await second).CorrelationId.ShouldBe(2);
+    }
+
+    private static async Task<ProduceResponse.Partition> ExpireAsync(ListenerRig rig, RawClient client, string value, int timeoutMs, int sequence)
+    {
+        Task<ProduceResponse.Partition> answer = CallAsync(client, value, timeoutMs, sequence);
+        await rig.AdvanceDuringAsync(answer);
+        return await answer;
     }
 
     private static async Task<ProduceResponse.Partition> CallAsync(RawClient client, string value, int timeoutMs, int sequence)

@@ -10,7 +10,8 @@ namespace StreamHouse.Tests.KafkaListening;
 /// <summary>A client that sends arbitrary bytes and reads frame by frame.</summary>
 internal sealed class RawClient : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    /// <summary>A wait that outlasts <see cref="Eventually.Limit"/>. A test fails if only this time ends it.</summary>
+    public const int EndlessMs = 600_000;
 
     private readonly TcpClient _tcp = new() { NoDelay = true };
     private Stream _stream = null!;
@@ -113,7 +114,7 @@ internal sealed class RawClient : IDisposable
     /// <summary>Reads the next frame without its length. Returns null if the server has closed the connection cleanly.</summary>
     public async Task<byte[]?> ReceiveFrameAsync()
     {
-        using CancellationTokenSource limit = new(Patience);
+        using CancellationTokenSource limit = new(Eventually.Limit);
         byte[] length = new byte[4];
         int read = await _stream.ReadAtLeastAsync(length, 4, throwOnEndOfStream: false, limit.Token);
         if (read == 0)

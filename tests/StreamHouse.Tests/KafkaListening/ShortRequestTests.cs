@@ -166,7 +166,7 @@ public sealed class ShortRequestTests : IAsyncLifetime
         {
             TaskCompletionSource completed = new(TaskCreationOptions.RunContinuationsAsynchronously);
             reply.OnCompleted(completed.SetResult);
-            await completed.Task.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+            await completed.Task.WaitAsync(Eventually.Limit, TestContext.Current.CancellationToken);
         }
         ReplyBuffer output = new(static _ => { });
         reply.Write(output).ShouldBe(ReplyKind.Answer);

@@ -70,7 +70,7 @@ public sealed class TimeLimitTests : IAsyncLifetime
         RawClient client = await ConnectAsync();
         (await client.CallAsync<SaslHandshakeRequest, SaslHandshakeResponse>(Handshake, 1)).ErrorCode.ShouldBe(KafkaErrorCode.None);
 
-        await EngineRig.UntilAsync(() =>
+        await Eventually.TrueAsync(() =>
         {
             _clock.Advance(TimeSpan.FromSeconds(1));
             return _log.All.Length > 0;
@@ -160,7 +160,7 @@ public sealed class TimeLimitTests : IAsyncLifetime
     {
         RawClient client = await RawClient.ConnectAsync(_endpoint);
         _clients.Add(client);
-        await EngineRig.UntilAsync(() => _listener.ConnectionsOf("internal") == _clients.Count);
+        await Eventually.TrueAsync(() => _listener.ConnectionsOf("internal") == _clients.Count);
         return client;
     }
 

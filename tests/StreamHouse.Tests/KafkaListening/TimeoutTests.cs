@@ -12,6 +12,7 @@ using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Tests.Security;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.KafkaListening;
 
@@ -22,21 +23,18 @@ public sealed class TimeoutTests
     {
         using BrokerMetrics metrics = new();
         KafkaOptions options = new() { TransferTimeout = TimeSpan.FromMilliseconds(300) };
-        KafkaMetrics kafkaMetrics = new(new FrontEndMetrics(metrics.Meter), TimeProvider.System);
+        KafkaMetrics kafkaMetrics = new(new FrontEndMetrics(metrics.Meter), PacedClock.Instance);
         KafkaHandlers handlers = new(kafkaMetrics, NullLogger.Instance);
         FaultyApi faulty = new();
         handlers.Add(ApiKey.Heartbeat, faulty);
         KafkaServices services = new(
-            options, handlers, new BufferPool(1 << 20), new RequestMemory(1 << 20), kafkaMetrics, TimeProvider.System, NullLogger.Instance);
+            options, handlers, new BufferPool(1 << 20), new RequestMemory(1 << 20), kafkaMetrics, PacedClock.Instance, NullLogger.Instance);
         await using KafkaListener listener = new(
             [ListenerRig.Loopback("internal")], services, TestAccess.Open(), TestAccess.Loops());
         IPEndPoint endpoint = listener.Start()[0].Endpoint;
         using RawClient first = await RawClient.ConnectAsync(endpoint);
         await first.SendAsync(new HeartbeatRequest(), 4, 1);
-        for (int i = 0; i < 2000 && faulty.Checks < 2; i++)
-        {
-            await Task.Delay(10);
-        }
+        await Eventually.TrueAsync(() => faulty.Checks >= 2);
 
         using RawClient slow = await RawClient.ConnectAsync(endpoint);
         await slow.SendAsync(new byte[] { 0, 0 });

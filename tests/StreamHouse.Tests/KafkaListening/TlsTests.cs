@@ -68,9 +68,9 @@ public sealed class TlsTests : IDisposable
         using RawClient half = await RawClient.ConnectAsync(rig.Endpoint, SecureAsync);
         half.Socket.Send([23, 3, 3, 1, 0, 1]);
         using RawClient waiting = await RawClient.ConnectAsync(rig.Endpoint, SecureAsync);
-        await waiting.BeginAsync(RawClient.Frame(RawClient.FetchOf("t", 0, waitMs: 60_000), 12, 1));
+        await waiting.BeginAsync(RawClient.Frame(RawClient.FetchOf("t", 0, waitMs: RawClient.EndlessMs), 12, 1));
 
-        await rig.Listener.StopAsync(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await rig.Listener.StopAsync(CancellationToken.None).WaitAsync(Eventually.Limit, TestContext.Current.CancellationToken);
 
         (await waiting.ReceiveAsync<FetchResponse>(12)).CorrelationId.ShouldBe(1);
         await waiting.ShouldBeClosedAsync();

@@ -13,6 +13,7 @@ using StreamHouse.Services.Metrics;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
 using StreamHouse.Tests.Security;
+using StreamHouse.Tests.Support;
 using FetchRequest = StreamHouse.Kafka.Messages.FetchRequest;
 
 namespace StreamHouse.Tests.KafkaListening;
@@ -20,9 +21,6 @@ namespace StreamHouse.Tests.KafkaListening;
 /// <summary>Consumers that name their zone read from a server there (KIP-392).</summary>
 public sealed class ZoneReadTests : IAsyncLifetime
 {
-    /// <summary>The client gives up long before a fetch has waited this long.</summary>
-    private const int BeyondPatienceMs = 60_000;
-
     private readonly BrokerMetrics _metrics = new();
     private readonly List<(ClusterProcess Process, KafkaListener Listener, IPEndPoint Endpoint)> _servers = [];
     private readonly List<RawClient> _clients = [];
@@ -43,7 +41,7 @@ public sealed class ZoneReadTests : IAsyncLifetime
         _reader = await StartAsync("b", zone: "z2");
         await _rig.SettleAsync();
         _topic = await Leader.Broker.TopicAdmin.CreateAsync("t", 4, null, TopicConfig.Default, CancellationToken.None);
-        await EngineRig.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             await Leader.Broker.Cluster.ReadAsync(isFresh: true);
             _partition = Enumerable.Range(0, 4).FirstOrDefault(p => Leader.Broker.Partitions.Describe(new TopicPartition(_topic.Id, p)).Online, -1);
@@ -70,7 +68,7 @@ public sealed class ZoneReadTests : IAsyncLifetime
     {
         await AppendAsync("a");
 
-        FetchResponse.Partition sent = await FetchAsync(_leader, 1, "z2", waitMs: BeyondPatienceMs, version);
+        FetchResponse.Partition sent = await FetchAsync(_leader, 1, "z2", waitMs: RawClient.EndlessMs, version);
         FetchResponse.Partition read = await FetchAsync(_reader, 0, "z2", version: version);
 
         (sent.ErrorCode, sent.PreferredReadReplica, sent.Records?.Length ?? 0).ShouldBe((KafkaErrorCode.None, Reader.Broker.NodeId!.Value, 0));
@@ -114,12 +112,10 @@ public sealed class ZoneReadTests : IAsyncLifetime
         await FetchAsync(_reader, 1, "z2");
         for (int offset = 1; offset < 5; offset++)
         {
-            Task<FetchResponse.Partition> waiting = FetchAsync(_reader, offset, "z2", waitMs: BeyondPatienceMs);
-            await Task.Delay(20);
-
+            await _reader.BeginAsync(RawClient.Frame(FetchOf(offset, "z2", RawClient.EndlessMs), 12, 1));
             await AppendAsync("next");
 
-            FetchResponse.Partition read = await waiting;
+            FetchResponse.Partition read = (await _reader.ReceiveAsync<FetchResponse>(12)).Response.Responses.Single().Partitions.Single();
             (read.ErrorCode, read.HighWatermark).ShouldBe((KafkaErrorCode.None, offset + 1));
             read.Records!.Length.ShouldBeGreaterThan(0);
         }
@@ -132,10 +128,10 @@ public sealed class ZoneReadTests : IAsyncLifetime
     {
         await AppendAsync("a");
         (await FetchAsync(_reader, 0, "z2")).HighWatermark.ShouldBe(1);
-        Task<FetchResponse.Partition> waiting = FetchAsync(_reader, 1, "z2", waitMs: 20_000);
+        Task<FetchResponse.Partition> waiting = FetchAsync(_reader, 1, "z2", waitMs: RawClient.EndlessMs);
 
         await _rig.KillAsync(Leader);
-        await EngineRig.UntilAsync(() => Task.FromResult(Reader.Broker.Partitions.Describe(new TopicPartition(_topic.Id, _partition)).Online));
+        await Eventually.TrueAsync(() => Task.FromResult(Reader.Broker.Partitions.Describe(new TopicPartition(_topic.Id, _partition)).Online));
         await AppendAsync("b", Reader);
 
         FetchResponse.Partition read = await waiting;
@@ -159,9 +155,9 @@ public sealed class ZoneReadTests : IAsyncLifetime
         async Task MoveAsync(string agent)
         {
             TopicPartition partition = new(_topic.Id, _partition);
-            await Leader.Broker.Cluster.Admin.MoveAsync(partition, agent, CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(1));
+            await Leader.Broker.Cluster.Admin.MoveAsync(partition, agent, CancellationToken.None).WaitAsync(Eventually.Limit);
             // The metadata names the new leader a moment before that one opens the partition.
-            await EngineRig.UntilAsync(() => _rig.Find(agent).Broker.Partitions.Describe(partition).Online);
+            await Eventually.TrueAsync(() => _rig.Find(agent).Broker.Partitions.Describe(partition).Online);
         }
     }
 
@@ -197,8 +193,9 @@ public sealed class ZoneReadTests : IAsyncLifetime
         ClusterProcess process = await _rig.AddAsync(agent, joins: false, zone: zone);
         KafkaListener listener = KafkaFrontEnd.Create(
             process.Broker, TestAccess.Open(),
-            new FrontEndMetrics(_metrics.Meter), new BackgroundLoops(_metrics.BackgroundLoopFailed, TimeProvider.System, NullLogger.Instance),
-            TimeProvider.System, new KafkaOptions { NodeId = process.Broker.NodeId!.Value }, [ListenerRig.Loopback("internal")], NullLoggerFactory.Instance);
+            new FrontEndMetrics(_metrics.Meter), new BackgroundLoops(_metrics.BackgroundLoopFailed, PacedClock.Instance, NullLogger.Instance),
+            PacedClock.Instance, new KafkaOptions { NodeId = process.Broker.NodeId!.Value, FetchWaitMax = 2 * Eventually.Limit },
+            [ListenerRig.Loopback("internal")], NullLoggerFactory.Instance);
         IPEndPoint endpoint = listener.Start()[0].Endpoint;
         _servers.Add((process, listener, endpoint));
         await process.Broker.JoinAsync(new Dictionary<string, string> { ["grpc"] = $"{agent}:9000", ["kafka-internal"] = $"{endpoint}" }, CancellationToken.None);
@@ -215,14 +212,17 @@ public sealed class ZoneReadTests : IAsyncLifetime
         Task<AppendResult> answer = (leader ?? Leader).Broker.Partitions.Append(
             new AppendRequest(new TopicPartition(_topic.Id, _partition), new BufferSlice(buffer, 0, batch.Length), Acks.All));
         buffer.Release();
-        (await answer.WaitAsync(TimeSpan.FromSeconds(30))).Error.ShouldBe(Contracts.BrokerErrorCode.None);
+        (await answer.WaitAsync(Eventually.Limit)).Error.ShouldBe(Contracts.BrokerErrorCode.None);
     }
 
-    private async Task<FetchResponse.Partition> FetchAsync(RawClient client, long offset, string zone, int waitMs = 0, short version = 12)
+    private async Task<FetchResponse.Partition> FetchAsync(RawClient client, long offset, string zone, int waitMs = 0, short version = 12) =>
+        (await client.FetchAsync(FetchOf(offset, zone, waitMs), version)).Responses.Single().Partitions.Single();
+
+    private FetchRequest FetchOf(long offset, string zone, int waitMs)
     {
         FetchRequest request = RawClient.FetchOf("t", offset, waitMs, partition: _partition);
         request.Topics[0].TopicId = _topic.Id.Value;
         request.RackId = zone;
-        return (await client.FetchAsync(request, version)).Responses.Single().Partitions.Single();
+        return request;
     }
 }

@@ -130,6 +130,7 @@ public sealed class BadSourceTests : IAsyncDisposable
         (link.Fetches.Taken, _buffers.Bytes).ShouldBe((0, 0));
     }
 
+    [Full]
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -141,7 +142,7 @@ public sealed class BadSourceTests : IAsyncDisposable
             while (trickles)
             {
                 await call.SendAsync([0]);
-                await Task.Delay(20);
+                await RealTime.PassAsync(20);
             }
         });
         using KafkaLink link = _source.Link(o => o with { Timeout = TimeSpan.FromMilliseconds(200) });
@@ -210,7 +211,7 @@ public sealed class BadSourceTests : IAsyncDisposable
 
     private static async Task FailsAsync(Task call, string expected)
     {
-        string message = (await Should.ThrowAsync<LinkException>(call)).Message;
+        string message = (await Should.ThrowAsync<LinkException>(call.WaitAsync(Eventually.Limit))).Message;
         message.ShouldContain(expected);
         message.Length.ShouldBeLessThan(300);
     }

@@ -69,7 +69,7 @@ internal sealed class ScriptedSource : IAsyncDisposable
 
     public KafkaLink Link(Func<SourceOptions, SourceOptions>? change = null)
     {
-        SourceOptions options = new() { Address = Address, Timeout = TimeSpan.FromMinutes(1) };
+        SourceOptions options = new() { Address = Address, Timeout = 2 * Eventually.Limit };
         return new KafkaLink(change?.Invoke(options) ?? options);
     }
 

@@ -118,15 +118,16 @@ public sealed class BrokerMetricsTests : IDisposable
     [Fact]
     public void Recording_allocates_nothing()
     {
-        RecordEverything();
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        for (int i = 0; i < 100; i++)
+        Allocations.Of(() =>
         {
-            RecordEverything();
-        }
-        (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBe(0);
+            for (int i = 0; i < 100; i++)
+            {
+                RecordEverything();
+            }
+        }).ShouldBe(0);
     }
 
+    [Full]
     [Fact]
     public async Task Promtool_accepts_the_metrics()
     {

@@ -16,7 +16,13 @@ public sealed class MonitoringTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Lag_is_bounded_and_its_series_end_with_the_metadata_and_the_topic()
+    public Task Lag_is_bounded_and_its_series_end_with_the_metadata_and_the_topic() => CheckLagAsync();
+
+    [Full]
+    [Fact]
+    public async Task Promtool_accepts_the_series_of_lag() => (await PromTool.CheckAsync(await CheckLagAsync())).ShouldBeEmpty();
+
+    private static async Task<string> CheckLagAsync()
     {
         await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { Metrics = new MetricsOptions { SeriesMax = 2 } });
         using MetricsCollector collector = new(rig.Metrics);
@@ -33,7 +39,7 @@ public sealed class MonitoringTests
         Values(collector, "consumer_offset").ShouldBe([1, 2]);
         Values(collector, "partition_leader_epoch").ShouldBe([1, 1]);
         Values(collector, "metrics_omitted_series").ShouldBe([1, 1, 0]);
-        (await PromTool.CheckAsync(PrometheusWriter.Write(collector.Collect()))).ShouldBeEmpty();
+        string page = PrometheusWriter.Write(collector.Collect());
 
         await Should.ThrowAsync<MetadataUnavailableException>(rig.Broker.Monitor.MeasureLagAsync(Ct));
         Values(collector, "consumer_lag").ShouldBeEmpty();
@@ -43,6 +49,7 @@ public sealed class MonitoringTests
         Values(collector, "consumer_lag").ShouldBe([3, 2]);
         await rig.Broker.TopicAdmin.DeleteAsync(topic.Id, Ct);
         PrometheusWriter.Write(collector.Collect()).ShouldNotContain("topic=");
+        return page;
     }
 
     [Fact]
@@ -58,13 +65,13 @@ public sealed class MonitoringTests
         rig.Broker.Monitor.UploadLoad.ShouldBe(0);
         rig.Objects.Close();
         rig.Broker.Uploads.Flush();
-        await EngineRig.UntilAsync(() => rig.Broker.Monitor.UploadLoad > 0);
+        await Eventually.TrueAsync(() => rig.Broker.Monitor.UploadLoad > 0);
 
         Values(collector, "tail_age_seconds").ShouldBe([7]);
         rig.Broker.Monitor.TailLoad.ShouldBeGreaterThan(0);
 
         rig.Objects.Open();
-        await EngineRig.UntilAsync(() => rig.Broker.Monitor is { UploadLoad: 0, TailLoad: 0 });
+        await Eventually.TrueAsync(() => rig.Broker.Monitor is { UploadLoad: 0, TailLoad: 0 });
         Values(collector, "tail_age_seconds").ShouldBe([0]);
     }
 

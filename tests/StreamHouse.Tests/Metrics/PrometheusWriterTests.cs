@@ -1,10 +1,10 @@
 using StreamHouse.Services.Metrics;
-using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Metrics;
 
 public sealed class PrometheusWriterTests
 {
+    [Full]
     [Fact]
     public async Task Special_characters_in_help_and_labels_are_escaped()
     {
@@ -13,7 +13,6 @@ public sealed class PrometheusWriterTests
         string page = PrometheusWriter.Write([family]);
         page.ShouldContain("# HELP awkward_things_total Two\\nlines and a \\\\.\n");
         page.ShouldContain("{path=\"C:\\\\dir \\\"quoted\\\"\\nend\",_0bad_label=\"x\"} 1\n");
-        RequiredTools.Require("promtool");
         (await PromTool.CheckAsync(page)).ShouldBeEmpty();
     }
 

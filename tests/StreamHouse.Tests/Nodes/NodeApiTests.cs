@@ -2,6 +2,8 @@ using System.Net;
 using System.Text.Json.Nodes;
 using StreamHouse.Client;
 using StreamHouse.Contracts;
+using StreamHouse.Tests.Client;
+using StreamHouse.Tests.Sites;
 using static StreamHouse.Tests.Nodes.ScriptedNodes;
 using Core = StreamHouse.Contracts.Cluster;
 
@@ -26,8 +28,8 @@ public sealed class NodeApiTests
     public async Task Client_and_HTTP_show_every_field_and_pass_on_changes()
     {
         ScriptedNodes nodes = new() { Current = Troubled };
-        await using NodeServer server = await NodeServer.StartAsync(nodes);
-        await using StreamHouseClient client = new(server.Grpc);
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync(host => host with { Nodes = nodes });
+        await using StreamHouseClient client = new(PatientClient.Options(server.Endpoints.Grpc));
         using HttpClient http = HttpOf(server);
 
         NodesInfo info = await client.Nodes.ListAsync(Ct);
@@ -72,7 +74,7 @@ public sealed class NodeApiTests
     public async Task Metrics_leave_out_what_is_out_of_date_without_a_leader()
     {
         ScriptedNodes nodes = new() { Current = Troubled };
-        await using NodeServer server = await NodeServer.StartAsync(nodes);
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync(host => host with { Nodes = nodes });
         using HttpClient http = HttpOf(server);
 
         (await MetricsAsync(http)).ShouldBe(
@@ -90,8 +92,8 @@ public sealed class NodeApiTests
     public async Task Server_of_another_mode_says_that_it_has_no_nodes()
     {
         const string Reason = "not part of a Raft cluster";
-        await using NodeServer server = await NodeServer.StartAsync(nodes: null);
-        await using StreamHouseClient client = new(server.Grpc);
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
+        await using StreamHouseClient client = new(PatientClient.Options(server.Endpoints.Grpc));
         using HttpClient http = HttpOf(server);
 
         foreach (Task call in (Task[])[client.Nodes.ListAsync(Ct), client.Nodes.JoinAsync("a", Ct), client.Nodes.LeaveAsync("a", ct: Ct)])
@@ -106,7 +108,7 @@ public sealed class NodeApiTests
         (await MetricsAsync(http)).ShouldBeEmpty();
     }
 
-    private static HttpClient HttpOf(NodeServer server) => new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = server.Http };
+    private static HttpClient HttpOf(EmbeddedServer server) => new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = server.Http };
 
     private static async Task<string[]> MetricsAsync(HttpClient http) =>
     [

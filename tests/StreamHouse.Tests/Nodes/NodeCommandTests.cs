@@ -252,7 +252,7 @@ public sealed class NodeCommandTests : IAsyncLifetime
             Environment = name => name == "STREAMHOUSE_ADDR" ? address : null,
             Clock = new SkippingClock(inPause ?? (() => Task.CompletedTask)),
         };
-        int exitCode = await Streamctl.RunAsync(line.Split(' '), terminal, Ct).WaitAsync(TimeSpan.FromMinutes(2), Ct);
+        int exitCode = await Streamctl.RunAsync(line.Split(' '), terminal, Ct).WaitAsync(Eventually.Limit, Ct);
         return new Run(exitCode, Encoding.UTF8.GetString(output.ToArray()), error.ToString());
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.IO.Pipelines;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
@@ -54,7 +53,7 @@ public sealed class GrpcApiTests
         watch.ResponseStream.Current.Status.ShouldBe(Status.NotServing);
         Task<bool> next = watch.ResponseStream.MoveNext(Ct);
 
-        await server.StopAsync(seconds: 30);
+        await server.StopAsync(seconds: (int)Eventually.Limit.TotalSeconds);
 
         // A watch that delays the stop is cut off, and does not get this message.
         RpcException end = await Should.ThrowAsync<RpcException>(next);
@@ -140,10 +139,7 @@ public sealed class GrpcApiTests
             await call.RequestStream.WriteAsync(RequestOf((ulong)i, Batch()), Ct);
         }
         await call.RequestStream.CompleteAsync();
-        while (Volatile.Read(ref appends) < Requests)
-        {
-            await Task.Delay(1, Ct);
-        }
+        await Eventually.TrueAsync(() => Volatile.Read(ref appends) >= Requests);
         int before = flushes;
         synced.SetResult(new AppendResult(BrokerErrorCode.None, null, 0, 1, -1, 0, 0, AckDurability.Local));
 
@@ -183,17 +179,19 @@ public sealed class GrpcApiTests
         for (int i = 0; i < 20; i++)
         {
             using AsyncDuplexStreamingCall<ProduceStreamRequest, ProduceStreamResponse> call = ProduceStream(server);
+            for (int sent = 0; sent < i % 5; sent++)
+            {
+                await call.RequestStream.WriteAsync(RequestOf(1, Batch()), Ct);
+            }
+            if (i % 5 > 2)
+            {
+                await call.ResponseStream.MoveNext(Ct);
+            }
             _ = call.RequestStream.WriteAsync(RequestOf(1, Batch()), Ct);
-            await Task.Delay(i % 5, Ct);
         }
 
         await server.StopAsync(); // Otherwise a late request could rent a buffer after the wait.
-        long began = Stopwatch.GetTimestamp();
-        while (_broker.Buffers.Bytes > 0 && Stopwatch.GetElapsedTime(began) < TimeSpan.FromSeconds(10))
-        {
-            await Task.Delay(10, Ct);
-        }
-        _broker.Buffers.Bytes.ShouldBe(0);
+        await Eventually.TrueAsync(() => _broker.Buffers.Bytes == 0);
     }
 
     [Fact]

@@ -9,7 +9,6 @@ using StreamHouse.FrontEnds.Grpc;
 using StreamHouse.FrontEnds.Grpc.Limits;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.V1;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
 using StreamHouse.Tests.Http;
 using StreamHouse.Tests.Support;
@@ -19,8 +18,6 @@ namespace StreamHouse.Tests.Rpc;
 /// <summary>The calls of all gRPC connections share limits of memory.</summary>
 public sealed class GrpcMemoryTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
-
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -42,13 +39,13 @@ public sealed class GrpcMemoryTests
                 .Select(_ => hostile.PostAsync(produce, new Incomplete(sentBytes) { Headers = { ContentType = new("application/grpc") } }, Ct)),
         ];
 
-        (await Task.WhenAny(incomplete).WaitAsync(Patience, Ct)).IsCompletedSuccessfully.ShouldBeFalse();
+        (await Task.WhenAny(incomplete).WaitAsync(Eventually.Limit, Ct)).IsCompletedSuccessfully.ShouldBeFalse();
         log.All.ShouldContain(line => line.Contains("Grpc:BuffersBytesMax"));
         hostile.Dispose();
-        await EngineRig.UntilAsync(() => server.Connections == 1);
+        await Eventually.TrueAsync(() => server.Connections == 1);
         await health.CheckAsync(new HealthCheckRequest(), cancellationToken: Ct);
         server.Channel.Dispose();
-        await EngineRig.UntilAsync(() => buffers.Bytes == 0);
+        await Eventually.TrueAsync(() => buffers.Bytes == 0);
     }
 
     [Fact]
@@ -79,7 +76,7 @@ public sealed class GrpcMemoryTests
         Task waiting = ProduceAsync(server.Channel, large);
         try
         {
-            await EngineRig.UntilAsync(() => decoded.Bytes > 0);
+            await Eventually.TrueAsync(() => decoded.Bytes > 0);
             await stream.RequestStream.WriteAsync(new ProduceStreamRequest { Request = large }, Ct);
             Task[] refused =
             [
@@ -101,7 +98,8 @@ public sealed class GrpcMemoryTests
     private static Task<ProduceResponse> ProduceAsync(GrpcChannel channel, ProduceRequest request) =>
         new ProducerService.ProducerServiceClient(channel).ProduceAsync(request, cancellationToken: Ct).ResponseAsync;
 
-    private static async Task<ErrorCode?> CodeOfAsync(Task call) => (await Should.ThrowAsync<RpcException>(call.WaitAsync(Patience, Ct))).Detail()?.Code;
+    private static async Task<ErrorCode?> CodeOfAsync(Task call) =>
+        (await Should.ThrowAsync<RpcException>(call.WaitAsync(Eventually.Limit, Ct))).Detail()?.Code;
 
     /// <summary>Announces a message of 30 MB, sends a part of it, and then waits.</summary>
     private sealed class Incomplete(int sentBytes) : HttpContent
@@ -112,7 +110,7 @@ public sealed class GrpcMemoryTests
             BinaryPrimitives.WriteInt32BigEndian(start.AsSpan(1), 30_000_000);
             await stream.WriteAsync(start, cancellationToken);
             await stream.FlushAsync(cancellationToken);
-            await Task.Delay(Timeout.Infinite, cancellationToken);
+            await RealTime.HangAsync(cancellationToken);
         }
 
         protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) => SerializeToStreamAsync(stream, context, Ct);

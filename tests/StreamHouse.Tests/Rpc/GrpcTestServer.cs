@@ -15,6 +15,7 @@ using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Tests.Security;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Rpc;
 
@@ -46,8 +47,8 @@ internal sealed class GrpcTestServer : IAsyncDisposable
         {
             services.AddSingleton(broker).AddSingleton(new FrontEndMetrics(new BrokerMetrics().Meter)).AddSingleton(new ServerIdentity("data"))
             .AddSingleton(new ProduceOptions()).AddSingleton(new ConsumeOptions()).AddGrpcApi(options ?? new GrpcOptions());
-            services.AddSingleton(new FetchMemory(new KafkaOptions().FetchesBytesMax, TimeProvider.System));
-            services.AddSingleton(TestAccess.Open());
+            services.AddSingleton(new FetchMemory(new KafkaOptions().FetchesBytesMax, PacedClock.Instance));
+            services.AddSingleton(TestAccess.Open()).AddSingleton<TimeProvider>(PacedClock.Instance);
             register?.Invoke(services);
         },
         app =>

@@ -63,10 +63,7 @@ public sealed class AclTests
         Caller caller = new(access, new Login("alice", LoginMethod.Token), new Origin(FrontEnd.Kafka, Here, "app"));
         Produce().ShouldBeTrue();
 
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        Produce();
-
-        (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBe(0);
+        Allocations.Of(() => Produce()).ShouldBe(0);
         bool Produce() => caller.WithClientId("app").Check(Right.Produce, "shop.orders") && caller.Charge(QuotaKind.ProducedBytes, 1).Ticks == 0;
     }
 

@@ -36,6 +36,7 @@ public sealed class AttackTests : IAsyncLifetime
             .ShouldBeEmpty();
     }
 
+    [Full]
     [Fact]
     public async Task Fuzzed_logins_are_all_refused_and_fill_no_log()
     {
@@ -165,7 +166,7 @@ public sealed class AttackTests : IAsyncLifetime
     public async Task Thousands_of_slow_logins_keep_nobody_out_and_are_closed()
     {
         await using SecuredRig rig = await SecuredRig.StartAsync(
-            new SecurityOptions { LoginTimeout = TimeSpan.FromSeconds(4) }, kafka: new KafkaOptions { ConnectionsMax = 1500 });
+            kafka: new KafkaOptions { ConnectionsMax = 1500, TransferTimeout = TimeSpan.MaxValue, IdleTimeout = TimeSpan.MaxValue });
         List<RawClient> slow = [];
         for (int i = 0; i < 2000; i++)
         {
@@ -175,7 +176,13 @@ public sealed class AttackTests : IAsyncLifetime
 
         RawClient alice = await rig.ConnectAsync("alice");
 
-        await Task.WhenAll(slow.Select(client => client.ShouldBeClosedAsync()));
+        Task closed = Task.WhenAll(slow.Select(client => client.ShouldBeClosedAsync()));
+        await Eventually.TrueAsync(() =>
+        {
+            rig.Clock.Advance(SecuredRig.LoginTimeout);
+            return closed.IsCompleted;
+        });
+        await closed;
         (await alice.CallAsync<MetadataRequest, MetadataResponse>(new(), 9)).Brokers.ShouldHaveSingleItem();
     }
 

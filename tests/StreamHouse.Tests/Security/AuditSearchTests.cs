@@ -4,6 +4,7 @@ using StreamHouse.Client;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Audit;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Security;
 
@@ -66,6 +67,6 @@ public sealed class AuditSearchTests
             .ToJson(Noon.AddMinutes(minute), "one");
 
     private static Task AppendAsync(SecuredRig rig, byte[][] lines) =>
-        new AuditTopic(rig.Engine.Broker, "", (_, _, _) => throw new NotSupportedException(), TimeProvider.System)
+        new AuditTopic(rig.Engine.Broker, "", (_, _, _) => throw new NotSupportedException(), PacedClock.Instance)
             .WriteAsync(lines, CancellationToken.None);
 }

@@ -28,7 +28,7 @@ public sealed class AuditTests
     {
         await using SecuredRig rig = await SecuredRig.StartAsync();
         await ActAsync(rig);
-        await EngineRig.UntilAsync(() => rig.Audit.Any(e => Text(e, "action") == "remove_user"));
+        await Eventually.TrueAsync(() => rig.Audit.Any(e => Text(e, "action") == "remove_user"));
 
         // The rest needs streamctl and a whole server. BackupTests and RebuildTests find it in the log, and so do the registry's RightsTests.
         Enum.GetNames<AuditAction>().Select(JsonNamingPolicy.SnakeCaseLower.ConvertName).Except(rig.Audit.Select(e => Text(e, "action")))
@@ -55,7 +55,7 @@ public sealed class AuditTests
         lines.ShouldContain("grpc admin change_quotas user 'carol' succeeded producer_byte_rate=5");
         rig.Audit.ShouldAllBe(
             e => Text(e, "address") == "127.0.0.1" && e.GetProperty("time").GetDateTimeOffset() > DateTimeOffset.UtcNow.AddHours(-1));
-        await EngineRig.UntilAsync(async () => rig.Engine.Broker.Topics.Find("__audit") is { } topic
+        await Eventually.TrueAsync(async () => rig.Engine.Broker.Topics.Find("__audit") is { } topic
             && (await rig.Engine.ReadAllAsync(topic)).Select(record => record.Split(':', 2)[1]).Order()
                 .SequenceEqual(rig.Audit.Select(e => e.GetRawText()).Order()));
         string metrics = await rig.HttpOf("admin").GetStringAsync(new Uri("/metrics", UriKind.Relative), Ct);
@@ -68,7 +68,7 @@ public sealed class AuditTests
         await using SecuredRig rig = await SecuredRig.StartAsync();
         await rig.SetAclsAsync(SecuredRig.Allow("alice", AclOperation.All, ResourceType.Topic, "*"));
         RawClient admin = await rig.ConnectAsync("admin");
-        await EngineRig.UntilAsync(() => rig.Engine.Broker.Topics.Find("__audit") is not null);
+        await Eventually.TrueAsync(() => rig.Engine.Broker.Topics.Find("__audit") is not null);
         const string Shorter = """{"config":{"retention.ms":1}}""";
 
         (await admin.ProduceAsync("__audit", EngineRig.Batch(["forged"]))).ErrorCode.ShouldBe(KafkaErrorCode.TopicAuthorizationFailed);
@@ -129,7 +129,7 @@ public sealed class AuditTests
         await (await rig.ConnectAsync("admin")).CallAsync<OffsetCommitRequest, OffsetCommitResponse>(
             new() { GroupId = "g", GenerationIdOrMemberEpoch = -1, MemberId = "x", Topics = [new() { Name = "t", Partitions = [new()] }] }, 7);
 
-        await EngineRig.UntilAsync(() => rig.Audit.Any(e => Text(e, "action") == "set_offsets"));
+        await Eventually.TrueAsync(() => rig.Audit.Any(e => Text(e, "action") == "set_offsets"));
     }
 
     [Fact]
@@ -137,14 +137,14 @@ public sealed class AuditTests
     {
         string folder = Path.Combine(Path.GetTempPath(), $"streamhouse-audit-{Guid.NewGuid():N}"), path = Path.Combine(folder, "audit.jsonl");
         LogLines log = new();
-        await using AuditLog audit = new(new SecurityMetrics(new Meter("test")), TimeProvider.System, log);
+        await using AuditLog audit = new(new SecurityMetrics(new Meter("test")), PacedClock.Instance, log);
         audit.Start("test", [new AuditFile(path, 4096)], TestAccess.Loops());
 
         await audit.RecordAsync(new AuditEvent(AuditAction.AddUser, "admin", Here, "line\nbreak \ud800"));
-        await EngineRig.UntilAsync(() => log.All.Length > 0);
+        await Eventually.TrueAsync(() => log.All.Length > 0);
         Directory.CreateDirectory(folder);
 
-        await EngineRig.UntilAsync(() => new FileInfo(path) is { Exists: true, Length: > 0 });
+        await Eventually.TrueAsync(() => new FileInfo(path) is { Exists: true, Length: > 0 });
         Text(JsonElement.Parse((await File.ReadAllLinesAsync(path, Ct)).ShouldHaveSingleItem()), "resource").ShouldStartWith("line\nbreak");
         Directory.Delete(folder, recursive: true);
     }
@@ -174,7 +174,7 @@ public sealed class AuditTests
             new() { Resources = [new() { ResourceType = 4, Configs = [new() { Name = "ssl.key.password", Value = "key-secret" }] }] }, 2);
         await admin.CallAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
             new() { Resources = [new() { ResourceType = 32, ResourceName = "g", Configs = [new() { Name = Interval, Value = "7000" }] }] }, 1);
-        await EngineRig.UntilAsync(() => rig.Engine.Broker.Topics.Find("__audit") is not null);
+        await Eventually.TrueAsync(() => rig.Engine.Broker.Topics.Find("__audit") is not null);
         await admin.CallAsync<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(
             new() { Markers = [new() { ProducerId = 7, Topics = [new() { Name = "__audit", PartitionIndexes = [0] }] }] }, 1);
         string[] requests =

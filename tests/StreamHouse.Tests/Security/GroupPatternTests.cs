@@ -12,6 +12,7 @@ public sealed class GroupPatternTests
     public async Task A_pattern_matches_only_topics_that_the_member_may_describe()
     {
         await using SecuredRig rig = await SecuredRig.StartAsync();
+        rig.Clock.Stop();
         TopicDescription open = await rig.Engine.CreateTopicAsync("open");
         await rig.Engine.CreateTopicAsync("secret");
         await rig.SetAclsAsync(

@@ -122,7 +122,7 @@ public sealed class LimitTests
         guesses.Count(guess => !guess.IsCompleted).ShouldBe(16, "more must not hold memory");
 
         // A few of the waiting guesses may get their turn while the clock advances.
-        await Engine.EngineRig.UntilAsync(() =>
+        await Eventually.TrueAsync(() =>
         {
             _clock.Advance(TimeSpan.FromSeconds(6));
             return Array.TrueForAll(guesses, guess => guess.IsCompleted);

@@ -37,6 +37,7 @@ public sealed class QuotaTests : IAsyncLifetime
     [Fact]
     public async Task Kafka_producer_is_told_its_pause_and_cannot_escape_it_until_the_quota_changes()
     {
+        _rig.Clock.Stop();
         await _rig.SetQuotaAsync(Alice, QuotaKind.ProducedBytes, 100);
         RawClient alice = await _rig.ConnectAsync("alice");
 
@@ -54,6 +55,7 @@ public sealed class QuotaTests : IAsyncLifetime
     [Fact]
     public async Task Kafka_consumer_gets_small_responses_that_name_its_pause()
     {
+        _rig.Clock.Stop();
         await FillAsync(3);
         await _rig.SetQuotaAsync(new QuotaEntity(ClientId: "raw"), QuotaKind.FetchedBytes, 100);
 
@@ -67,12 +69,13 @@ public sealed class QuotaTests : IAsyncLifetime
     public async Task Response_counts_while_its_client_logs_in_again()
     {
         await using SecuredRig rig = await SecuredRig.StartAsync(new SecurityOptions { SessionLifetime = TimeSpan.FromHours(1) });
+        rig.Clock.Stop();
         TopicDescription topic = await rig.Engine.CreateTopicAsync("t");
         await rig.SetQuotaAsync(new QuotaEntity(User: "admin"), QuotaKind.FetchedBytes, 100);
         RawClient client = await rig.ConnectAsync("admin");
 
         await client.BeginAsync(
-            [.. RawClient.Frame(RawClient.FetchOf("t", 0, waitMs: 15_000), 12, 1),
+            [.. RawClient.Frame(RawClient.FetchOf("t", 0, waitMs: RawClient.EndlessMs), 12, 1),
                 .. RawClient.Frame(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 1, 2)]);
         await rig.Engine.AppendAsync(topic, Value);
 
@@ -82,6 +85,7 @@ public sealed class QuotaTests : IAsyncLifetime
     [Fact]
     public async Task Time_of_requests_counts_on_Kafka_and_on_HTTP_and_pauses_for_a_second_at_most()
     {
+        _rig.Clock.Stop();
         RawClient client = await _rig.ConnectAsync("alice");
         await _rig.SetQuotaAsync(new QuotaEntity(User: ""), QuotaKind.RequestTime, 0.000001);
         HttpClient http = _rig.HttpOf("bob");
@@ -110,6 +114,7 @@ public sealed class QuotaTests : IAsyncLifetime
     [Fact]
     public async Task One_change_may_overdraw_the_mutations_and_the_next_is_refused_on_every_front_end()
     {
+        _rig.Clock.Stop();
         await _rig.SetQuotaAsync(Alice, QuotaKind.Mutations, 0.1);
 
         CreateTopicsResponse first = await CreateAsync("a", 7), refused = await CreateAsync("b", 7), ofOldClient = await CreateAsync("c", 4);

@@ -24,6 +24,7 @@ using StreamHouse.Services.Security.Limits;
 using StreamHouse.Services.Security.Logins;
 using StreamHouse.Services.Security.Rights;
 using StreamHouse.Services.Security.Users;
+using StreamHouse.Tests.Client;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.KafkaListening;
 using StreamHouse.Tests.Rpc;
@@ -37,12 +38,18 @@ namespace StreamHouse.Tests.Security;
 /// </summary>
 internal sealed class SecuredRig : IAsyncDisposable, IAuditTarget
 {
+    /// <summary>Only a jump of the clock reaches it.</summary>
+    public static readonly TimeSpan LoginTimeout = 2 * Eventually.Limit;
+
     private readonly ConcurrentQueue<string> _audit = new();
     private readonly ConcurrentStack<IDisposable> _opened = new();
     private KafkaListener _kafka = null!;
     private WebListener _http = null!;
 
     public EngineRig Engine { get; private set; } = null!;
+
+    /// <summary>The clock of the front ends. The engine has another one.</summary>
+    public JumpingClock Clock { get; } = new();
 
     public AccessControl Access { get; private set; } = null!;
 
@@ -70,7 +77,8 @@ internal sealed class SecuredRig : IAsyncDisposable, IAuditTarget
     public static async Task<SecuredRig> StartAsync(SecurityOptions? options = null, LimitOptions? limits = null, KafkaOptions? kafka = null)
     {
         SecuredRig rig = new() { Engine = await EngineRig.StartAsync() };
-        rig.Access = TestAccess.Create((options ?? new()) with { Logins = true }, (IAccessStore)rig.Engine.Store, limits, log: rig.Log);
+        options = (options ?? new()) with { Logins = true, LoginTimeout = LoginTimeout };
+        rig.Access = TestAccess.Create(options, (IAccessStore)rig.Engine.Store, limits, rig.Clock, rig.Log);
         await rig.Access.StartAsync(isInFleet: false, TestAccess.Loops(), CancellationToken.None);
         await rig.Access.Rules.ChangeAsync(
             (_, changes) =>
@@ -78,7 +86,7 @@ internal sealed class SecuredRig : IAsyncDisposable, IAuditTarget
             CancellationToken.None);
         rig.Access.Audit.Start("test",
             [rig, new AuditTopic(rig.Engine.Broker, "", (_, _, _) => throw new NotSupportedException(), TimeProvider.System)], TestAccess.Loops());
-        await rig.ListenAsync(kafka ?? new KafkaOptions());
+        await rig.ListenAsync(kafka ?? new KafkaOptions { FetchWaitMax = 2 * Eventually.Limit, TransferTimeout = 2 * Eventually.Limit });
         return rig;
     }
 
@@ -128,7 +136,7 @@ internal sealed class SecuredRig : IAsyncDisposable, IAuditTarget
     public StreamHouseClient ClientOf(string user) => ClientOf(new LoginOptions { User = user, Password = $"{user}-secret" });
 
     public StreamHouseClient ClientOf(LoginOptions login, string clientId = "") =>
-        Keep(new StreamHouseClient(new StreamHouseClientOptions { Addresses = [Grpc.Address.ToString()], Login = login, ClientId = clientId }));
+        Keep(new StreamHouseClient(PatientClient.Options(Grpc.Address.ToString()) with { Login = login, ClientId = clientId }));
 
     public async ValueTask DisposeAsync()
     {
@@ -161,16 +169,17 @@ internal sealed class SecuredRig : IAsyncDisposable, IAuditTarget
     {
         FrontEndMetrics metrics = new(Engine.Metrics.Meter);
         _kafka = KafkaFrontEnd.Create(
-            Engine.Broker, Access, metrics, TestAccess.Loops(), TimeProvider.System, kafka, [ListenerRig.Loopback("internal")], Log);
+            Engine.Broker, Access, metrics, TestAccess.Loops(), Clock, kafka, [ListenerRig.Loopback("internal")], Log);
         Kafka = _kafka.Start()[0].Endpoint;
         Grpc = await GrpcTestServer.StartAsync(
-            Engine.Broker, logs: Log, register: services => services.AddSingleton(Access).AddSingleton(new ServerIdentity(null)));
+            Engine.Broker, logs: Log,
+            register: services => services.AddSingleton(Access).AddSingleton<TimeProvider>(Clock).AddSingleton(new ServerIdentity(null)));
         _http = new WebListener(
             new("HTTP", "--http-port", new(IPAddress.Loopback, 0), 1000), Log,
             services => services.AddSingleton<IBroker>(Engine.Broker).AddSingleton<IMetricSource>(Engine.Metrics).AddSingleton(metrics)
-                .AddSingleton(Access)
+                .AddSingleton(Access).AddSingleton<TimeProvider>(Clock)
                 .AddSingleton(new ServerIdentity(null)).AddSingleton(new FetchMemory(kafka.FetchesBytesMax, TimeProvider.System))
-                .AddHttpApi(new HttpApiOptions { EventHeartbeatInterval = TimeSpan.FromMilliseconds(100) }),
+                .AddHttpApi(new HttpApiOptions { EventHeartbeatInterval = TimeSpan.FromMilliseconds(100), HealthCheckTimeout = Eventually.Limit }),
             static app =>
             {
                 app.MapHttpApi();

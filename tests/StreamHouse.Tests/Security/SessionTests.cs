@@ -10,6 +10,7 @@ using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Logins;
 using StreamHouse.Services.Security.Rights;
+using StreamHouse.Tests.Client;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.KafkaListening;
 
@@ -48,8 +49,8 @@ public sealed class SessionTests : IAsyncLifetime
     {
         await _rig.Engine.AppendAsync(_topic, "public");
         RawClient kafka = await _rig.ConnectAsync("alice");
-        await kafka.BeginAsync(RawClient.Frame(RawClient.FetchOf("t", 1, waitMs: 15_000), 12, 1));
-        Task<HttpResponseMessage> poll = _rig.HttpOf("alice").GetAsync(Relative("/v1/topics/t/partitions/0/records?offset=1&wait=15s"), Ct);
+        await kafka.BeginAsync(RawClient.Frame(RawClient.FetchOf("t", 1, waitMs: RawClient.EndlessMs), 12, 1));
+        Task<HttpResponseMessage> poll = _rig.HttpOf("alice").GetAsync(Relative("/v1/topics/t/partitions/0/records?offset=1&wait=60s"), Ct);
         using StreamReader events = new(await _rig.HttpOf("alice").GetStreamAsync(Relative("/v1/topics/t/events"), Ct));
         await using Consumer consumer = _rig.ClientOf("alice").CreateConsumer();
         consumer.Assign("t", ConsumerStart.Earliest);
@@ -108,12 +109,16 @@ public sealed class SessionTests : IAsyncLifetime
     [Fact]
     public async Task User_cannot_change_its_own_password_without_end()
     {
+        _rig.Clock.Stop();
+        LoginOptions login = new() { User = "alice", Password = "alice-secret" };
+        await using StreamHouseClient alice = new(
+            PatientClient.Options($"{_rig.Grpc.Address}") with { Login = login, Retry = PatientClient.NoRetry });
         for (int i = 0; i < 5; i++)
         {
             await new CheckedRules(_rig.CallerOf("alice")).ChangePasswordAsync("alice", "alice-secret", Ct);
         }
 
-        (await Should.ThrowAsync<StreamHouseException>(_rig.ClientOf("alice").Security.ChangePasswordAsync("alice", "alice-secret", Ct))).Message
+        (await Should.ThrowAsync<StreamHouseException>(alice.Security.ChangePasswordAsync("alice", "alice-secret", Ct))).Message
             .ShouldContain("too often");
     }
 
@@ -174,16 +179,16 @@ public sealed class SessionTests : IAsyncLifetime
     [Fact]
     public async Task Expired_token_ends_a_connection_unless_the_client_has_a_new_one()
     {
-        DateTimeOffset expiry = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 5);
+        DateTimeOffset expiry = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 200);
         string token = _issuer.Issue("alice", claims => claims["exp"] = expiry.ToUnixTimeSeconds());
         (RawClient lazy, RawClient renewing) = (await _rig.ConnectAsync(null), await _rig.ConnectAsync(null));
-        (await lazy.LogInAsync("", token, "OAUTHBEARER")).SessionLifetimeMs.ShouldBeInRange(1, 5000);
+        (await lazy.LogInAsync("", token, "OAUTHBEARER")).SessionLifetimeMs.ShouldBeInRange(1, 200_000);
         await renewing.LogInAsync("", token, "OAUTHBEARER");
         await using Producer producer = _rig.ClientOf(new LoginOptions { TokenProvider = _ => ValueTask.FromResult(token) }).CreateProducer();
         await producer.SendAsync("t", default, "first"u8.ToArray(), ct: Ct);
 
         token = _issuer.Issue("alice");
-        await EngineRig.UntilAsync(() => DateTimeOffset.UtcNow > expiry);
+        _rig.Clock.Advance(TimeSpan.FromSeconds(201));
 
         await lazy.SendAsync(new MetadataRequest(), 9, 1);
         await lazy.ShouldBeClosedAsync();
@@ -193,6 +198,7 @@ public sealed class SessionTests : IAsyncLifetime
         (await _rig.Engine.ReadAllAsync(_topic)).ShouldBe(["0:first", "1:second", "2:third"]);
     }
 
+    [Full]
     [Fact]
     public async Task Message_that_makes_a_parser_go_back_is_refused_at_once()
     {

@@ -5,6 +5,7 @@ using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Security;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Limits;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Security;
 
@@ -20,9 +21,9 @@ internal static class TestAccess
 
     public static AccessControl Create(
         SecurityOptions options, IAccessStore? store = null, LimitOptions? limits = null, TimeProvider? clock = null, ILogger? log = null) => new(
-        store ?? new MemoryAccessStore(), options, limits ?? NoLimits, new Meter("test"), clock ?? TimeProvider.System, log ?? NullLogger.Instance);
+        store ?? new MemoryAccessStore(), options, limits ?? NoLimits, new Meter("test"), clock ?? PacedClock.Instance, log ?? NullLogger.Instance);
 
-    public static BackgroundLoops Loops(TimeProvider? clock = null) => new(_ => { }, clock ?? TimeProvider.System, NullLogger.Instance);
+    public static BackgroundLoops Loops(TimeProvider? clock = null) => new(_ => { }, clock ?? PacedClock.Instance, NullLogger.Instance);
 }
 
 /// <summary>Keeps rules in memory.</summary>

@@ -10,21 +10,19 @@ namespace StreamHouse.Tests.Server;
 
 public sealed class BoundedTransportTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
-
     [Fact]
     public async Task Connections_above_the_limit_are_closed_at_once_and_room_is_used_again()
     {
         BoundedTransport transport = Create(connectionsMax: 1);
         await using IConnectionListener listener = await transport.BindAsync(new IPEndPoint(IPAddress.Loopback, 0), CancellationToken.None);
         using Socket first = await ConnectAsync(listener);
-        ConnectionContext served = (await listener.AcceptAsync().AsTask().WaitAsync(Patience))!;
+        ConnectionContext served = (await listener.AcceptAsync().AsTask().WaitAsync(Eventually.Limit))!;
 
         Task<ConnectionContext?> next = listener.AcceptAsync().AsTask();
         for (int i = 0; i < 5; i++)
         {
             using Socket refused = await ConnectAsync(listener);
-            (await refused.ReceiveAsync(new byte[1]).WaitAsync(Patience)).ShouldBe(0);
+            (await refused.ReceiveAsync(new byte[1]).WaitAsync(Eventually.Limit)).ShouldBe(0);
         }
         next.IsCompleted.ShouldBeFalse();
         transport.Open.ShouldBe(1);
@@ -32,7 +30,7 @@ public sealed class BoundedTransportTests
         await served.DisposeAsync();
         transport.Open.ShouldBe(0);
         using Socket last = await ConnectAsync(listener);
-        await using ConnectionContext? room = await next.WaitAsync(Patience);
+        await using ConnectionContext? room = await next.WaitAsync(Eventually.Limit);
         room.ShouldNotBeNull();
         transport.Open.ShouldBe(1);
     }
@@ -46,7 +44,7 @@ public sealed class BoundedTransportTests
 
         await listener.UnbindAsync();
 
-        (await next.WaitAsync(Patience)).ShouldBeNull();
+        (await next.WaitAsync(Eventually.Limit)).ShouldBeNull();
     }
 
     private static BoundedTransport Create(int connectionsMax)

@@ -65,20 +65,20 @@ public sealed class ResponseMemoryTests : IAsyncLifetime
         _sendClock.Advance(2 * ResponseMemory.SendTimeMax);
 
         // The watch has looked when its timer is back.
-        await EngineRig.UntilAsync(() => _sendClock.PendingTimers > 0);
+        await Eventually.TrueAsync(() => _sendClock.PendingTimers > 0);
         _memory.Held.ShouldBeGreaterThanOrEqualTo(RecordBytes);
 
         Task<Answer> next = _http.GetAsync(Records);
-        await EngineRig.UntilAsync(() => _memory.IsContested);
-        await EngineRig.UntilAsync(() =>
+        await Eventually.TrueAsync(() => _memory.IsContested);
+        await Eventually.TrueAsync(() =>
         {
             _sendClock.Advance(_memory.IsContested ? TimeSpan.FromSeconds(1) : TimeSpan.Zero);
             return !_memory.IsContested;
         });
 
         (await next).Text.Length.ShouldBeGreaterThan(RecordBytes);
-        await Should.ThrowAsync<HttpRequestException>(stalled.Content.CopyToAsync(Stream.Null, Ct).WaitAsync(TimeSpan.FromMinutes(1), Ct));
-        await EngineRig.UntilAsync(() => _memory.Held == 0);
+        await Should.ThrowAsync<HttpRequestException>(stalled.Content.CopyToAsync(Stream.Null, Ct).WaitAsync(Eventually.Limit, Ct));
+        await Eventually.TrueAsync(() => _memory.Held == 0);
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class ResponseMemoryTests : IAsyncLifetime
 
         using HttpResponseMessage stalled = await StallAsync("Subscribe");
 
-        await EngineRig.UntilAsync(() => _memory.Held < 2L * RecordBytes);
+        await Eventually.TrueAsync(() => _memory.Held < 2L * RecordBytes);
     }
 
     [Fact]
@@ -110,7 +110,7 @@ public sealed class ResponseMemoryTests : IAsyncLifetime
         _memory.Release(-RecordBytes);
 
         Task<Answer> next = _http.GetAsync(Records);
-        await EngineRig.UntilAsync(() => _waitClock.PendingTimers > 0);
+        await Eventually.TrueAsync(() => _waitClock.PendingTimers > 0);
         _waitClock.Advance(ResponseMemory.WaitMax);
 
         (await next).ShouldBeProblem(HttpStatusCode.TooManyRequests, BrokerErrorCode.Overloaded, "Kafka:FetchesBytesMax");
@@ -146,7 +146,7 @@ public sealed class ResponseMemoryTests : IAsyncLifetime
         HttpResponseMessage response = await _stalling.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Ct);
 
         // The watch of the responses has a timer once it knows this one.
-        await EngineRig.UntilAsync(() => _memory.Held >= RecordBytes && _sendClock.PendingTimers > 0);
+        await Eventually.TrueAsync(() => _memory.Held >= RecordBytes && _sendClock.PendingTimers > 0);
         return response;
     }
 

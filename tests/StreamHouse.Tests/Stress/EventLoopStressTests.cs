@@ -4,6 +4,7 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.Tests.Stress;
 
 /// <summary>An event loop that finds no work sleeps until it is woken. Work that arrives at that moment must wake it.</summary>
+[Full]
 public sealed class EventLoopStressTests : IDisposable
 {
     private readonly TwoThreads _threads = new();
@@ -22,7 +23,7 @@ public sealed class EventLoopStressTests : IDisposable
             // The loop has just run the last callback and is about to sleep.
             TwoThreads.PauseBriefly(_random);
             context.Post(_ => Volatile.Write(ref ran, i), null);
-            TwoThreads.SpinUntil(() => Volatile.Read(ref ran) == i).ShouldBeTrue($"round {i}: the loop sleeps, but a callback waits");
+            TwoThreads.SpinUntil(() => Volatile.Read(ref ran) == i, () => $"round {i}: the loop wakes for a callback");
         }
     }
 
@@ -35,7 +36,7 @@ public sealed class EventLoopStressTests : IDisposable
         {
             TwoThreads.PauseBriefly(_random);
             using LoopTimer timer = loop.CreateTimer(_ => Volatile.Write(ref fired, i), null, TimeSpan.Zero, Timeout.InfiniteTimeSpan);
-            TwoThreads.SpinUntil(() => Volatile.Read(ref fired) == i).ShouldBeTrue($"round {i}: the loop sleeps, but a timer is due");
+            TwoThreads.SpinUntil(() => Volatile.Read(ref fired) == i, () => $"round {i}: the loop wakes for a timer");
         }
     }
 
@@ -51,7 +52,7 @@ public sealed class EventLoopStressTests : IDisposable
             _threads.Run(() => context.Post(_ => Interlocked.Increment(ref ran), null), context.End);
             posted = i;
         }
-        TwoThreads.SpinUntil(() => Volatile.Read(ref ran) == posted).ShouldBeTrue($"nobody runs {posted - ran} of {posted} callbacks");
+        TwoThreads.SpinUntil(() => Volatile.Read(ref ran) == posted, () => $"all {posted} callbacks run");
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using StreamHouse.Broker.NodeLogs;
 
 namespace StreamHouse.Tests.Stress;
 
+[Full]
 public class LogHousekeeperStressTests
 {
     private const int FileBytes = 1 << 20;
@@ -50,7 +51,7 @@ public class LogHousekeeperStressTests
             LogHousekeeper keeper = new(device, options, space, store, TimeProvider.System, metrics, NullLogger.Instance);
             Task closing = Task.CompletedTask;
             threads.Run(keeper.Wake, () => closing = keeper.DisposeAsync().AsTask());
-            await closing.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+            await closing.WaitAsync(Eventually.Limit, TestContext.Current.CancellationToken);
         }
     }
 

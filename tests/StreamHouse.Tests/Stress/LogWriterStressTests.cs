@@ -6,6 +6,7 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.Tests.Stress;
 
 /// <summary>The writer's loop ends when no batch waits. A batch that arrives at that moment must be written all the same.</summary>
+[Full]
 public sealed class LogWriterStressTests : IDisposable
 {
     private const int FileBytes = 1 << 20;
@@ -62,7 +63,7 @@ public sealed class LogWriterStressTests : IDisposable
             Entry entry = NewEntry();
             Task closing = Task.CompletedTask;
             _threads.Run(() => writer.Append(entry), () => closing = writer.DisposeAsync().AsTask());
-            await closing.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+            await closing.WaitAsync(Eventually.Limit, TestContext.Current.CancellationToken);
             entry.IsDurable.ShouldBeTrue($"round {i}: the batch is not written");
         }
     }

@@ -4,10 +4,9 @@ using StreamHouse.Storage.Metadata.Sqlite;
 namespace StreamHouse.Tests.Stress;
 
 /// <summary>Work for the thread of a SQLite connection that arrives while the thread looks for the last time.</summary>
+[Full]
 public sealed class SqliteWriterStressTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
-
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("sqlite-stress");
     private readonly TwoThreads _threads = new();
 
@@ -27,7 +26,7 @@ public sealed class SqliteWriterStressTests : IDisposable
             Task<int>? second = null;
             _threads.Run(
                 () => first = executor.WriteAsync(_ => 1, CancellationToken.None), () => second = executor.WriteAsync(_ => 2, CancellationToken.None));
-            (await first!.WaitAsync(Patience) + await second!.WaitAsync(Patience)).ShouldBe(3);
+            (await first!.WaitAsync(Eventually.Limit) + await second!.WaitAsync(Eventually.Limit)).ShouldBe(3);
         }
     }
 
@@ -41,8 +40,8 @@ public sealed class SqliteWriterStressTests : IDisposable
             bool ran = false;
             Task<bool>? write = null;
             _threads.Run(() => write = executor.WriteAsync(_ => ran = true, stop.Token), stop.Cancel);
-            await Task.WhenAny(write!).WaitAsync(Patience);
-            await executor.WriteAsync(_ => true, CancellationToken.None).WaitAsync(Patience);
+            await Task.WhenAny(write!).WaitAsync(Eventually.Limit);
+            await executor.WriteAsync(_ => true, CancellationToken.None).WaitAsync(Eventually.Limit);
             write!.IsCompletedSuccessfully.ShouldBe(ran, $"round {i}: the caller was told the opposite");
         }
     }
@@ -56,10 +55,10 @@ public sealed class SqliteWriterStressTests : IDisposable
             Task<int>? write = null;
             Task? closing = null;
             _threads.Run(() => write = executor.WriteAsync(_ => 1, CancellationToken.None), () => closing = executor.DisposeAsync().AsTask());
-            await closing!.WaitAsync(Patience);
+            await closing!.WaitAsync(Eventually.Limit);
             try
             {
-                (await write!.WaitAsync(Patience)).ShouldBe(1);
+                (await write!.WaitAsync(Eventually.Limit)).ShouldBe(1);
             }
             catch (MetadataUnavailableException)
             {

@@ -9,6 +9,7 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.Tests.Stress;
 
 /// <summary>One timer serves many deadlines. A deadline that is set while the timer fires must be met all the same.</summary>
+[Full]
 public sealed class TimerStressTests : IDisposable
 {
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(5);

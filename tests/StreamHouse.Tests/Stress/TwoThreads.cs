@@ -11,7 +11,6 @@ namespace StreamHouse.Tests.Stress;
 /// </remarks>
 internal sealed class TwoThreads : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static readonly long Microsecond = Stopwatch.Frequency / 1_000_000;
 
     private readonly Thread _thread;
@@ -42,17 +41,21 @@ internal sealed class TwoThreads : IDisposable
         }
     }
 
-    /// <summary>Waits for another thread, and notices at once if it is quick. Returns false after ten seconds.</summary>
-    public static bool SpinUntil(Func<bool> condition)
+    /// <summary>Waits for another thread, and notices at once if it is quick.</summary>
+    public static void SpinUntil(Func<bool> condition, Func<string> expectation)
     {
-        for (long until = Stopwatch.GetTimestamp() + (50 * Microsecond); Stopwatch.GetTimestamp() < until;)
+        for (long began = Stopwatch.GetTimestamp(); !condition();)
         {
-            if (condition())
+            long waited = Stopwatch.GetTimestamp() - began;
+            if (waited > 1000 * Microsecond)
             {
-                return true;
+                Eventually.True(condition, expectation());
+            }
+            else if (waited > 50 * Microsecond)
+            {
+                Thread.Yield();
             }
         }
-        return SpinWait.SpinUntil(condition, Patience);
     }
 
     /// <summary>Waits for up to two microseconds.</summary>

@@ -14,8 +14,6 @@ public sealed class PortableSocketsTests() : ClientSocketsContract(Platform.Port
 /// <summary>What a Kafka connection expects of every system's sockets.</summary>
 public abstract class ClientSocketsContract(Platform platform)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -104,7 +102,7 @@ public abstract class ClientSocketsContract(Platform platform)
 
         stream.StopReceiving();
 
-        (await reading.WaitAsync(Patience, Token)).ShouldBe(0);
+        (await reading.WaitAsync(Eventually.Limit, Token)).ShouldBe(0);
         await EventLoop.LeaveAsync();
     }
 
@@ -160,7 +158,7 @@ public abstract class ClientSocketsContract(Platform platform)
         using Socket client = new(SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            await sockets.ServeAsync(await ConnectAsync(client), server => test(client, server)).WaitAsync(Patience, Token);
+            await sockets.ServeAsync(await ConnectAsync(client), server => test(client, server)).WaitAsync(Eventually.Limit, Token);
         }
         finally
         {

@@ -10,8 +10,6 @@ namespace StreamHouse.Tests.Systems;
 /// <summary>How work reaches the threads that wait for a disk, and how it leaves them.</summary>
 public sealed class DedicatedThreadTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -40,7 +38,7 @@ public sealed class DedicatedThreadTests
             },
             Ct, TaskCreationOptions.LongRunning, TaskScheduler.Default))];
 
-        await Task.WhenAll(threads).WaitAsync(Patience, Ct);
+        await Task.WhenAll(threads).WaitAsync(Eventually.Limit, Ct);
     }
 
     [Theory]
@@ -65,7 +63,7 @@ public sealed class DedicatedThreadTests
             }
         });
 
-        await Engine.EngineRig.UntilAsync(() => answers.Count == requests);
+        await Eventually.TrueAsync(() => answers.Count == requests);
         answers.Count(answer => answer.Thread == "log").ShouldBe(onLog);
         answers.ShouldAllBe(answer => !answer.IsLocked);
     }

@@ -40,7 +40,7 @@ public sealed class EngineTracerTests : IDisposable
 
         await rig.Append(topic, Batch(codec, "nonsense", new string('1', 55), Context(1, "00"), Context(2), Context(3), Context(3)));
         await rig.TierAsync(topic);
-        await EngineRig.UntilAsync(() => _spans.Named("produce t").Length > 0);
+        await Eventually.TrueAsync(() => _spans.Named("produce t").Length > 0);
 
         Activity produce = _spans.Named("produce t").ShouldHaveSingleItem();
         (produce.ParentId, produce.TraceStateString).ShouldBe((Context(2), "a=b"));

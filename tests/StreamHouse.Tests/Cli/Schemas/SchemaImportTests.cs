@@ -116,6 +116,7 @@ public sealed class SchemaImportTests : SchemaCommandRig
         (await Registry.GetVersionAsync("orders-value")).Id.ShouldBe(42);
     }
 
+    [Full]
     [Fact]
     public async Task A_source_that_misbehaves_gets_a_clear_failure()
     {
@@ -126,7 +127,7 @@ public sealed class SchemaImportTests : SchemaCommandRig
             "locked" => Results.Json(new { message = "No\e[2J entry" }, statusCode: 401).ExecuteAsync(context),
             "page" => context.Response.WriteAsync("<html>"),
             "huge" => context.Response.Body.WriteAsync(new byte[33 << 20]).AsTask(),
-            "silent" => Task.Delay(Timeout.Infinite, context.RequestAborted),
+            "silent" => RealTime.HangAsync(context.RequestAborted),
             _ => Results.NotFound().ExecuteAsync(context),
         });
         Variables["STREAMCTL_FROM_TOKEN"] = "abc";

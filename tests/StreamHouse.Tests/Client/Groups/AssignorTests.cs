@@ -130,6 +130,7 @@ public sealed class AssignorTests
         assigned.Values.ShouldAllBe(mine => mine.Count == 0);
     }
 
+    [Full]
     [Fact]
     public void Ten_thousand_partitions_are_shared_within_a_heartbeat()
     {

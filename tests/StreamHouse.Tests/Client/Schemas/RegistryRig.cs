@@ -8,7 +8,7 @@ public abstract class RegistryRig : IAsyncLifetime
 {
     protected const string Id = """{"name":"id","type":"int"}""", Note = """{"name":"note","type":"string","default":"none"}""";
 
-    private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(2));
+    private readonly CancellationTokenSource _patience = new(Eventually.Limit);
 
     protected TestServer Server { get; private set; } = null!;
 
@@ -21,7 +21,7 @@ public abstract class RegistryRig : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         Server = await TestServer.StartAsync(new TestServerOptions { Topics = { ["orders"] = 1 } });
-        Client = new(Server.GrpcAddress);
+        Client = new(PatientClient.Options(Server.GrpcAddress));
     }
 
     public virtual async ValueTask DisposeAsync()

@@ -6,7 +6,6 @@ using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Records;
 using StreamHouse.Rpc.V1;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Security;
 using CommittedBatches = StreamHouse.FrontEnds.Grpc.Consuming.CommittedBatches;
 using Producer = StreamHouse.Client.Producer;
@@ -64,7 +63,7 @@ public sealed class CommittedReadTests
             {
                 await producers.ProduceAsync(Request(), cancellationToken: Ct);
                 me = (await transactions.EndAsync(new() { TransactionalId = "id", Producer = me, Commit = commits }, cancellationToken: Ct)).Producer;
-                await EngineRig.UntilAsync(async () => await FetchAsync(0) is var ends && ends.LastStableOffset == ends.HighWatermark);
+                await Eventually.TrueAsync(async () => await FetchAsync(0) is var ends && ends.LastStableOffset == ends.HighWatermark);
             }
             await producers.ProduceAsync(Request(), cancellationToken: Ct);
 
@@ -117,7 +116,7 @@ public sealed class CommittedReadTests
         using HttpResponseMessage none = await http.SendAsync(raw, Ct);
         (none.StatusCode, none.Headers.GetValues("Streamhouse-Next-Offset").Single()).ShouldBe((HttpStatusCode.NoContent, "6"));
 
-        Task<string> waiting = ReadAsync("offset=3&wait=20s&limit=1");
+        Task<string> waiting = ReadAsync("offset=3&wait=60s&limit=1");
         using StreamReader fromStart = new(await http.GetStreamAsync(At("events?from=earliest"), Ct));
         using StreamReader fromEnd = new(await http.GetStreamAsync(At("events"), Ct));
         await open.CommitAsync(Ct);

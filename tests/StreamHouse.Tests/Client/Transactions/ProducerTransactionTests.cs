@@ -1,6 +1,6 @@
 using System.Text;
 using StreamHouse.Client;
-using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Support;
 using static StreamHouse.Tests.Client.Transactions.TransactionRig;
 using EndTransactionRequest = StreamHouse.Rpc.V1.EndTransactionRequest;
 using FetchGroupOffsetsRequest = StreamHouse.Rpc.V1.FetchGroupOffsetsRequest;
@@ -63,7 +63,8 @@ public sealed class ProducerTransactionTests : IAsyncLifetime
     [Fact]
     public async Task Batch_in_doubt_is_aborted_and_does_not_disturb_the_sequences_of_the_next_transaction()
     {
-        await using Producer producer = _rig.Producer(change: o => o with { DeliveryTimeout = TimeSpan.FromSeconds(2) });
+        await using Producer producer = _rig.Producer();
+        _rig.AreLossesLong = true;
         ProducerTransaction transaction = await producer.BeginTransactionAsync(Ct);
         _rig.LosesAcknowledgements = true;
         await producer.EnqueueAsync("out", default, "in doubt"u8, partition: 0, ct: Ct);
@@ -106,10 +107,15 @@ public sealed class ProducerTransactionTests : IAsyncLifetime
     [Fact]
     public async Task Commit_after_the_timeout_fails_and_the_producer_continues()
     {
+        ManualTimeProvider clock = new();
+        clock.JumpWallClock(DateTimeOffset.UtcNow - clock.GetUtcNow());
+        await _rig.CloseAsync();
+        _rig = await StartAsync(clock);
         await using Producer producer = _rig.Producer(change: o => o with { TransactionTimeout = TimeSpan.FromSeconds(2) });
         ProducerTransaction transaction = await producer.BeginTransactionAsync(Ct);
         await SendAsync(producer, "slow");
-        await EngineRig.UntilAsync(async () => (await _rig.Client.Admin.DescribeTransactionAsync("id", Ct))!.State != TransactionState.Ongoing);
+        clock.Advance(TimeSpan.FromSeconds(3));
+        await Eventually.TrueAsync(async () => (await _rig.Client.Admin.DescribeTransactionAsync("id", Ct))!.State != TransactionState.Ongoing);
 
         StreamHouseException error = await Should.ThrowAsync<StreamHouseException>(transaction.CommitAsync(Ct));
         await WriteAsync(producer, "next");
@@ -142,7 +148,8 @@ public sealed class ProducerTransactionTests : IAsyncLifetime
     [InlineData(true)]
     public async Task Commit_without_any_response_has_an_unknown_outcome_and_is_finished_later(bool asksAgain)
     {
-        await using Producer producer = _rig.Producer(change: o => o with { DeliveryTimeout = TimeSpan.FromSeconds(2) });
+        await using Producer producer = _rig.Producer();
+        _rig.AreLossesLong = true;
         ProducerTransaction transaction = await producer.BeginTransactionAsync(Ct);
         await SendAsync(producer, "first");
         _rig.LosesResponse = request => request is EndTransactionRequest;
@@ -172,7 +179,7 @@ public sealed class ProducerTransactionTests : IAsyncLifetime
                 }
             },
             Ct);
-        await EngineRig.UntilAsync(() => Volatile.Read(ref accepted) > 100);
+        await Eventually.TrueAsync(() => Volatile.Read(ref accepted) > 100);
 
         await transaction.CommitAsync(Ct);
 
@@ -245,7 +252,7 @@ public sealed class ProducerTransactionTests : IAsyncLifetime
 
         await records.MoveNextAsync();
         records.Current.Partition.ShouldBe(1);
-        await EngineRig.UntilAsync(() => Volatile.Read(ref questions) > 2);
+        await Eventually.TrueAsync(() => Volatile.Read(ref questions) > 2);
         consumer.Position("in", 0).ShouldBeNull();
         await (commits ? transaction.CommitAsync(Ct) : transaction.AbortAsync(Ct));
         await records.MoveNextAsync();
@@ -263,7 +270,7 @@ public sealed class ProducerTransactionTests : IAsyncLifetime
         await using IAsyncEnumerator<ConsumedRecord> records = consumer.GetAsyncEnumerator(Ct);
         ValueTask<bool> next = records.MoveNextAsync();
 
-        await EngineRig.UntilAsync(async () => await _rig.CommittedAsync() == 2);
+        await Eventually.TrueAsync(async () => await _rig.CommittedAsync() == 2);
 
         await WriteAsync(producer, "committed", topic: "in");
         await next;
@@ -281,7 +288,7 @@ public sealed class ProducerTransactionTests : IAsyncLifetime
         await SendAsync(producer, "open");
         await using Consumer consumer = _rig.Client.CreateConsumer();
         consumer.Assign("out", ConsumerStart.Latest, [0]);
-        await EngineRig.UntilAsync(() => consumer.Position("out", 0) is not null);
+        await Eventually.TrueAsync(() => consumer.Position("out", 0) is not null);
 
         TransactionInfo open = (await _rig.Client.Admin.DescribeTransactionAsync("id", Ct))!;
         await transaction.CommitAsync(Ct);

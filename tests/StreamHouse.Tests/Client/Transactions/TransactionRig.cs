@@ -7,6 +7,7 @@ using StreamHouse.Client.Transport;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Rpc;
+using StreamHouse.Tests.Security;
 
 namespace StreamHouse.Tests.Client.Transactions;
 
@@ -15,6 +16,7 @@ internal sealed class TransactionRig : IClientTransport
 {
     private static readonly RetryOptions Quick = new() { BackoffInitial = TimeSpan.FromMilliseconds(5), BackoffMax = TimeSpan.FromMilliseconds(50) };
 
+    private readonly JumpingClock _clock = new();
     private GrpcTransport _inner = null!;
 
     public EngineRig Engine { get; private set; } = null!;
@@ -29,17 +31,18 @@ internal sealed class TransactionRig : IClientTransport
     /// <summary>Whether the responses to batches are lost.</summary>
     public bool LosesAcknowledgements { get; set; }
 
+    /// <summary>Whether a loss lasts beyond the delivery timeout.</summary>
+    public bool AreLossesLong { get; set; }
+
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    private static StreamHouseException Lost => new(StreamHouseErrorCode.Unavailable, "Lost.", isRetriable: true, isOutcomeUnknown: true);
-
-    public static async Task<TransactionRig> StartAsync()
+    public static async Task<TransactionRig> StartAsync(TimeProvider? engineClock = null)
     {
-        TransactionRig rig = new() { Engine = await EngineRig.StartAsync() };
+        TransactionRig rig = new() { Engine = await EngineRig.StartAsync(clock: engineClock) };
         rig.Grpc = await GrpcTestServer.StartAsync(rig.Engine.Broker);
-        StreamHouseClientOptions options = new() { Addresses = [rig.Grpc.Address.ToString()] };
+        StreamHouseClientOptions options = PatientClient.Options(rig.Grpc.Address.ToString());
         rig._inner = new GrpcTransport(options.Addresses[0], options, TimeProvider.System, NullLogger.Instance, null);
-        rig.Client = new StreamHouseClient(options, rig, TimeProvider.System, Random.Shared, NullLoggerFactory.Instance);
+        rig.Client = new StreamHouseClient(options, rig, rig._clock, Random.Shared, NullLoggerFactory.Instance);
         await rig.Client.Admin.CreateTopicAsync(new NewTopic("in") { Partitions = 2 }, Ct);
         await rig.Client.Admin.CreateTopicAsync(new NewTopic("out") { Partitions = 2 }, Ct);
         return rig;
@@ -97,7 +100,7 @@ internal sealed class TransactionRig : IClientTransport
         Method<TRequest, TResponse> method, TRequest request, TimeSpan timeout, CancellationToken ct)
     {
         TResponse response = await _inner.CallAsync(method, request, timeout, ct);
-        return LosesResponse(request) ? throw Lost : response;
+        return LosesResponse(request) ? throw Lose() : response;
     }
 
     Task<ProduceOutcome> IClientTransport.ProduceAsync(in ProduceCall call) => LoseAsync(_inner.ProduceAsync(call));
@@ -108,9 +111,15 @@ internal sealed class TransactionRig : IClientTransport
 
     ValueTask IAsyncDisposable.DisposeAsync() => _inner.DisposeAsync();
 
+    private StreamHouseException Lose()
+    {
+        _clock.Advance(AreLossesLong ? new ProducerOptions().DeliveryTimeout : TimeSpan.Zero);
+        return new(StreamHouseErrorCode.Unavailable, "Lost.", isRetriable: true, isOutcomeUnknown: true);
+    }
+
     private async Task<ProduceOutcome> LoseAsync(Task<ProduceOutcome> sent)
     {
         ProduceOutcome outcome = await sent;
-        return LosesAcknowledgements ? new ProduceOutcome(Lost) : outcome;
+        return LosesAcknowledgements ? new ProduceOutcome(Lose()) : outcome;
     }
 }

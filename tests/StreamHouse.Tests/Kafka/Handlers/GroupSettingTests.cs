@@ -1,7 +1,6 @@
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
 using StreamHouse.Tests.Support;
 
@@ -25,10 +24,10 @@ public sealed class GroupSettingTests
         (await JoinAsync(rig.Broker, "patient")).Interval.TotalSeconds.ShouldBe(9);
         (await JoinAsync(rig.Broker, "other")).Interval.TotalSeconds.ShouldBe(5);
         clock.Advance(TimeSpan.FromSeconds(50));
-        await EngineRig.UntilAsync(async () => (await rig.Broker.Groups.DescribeAsync("other", Ct)).Members.Count == 0);
+        await Eventually.TrueAsync(async () => (await rig.Broker.Groups.DescribeAsync("other", Ct)).Members.Count == 0);
         (await rig.Broker.Groups.DescribeAsync("patient", Ct)).Members.ShouldHaveSingleItem();
         clock.Advance(TimeSpan.FromSeconds(11));
-        await EngineRig.UntilAsync(async () => (await rig.Broker.Groups.DescribeAsync("patient", Ct)).Members.Count == 0);
+        await Eventually.TrueAsync(async () => (await rig.Broker.Groups.DescribeAsync("patient", Ct)).Members.Count == 0);
     }
 
     [Fact]
@@ -56,13 +55,13 @@ public sealed class GroupSettingTests
 
         await one.Broker.Cluster.ChangeGroupSettingsAsync("g", new Dictionary<string, string?> { [Interval] = "7000" }, Ct);
 
-        await EngineRig.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             await other.Broker.Cluster.ReadAsync(isFresh: true);
             return other.Broker.Cluster.Settings.Groups.Of("g").ContainsKey(Interval);
         });
         await rig.SettleAsync();
-        await EngineRig.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
             (await JoinAsync(one.Broker, "g")).Interval.TotalSeconds == 7 || (await JoinAsync(other.Broker, "g")).Interval.TotalSeconds == 7);
     }
 

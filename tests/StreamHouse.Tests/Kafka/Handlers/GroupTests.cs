@@ -270,8 +270,8 @@ public sealed class GroupTests
     {
         GroupId = "g",
         MemberId = memberId,
-        SessionTimeoutMs = 10_000,
-        RebalanceTimeoutMs = 10_000,
+        SessionTimeoutMs = 600_000,
+        RebalanceTimeoutMs = 600_000,
         ProtocolType = "consumer",
         Protocols = [new() { Name = "range", Metadata = Encoding.UTF8.GetBytes("subscription") }],
     };
@@ -302,13 +302,8 @@ public sealed class GroupTests
         (await client.CallAsync<HeartbeatRequest, HeartbeatResponse>(
             new HeartbeatRequest { GroupId = "g", MemberId = memberId, GenerationId = generation }, version)).ErrorCode;
 
-    private static async Task WaitForRebalanceAsync(KafkaTestClient client, JoinGroupResponse joined)
-    {
-        for (int i = 0; i < 500 && await HeartbeatAsync(client, joined.MemberId, joined.GenerationId, 4) != KafkaErrorCode.RebalanceInProgress; i++)
-        {
-            await Task.Delay(10);
-        }
-    }
+    private static Task WaitForRebalanceAsync(KafkaTestClient client, JoinGroupResponse joined) =>
+        Eventually.TrueAsync(async () => await HeartbeatAsync(client, joined.MemberId, joined.GenerationId, 4) == KafkaErrorCode.RebalanceInProgress);
 
     private static async Task<KafkaErrorCode> LeaveAsync(KafkaTestClient client, string memberId, short version)
     {

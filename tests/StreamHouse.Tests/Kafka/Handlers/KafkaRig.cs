@@ -11,6 +11,7 @@ using StreamHouse.Kafka;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Security;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Kafka.Handlers;
 
@@ -19,6 +20,7 @@ internal sealed class KafkaRig : IAsyncDisposable
 {
     private readonly BrokerMetrics _metrics = new();
     private readonly KafkaOptions _options;
+    private TimeProvider _listenerClock = null!;
     private KafkaListener _listener = null!;
     private IPEndPoint _endpoint = null!;
 
@@ -36,9 +38,11 @@ internal sealed class KafkaRig : IAsyncDisposable
 
     public int Port => _endpoint.Port;
 
-    public static async Task<KafkaRig> StartAsync(KafkaOptions? options = null, BrokerOptions? engine = null, TimeProvider? clock = null)
+    public static async Task<KafkaRig> StartAsync(
+        KafkaOptions? options = null, BrokerOptions? engine = null, TimeProvider? clock = null, TimeProvider? listenerClock = null)
     {
-        KafkaRig rig = new(await EngineRig.StartAsync(engine, clock), options ?? new KafkaOptions());
+        listenerClock ??= PacedClock.Instance;
+        KafkaRig rig = new(await EngineRig.StartAsync(engine, clock), options ?? new KafkaOptions()) { _listenerClock = listenerClock };
         rig.Open();
         return rig;
     }
@@ -65,7 +69,7 @@ internal sealed class KafkaRig : IAsyncDisposable
         _listener = KafkaFrontEnd.Create(
             Engine.Broker, TestAccess.Open(),
             new FrontEndMetrics(_metrics.Meter), new BackgroundLoops(_metrics.BackgroundLoopFailed, TimeProvider.System, NullLogger.Instance),
-            TimeProvider.System, _options,
+            _listenerClock, _options,
             [new KafkaEndpoint("internal", new IPEndPoint(IPAddress.Loopback, 0), null, null)], NullLoggerFactory.Instance);
         _endpoint = _listener.Start()[0].Endpoint;
         Client = Connect();
@@ -88,7 +92,6 @@ internal sealed class KafkaTestClient : IDisposable
     {
         _connection.NoDelay = true;
         _connection.Connect(server);
-        _connection.ReceiveTimeout = 20_000;
     }
 
     /// <summary>Sends a request and reads the whole response.</summary>
@@ -111,7 +114,7 @@ internal sealed class KafkaTestClient : IDisposable
     public async Task<TResponse> ReadAsync<TResponse>(short version)
         where TResponse : IKafkaMessage<TResponse>
     {
-        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(20));
+        using CancellationTokenSource limit = new(Eventually.Limit);
         byte[] length = new byte[sizeof(int)];
         await _connection.GetStream().ReadExactlyAsync(length, limit.Token);
         byte[] frame = new byte[System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(length)];

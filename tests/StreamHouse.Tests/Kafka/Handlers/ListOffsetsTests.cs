@@ -157,10 +157,10 @@ public sealed class ListOffsetsTests
             "t", [.. Enumerable.Range(0, Count).Select(p => new ListOffsetsRequest.Partition { PartitionIndex = p, Timestamp = Latest })]);
 
         Task<ListOffsetsResponse> response = rig.Client.CallAsync<ListOffsetsRequest, ListOffsetsResponse>(request, 9);
-        await EngineRig.UntilAsync(() => clock.PendingTimers >= timers + PartitionQuestions.AtOnceMax);
+        await Eventually.TrueAsync(() => clock.PendingTimers >= timers + PartitionQuestions.AtOnceMax);
         clock.Advance(TimeSpan.FromSeconds(2));
 
-        (await response.WaitAsync(TimeSpan.FromSeconds(10))).Topics[0].Partitions.Select(p => (p.ErrorCode, p.Offset))
+        (await response.WaitAsync(Eventually.Limit)).Topics[0].Partitions.Select(p => (p.ErrorCode, p.Offset))
             .ShouldBe(Enumerable.Repeat((KafkaErrorCode.None, 0L), Count));
     }
 

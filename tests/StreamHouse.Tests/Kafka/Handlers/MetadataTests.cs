@@ -226,6 +226,7 @@ public sealed class MetadataTests
         response.Topics.Select(t => t.ErrorCode).ShouldBe([KafkaErrorCode.None, KafkaErrorCode.None, KafkaErrorCode.InvalidPartitions]);
     }
 
+    [Full]
     [Fact]
     public async Task Ten_thousand_partitions_are_told_in_less_than_100_ms()
     {

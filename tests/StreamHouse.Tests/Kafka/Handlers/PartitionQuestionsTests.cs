@@ -8,16 +8,18 @@ public sealed class PartitionQuestionsTests
     public async Task Equal_questions_are_answered_once_and_every_answer_stands_where_its_question_did()
     {
         List<int> answered = [];
+        TaskCompletionSource slow = new();
         async ValueTask<string> AnswerAsync(int question)
         {
             answered.Add(question);
-            await Task.Delay(question == 3 ? 50 : 1);
+            await (question == 3 ? slow.Task : Task.CompletedTask);
             return $"answer {question}";
         }
 
-        string[] answers = await PartitionQuestions.AnswerAsync([3, 1, 3, 2, 1, 3], AnswerAsync, CancellationToken.None);
+        ValueTask<string[]> answers = PartitionQuestions.AnswerAsync([3, 1, 3, 2, 1, 3], AnswerAsync, CancellationToken.None);
+        slow.SetResult();
 
-        answers.ShouldBe(["answer 3", "answer 1", "answer 3", "answer 2", "answer 1", "answer 3"]);
+        (await answers).ShouldBe(["answer 3", "answer 1", "answer 3", "answer 2", "answer 1", "answer 3"]);
         answered.ShouldBe([3, 1, 2]);
     }
 
@@ -31,20 +33,17 @@ public sealed class PartitionQuestionsTests
         async ValueTask<int> AnswerAsync(int question)
         {
             most = Math.Max(most, Interlocked.Increment(ref running));
-            if (most == PartitionQuestions.AtOnceMax)
-            {
-                enough.TrySetResult();
-            }
             await enough.Task;
-            await Task.Delay(1);
+            await Task.Yield();
             Interlocked.Decrement(ref running);
             Interlocked.Increment(ref done);
             return question;
         }
 
-        int[] answers = await PartitionQuestions.AnswerAsync([.. Enumerable.Range(0, 200)], AnswerAsync, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(20));
+        Task<int[]> answers = PartitionQuestions.AnswerAsync([.. Enumerable.Range(0, 200)], AnswerAsync, CancellationToken.None).AsTask();
+        enough.SetResult();
 
-        answers.ShouldBe(Enumerable.Range(0, 200));
+        (await answers.WaitAsync(Eventually.Limit)).ShouldBe(Enumerable.Range(0, 200));
         (most, done).ShouldBe((PartitionQuestions.AtOnceMax, 200));
     }
 

@@ -1,6 +1,7 @@
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Kafka.Handlers;
 
@@ -175,11 +176,16 @@ public sealed class TopicChangeTests
     [Fact]
     public async Task Deletion_that_cannot_end_in_time_says_so()
     {
-        await using KafkaRig rig = await KafkaRig.StartAsync();
+        ManualTimeProvider clock = new();
+        await using KafkaRig rig = await KafkaRig.StartAsync(listenerClock: clock);
         await rig.Engine.AppendAsync(await rig.Engine.CreateTopicAsync("t"), "a");
         rig.Engine.Objects.Close();
 
-        (await DeleteAsync(rig, 2, timeoutMs: 50, (0, 1))).ShouldBe([(0, -1, KafkaErrorCode.RequestTimedOut)]);
+        var deletion = DeleteAsync(rig, 2, timeoutMs: 50, (0, 1));
+        // The listener has a timer of its own.
+        await Eventually.TrueAsync(() => clock.PendingTimers >= 2);
+        clock.Advance(TimeSpan.FromSeconds(6));
+        (await deletion).ShouldBe([(0, -1, KafkaErrorCode.RequestTimedOut)]);
 
         rig.Engine.Objects.Open();
     }
@@ -187,7 +193,7 @@ public sealed class TopicChangeTests
     [Fact]
     public async Task Deletion_that_is_given_no_time_is_done_nevertheless()
     {
-        await using KafkaRig rig = await KafkaRig.StartAsync();
+        await using KafkaRig rig = await KafkaRig.StartAsync(listenerClock: new ManualTimeProvider());
         await rig.Engine.AppendAsync(await rig.Engine.CreateTopicAsync("t"), "a");
 
         (await DeleteAsync(rig, 2, timeoutMs: 0, (0, 1))).ShouldBe([(0, 1, KafkaErrorCode.None)]);
@@ -213,7 +219,7 @@ public sealed class TopicChangeTests
     }
 
     private static Task<(int Partition, long LogStart, KafkaErrorCode Error)[]> DeleteAsync(KafkaRig rig, short version, params (int Partition, long Offset)[] partitions) =>
-        DeleteAsync(rig, version, 20_000, partitions);
+        DeleteAsync(rig, version, 600_000, partitions);
 
     private static async Task<(int Partition, long LogStart, KafkaErrorCode Error)[]> DeleteAsync(
         KafkaRig rig, short version, int timeoutMs, params (int Partition, long Offset)[] partitions)

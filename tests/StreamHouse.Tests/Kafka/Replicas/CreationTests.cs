@@ -4,6 +4,7 @@ using static StreamHouse.Kafka.KafkaErrorCode;
 
 namespace StreamHouse.Tests.Kafka.Replicas;
 
+[Full]
 [Collection(nameof(ThreeBrokers))]
 public sealed class CreationTests(ThreeBrokers brokers)
 {

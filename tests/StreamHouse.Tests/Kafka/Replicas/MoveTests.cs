@@ -3,6 +3,7 @@ using static StreamHouse.Kafka.KafkaErrorCode;
 
 namespace StreamHouse.Tests.Kafka.Replicas;
 
+[Full]
 [Collection(nameof(ThreeBrokers))]
 public sealed class MoveTests(ThreeBrokers brokers)
 {

@@ -27,6 +27,7 @@ public sealed class TwoEpochs(ThreeBrokers brokers) : IAsyncLifetime
     public ValueTask DisposeAsync() => default;
 }
 
+[Full]
 [Collection(nameof(ThreeBrokers))]
 public sealed class NewLeaderTests(ThreeBrokers brokers, TwoEpochs epochs) : IClassFixture<TwoEpochs>
 {

@@ -21,6 +21,7 @@ public sealed class FollowedTopic(ThreeBrokers brokers) : IAsyncLifetime
     public ValueTask DisposeAsync() => default;
 }
 
+[Full]
 [Collection(nameof(ThreeBrokers))]
 public sealed class NotLeaderTests(ThreeBrokers brokers, FollowedTopic topic) : IClassFixture<FollowedTopic>
 {

@@ -5,6 +5,7 @@ using static StreamHouse.Kafka.KafkaErrorCode;
 
 namespace StreamHouse.Tests.Kafka.Replicas;
 
+[Full]
 [Collection(nameof(ThreeBrokers))]
 public sealed class ReplicaRightsTests(ThreeBrokers brokers)
 {

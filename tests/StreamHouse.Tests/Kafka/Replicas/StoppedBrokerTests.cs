@@ -31,6 +31,7 @@ public sealed class StoppedBroker(ThreeBrokers brokers) : IAsyncLifetime
     public async ValueTask DisposeAsync() => await brokers.StartAsync(3);
 }
 
+[Full]
 [Collection(nameof(ThreeBrokers))]
 public sealed class StoppedBrokerTests(ThreeBrokers brokers, StoppedBroker before) : IClassFixture<StoppedBroker>
 {

@@ -5,6 +5,7 @@ using static StreamHouse.Kafka.KafkaErrorCode;
 namespace StreamHouse.Tests.Kafka.Replicas;
 
 /// <summary>The requests of Kafka's tools, in their order.</summary>
+[Full]
 [Collection(nameof(ThreeBrokers))]
 public sealed class ToolTests(ThreeBrokers brokers) : IAsyncDisposable
 {

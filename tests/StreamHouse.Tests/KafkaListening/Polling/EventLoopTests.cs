@@ -7,8 +7,6 @@ namespace StreamHouse.Tests.KafkaListening.Polling;
 /// <summary>Tests which work runs on an event loop, which leaves it, and what happens when the loop ends.</summary>
 public sealed class EventLoopTests : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
-
     private readonly EventLoop _loop = new();
     private bool _ended;
 
@@ -53,8 +51,8 @@ public sealed class EventLoopTests : IAsyncDisposable
         inside.SetResult();
         outside.SetResult();
 
-        (await cameBack.WaitAsync(Patience, Token)).ShouldBeTrue();
-        (await stayedAway.WaitAsync(Patience, Token)).ShouldBeFalse();
+        (await cameBack.WaitAsync(Eventually.Limit, Token)).ShouldBeTrue();
+        (await stayedAway.WaitAsync(Eventually.Limit, Token)).ShouldBeFalse();
     }
 
     [Fact]
@@ -90,7 +88,7 @@ public sealed class EventLoopTests : IAsyncDisposable
 
         ended.SetResult();
 
-        (await after.WaitAsync(Patience, Token)).ShouldBeTrue();
+        (await after.WaitAsync(Eventually.Limit, Token)).ShouldBeTrue();
     }
 
     [Fact]
@@ -137,7 +135,7 @@ public sealed class EventLoopTests : IAsyncDisposable
         }))];
         Array.ForEach(posters, p => p.Start());
 
-        await done.Task.WaitAsync(Patience, Token);
+        await done.Task.WaitAsync(Eventually.Limit, Token);
         wrong.ShouldBe(0);
     }
 
@@ -154,7 +152,7 @@ public sealed class EventLoopTests : IAsyncDisposable
         });
 
         onLoop.ShouldBeTrue();
-        Stopwatch.GetElapsedTime(began).ShouldBeInRange(TimeSpan.FromMilliseconds(29.9), Patience);
+        Stopwatch.GetElapsedTime(began).ShouldBeGreaterThan(TimeSpan.FromMilliseconds(29.9));
     }
 
     [Fact]
@@ -193,7 +191,8 @@ public sealed class EventLoopTests : IAsyncDisposable
     {
         using ITimer timer = LoopClock.Instance.CreateTimer(static _ => { }, null, TimeSpan.FromHours(1), Timeout.InfiniteTimeSpan);
         timer.ShouldNotBeOfType<LoopTimer>();
-        Math.Abs(LoopClock.Instance.GetTimestamp() - TimeProvider.System.GetTimestamp()).ShouldBeLessThan(TimeProvider.System.TimestampFrequency);
+        long before = TimeProvider.System.GetTimestamp();
+        LoopClock.Instance.GetTimestamp().ShouldBeInRange(before, TimeProvider.System.GetTimestamp());
     }
 
     [Fact]
@@ -201,18 +200,19 @@ public sealed class EventLoopTests : IAsyncDisposable
     {
         TaskCompletionSource inside = new(TaskCreationOptions.RunContinuationsAsynchronously);
         Task<bool> cameBack = await BeginOnLoopAsync(() => IsOnLoopAfterAsync(inside.Task, stays: true));
-        TaskCompletionSource<bool> fired = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        bool hasFiredOnPool = false;
+        TimeSpan period = TimeSpan.FromMilliseconds(50);
         TaskCompletionSource<bool> set = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        using LoopTimer running = _loop.CreateTimer(_ => fired.TrySetResult(EventLoop.IsCurrent), null, TimeSpan.FromMilliseconds(300), Timeout.InfiniteTimeSpan);
+        using LoopTimer running = _loop.CreateTimer(_ => hasFiredOnPool = !EventLoop.IsCurrent, null, period, period);
         using LoopTimer idle = _loop.CreateTimer(_ => set.TrySetResult(EventLoop.IsCurrent), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 
         End();
         inside.SetResult();
         idle.Change(TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan).ShouldBeTrue();
 
-        (await cameBack.WaitAsync(Patience, Token)).ShouldBeFalse();
-        (await fired.Task.WaitAsync(Patience, Token)).ShouldBeFalse();
-        (await set.Task.WaitAsync(Patience, Token)).ShouldBeFalse();
+        (await cameBack.WaitAsync(Eventually.Limit, Token)).ShouldBeFalse();
+        await Eventually.TrueAsync(() => hasFiredOnPool);
+        (await set.Task.WaitAsync(Eventually.Limit, Token)).ShouldBeFalse();
     }
 
     private static async Task<bool> IsOnLoopAfterAsync(Task task, bool stays = false)
@@ -227,7 +227,7 @@ public sealed class EventLoopTests : IAsyncDisposable
 
     private async Task<T> OnLoopAsync<T>(Func<Task<T>> act)
     {
-        T result = await (await BeginOnLoopAsync(act)).WaitAsync(Patience, Token);
+        T result = await (await BeginOnLoopAsync(act)).WaitAsync(Eventually.Limit, Token);
         // The rest of the test must not block the loop.
         await EventLoop.LeaveAsync();
         return result;

@@ -45,7 +45,7 @@ public sealed class PolledSocketTests : IAsyncDisposable
         using Socket _ = client;
         using PolledSocket __ = server;
         client.Send("early"u8);
-        await Task.Delay(20, Token);
+        await PassEarlierEventsAsync();
 
         await _loop.EnterAsync();
         Task<(string, bool)> received = ReceiveOnceAsync(server);
@@ -111,10 +111,11 @@ public sealed class PolledSocketTests : IAsyncDisposable
         using Socket _ = client;
         using PolledSocket __ = server;
         await Soon(ReceiveAllAsync(server, ends: () => client.Shutdown(SocketShutdown.Send)));
-        int filled = await FillAsync(server);
+        await PassEarlierEventsAsync();
+        int filled = Fill(server);
 
-        Task<int> room = server.WaitWritableOnPoolAsync().AsTask();
-        await Task.Delay(100, Token);
+        ValueTask<int> room = server.WaitWritableOnPoolAsync();
+        await PassEarlierEventsAsync();
         room.IsCompleted.ShouldBeFalse();
 
         byte[] buffer = new byte[1 << 20];
@@ -122,7 +123,7 @@ public sealed class PolledSocketTests : IAsyncDisposable
         {
             read += await client.ReceiveAsync(buffer, Token);
         }
-        await Soon(room);
+        await Soon(room.AsTask());
     }
 
     [Fact]
@@ -145,7 +146,7 @@ public sealed class PolledSocketTests : IAsyncDisposable
         (Socket client, PolledSocket server) = await ConnectAsync();
         using Socket _ = client;
         Task<(string, bool)> received = ReceiveOnceAsync(server);
-        await FillAsync(server);
+        Fill(server);
         Task<int> room = server.WaitWritableOnPoolAsync().AsTask();
 
         server.Dispose();
@@ -239,23 +240,13 @@ public sealed class PolledSocketTests : IAsyncDisposable
         }
     }
 
-    private static async Task<int> FillAsync(PolledSocket socket)
+    private static int Fill(PolledSocket socket)
     {
         byte[] bytes = new byte[1 << 16];
         int filled = 0;
-        // Data that the kernel still moves to the client makes room again.
-        for (int refusals = 0; refusals < 5;)
+        while (Send(socket, bytes) is >= 0 and int sent)
         {
-            int sent = Send(socket, bytes);
-            if (sent < 0)
-            {
-                refusals++;
-                await Task.Delay(10, Token);
-            }
-            else
-            {
-                filled += sent;
-            }
+            filled += sent;
         }
         return filled;
     }
@@ -270,23 +261,34 @@ public sealed class PolledSocketTests : IAsyncDisposable
 
     private static async Task Soon(Task task)
     {
-        await task.WaitAsync(TimeSpan.FromSeconds(20), Token);
+        await task.WaitAsync(Eventually.Limit, Token);
         // The rest of the test must not block the loop.
         await EventLoop.LeaveAsync();
     }
 
     private static async Task<T> Soon<T>(Task<T> task)
     {
-        T result = await task.WaitAsync(TimeSpan.FromSeconds(20), Token);
+        T result = await task.WaitAsync(Eventually.Limit, Token);
         await EventLoop.LeaveAsync();
         return result;
     }
 
+    // The loop handles events in their order.
+    private async Task PassEarlierEventsAsync()
+    {
+        (Socket client, PolledSocket server) = await ConnectAsync();
+        using Socket _ = client;
+        using PolledSocket __ = server;
+        await Soon(ReceiveAllAsync(server, ends: () => client.Shutdown(SocketShutdown.Send)));
+    }
+
+    // The client's buffer is much smaller than the server's. So data that the kernel still moves cannot make a full socket writable.
     private async Task<(Socket Client, PolledSocket Server)> ConnectAsync()
     {
-        Socket client = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        Socket client = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 16 << 10 };
         await client.ConnectAsync(_listening.LocalEndPoint!, Token);
         Socket accepted = await _listening.AcceptAsync(Token);
+        accepted.SendBufferSize = 200 << 10;
         await _loop.EnterAsync();
         PolledSocket server = new(accepted, _loop);
         await EventLoop.LeaveAsync();

@@ -29,7 +29,7 @@ public sealed class ReadinessTests
 
         Tell(mayRun);
 
-        (await after.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken)).IsThreadPoolThread.ShouldBeTrue();
+        (await after.WaitAsync(Eventually.Limit, TestContext.Current.CancellationToken)).IsThreadPoolThread.ShouldBeTrue();
     }
 
     [Fact]
