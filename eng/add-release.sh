@@ -1,13 +1,15 @@
 #!/usr/bin/env bash
 # Records the promises and the data of a release in tests/releases, and makes it the version that the tests upgrade from.
-#   eng/add-release.sh COMMIT
+#   eng/add-release.sh COMMIT [PROGRAMS]
 # It builds the commit from the git history, and needs the tools of eng/test-tools.sh.
+# PROGRAMS is a folder with that commit's programs and packages, if they are built already.
 set -euo pipefail
+programs=${2:+$(realpath "$2")}
 cd "$(dirname "$0")/.."
-# shellcheck source=eng/free-port.sh
-. eng/free-port.sh
+# shellcheck source=eng/harness.sh
+. eng/harness.sh
 
-[ $# = 1 ] || { echo "usage: eng/add-release.sh COMMIT" >&2; exit 2; }
+[[ $# = [12] ]] || { echo "usage: eng/add-release.sh COMMIT [PROGRAMS]" >&2; exit 2; }
 commit=$(git rev-parse --quiet --verify --short=8 "$1^{commit}") || { echo "This clone has no commit '$1'." >&2; exit 2; }
 version=$(git show "$commit:Directory.Build.props" | sed -n 's:.*<Version>\(.*\)</Version>.*:\1:p')
 baseline=tests/releases/$version-$commit
@@ -20,9 +22,12 @@ mkdir "$work/source"
 git archive "$commit" | tar -x -C "$work/source"
 
 build() { dotnet build "$1" --output "$2" --nologo --verbosity quiet -p:RunAnalyzers=false "-p:SourceRevisionId=$commit"; }
-for project in Server Cli Raft.Hosting Testing Client.Schemas; do
-  [ ! -d "$work/source/src/StreamHouse.$project" ] || build "$work/source/src/StreamHouse.$project" "$work/programs"
-done
+if [ -z "$programs" ]; then
+  programs=$work/programs
+  for project in Server Cli Raft.Hosting Testing Client.Schemas Aspire.Client Aspire.Hosting; do
+    [ ! -d "$work/source/src/StreamHouse.$project" ] || build "$work/source/src/StreamHouse.$project" "$programs"
+  done
+fi
 build eng/release-guard "$work/guard"
 
 database=$(eng/postgres.sh start "$work/postgres")
@@ -31,7 +36,7 @@ eng/s3-server.sh start "$work/s3" "$port" >/dev/null
 
 # Record into a copy, so that a failure leaves no half baseline. The copy keeps the files that the tool does not write.
 [ ! -d "$baseline" ] || cp -r "$baseline" "$work/baseline"
-"$work/guard/release-guard" "$work/source" "$work/programs" "$work/baseline" "$database" "http://127.0.0.1:$port"
+"$work/guard/release-guard" "$work/source" "$programs" "$work/baseline" "$database" "http://127.0.0.1:$port"
 mkdir -p "$baseline"
 cp -r "$work/baseline/." "$baseline"
 

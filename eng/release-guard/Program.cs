@@ -21,29 +21,48 @@ baseline.Write("commands", await CommandLines.ReadAsync(programs));
 baseline.Write("exit-codes", ExitCodes.Read(source));
 string listing = (await Command.RunAsync(programs.Server, ["--settings"])).Succeeded();
 baseline.Write("settings", Settings.Read(listing).Concat(Settings.ReadAliases(Guide("configuration"))));
+if (baseline.Features.Clusters)
+{
+    baseline.Write("calls", new PeerCalls(built).Read());
+}
 
-ProbeResults probed = await Probes.RunAsync(programs, baseline.Features);
-baseline.Write("answers", probed.Answers);
-baseline.Write("openapi", new OpenApi(probed.OpenApi).Read());
-baseline.Write("metrics", MetricNames.Read(probed.MetricsPage, MetricNames.DeclaredIn(Guide("metrics"))));
-Report("The release does not pass these probes, so they promise nothing:", probed.Surprises);
-Report(
-    "No line of probes.txt reads the JSON of these commands:",
-    baseline.Read("commands").Where(fact => fact.EndsWith(" -o json", StringComparison.Ordinal)).Select(fact => fact[..^"-o json".Length])
-        .Where(command => !probed.Answers.Any(a => a.StartsWith(command, StringComparison.Ordinal) && a.Contains("=> $", StringComparison.Ordinal))));
-
-string samples = Path.Combine(baseline.Folder, "programs");
-OldPrograms.Record(source, samples);
-Report(
-    "These programs do not compile against their own release. Give each a Context.cs.txt with what it lacks:",
-    Directory.EnumerateDirectories(samples).SelectMany(program => OldPrograms.Compile(program, assemblies).Take(1)));
-
-await DataWriter.RecordAsync(programs, new FolderStorage(), baseline);
+List<IStorage> storages = [new FolderStorage()];
 if (baseline.Features.Fleets)
 {
-    await DataWriter.RecordAsync(programs, new FleetStorage(databaseUrl, s3Endpoint, "release"), baseline);
+    storages.Add(new FleetStorage(databaseUrl, s3Endpoint, "release"));
 }
+if (baseline.Features.Clusters)
+{
+    storages.Add(new ClusterStorage(ClusterStorage.RecordingHost));
+}
+
+// The Kafka clients block their threads.
+ThreadPool.SetMinThreads(32, 1);
+await Task.WhenAll([.. storages.Select(storage => DataWriter.RecordAsync(programs, storage, baseline)), ProbeAsync(), Task.Run(RecordPrograms)]);
 return 0;
+
+async Task ProbeAsync()
+{
+    ProbeResults probed = await Probes.RunAsync(programs, baseline.Features);
+    baseline.Write("answers", probed.Answers);
+    baseline.Write("openapi", new OpenApi(probed.OpenApi).Read());
+    baseline.Write("metrics", MetricNames.Read(probed.MetricsPage, MetricNames.DeclaredIn(Guide("metrics"))));
+    Report("The release does not pass these probes, so they promise nothing:", probed.Surprises);
+    Report(
+        "No line of probes.txt reads the JSON of these commands:",
+        baseline.Read("commands").Where(fact => fact.EndsWith(" -o json", StringComparison.Ordinal)).Select(fact => fact[..^"-o json".Length])
+            .Where(command => !probed.Answers
+                .Any(a => a.StartsWith(command, StringComparison.Ordinal) && a.Contains("=> $", StringComparison.Ordinal))));
+}
+
+void RecordPrograms()
+{
+    string samples = Path.Combine(baseline.Folder, "programs");
+    OldPrograms.Record(source, samples);
+    Report(
+        "These programs do not compile against their own release. Give each a Context.cs.txt with what it lacks:",
+        Directory.EnumerateDirectories(samples).SelectMany(program => OldPrograms.Compile(program, assemblies).Take(1)));
+}
 
 // The manual of a release before 0.5.0 has no folders.
 string Guide(string name) =>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
@@ -13,6 +14,9 @@ public static partial class DataReader
     /// <summary>Settings under which old data does not expire.</summary>
     public static IReadOnlyList<string> Settings { get; } = ["Groups:OffsetsRetention=36500d", "Transactions:IdRetention=36500d"];
 
+    /// <summary>The name of the region that has the data. The other region runs only while the release writes.</summary>
+    public static string[] RegionSettings(Features features) => features.Regions ? ["Regions:Name=west"] : [];
+
     public static async Task<IReadOnlyList<string>> ReadAsync(RunningServer server)
     {
         List<string> facts = [];
@@ -24,7 +28,10 @@ public static partial class DataReader
             facts.AddRange(Enumerable.Range(0, partitions).SelectMany(partition => RecordsOf(consumer, topic, partition)));
             await AddAsync($"/v1/topics/{topic}");
         }
-        foreach (JsonNode? group in JsonNode.Parse(await server.CallAsync("GET", "/v1/groups"))!["groups"]!.AsArray())
+
+        // A node lists only the groups that it coordinates.
+        string[] lists = await Task.WhenAll(server.Nodes.Select(node => node.CallAsync("GET", "/v1/groups")));
+        foreach (JsonNode? group in lists.SelectMany(list => JsonNode.Parse(list)!["groups"]!.AsArray()))
         {
             await AddAsync($"/v1/groups/{group!["group"]}/offsets");
         }
@@ -42,6 +49,23 @@ public static partial class DataReader
             string write = $"produce objects no --user alice --password {RunningServer.Password}";
             facts.Add($"alice writes: exit code {(await server.StreamctlAsync(write)).ExitCode}");
         }
+        if (server.Features.Schemas)
+        {
+            foreach (string path in (string[])["/schemas?deleted=true", "/subjects/avro/versions", "/config/avro", "/mode/json"])
+            {
+                await AddAsync(path);
+            }
+        }
+        if (server.Features.Splits)
+        {
+            await AddAsync("/v1/topics/split/splits");
+        }
+        if (server.Features.Regions)
+        {
+            string mirrors = (await server.StreamctlAsync("mirror status -o json")).Succeeded();
+            facts.AddRange(JsonPaths.Values(mirrors).Where(value => StoredOfMirrors().IsMatch(value)).Select(value => $"mirror status {value}"));
+            facts.Add($"a write to the mirror: exit code {(await server.StreamctlAsync("produce mirror no")).ExitCode}");
+        }
         return facts;
 
         async Task AddAsync(string path) => Add(path, await server.CallAsync("GET", path));
@@ -50,23 +74,33 @@ public static partial class DataReader
     }
 
     /// <summary>
-    /// Appends a record to every partition, and waits until it is the last one that a consumer of committed records reads. So it also waits for the
-    /// end of the transaction that the release left open.
+    /// Appends a record to every writable partition, and waits until it is the last one that a consumer of committed records reads. So it also waits
+    /// for the end of the transaction that the release left open.
     /// </summary>
     public static async Task AppendEverywhereAsync(RunningServer server)
     {
         using IProducer<string?, string?> producer = server.Producer();
         using IConsumer<string?, string?> consumer = server.Consumer("reader");
-        foreach ((string topic, int partitions) in await ListTopicsAsync(server))
+        foreach ((string topic, int partitions) in (await ListTopicsAsync(server)).Where(topic => topic.Name is not ("mirror" or "counters")))
         {
+            // After a split, a key belongs to one partition.
+            Message<string?, string?> message = new() { Key = topic == "split" ? null : "new", Value = "new" };
             for (int partition = 0; partition < partitions; partition++)
             {
-                long offset = (await producer.ProduceAsync(new TopicPartition(topic, partition), new() { Key = "new", Value = "new" })).Offset;
+                long offset = (await producer.ProduceAsync(new TopicPartition(topic, partition), message)).Offset;
                 await Wait.UntilAsync(
                     $"{topic}/{partition} shows the new record",
                     () => Task.FromResult(consumer.ReadAll(topic, partition).Exists(r => r.Offset == offset)));
             }
         }
+    }
+
+    /// <summary>Adds 1 to the counter that the two regions have left at 520, and returns the sum. That needs the stored state of the merge.</summary>
+    public static async Task<int> IncrementCounterAsync(RunningServer server)
+    {
+        (await server.StreamctlAsync("produce counters --key new 1")).Succeeded();
+        using IConsumer<string?, string?> consumer = server.Consumer("reader");
+        return int.Parse(consumer.ReadAll("counters", 0)[^1].Message.Value!, CultureInfo.InvariantCulture);
     }
 
     // The audit log grows with every login.
@@ -85,14 +119,19 @@ public static partial class DataReader
             $"{record.Topic}/{record.Partition.Value}@{record.Offset.Value:D2} time {record.Message.Timestamp.UnixTimestampMs} "
             + $"key {Quote(record.Message.Key)} value {Quote(record.Message.Value)}"
             + string.Concat(record.Message.Headers
-                .Select(h => $" {h.Key}={Quote(h.GetValueBytes() is { } bytes ? Encoding.UTF8.GetString(bytes) : null)}"));
+                .Select(h => $" {h.Key}={Quote(h.GetValueBytes() is { } bytes ? TextOf(bytes) : null)}"));
+
+        static string TextOf(byte[] bytes) => bytes.All(b => b is >= 32 and < 127) ? Encoding.ASCII.GetString(bytes) : Convert.ToHexString(bytes);
 
         static string Quote(string? text) => text is null ? "null" : $"'{text}'";
     }
 
-    private static bool IsOld(ConsumeResult<string?, string?> record) => record.Message.Key != "new";
+    private static bool IsOld(ConsumeResult<string?, string?> record) => record.Message.Key != "new" && record.Message.Value != "new";
 
     // These values are not stored data: defaults of the version, and the state of the running server.
     [GeneratedRegex(@"^\$\.(config|partitionStates|unusedConfig)[.\[]")]
     private static partial Regex Passing();
+
+    [GeneratedRegex(@"\.(topic|link|source|pattern|merge|groups|acls|bytesPerSecond|partitionCount) =")]
+    private static partial Regex StoredOfMirrors();
 }

@@ -1,4 +1,7 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text;
+using System.Text.Json.Nodes;
 using Confluent.Kafka;
 using StreamHouse.ReleaseGuard.Running;
 
@@ -14,21 +17,34 @@ internal static class DataWriter
         using TemporaryFolder folder = new();
         Features features = baseline.Features;
         string[] eager = features.Compaction ? ["Compaction:Interval=200ms", "Compaction:DirtyBytesMin=0"] : [];
-        await using (RunningServer first = await RunningServer.StartAsync(
-            programs, features, folder.Path,
-            [.. storage.Settings, .. RunningServer.FirstSettings(features), .. eager, "LocalUploads:FlushInterval=100ms"]))
+        string[] settings = [.. RunningServer.FirstSettings(features), .. eager, "LocalUploads:FlushInterval=100ms"];
+        using TemporaryFolder eastFolder = new();
+
+        // The other region must have a link back, but need not reach it.
+        using Socket closed = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        await using (RunningServer? east = features.Regions
+            ? await RunningServer.StartAsync(programs, features, eastFolder.Path, [.. settings, $"Links:west:Address={closed.LocalEndPoint}"])
+            : null)
+        await using (RunningServer first = await storage.StartAsync(
+            programs, features, folder.Path, [.. settings, .. DataReader.RegionSettings(features), .. east?.LinkSettings("east") ?? []]))
         {
             await WriteTopicsAsync(first);
             await (features.Logins ? WriteRulesAsync(first) : Task.CompletedTask);
             await (features.Compaction ? WriteCompactedAsync(first) : Task.CompletedTask);
             await (features.Transactions ? WriteTransactionsAsync(first, "early") : Task.CompletedTask);
+            await (features.Schemas ? WriteSchemasAsync(first) : Task.CompletedTask);
+            await (features.Splits ? WriteSplitAsync(first) : Task.CompletedTask);
+            await (east is not null ? WriteRegionsAsync(first, east) : Task.CompletedTask);
+            await (features.Checkpoints ? RunAsync(first, "topic branch objects branch --groups", "checkpoint create") : Task.CompletedTask);
             await first.StopAsync();
         }
 
-        // In a folder, the records of this second run stay in the node log.
-        string[] quiet = features.Checkpoints ? ["Recovery:Enabled=false"] : [];
-        await using RunningServer server = await RunningServer.StartAsync(
-            programs, features, folder.Path, [.. storage.Settings, .. quiet, "LocalUploads:FlushInterval=1h"]);
+        // The records of this second run stay in a folder's node log, and in a cluster's Raft logs. A checkpoint would upload them.
+        // Turning checkpoints off also deletes the old ones, so only a fleet keeps them.
+        string[] quiet = features.Checkpoints && storage is FolderStorage ? ["Recovery:Enabled=false"] : [];
+        await using RunningServer server = await storage.StartAsync(
+            programs, features, folder.Path, [.. DataReader.RegionSettings(features), .. quiet, "LocalUploads:FlushInterval=1h"]);
         await WriteCodecsAsync(server, "late");
         using IProducer<string?, string?>? pending = features.Transactions ? await LeaveTransactionOpenAsync(server) : null;
         using IConsumer<string?, string?> member = server.Join("members", "objects");
@@ -99,6 +115,43 @@ internal static class DataWriter
             producer.ProduceAsync("compacted", new Message<string?, string?> { Key = $"key-{i % 7}", Value = i == 17 ? null : $"value-{i}" })));
         using IConsumer<string?, string?> consumer = server.Consumer("reader");
         await Wait.UntilAsync("the topic is compacted", () => Task.FromResult(consumer.ReadAll("compacted", 0).Count == 7));
+    }
+
+    private static async Task WriteSchemasAsync(RunningServer server)
+    {
+        (string Subject, string Type, string Text)[] schemas =
+        [
+            ("avro", "AVRO", """{"type":"record","name":"Order","fields":[]}"""),
+            ("avro", "AVRO", """{"type":"record","name":"Order","fields":[{"name":"sum","type":"int","default":0}]}"""),
+            ("protobuf", "PROTOBUF", """syntax = "proto3"; message Order { int32 sum = 1; }"""),
+            ("json", "JSON", """{"type":"object"}"""),
+        ];
+        foreach ((string subject, string type, string text) in schemas)
+        {
+            JsonObject body = new() { ["schemaType"] = type, ["schema"] = text };
+            await server.CallAsync("POST", $"/subjects/{subject}/versions", body.ToJsonString());
+        }
+        await server.CallAsync("DELETE", "/subjects/avro/versions/1");
+        await server.CallAsync("PUT", "/config/avro", """{"compatibility":"FULL"}""");
+        await server.CallAsync("PUT", "/mode/json", """{"mode":"READONLY"}""");
+    }
+
+    private static Task WriteSplitAsync(RunningServer server) => RunAsync(
+        server, $"topic create split --partitions 1 {Forever}", "produce split --key-separator : a:1 b:1 c:1 d:1",
+        "topic split split --partitioner murmur2 --yes", "produce split --key-separator : a:2 b:2 c:2 d:2");
+
+    private static async Task WriteRegionsAsync(RunningServer west, RunningServer east)
+    {
+        const string CreateCounters = "topic create counters --partitions 1 --regions east,west --merge counter";
+        await RunAsync(
+            east, $"topic create mirror --partitions 1 {Forever}", "produce mirror one two", CreateCounters,
+            "produce counters --key-separator : new:500 tea:5");
+        await RunAsync(
+            west, "mirror create --pattern mirr.* --link east --bytes-per-second 1MB", CreateCounters,
+            "produce counters --key-separator : new:20 milk:2");
+        using IConsumer<string?, string?> consumer = west.Consumer("reader");
+        await Wait.UntilAsync("the mirror has its records", () => Task.FromResult(consumer.ReadAll("mirror", 0).Count == 2));
+        await Wait.UntilAsync("the regions have merged", () => Task.FromResult(consumer.ReadAll("counters", 0).Exists(r => r.Message.Key == "tea")));
     }
 
     private static async Task WriteTransactionsAsync(RunningServer server, string run)

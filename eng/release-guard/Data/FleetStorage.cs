@@ -13,11 +13,22 @@ public sealed class FleetStorage(string databaseUrl, string endpoint, string buc
 
     public string Name => "fleet";
 
-    public IEnumerable<string> Settings =>
+    private IEnumerable<string> Settings =>
     [
         "Mode=Distributed", "Cluster:AgentId=agent-1", $"Postgres:Url={databaseUrl}", $"S3:Bucket={bucket}", $"S3:EndpointUrl={endpoint}",
         $"S3:AccessKeyId={KeyId}", $"S3:SecretAccessKey={Key}", "S3:AllowHttp=true", "S3:CreateBucket=true",
     ];
+
+    public Task<RunningServer> StartAsync(Programs programs, Features features, string dataFolder, IEnumerable<string> settings) =>
+        RunningServer.StartAsync(programs, features, dataFolder, [.. Settings, .. settings]);
+
+    /// <summary>Lets streamctl prove that the newest checkpoint in the bucket can be restored.</summary>
+    public Task<CommandResult> DrillAsync(Programs programs) => programs.Streamctl(
+        ["cluster", "drill", "--from", $"s3://{bucket}"], "",
+        new Dictionary<string, string>
+        {
+            ["AWS_ENDPOINT_URL"] = endpoint, ["AWS_ALLOW_HTTP"] = "true", ["AWS_ACCESS_KEY_ID"] = KeyId, ["AWS_SECRET_ACCESS_KEY"] = Key,
+        });
 
     public async Task SaveAsync(string dataFolder, Baseline baseline)
     {

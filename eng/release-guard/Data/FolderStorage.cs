@@ -1,19 +1,22 @@
+using StreamHouse.ReleaseGuard.Running;
+
 namespace StreamHouse.ReleaseGuard.Data;
 
 /// <summary>The data folder of a server that runs alone: SQLite, the node log and objects.</summary>
-public sealed class FolderStorage : IStorage
+public class FolderStorage : IStorage
 {
-    public string Name => "folder";
+    public virtual string Name => "folder";
 
-    public IEnumerable<string> Settings => ["NodeLog:FileBytes=2097152"];
+    public virtual Task<RunningServer> StartAsync(Programs programs, Features features, string dataFolder, IEnumerable<string> settings) =>
+        RunningServer.StartAsync(programs, features, dataFolder, ["NodeLog:FileBytes=2097152", .. settings]);
 
-    public Task SaveAsync(string dataFolder, Baseline baseline)
+    public virtual Task SaveAsync(string dataFolder, Baseline baseline)
     {
         // SQLite rebuilds its -shm file.
-        TextArchive.Write(
+        TextArchive.WritePacked(
             ArchiveIn(baseline),
             Directory.EnumerateFiles(dataFolder, "*", SearchOption.AllDirectories)
-                .Where(file => Path.GetFileName(file) is not ("endpoints.json" or "metadata.db-shm"))
+                .Where(file => Path.GetFileName(file) is not ("endpoints.json" or "metadata.db-shm" or "secret"))
                 .Select(file => (Path.GetRelativePath(dataFolder, file), File.ReadAllBytes(file))));
         return Task.CompletedTask;
     }
@@ -28,5 +31,5 @@ public sealed class FolderStorage : IStorage
         }
     }
 
-    private static string ArchiveIn(Baseline baseline) => Path.Combine(baseline.Folder, "folder.files.txt");
+    private string ArchiveIn(Baseline baseline) => Path.Combine(baseline.Folder, $"{Name}.files.txt");
 }

@@ -1,3 +1,5 @@
+using StreamHouse.ReleaseGuard.Running;
+
 namespace StreamHouse.ReleaseGuard.Data;
 
 /// <summary>The place where a server keeps its data. It can be saved into a baseline, and loaded from one.</summary>
@@ -6,8 +8,8 @@ public interface IStorage
     /// <summary>The beginning of its files' names in a baseline.</summary>
     string Name { get; }
 
-    /// <summary>The settings that make a server use it.</summary>
-    IEnumerable<string> Settings { get; }
+    /// <summary>Starts the server or the servers that use it.</summary>
+    Task<RunningServer> StartAsync(Programs programs, Features features, string dataFolder, IEnumerable<string> settings);
 
     Task SaveAsync(string dataFolder, Baseline baseline);
 

@@ -8,7 +8,7 @@ public static class Assemblies
     private static readonly string[] Ours =
     [
         "StreamHouse.Client", "StreamHouse.Hosting", "StreamHouse.Raft", "StreamHouse.Raft.Hosting", "StreamHouse.Records", "StreamHouse.Rpc",
-        "StreamHouse.Testing", "StreamHouse.Client.Schemas",
+        "StreamHouse.Testing", "StreamHouse.Client.Schemas", "StreamHouse.Aspire.Client", "StreamHouse.Aspire.Hosting",
     ];
 
     /// <summary>Whether an assembly is one of the packages for other programs.</summary>

@@ -17,7 +17,7 @@ internal static class JsonPaths
     /// <summary>Lists the path and the text of each plain value, such as <c>$.topics[0].name = orders</c>.</summary>
     public static IEnumerable<string> Values(string text) =>
         Walk(text, withIndexes: true).Where(found => found.Value.ValueKind is not (JsonValueKind.Object or JsonValueKind.Array))
-            .Select(found => $"{found.Path} = {found.Value}".TrimEnd());
+            .Select(found => $"{found.Path} = {found.Value}".TrimEnd().ReplaceLineEndings(@"\n"));
 
     /// <summary>Lists the paths of nulls and of empty lists.</summary>
     public static IEnumerable<string> Vacant(string text) =>

@@ -31,9 +31,10 @@ public static partial class OldPrograms
             new CSharpCompilationOptions(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable, warningLevel: 9999));
 
         // The SDK turns off CS1701 and CS1702, which say that a library was built for an older .NET.
+        // CS8321 reports a function that a guide shows but does not call.
         return
         [
-            .. compilation.GetDiagnostics().Where(d => d is { Severity: >= DiagnosticSeverity.Warning, Id: not ("CS1701" or "CS1702") })
+            .. compilation.GetDiagnostics().Where(d => d is { Severity: >= DiagnosticSeverity.Warning, Id: not ("CS1701" or "CS1702" or "CS8321") })
                 .Select(d => d.ToString()),
         ];
     }

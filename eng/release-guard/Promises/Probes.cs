@@ -22,15 +22,24 @@ public static class Probes
     public static async Task<ProbeResults> RunAsync(Programs programs, Features features)
     {
         using TemporaryFolder folder = new();
-        await using RunningServer server = await RunningServer.StartAsync(programs, features, folder.Path, RunningServer.FirstSettings(features));
+        using TemporaryFolder spare = new();
+        string[] first = RunningServer.FirstSettings(features);
+        await using RunningServer? east =
+            features.Clusters ? await new ClusterNodes(IPAddress.Loopback, 1).StartAsync(programs, features, spare.Path, first) : null;
+
+        // endpoints.json and the exit code are promises of the process.
+        await using RunningServer server =
+            await RunningServer.StartAsync(programs with { Embed = null }, features, folder.Path, [.. first, .. east?.LinkSettings("east") ?? []]);
         List<string> answers = [.. JsonPaths.Types(server.Endpoints.ToJsonString()).Select(field => $"endpoints.json => {field}")];
         List<string> unknown = [];
         List<string> surprises = [];
+        using (east is null ? null : await LeaveTransactionOpenAsync(east))
         using (await PrepareAsync(server))
         {
             foreach (string[] line in ReadScript())
             {
-                (int code, string output, string error) = await RunOneAsync(programs, server, line[1]);
+                string probe = line[1].Replace("EAST", (string)(east ?? server).Endpoints["grpc"]!, StringComparison.Ordinal);
+                (int code, string output, string error) = await RunOneAsync(programs, server, spare.Path, probe);
                 if (code != int.Parse(line[0].TrimEnd('~'), CultureInfo.InvariantCulture))
                 {
                     surprises.Add($"{line[1]} => {code}: {error.Split('\n')[0]}");
@@ -54,7 +63,7 @@ public static class Probes
         return script.ReadToEnd().Split('\n').Where(line => line is not ("" or ['#', ..])).Select(line => line.Split(' ', 2));
     }
 
-    // Creates what streamctl cannot: a group with a member that stays, a transaction, and a damaged file.
+    // Creates what streamctl cannot: a group with a member that stays, a transaction, and the files that probes read.
     private static async Task<IDisposable> PrepareAsync(RunningServer server)
     {
         (await server.StreamctlAsync("topic create stored --partitions 1 --durability object")).Succeeded();
@@ -70,20 +79,32 @@ public static class Probes
         byte[] bytes = await File.ReadAllBytesAsync(Path.Combine(server.Folder, "objects", (string)slices[0]!["objectKey"]!));
         await File.WriteAllBytesAsync(Path.Combine(server.Folder, "intact.seg"), bytes);
         await File.WriteAllBytesAsync(Path.Combine(server.Folder, "cut.seg"), bytes[..^9]);
+        await File.WriteAllTextAsync(Path.Combine(server.Folder, "password"), RunningServer.Password);
+        await File.WriteAllTextAsync(Path.Combine(server.Folder, "first.avsc"), """{"type":"record","name":"Payment","fields":[]}""");
+        await File.WriteAllTextAsync(
+            Path.Combine(server.Folder, "second.avsc"), """{"type":"record","name":"Payment","fields":[{"name":"sum","type":"int","default":0}]}""");
         return server.Join("live", "stored");
     }
 
-    private static async Task<CommandResult> RunOneAsync(Programs programs, RunningServer server, string probe)
+    private static async Task<IDisposable> LeaveTransactionOpenAsync(RunningServer server)
+    {
+        (await server.StreamctlAsync("topic create pending --partitions 1")).Succeeded();
+        IProducer<string?, string?> producer = server.BeginTransaction("stuck", timeoutMs: 900_000);
+        await producer.ProduceAsync("pending", new Message<string?, string?> { Value = "v" });
+        return producer;
+    }
+
+    private static async Task<CommandResult> RunOneAsync(Programs programs, RunningServer server, string spare, string probe)
     {
         // A socket that is bound but does not listen refuses connections, and keeps its port from other programs.
         using Socket closed = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         string[] words = probe.Replace("CLOSED", $"{((IPEndPoint)closed.LocalEndPoint!).Port}", StringComparison.Ordinal)
             .Replace("PORT", $"{new Uri((string)server.Endpoints["http"]!).Port}", StringComparison.Ordinal)
-            .Replace("DATA", server.Folder, StringComparison.Ordinal).Split(' ', 2);
+            .Replace("DATA", server.Folder, StringComparison.Ordinal).Replace("SPARE", spare, StringComparison.Ordinal).Split(' ', 2);
         if (words[0] == "streamctl")
         {
-            return await server.StreamctlAsync(words[1]);
+            return await server.StreamctlVerbatimAsync(words[1]);
         }
         if (words[0] == "streamhouse")
         {

@@ -9,10 +9,10 @@ internal static class KafkaClients
         new ProducerBuilder<string?, string?>(new ProducerConfig(server.Kafka()) { EnableIdempotence = true, CompressionType = codec }).Build();
 
     /// <summary>Returns a producer that has begun a transaction.</summary>
-    public static IProducer<string?, string?> BeginTransaction(this RunningServer server, string id)
+    public static IProducer<string?, string?> BeginTransaction(this RunningServer server, string id, int timeoutMs = 60_000)
     {
-        IProducer<string?, string?> producer =
-            new ProducerBuilder<string?, string?>(new ProducerConfig(server.Kafka()) { TransactionalId = id }).Build();
+        ProducerConfig config = new(server.Kafka()) { TransactionalId = id, TransactionTimeoutMs = timeoutMs };
+        IProducer<string?, string?> producer = new ProducerBuilder<string?, string?>(config).Build();
         producer.InitTransactions(Command.Patience);
         producer.BeginTransaction();
         return producer;

@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -13,14 +13,14 @@ public sealed class RunningServer : IAsyncDisposable
     public const string Password = "recorded-test-data";
 
     private readonly Programs _programs;
-    private readonly Process _process;
-    private readonly Task<string[]> _log;
+    private readonly IServerHost _host;
     private readonly HttpClient _http = new();
+    private RunningServer? _nextNode;
+    private Task? _killed;
 
-    private RunningServer(Programs programs, Features features, string folder, Process process)
+    private RunningServer(Programs programs, Features features, string folder, IServerHost host)
     {
-        (_programs, Features, Folder, _process) = (programs, features, folder, process);
-        _log = Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        (_programs, Features, Folder, _host) = (programs, features, folder, host);
         if (features.Logins)
         {
             _http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"admin:{Password}")));
@@ -35,25 +35,18 @@ public sealed class RunningServer : IAsyncDisposable
     /// <summary>The content of <c>endpoints.json</c>.</summary>
     public JsonNode Endpoints { get; private set; } = null!;
 
+    /// <summary>This server, and the other nodes of its cluster.</summary>
+    public IReadOnlyList<RunningServer> Nodes => [this, .. _nextNode?.Nodes ?? []];
+
     /// <summary>Starts a server, and waits until it is ready. With logins, the clients are the user <c>admin</c>.</summary>
     /// <param name="settings">Settings as <c>Key=Value</c>.</param>
     public static async Task<RunningServer> StartAsync(Programs programs, Features features, string folder, IEnumerable<string> settings)
     {
-        string endpoints = Path.Combine(folder, "endpoints.json");
-        Directory.CreateDirectory(folder);
-        File.Delete(endpoints);
-        if (features.Fleets)
-        {
-            settings = settings.Append($"EndpointsFile={endpoints}");
-        }
-        string[] args = [.. ArgumentsFor(folder), .. settings.SelectMany(setting => new[] { "--set", setting })];
-        RunningServer server = new(programs, features, folder, Command.Start(programs.Server, args, null));
+        IServerHost host = programs.Embed?.Invoke(folder, settings) ?? new ProcessHost(programs.Server, features, folder, settings);
+        RunningServer server = new(programs, features, folder, host);
         try
         {
-            await Wait.UntilAsync("the server is ready", () => Task.FromResult(server._process.HasExited || File.Exists(endpoints)));
-            server.Endpoints = server._process.HasExited
-                ? throw new InvalidOperationException($"The server ended with {server._process.ExitCode}:\n{string.Concat(await server._log)}")
-                : JsonNode.Parse(await File.ReadAllTextAsync(endpoints))!;
+            server.Endpoints = await host.AwaitEndpointsAsync();
             return server;
         }
         catch
@@ -63,15 +56,38 @@ public sealed class RunningServer : IAsyncDisposable
         }
     }
 
-    /// <summary>The arguments for a server with this data folder and free ports.</summary>
-    public static string[] ArgumentsFor(string folder) => ["--data-dir", folder, "--grpc-port", "0", "--http-port", "0", "--kafka-port", "0"];
+    /// <summary>Waits for the nodes of a cluster, and returns the first. Stopping, killing or disposing it does the same to the others.</summary>
+    internal static async Task<RunningServer> JoinAsync(Task<RunningServer>[] starts)
+    {
+        try
+        {
+            RunningServer[] nodes = await Task.WhenAll(starts);
+            foreach ((RunningServer node, RunningServer next) in nodes.Zip(nodes[1..]))
+            {
+                node._nextNode = next;
+            }
+            return nodes[0];
+        }
+        catch
+        {
+            await Task.WhenAll(starts.Where(start => start.IsCompletedSuccessfully).Select(async start => await (await start).DisposeAsync()));
+            throw;
+        }
+    }
 
     /// <summary>The settings for the first start, which turn logins on if the version has them.</summary>
     public static string[] FirstSettings(Features features) =>
         features.Logins ? ["Security:CreateAdmin=true", $"Security:AdminPassword={Password}"] : [];
 
+    /// <summary>The settings that give another server a link to this one.</summary>
+    public string[] LinkSettings(string name) =>
+        [$"Links:{name}:Address={Endpoints["kafka"]}", $"Links:{name}:User=admin", $"Links:{name}:Password={Password}", "Regions:SyncInterval=500ms"];
+
+    /// <summary>Runs streamctl with a timeout that suits a busy machine.</summary>
+    public Task<CommandResult> StreamctlAsync(string line) => StreamctlVerbatimAsync($"{line} --timeout {Command.Patience.TotalSeconds}s");
+
     /// <summary>Runs streamctl. Spaces separate the arguments. Its input is the password.</summary>
-    public Task<CommandResult> StreamctlAsync(string line)
+    public Task<CommandResult> StreamctlVerbatimAsync(string line)
     {
         Dictionary<string, string> environment = new()
         {
@@ -84,13 +100,15 @@ public sealed class RunningServer : IAsyncDisposable
         return _programs.Streamctl(line.Split(' '), Password + "\n", environment);
     }
 
-    /// <summary>Sends an HTTP request, with an optional JSON body.</summary>
+    /// <summary>Sends an HTTP request, with an optional JSON body. In a cluster, it finds the node that is responsible.</summary>
     public async Task<(int Status, string Body)> SendAsync(string method, string path, string? json = null)
     {
         using HttpRequestMessage request = new(new HttpMethod(method), new Uri(new Uri((string)Endpoints["http"]!), path));
         request.Content = json is null ? null : new StringContent(json, new MediaTypeHeaderValue("application/json"));
         using HttpResponseMessage response = await _http.SendAsync(request);
-        return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
+        return response.StatusCode == HttpStatusCode.MisdirectedRequest && _nextNode is not null
+            ? await _nextNode.SendAsync(method, path, json)
+            : ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
     /// <summary>Sends an HTTP request that must succeed, and returns the response's body.</summary>
@@ -113,26 +131,16 @@ public sealed class RunningServer : IAsyncDisposable
         return config;
     }
 
-    /// <summary>Stops the server with SIGTERM, and returns its exit code.</summary>
-    public async Task<int> StopAsync()
-    {
-        (await Command.RunAsync("sh", ["-c", $"kill -TERM {_process.Id}"])).Succeeded();
-        await _process.WaitForExitAsync().WaitAsync(Command.Patience);
-        return _process.ExitCode;
-    }
+    /// <summary>Stops the server with SIGTERM, and returns its exit code: in a cluster, the highest one.</summary>
+    public async Task<int> StopAsync() => (await Task.WhenAll(Nodes.Select(node => node._host.StopAsync()))).Max();
 
-    /// <summary>Ends the server with SIGKILL.</summary>
-    public Task KillAsync()
-    {
-        _process.Kill();
-        return _process.WaitForExitAsync();
-    }
+    /// <summary>Ends the server with SIGKILL. An embedded one stops instead.</summary>
+    public Task KillAsync() => _killed ??= Task.WhenAll(_host.DisposeAsync().AsTask(), _nextNode?.KillAsync() ?? Task.CompletedTask);
 
     public async ValueTask DisposeAsync()
     {
         await KillAsync();
-        await _log;
-        _process.Dispose();
+        await (_nextNode?.DisposeAsync() ?? default);
         _http.Dispose();
     }
 }

@@ -1,3 +1,5 @@
+using System.Reflection;
+using System.Text.Json;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using StreamHouse.ReleaseGuard;
@@ -10,6 +12,15 @@ namespace StreamHouse.IntegrationTests.Releases;
 public sealed class ReleaseComparisonTests
 {
     private static readonly MetadataReference Runtime = MetadataReference.CreateFromFile(typeof(object).Assembly.Location);
+
+    private const string Call =
+        """
+        interface IStore { System.Threading.Tasks.Task<Row[]> Find(Key key, int limit); }
+        record Key(string Topic);
+        record Row(long Offset, System.Collections.Generic.List<Part> Parts);
+        record struct Part(State State);
+        enum State { Open, Closed }
+        """;
 
     [Theory]
     [InlineData("class C { public void Run() {} }", "class C { }", "gone: C.Run() -> void")]
@@ -45,6 +56,29 @@ public sealed class ReleaseComparisonTests
     public void What_is_accepted_or_answered_may_only_grow(string before, string after, bool isBreak) =>
         Comparison.FindBreaks([before], [after]).Count.ShouldBe(isBreak ? 1 : 0);
 
+    [Theory]
+    [InlineData("Find", "Search", "gone: metadata Find")]
+    [InlineData("int limit", "int count", "gone: metadata Find takes limit: Int32")]
+    [InlineData("int limit", "long limit", "gone: metadata Find takes limit: Int32")]
+    [InlineData("int limit", "int limit, string owner", "new demand: metadata Find needs owner")]
+    [InlineData("int limit", "int limit, int skip = 1", "new demand: metadata Find needs skip")]
+    [InlineData("string Topic", "string Name", "gone: metadata Find takes key.Topic: String")]
+    [InlineData("string Topic", "string Topic, int Epoch", "new demand: metadata Find takes key: object needs Epoch")]
+    [InlineData("long Offset", "string Offset", "gone: metadata Find returns $[].Offset: Int64")]
+    [InlineData("Row[]", "Row", "gone: metadata Find returns $[]: object")]
+    [InlineData("State State", "State State, int Size", "new demand: metadata Find returns $[].Parts[]: object needs Size")]
+    [InlineData("Open, Closed", "Open, Sealed, Closed", "gone: enum State.Closed = 1")]
+    public void A_change_of_a_call_that_stops_old_nodes_is_a_break(string before, string after, string expected) =>
+        BreaksOfCall(before, after).ShouldContain(expected);
+
+    [Theory]
+    [InlineData("int limit", "int limit, string? owner, long? epoch")]
+    [InlineData("string Topic", "string Topic, int Epoch = 0")]
+    [InlineData("Open, Closed", "Open, Closed, Sealed")]
+    [InlineData("Row", "Line")]
+    [InlineData("List<", "IReadOnlyList<")]
+    public void A_change_of_a_call_that_asks_nothing_of_old_nodes_is_none(string before, string after) => BreaksOfCall(before, after).ShouldBeEmpty();
+
     [Fact]
     public void An_accepted_break_excuses_only_itself_and_only_while_it_exists()
     {
@@ -57,12 +91,20 @@ public sealed class ReleaseComparisonTests
         baseline.FindBreaks("api", ["B"]).ShouldBe(["gone: C", "gone: New.A", "api.accepted.txt excuses nothing with: ^B$"]);
     }
 
-    private static IEnumerable<string> ApiOf(string type)
+    private static IReadOnlyList<string> BreaksOfCall(string before, string after) =>
+        Comparison.FindBreaks(CallOf(Call), CallOf(Call.Replace(before, after, StringComparison.Ordinal)));
+
+    private static IEnumerable<string> CallOf(string source) => PeerCalls.OfMethod(
+        Assembly.Load(Compile("Calls", $"#nullable enable\n{source}")).GetType("IStore")!.GetMethods()[0], JsonSerializerOptions.Default);
+
+    private static IEnumerable<string> ApiOf(string type) =>
+        PublicApi.Read([Runtime, MetadataReference.CreateFromImage(Compile("StreamHouse.Client", $"public {type}"))]);
+
+    private static byte[] Compile(string name, string source)
     {
         using MemoryStream library = new();
-        CSharpCompilation.Create(
-                "StreamHouse.Client", [CSharpSyntaxTree.ParseText($"public {type}")], [Runtime], new(OutputKind.DynamicallyLinkedLibrary))
-            .Emit(library).Success.ShouldBeTrue(type);
-        return PublicApi.Read([Runtime, MetadataReference.CreateFromImage(library.ToArray())]);
+        CSharpCompilation.Create(name, [CSharpSyntaxTree.ParseText(source)], [Runtime], new(OutputKind.DynamicallyLinkedLibrary))
+            .Emit(library).Success.ShouldBeTrue(source);
+        return library.ToArray();
     }
 }

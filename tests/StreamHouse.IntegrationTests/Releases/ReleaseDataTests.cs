@@ -1,3 +1,4 @@
+using System.Net;
 using Npgsql;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.ReleaseGuard;
@@ -13,6 +14,12 @@ public sealed class ReleaseDataTests(S3Gateway gateway)
     public static TheoryData<string> Releases => [.. Versions.Released];
 
     public static TheoryData<string> ReleasesWithFleets => [.. Versions.Released.Where(release => Versions.BaselineOf(release).Features.Fleets)];
+
+    public static TheoryData<string> ReleasesWithClusters => [.. Versions.Released.Where(release => Versions.BaselineOf(release).Features.Clusters)];
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithClusters))]
+    public Task Cluster_of_the_release_opens_whole_at_new_addresses(string release) => CheckAsync(release, new ClusterStorage(IPAddress.Loopback));
 
     [Theory]
     [MemberData(nameof(Releases))]
@@ -36,15 +43,25 @@ public sealed class ReleaseDataTests(S3Gateway gateway)
         string contents = $"{storage.Name}.contents";
         using TemporaryFolder folder = new();
         await storage.LoadAsync(baseline, folder.Path);
+        if (baseline.Features.Checkpoints && storage is FleetStorage fleet)
+        {
+            // Read the release's checkpoint now, because a server deletes old ones.
+            CommandResult drill = await fleet.DrillAsync(Versions.Today);
+            drill.ExitCode.ShouldBe(0, drill.Output + drill.Error);
+        }
 
         // The second start opens what the first has migrated and written.
         for (int start = 1; start <= 2; start++)
         {
-            await using RunningServer server =
-                await RunningServer.StartAsync(Versions.Today, baseline.Features, folder.Path, [.. storage.Settings, .. DataReader.Settings]);
+            await using RunningServer server = await storage.StartAsync(
+                Versions.Today, baseline.Features, folder.Path, [.. DataReader.Settings, .. DataReader.RegionSettings(baseline.Features)]);
             baseline.FindBreaks(contents, await DataReader.ReadAsync(server))
                 .ShouldBeKept($"tests/releases/{release}/{contents}.txt at start {start}");
             await DataReader.AppendEverywhereAsync(server);
+            if (baseline.Features.Regions)
+            {
+                (await DataReader.IncrementCounterAsync(server)).ShouldBe(520 + start);
+            }
             (await server.StopAsync()).ShouldBe(0);
         }
     }

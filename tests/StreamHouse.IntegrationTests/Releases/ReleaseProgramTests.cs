@@ -7,7 +7,7 @@ using StreamHouse.ReleaseGuard.Running;
 namespace StreamHouse.IntegrationTests.Releases;
 
 /// <summary>The samples and the guides' programs of every release compile unchanged, and without a warning.</summary>
-public sealed class ReleaseProgramTests(TodaysFacts today) : IClassFixture<TodaysFacts>
+public sealed class ReleaseProgramTests
 {
     /// <summary>This program needs the build file of the package.</summary>
     private const string OldWorker = "0.1.0-e255565e/programs/TopicWorker";
@@ -24,7 +24,7 @@ public sealed class ReleaseProgramTests(TodaysFacts today) : IClassFixture<Today
     [Theory]
     [MemberData(nameof(Programs))]
     public void Program_of_the_release_compiles(string program) =>
-        OldPrograms.Compile(Versions.BaselineOf(program).Folder, today.Libraries).ShouldBeKept($"tests/releases/{program}");
+        OldPrograms.Compile(Versions.BaselineOf(program).Folder, TodaysFacts.Libraries).ShouldBeKept($"tests/releases/{program}");
 
     [Fact]
     public async Task Program_that_imports_only_the_old_namespaces_compiles_with_the_build_file_of_the_package()

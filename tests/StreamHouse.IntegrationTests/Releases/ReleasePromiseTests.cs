@@ -19,6 +19,13 @@ public sealed partial class ReleasePromiseTests(TodaysFacts today) : IClassFixtu
         Versions.BaselineOf(release).FindBreaks(kind, await today.ReadAsync(kind))
             .ShouldBeKept($"tests/releases/{release}/{kind}.txt", kind == "answers" ? string.Join('\n', (await today.Probed).Surprises) : "");
 
+    [Theory]
+    [Quick]
+    [MemberData(nameof(ReleaseDataTests.ReleasesWithClusters), MemberType = typeof(ReleaseDataTests))]
+    public void Calls_between_the_servers_of_the_release_are_understood(string release) =>
+        Versions.BaselineOf(release).FindBreaks("calls", new PeerCalls(AppContext.BaseDirectory).Read())
+            .ShouldBeKept($"tests/releases/{release}/calls.txt");
+
     [Fact]
     public async Task Every_probe_ends_as_its_line_says() => (await today.Probed).Surprises.ShouldBeEmpty();
 

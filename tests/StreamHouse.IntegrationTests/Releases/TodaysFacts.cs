@@ -18,8 +18,10 @@ public sealed class TodaysFacts
     private readonly Lazy<Task<ProbeResults>> _probed = new(() => Probes.RunAsync(Versions.Today, Features.All));
     private readonly Lazy<Task<IReadOnlyList<string>>> _commands = new(() => CommandLines.ReadAsync(Versions.Today));
     private readonly Lazy<Task<CommandResult>> _settings = new(() => Command.RunAsync(Versions.Today.Server, ["--settings"]));
+    private readonly Lazy<Task<IReadOnlyList<string>>> _protos = new(() => Protos.ReadAsync(GuidePages.Root));
+    private readonly Lazy<string[]> _api = new(() => [.. PublicApi.Read([.. Libraries, AspirePackage("Client"), AspirePackage("Hosting")])]);
 
-    public IReadOnlyList<MetadataReference> Libraries { get; } = Assemblies.In(AppContext.BaseDirectory);
+    public static IReadOnlyList<MetadataReference> Libraries { get; } = Assemblies.In(AppContext.BaseDirectory);
 
     public Task<ProbeResults> Probed => _probed.Value;
 
@@ -52,8 +54,8 @@ public sealed class TodaysFacts
 
     public async Task<IEnumerable<string>> ReadAsync(string kind) => kind switch
     {
-        "api" => PublicApi.Read(Libraries),
-        "protos" => await Protos.ReadAsync(GuidePages.Root),
+        "api" => _api.Value,
+        "protos" => await _protos.Value,
         "openapi" => new OpenApi((await Probed).OpenApi).Read(),
         "settings" => OfSettings(await ListSettingsAsync()),
         "commands" => await _commands.Value,
@@ -62,4 +64,12 @@ public sealed class TodaysFacts
         "metrics" => OfMetrics((await Probed).MetricsPage, DeclareMetrics()),
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "Not a kind of promise."),
     };
+
+    // This project cannot refer to them, because Aspire needs an older KubernetesClient.
+    private static PortableExecutableReference AspirePackage(string part)
+    {
+        DirectoryInfo configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!;
+        string name = $"StreamHouse.Aspire.{part}";
+        return MetadataReference.CreateFromFile(Path.Combine(GuidePages.Root, "src", name, "bin", configuration.Name, "net10.0", $"{name}.dll"));
+    }
 }

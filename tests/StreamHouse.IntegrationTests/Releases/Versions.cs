@@ -19,7 +19,10 @@ internal static class Versions
     {
         CliRun run = await CliRun.RunWithAsync(environment.GetValueOrDefault, Encoding.UTF8.GetBytes(input), args, CancellationToken.None);
         return new CommandResult(run.ExitCode, run.Output, run.Error);
-    });
+    })
+    {
+        Embed = (folder, settings) => new EmbeddedHost(folder, settings),
+    };
 
     public static Baseline BaselineOf(string release) => new(Path.Combine(Folder, release));
 
