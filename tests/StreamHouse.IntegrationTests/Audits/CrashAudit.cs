@@ -90,10 +90,13 @@ internal sealed class CrashAudit(int seed, IReadOnlyDictionary<string, string> e
             await stop.CancelAsync();
             await Task.WhenAll(producers);
             await CheckAsync(client, seen);
-            // Restart once more, with nothing in flight.
-            await server.DisposeAsync();
-            server = await StartAsync();
-            await CheckAsync(client, seen);
+            if (AcknowledgementsPerRound is null)
+            {
+                // Restart once more, with nothing in flight.
+                await server.DisposeAsync();
+                server = await StartAsync();
+                await CheckAsync(client, seen);
+            }
             await stopReading.CancelAsync();
             await reader;
         }

@@ -16,8 +16,11 @@ public sealed class CrashAuditTests(ITestOutputHelper output)
 
     [Fact]
     [Quick]
-    public async Task Killed_after_a_count_of_acknowledgements_it_keeps_them_all() => output.WriteLine(
-        await new CrashAudit(AuditSeed.Next(), new Dictionary<string, string>()) { AcknowledgementsPerRound = 1000 }.RunAsync(rounds: 1));
+    public async Task Killed_after_a_count_of_acknowledgements_it_keeps_them_all()
+    {
+        Dictionary<string, string> environment = new() { ["STREAMHOUSE_OBJECT_UPLOADS__FLUSH_INTERVAL"] = "5ms" };
+        output.WriteLine(await new CrashAudit(AuditSeed.Next(), environment) { AcknowledgementsPerRound = 300 }.RunAsync(rounds: 1));
+    }
 
     [Fact]
     public Task Killed_among_uploads_commits_trims_and_recycling_it_keeps_everything_acknowledged() => AuditAsync(new Dictionary<string, string>

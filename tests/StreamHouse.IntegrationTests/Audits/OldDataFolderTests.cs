@@ -11,7 +11,6 @@ namespace StreamHouse.IntegrationTests.Audits;
 /// Data folders of earlier versions, each killed with SIGKILL, must start and serve every record. When a format changes, add a folder that the
 /// version before the change has written.
 /// </summary>
-[Quick]
 public sealed class OldDataFolderTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;

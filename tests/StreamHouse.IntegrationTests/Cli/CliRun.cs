@@ -48,6 +48,6 @@ internal sealed record CliRun(int ExitCode, byte[] OutputBytes, string Error)
         string configuration = Path.GetDirectoryName(framework)!;
         string tests = Path.GetFullPath(Path.Combine(configuration, "..", "..", ".."));
         return Path.Combine(
-            tests, "..", "src", "StreamHouse.Cli", "bin", Path.GetFileName(configuration), Path.GetFileName(framework), "streamctl");
+            tests, "..", "src", "StreamHouse.Cli", "bin", Path.GetFileName(configuration), $"net{Environment.Version.ToString(2)}", "streamctl");
     }
 }

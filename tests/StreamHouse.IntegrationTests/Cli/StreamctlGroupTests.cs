@@ -6,7 +6,6 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.IntegrationTests.Cli;
 
 /// <summary>Runs <c>streamctl group</c> against a real server.</summary>
-[Quick]
 public sealed class StreamctlGroupTests : IAsyncLifetime
 {
     private EmbeddedServer _server = null!;
@@ -110,6 +109,7 @@ public sealed class StreamctlGroupTests : IAsyncLifetime
     }
 
     [Fact]
+    [Quick]
     public async Task Offsets_are_moved_only_on_request_and_within_what_can_be_read()
     {
         // A group that has never committed gets a start offset.

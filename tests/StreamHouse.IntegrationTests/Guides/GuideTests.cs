@@ -69,7 +69,6 @@ public sealed partial class GuideTests
 
     /// <summary>No test has a Kubernetes cluster, but a wrong setting would be found here.</summary>
     [Fact]
-    [Quick]
     public void Kubernetes_samples_set_only_what_the_server_knows()
     {
         const string Pod = "api-0";

@@ -5,7 +5,6 @@ using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Security;
 
-[Quick]
 public sealed class AdminPasswordTests
 {
     [Theory]

@@ -7,7 +7,6 @@ using StreamHouse.Tests.Topics;
 namespace StreamHouse.IntegrationTests.Server;
 
 /// <summary>Topics as programs made for Kafka define them, created through one interface and described by another.</summary>
-[Quick]
 public sealed class TopicDefinitionTests(SharedServer server) : IClassFixture<SharedServer>
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
