@@ -30,6 +30,7 @@ public sealed class AssignmentTests
 
     /// <summary>The assignment hashes the topics' ids, so unlucky ids move more than usual. No bound holds for every cluster.</summary>
     [Fact]
+    [Full]
     public void An_agent_more_or_less_moves_few_partitions_in_99_of_100_clusters()
     {
         List<(int Moved, int Few)> clusters = [];
@@ -48,6 +49,7 @@ public sealed class AssignmentTests
     }
 
     [Fact]
+    [Full]
     public void The_order_of_processes_and_topics_does_not_matter() => Check(sample =>
     {
         ClusterView view = ViewOf(sample.Topics, sample.Nodes);

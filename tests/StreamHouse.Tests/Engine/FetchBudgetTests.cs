@@ -1,5 +1,7 @@
+using StreamHouse.Broker.Async;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
 
@@ -35,7 +37,7 @@ public sealed class FetchBudgetTests
     }
 
     [Fact]
-    public async Task Answer_from_objects_counts_the_blocks_it_keeps_alive()
+    public void Answer_from_objects_counts_the_blocks_it_keeps_alive() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with
         {
@@ -58,62 +60,63 @@ public sealed class FetchBudgetTests
         large.Dispose();
 
         _budget.Held.ShouldBe(BlockBytes);
-    }
+    });
 
     [Theory]
     [InlineData(false, SlabBytes)]
     [InlineData(true, BlockBytes)]
-    public async Task Small_batches_that_lie_far_apart_are_read_in_turns_that_hold_the_budget_and_one_buffer_at_most(bool tiered, int bufferBytes)
-    {
-        const int Rounds = 6;
-        const int FillBytes = 15_000;
-        await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with
+    public void Small_batches_that_lie_far_apart_are_read_in_turns_that_hold_the_budget_and_one_buffer_at_most(bool tiered, int bufferBytes) =>
+        OneThread.Simulate(async () =>
         {
-            Tail = new() { RetainedBytesMax = tiered ? 0 : 64 << 20 },
-            SegmentCache = new() { BytesMax = 1 << 20, BlockBytes = BlockBytes, ReadAheadBlocks = 0 },
+            const int Rounds = 6;
+            const int FillBytes = 15_000;
+            await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with
+            {
+                Tail = new() { RetainedBytesMax = tiered ? 0 : 64 << 20 },
+                SegmentCache = new() { BytesMax = 1 << 20, BlockBytes = BlockBytes, ReadAheadBlocks = 0 },
+            });
+            TopicDescription topic = await rig.CreateTopicAsync(partitions: 4);
+            List<string>[] written = [[], [], []];
+            for (int i = 0; i < Rounds; i++)
+            {
+                for (int p = 0; p < written.Length; p++)
+                {
+                    written[p].Add($"{i}:{p}-{i}");
+                    await rig.Append(topic, EngineRig.Batch([$"{p}-{i}"]), p);
+                }
+
+                // In another partition, so that the next round is in another buffer.
+                byte[] filling = EngineRig.Batch([new string('x', FillBytes)]);
+                await TaskWaits.AllAsync(Enumerable.Range(0, (bufferBytes / FillBytes) + 2).Select(_ => rig.Append(topic, filling, 3)));
+                for (int p = 0; tiered && p <= written.Length; p++)
+                {
+                    await rig.TierAsync(topic, p);
+                }
+            }
+            int budget = bufferBytes + 1;
+            Task<FetchResult> wantsMore = FetchAsync(rig, budget, budget, TimeSpan.FromMinutes(5), (topic, 0, 0));
+            using (FetchResult cut = await wantsMore)
+            {
+                cut.Partitions[0].Slices.Count.ShouldBe(2, "waiting for more bytes than may be held would be in vain");
+            }
+
+            List<string>[] read = [[], [], []];
+            for (int turn = 0; read.Any(r => r.Count < Rounds); turn++)
+            {
+                int[] order = [.. Enumerable.Range(turn, read.Length).Select(p => p % read.Length).Where(p => read[p].Count < Rounds)];
+                using FetchResult result = await FetchAsync(rig, budget, [.. order.Select(p => (topic, p, (long)read[p].Count))]);
+                _budget.Held.ShouldBe(result.Partitions.SelectMany(p => p.Slices).Select(s => s.Owner).Distinct().Sum(o => (long)o.Capacity));
+                _budget.Held.ShouldBeInRange(1, budget + bufferBytes);
+                result.Partitions[0].Bytes.ShouldBeGreaterThan(0);
+                for (int i = 0; i < order.Length; i++)
+                {
+                    EngineRig.Decode(result.Partitions[i], read[order[i]].Count, read[order[i]]);
+                }
+            }
+
+            read.SelectMany(r => r).ShouldBe(written.SelectMany(r => r));
+            _budget.Held.ShouldBe(0);
         });
-        TopicDescription topic = await rig.CreateTopicAsync(partitions: 4);
-        List<string>[] written = [[], [], []];
-        for (int i = 0; i < Rounds; i++)
-        {
-            for (int p = 0; p < written.Length; p++)
-            {
-                written[p].Add($"{i}:{p}-{i}");
-                await rig.Append(topic, EngineRig.Batch([$"{p}-{i}"]), p);
-            }
-
-            // In another partition, so that the next round is in another buffer.
-            byte[] filling = EngineRig.Batch([new string('x', FillBytes)]);
-            await Task.WhenAll(Enumerable.Range(0, (bufferBytes / FillBytes) + 2).Select(_ => rig.Append(topic, filling, 3)));
-            for (int p = 0; tiered && p <= written.Length; p++)
-            {
-                await rig.TierAsync(topic, p);
-            }
-        }
-        int budget = bufferBytes + 1;
-        Task<FetchResult> wantsMore = FetchAsync(rig, budget, budget, TimeSpan.FromMinutes(5), (topic, 0, 0));
-        using (FetchResult cut = await wantsMore.WaitAsync(Eventually.Limit))
-        {
-            cut.Partitions[0].Slices.Count.ShouldBe(2, "waiting for more bytes than may be held would be in vain");
-        }
-
-        List<string>[] read = [[], [], []];
-        for (int turn = 0; read.Any(r => r.Count < Rounds); turn++)
-        {
-            int[] order = [.. Enumerable.Range(turn, read.Length).Select(p => p % read.Length).Where(p => read[p].Count < Rounds)];
-            using FetchResult result = await FetchAsync(rig, budget, [.. order.Select(p => (topic, p, (long)read[p].Count))]);
-            _budget.Held.ShouldBe(result.Partitions.SelectMany(p => p.Slices).Select(s => s.Owner).Distinct().Sum(o => (long)o.Capacity));
-            _budget.Held.ShouldBeInRange(1, budget + bufferBytes);
-            result.Partitions[0].Bytes.ShouldBeGreaterThan(0);
-            for (int i = 0; i < order.Length; i++)
-            {
-                EngineRig.Decode(result.Partitions[i], read[order[i]].Count, read[order[i]]);
-            }
-        }
-
-        read.SelectMany(r => r).ShouldBe(written.SelectMany(r => r));
-        _budget.Held.ShouldBe(0);
-    }
 
     private Task<FetchResult> FetchAsync(EngineRig rig, int bytesMax, params (TopicDescription Topic, int Partition, long Offset)[] wanted) =>
         FetchAsync(rig, bytesMax, 1, TimeSpan.Zero, wanted);

@@ -279,7 +279,7 @@ public class FetchTests
     }
 
     [Fact]
-    public async Task A_read_from_objects_answers_with_a_high_watermark_above_what_it_read()
+    public void A_read_from_objects_answers_with_a_high_watermark_above_what_it_read() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync();
         TopicDescription topic = await rig.CreateTopicAsync();
@@ -292,17 +292,17 @@ public class FetchTests
             await rig.TierAsync(topic);
         };
 
-        using FetchResult result = await rig.FetchAsync(topic, 0, bytesMin: 1000).WaitAsync(Eventually.Limit);
+        using FetchResult result = await rig.FetchAsync(topic, 0, bytesMin: 1000);
 
         List<string> read = [];
         EngineRig.Decode(result.Partitions[0], 0, read);
         read.ShouldBe(["0:a", "1:b"]);
         result.Partitions[0].HighWatermark.ShouldBe(2);
         result.Partitions[0].LogEndOffset.ShouldBe(2);
-    }
+    });
 
     [Fact]
-    public async Task A_read_from_objects_of_a_topic_that_is_deleted_meanwhile_stays_below_its_high_watermark()
+    public void A_read_from_objects_of_a_topic_that_is_deleted_meanwhile_stays_below_its_high_watermark() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync();
         TopicDescription topic = await rig.CreateTopicAsync();
@@ -316,13 +316,13 @@ public class FetchTests
             rig.Objects.BeforeRead = () => rig.Broker.TopicAdmin.DeleteAsync(topic.Id, CancellationToken.None);
         };
 
-        using FetchResult result = await rig.FetchAsync(topic, 0, bytesMin: 1000).WaitAsync(Eventually.Limit);
+        using FetchResult result = await rig.FetchAsync(topic, 0, bytesMin: 1000);
 
         List<string> read = [];
         EngineRig.Decode(result.Partitions[0], 0, read);
         read.ShouldNotBeEmpty();
         result.Partitions[0].HighWatermark.ShouldBeGreaterThanOrEqualTo(read.Count);
-    }
+    });
 
     [Fact]
     public async Task Records_whose_deletion_was_not_answered_are_out_of_range_and_not_damaged()

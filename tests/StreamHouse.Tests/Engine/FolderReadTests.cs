@@ -1,5 +1,7 @@
+using StreamHouse.Broker.Async;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
 
@@ -10,24 +12,25 @@ public sealed class FolderReadTests
     [InlineData(true, 1, 128 << 10)]
     [InlineData(true, 2, 1 << 20)]
     [InlineData(false, 1, 1 << 20)]
-    public async Task A_reader_that_skips_the_neighbours_of_a_partition_loads_small_blocks(bool isFolder, int partitions, int loaded)
-    {
-        await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await FillAsync(rig, partitions: 100, valueBytes: 30_000);
-        rig.Objects.Stored.IsLocal = isFolder;
+    public void A_reader_that_skips_the_neighbours_of_a_partition_loads_small_blocks(bool isFolder, int partitions, int loaded) =>
+        OneThread.Simulate(async () =>
+        {
+            await using EngineRig rig = await EngineRig.StartAsync();
+            TopicDescription topic = await FillAsync(rig, partitions: 100, valueBytes: 30_000);
+            rig.Objects.Stored.IsLocal = isFolder;
 
-        using FetchResult result = await FetchAsync(rig, topic, Enumerable.Range(2, partitions));
+            using FetchResult result = await FetchAsync(rig, topic, Enumerable.Range(2, partitions));
 
-        List<string> records = [];
-        EngineRig.Decode(result.Partitions[0], 0, records);
-        records.ShouldBe([$"0:{"2".PadRight(30_000)}"]);
-        rig.Broker.Engine.Core.Cache.Bytes.ShouldBe(loaded);
-    }
+            List<string> records = [];
+            EngineRig.Decode(result.Partitions[0], 0, records);
+            records.ShouldBe([$"0:{"2".PadRight(30_000)}"]);
+            rig.Broker.Engine.Core.Cache.Bytes.ShouldBe(loaded);
+        });
 
     [Theory]
     [InlineData(131_072, 0)]
     [InlineData(999, 1000)]
-    public async Task The_manifest_of_a_thousand_partitions_stays_cached_within_the_limit(int rowsMax, int queries)
+    public void The_manifest_of_a_thousand_partitions_stays_cached_within_the_limit(int rowsMax, int queries) => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { Manifest = new() { RowsMax = rowsMax } });
         TopicDescription topic = await FillAsync(rig, partitions: 1000, valueBytes: 10);
@@ -39,10 +42,10 @@ public sealed class FolderReadTests
 
         again.Partitions.ShouldAllBe(partition => partition.Bytes > 0);
         listed.ShouldBe(queries);
-    }
+    });
 
     [Fact]
-    public async Task A_full_response_loads_no_blocks_for_its_other_partitions()
+    public void A_full_response_loads_no_blocks_for_its_other_partitions() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync();
         TopicDescription topic = await FillAsync(rig, partitions: 100, valueBytes: 30_000);
@@ -52,10 +55,10 @@ public sealed class FolderReadTests
 
         result.Partitions.Count(partition => partition.Bytes > 0).ShouldBe(3);
         rig.Broker.Engine.Core.Cache.Bytes.ShouldBe(128 << 10);
-    }
+    });
 
     [Fact]
-    public async Task The_next_object_loads_before_a_reader_reaches_it()
+    public void The_next_object_loads_before_a_reader_reaches_it() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync();
         TopicDescription topic = await FillAsync(rig, partitions: 1, valueBytes: 600_000);
@@ -65,13 +68,13 @@ public sealed class FolderReadTests
 
         (await rig.FetchAsync(topic, 0, bytesMax: 1000, ct: TestContext.Current.CancellationToken)).Dispose();
 
-        await Eventually.TrueAsync(() => rig.Broker.Engine.Core.Cache.Bytes == 2 << 20);
-    }
+        await OneThread.UntilAsync(() => rig.Broker.Engine.Core.Cache.Bytes == 2 << 20);
+    });
 
     private static async Task<TopicDescription> FillAsync(EngineRig rig, int partitions, int valueBytes)
     {
         TopicDescription topic = await rig.CreateTopicAsync(partitions: partitions);
-        await Task.WhenAll(Enumerable.Range(0, partitions).Select(p => rig.Append(topic, EngineRig.Batch([$"{p}".PadRight(valueBytes)]), p)));
+        await TaskWaits.AllAsync(Enumerable.Range(0, partitions).Select(p => rig.Append(topic, EngineRig.Batch([$"{p}".PadRight(valueBytes)]), p)));
         await rig.TierAsync(topic, partitions - 1);
         await rig.RestartAsync();
         return topic;

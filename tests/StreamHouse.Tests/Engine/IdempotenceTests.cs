@@ -114,6 +114,7 @@ public class IdempotenceTests
     }
 
     [Fact]
+    [Full]
     public async Task A_producer_that_was_idle_for_days_is_forgotten_without_a_restart()
     {
         ManualTimeProvider clock = new();
@@ -130,6 +131,7 @@ public class IdempotenceTests
     }
 
     [Fact]
+    [Full]
     public async Task Producers_of_an_idle_partition_are_forgotten_too()
     {
         ManualTimeProvider clock = new();

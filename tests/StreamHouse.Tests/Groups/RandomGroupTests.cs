@@ -13,8 +13,12 @@ public sealed class RandomGroupTests
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 40)];
 
+    [Fact]
+    public void One_history_has_no_partition_with_two_owners() => OneThread.Run(() => RunAsync(seed: 1));
+
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Full]
     public void No_partition_has_two_owners_and_nobody_waits_for_ever(int seed) => OneThread.Run(() => RunAsync(seed));
 
     private static async Task RunAsync(int seed)

@@ -48,7 +48,7 @@ public abstract class ObjectStoreContract
 
             byte[] read = new byte[size];
             await Store.ReadAsync(key, 0, read, default);
-            read.ShouldBe(bytes);
+            read.AsSpan().SequenceEqual(bytes).ShouldBeTrue();
         }
     }
 

@@ -19,6 +19,7 @@ public sealed class PlacementTests
     [InlineData(21, 3, 3, 2000)]
     [InlineData(40, 1, 5, 2000)]
     [InlineData(100, 3, 3, 10_000)]
+    [Full]
     public void Replicas_use_all_zones_evenly_and_each_server_has_few_partners(int servers, int zones, int factor, int partitions)
     {
         List<List<int>> placed = HoldersIn(Placed(servers, zones, factor, partitions));

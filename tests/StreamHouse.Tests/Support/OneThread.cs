@@ -17,8 +17,12 @@ internal sealed class OneThread : SynchronizationContext
     /// <summary>The clock that the caller's thread moves, if any.</summary>
     public static ManualTimeProvider? Clock => (Current as OneThread)?._clock;
 
-    /// <summary>Runs work with a new <see cref="Clock"/>.</summary>
-    public static void Simulate(Func<Task> work) => Run(work, new ManualTimeProvider());
+    /// <summary>Runs work with a new <see cref="Clock"/>, on which it must end within <see cref="Eventually.Limit"/>.</summary>
+    public static void Simulate(Func<Task> work)
+    {
+        ManualTimeProvider clock = new();
+        Run(() => work().WaitAsync(Eventually.Limit, clock), clock);
+    }
 
     /// <summary>Lets time pass on the <see cref="Clock"/>. All work that is due before has run by then.</summary>
     public static Task PassAsync(int milliseconds) => Task.Delay(TimeSpan.FromMilliseconds(milliseconds), Clock.ShouldNotBeNull());
