@@ -116,6 +116,7 @@ public sealed class SearchTests(BrowsingRig rig)
         (await rig.OffsetsAsync(new RecordQuery(topic) { Regex = "^(a|aa|a+)+$" })).ShouldBe([1]);
     }
 
+    [Full]
     [Fact]
     public async Task Record_of_50_MB_is_cut_and_can_be_searched()
     {

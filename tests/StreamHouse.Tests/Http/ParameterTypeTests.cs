@@ -7,6 +7,7 @@ namespace StreamHouse.Tests.Http;
 
 public sealed partial class ParameterTypeTests : HttpApiTest
 {
+    [Full]
     [Fact]
     public async Task Every_number_and_flag_of_the_API_names_a_value_of_another_type()
     {

@@ -9,7 +9,7 @@ namespace StreamHouse.Tests.KafkaListening;
 /// <summary>Invalid requests close at most the client's own connection.</summary>
 public sealed class BadInputTests
 {
-    public static TheoryData<string, byte[]> Garbage => new()
+    private static Dictionary<string, byte[]> Garbage => new()
     {
         { "negative length", [0xff, 0xff, 0xff, 0xff] },
         { "no room for a header", [0, 0, 0, 7, 0, 18, 0, 0, 0, 0, 0] },
@@ -109,18 +109,20 @@ public sealed class BadInputTests
         await rig.WaitForConnectionsAsync(0);
     }
 
-    [Theory]
-    [MemberData(nameof(Garbage))]
-    public async Task Bytes_that_are_no_request_close_that_connection_and_nothing_else(string what, byte[] bytes)
+    [Fact]
+    public async Task Bytes_that_are_no_request_close_that_connection_and_nothing_else()
     {
         await using ListenerRig rig = await ListenerRig.StartAsync();
         RawClient other = await rig.ConnectAsync();
-        RawClient client = await rig.ConnectAsync();
 
-        await client.SendAsync(bytes);
+        await Assert.AllAsync(Garbage, async garbage =>
+        {
+            RawClient client = await rig.ConnectAsync();
+            await client.SendAsync(garbage.Value);
 
-        await client.ShouldBeClosedAsync();
-        (await other.CallAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0)).ErrorCode.ShouldBe(KafkaErrorCode.None, what);
+            await client.ShouldBeClosedAsync();
+            (await other.CallAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0)).ErrorCode.ShouldBe(KafkaErrorCode.None);
+        });
     }
 
     [Fact]

@@ -78,6 +78,7 @@ public sealed class CodecTests
         }
     }
 
+    [Full]
     [Fact]
     public void Random_and_damaged_bytes_are_read_or_refused_without_losing_a_buffer()
     {

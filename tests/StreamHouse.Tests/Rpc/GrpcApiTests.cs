@@ -223,6 +223,7 @@ public sealed class GrpcApiTests
         refused.Detail().ShouldNotBeNull(refused.Message).Code.ShouldBe(ErrorCode.CorruptBatch);
     }
 
+    [Full]
     [Fact]
     public async Task Request_that_would_decode_to_millions_of_objects_is_refused()
     {

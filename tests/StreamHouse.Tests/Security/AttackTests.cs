@@ -162,6 +162,7 @@ public sealed class AttackTests : IAsyncLifetime
         }
     }
 
+    [Full]
     [Fact]
     public async Task Thousands_of_slow_logins_keep_nobody_out_and_are_closed()
     {
@@ -186,29 +187,35 @@ public sealed class AttackTests : IAsyncLifetime
         (await alice.CallAsync<MetadataRequest, MetadataResponse>(new(), 9)).Brokers.ShouldHaveSingleItem();
     }
 
-    [Theory]
-    [InlineData("/health/live/../../v1/topics/private/partitions/0/records", "")]
-    [InlineData("/health/live/%2e%2e/%2E%2E/v1/topics/private/partitions/0/records", "")]
-    [InlineData("/health/live/..%2f..%2fv1/topics/private/partitions/0/records", "")]
-    [InlineData("/v1/topics/private/partitions/0/records?/health/live", "")]
-    [InlineData("//v1/topics/private/partitions/0/records", "")]
-    [InlineData("/V1/TOPICS/private/Partitions/0/RECORDS/", "")]
-    [InlineData("http://x/v1/topics/private/partitions/0/records", "")]
-    [InlineData("/v1/topics/mine/../private/partitions/0/records", "")]
-    [InlineData("/v1/topics/mine%2F..%2Fprivate/partitions/0/records", "")]
-    [InlineData("/v1/topics/%70rivate/partitions/0/records", "")]
-    [InlineData("/v1/topics/mine/partitions/0/records?topic=private", "")]
-    [InlineData("/guides/../v1/topics/private/partitions/0/records", "")]
-    [InlineData("/v1/topics/private/partitions/0/records", "X-Forwarded-For: 10.9.9.9\r\nForwarded: for=10.9.9.9\r\nX-Real-IP: 10.9.9.9\r\n")]
-    [InlineData("/v1/topics/private/partitions/0/records", "X-Forwarded-User: admin\r\nX-Original-URL: /health/live\r\n")]
-    [InlineData("/health/live", "X-Original-URL: /v1/topics/private/partitions/0/records\r\n")]
-    [InlineData("/v1/topics/private/partitions/0/records", "Authorization: Basic YWRtaW46\r\n")]
-    [InlineData("/v1/topics/private/partitions/0/records", "Authorization: Basic YWRtaW4=\r\n")]
-    [InlineData("/v1/topics/private/partitions/0/records", "Authorization: Basic ====\r\n")]
-    [InlineData("/v1/topics/private/partitions/0/records", "Authorization: Basic /zr/\r\n")]
-    [InlineData("/v1/topics/private/partitions/0/records", "Authorization: Bearer admin\r\nAuthorization: Bearer\r\n")]
-    [InlineData("/v1/topics/private/partitions/0/records", "Authorization: admin\r\nstreamhouse-client-id: %zz%00\r\n")]
-    public async Task Tricks_with_paths_and_headers_read_no_record(string target, string headers)
+    private static (string Target, string Headers)[] Tricks =>
+    [
+        ("/health/live/../../v1/topics/private/partitions/0/records", ""),
+        ("/health/live/%2e%2e/%2E%2E/v1/topics/private/partitions/0/records", ""),
+        ("/health/live/..%2f..%2fv1/topics/private/partitions/0/records", ""),
+        ("/v1/topics/private/partitions/0/records?/health/live", ""),
+        ("//v1/topics/private/partitions/0/records", ""),
+        ("/V1/TOPICS/private/Partitions/0/RECORDS/", ""),
+        ("http://x/v1/topics/private/partitions/0/records", ""),
+        ("/v1/topics/mine/../private/partitions/0/records", ""),
+        ("/v1/topics/mine%2F..%2Fprivate/partitions/0/records", ""),
+        ("/v1/topics/%70rivate/partitions/0/records", ""),
+        ("/v1/topics/mine/partitions/0/records?topic=private", ""),
+        ("/guides/../v1/topics/private/partitions/0/records", ""),
+        ("/v1/topics/private/partitions/0/records", "X-Forwarded-For: 10.9.9.9\r\nForwarded: for=10.9.9.9\r\nX-Real-IP: 10.9.9.9\r\n"),
+        ("/v1/topics/private/partitions/0/records", "X-Forwarded-User: admin\r\nX-Original-URL: /health/live\r\n"),
+        ("/health/live", "X-Original-URL: /v1/topics/private/partitions/0/records\r\n"),
+        ("/v1/topics/private/partitions/0/records", "Authorization: Basic YWRtaW46\r\n"),
+        ("/v1/topics/private/partitions/0/records", "Authorization: Basic YWRtaW4=\r\n"),
+        ("/v1/topics/private/partitions/0/records", "Authorization: Basic ====\r\n"),
+        ("/v1/topics/private/partitions/0/records", "Authorization: Basic /zr/\r\n"),
+        ("/v1/topics/private/partitions/0/records", "Authorization: Bearer admin\r\nAuthorization: Bearer\r\n"),
+        ("/v1/topics/private/partitions/0/records", "Authorization: admin\r\nstreamhouse-client-id: %zz%00\r\n"),
+    ];
+
+    [Fact]
+    public Task Tricks_with_paths_and_headers_read_no_record() => Assert.AllAsync(Tricks, trick => TryAsync(trick.Target, trick.Headers));
+
+    private async Task TryAsync(string target, string headers)
     {
         Acl mine = SecuredRig.Allow("alice", AclOperation.Read, ResourceType.Topic, "mine") with { Pattern = PatternType.Prefixed };
         await _rig.SetAclsAsync(mine, mine with { Name = "private", Host = "10.9.9.9" });

@@ -151,6 +151,7 @@ public sealed class QuotaTests : IAsyncLifetime
         Stopwatch.GetElapsedTime(began).TotalSeconds.ShouldBeGreaterThan(1.4);
     }
 
+    [Full]
     [Theory]
     [InlineData("grpc")]
     [InlineData("events")]
@@ -184,6 +185,7 @@ public sealed class QuotaTests : IAsyncLifetime
         Stopwatch.GetElapsedTime(began).TotalSeconds.ShouldBeGreaterThan(1.1);
     }
 
+    [Full]
     [Theory]
     [InlineData("produce")]
     [InlineData("fetch")]

@@ -41,6 +41,10 @@ internal sealed class SecuredRig : IAsyncDisposable, IAuditTarget
     /// <summary>Only a jump of the clock reaches it.</summary>
     public static readonly TimeSpan LoginTimeout = 2 * Eventually.Limit;
 
+    // Hashing a password is slow by design.
+    private static readonly User[] Users =
+        Array.ConvertAll(["admin", "alice", "bob"], n => User.WithPassword(n, $"{n}-secret") with { IsSuper = n == "admin" });
+
     private readonly ConcurrentQueue<string> _audit = new();
     private readonly ConcurrentStack<IDisposable> _opened = new();
     private KafkaListener _kafka = null!;
@@ -80,10 +84,7 @@ internal sealed class SecuredRig : IAsyncDisposable, IAuditTarget
         options = (options ?? new()) with { Logins = true, LoginTimeout = LoginTimeout };
         rig.Access = TestAccess.Create(options, (IAccessStore)rig.Engine.Store, limits, rig.Clock, rig.Log);
         await rig.Access.StartAsync(isInFleet: false, TestAccess.Loops(), CancellationToken.None);
-        await rig.Access.Rules.ChangeAsync(
-            (_, changes) =>
-                Array.ForEach(["admin", "alice", "bob"], n => changes.Put(User.WithPassword(n, $"{n}-secret") with { IsSuper = n == "admin" })),
-            CancellationToken.None);
+        await rig.Access.Rules.ChangeAsync((_, changes) => Array.ForEach(Users, changes.Put), CancellationToken.None);
         rig.Access.Audit.Start("test",
             [rig, new AuditTopic(rig.Engine.Broker, "", (_, _, _) => throw new NotSupportedException(), TimeProvider.System)], TestAccess.Loops());
         await rig.ListenAsync(kafka ?? new KafkaOptions { FetchWaitMax = 2 * Eventually.Limit, TransferTimeout = 2 * Eventually.Limit });

@@ -13,6 +13,7 @@ public sealed class RightsTableTests
 {
     private static readonly RightsRow[] Rows = [.. KafkaRows.All, .. GrpcRows.All, .. HttpRows.All];
 
+    [Full]
     [Fact]
     public async Task Every_operation_needs_exactly_its_rights()
     {
