@@ -13,8 +13,6 @@ namespace StreamHouse.Storage.Checkpoints;
 /// <summary>A checkpoint in a temporary SQLite database, upgraded to the current schema. For one caller at a time.</summary>
 internal sealed class CheckpointDatabase : IDisposable
 {
-    private static readonly Lazy<EmptyDatabase> Template = new();
-
     private CheckpointDatabase(TimeProvider clock) => Session = SqliteConnections.OpenTemporary(clock);
 
     public SqlSession Session { get; }
@@ -98,7 +96,7 @@ internal sealed class CheckpointDatabase : IDisposable
     {
         if (schema == Migrations.Current)
         {
-            Template.Value.CopyTo((SqliteConnection)Session.Connection);
+            EmptyDatabase.Shared.CopyTo((SqliteConnection)Session.Connection);
             return;
         }
         Write(session => Migrations.ApplyUpTo(session, schema));

@@ -49,7 +49,7 @@ public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAcc
     public static Task<SqlMetadataStore> OpenInMemoryAsync(TimeProvider clock, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(clock);
-        return OpenAsync(new InlineSqlExecutor(SqliteConnections.OpenInMemory(clock)), ct);
+        return OpenAsync(EmptyDatabase.Shared.Copy(clock), ct);
     }
 
     /// <summary>Connects to a PostgreSQL database and upgrades its schema.</summary>

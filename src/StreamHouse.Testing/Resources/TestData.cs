@@ -7,10 +7,8 @@ namespace StreamHouse.Testing.Resources;
 /// <summary>The data of a test server, which outlives its restarts: stores in memory, or a temporary folder.</summary>
 internal sealed class TestData(bool isInMemory, TimeProvider clock) : IAsyncDisposable
 {
-    private static readonly Lazy<Task<EmptyDatabase>> Template = new(static () => Task.Run(static () => new EmptyDatabase()));
-
     // The first server reads its settings while another thread loads SQLite.
-    private readonly Task<EmptyDatabase>? _template = isInMemory ? Template.Value : null;
+    private readonly Task<EmptyDatabase>? _template = isInMemory ? Task.Run(static () => EmptyDatabase.Shared) : null;
     private readonly MemoryObjectStore _objects = new(clock);
     private readonly MemoryLogDevice _log = new();
     private ISqlExecutor? _database;

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Npgsql;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Postgres;
@@ -80,10 +81,21 @@ public sealed class PostgresObjectLedgerTests : ObjectLedgerContract
 
 internal static class PostgresStores
 {
-    /// <summary>Opens a store in a new database. Its clock is the test's instead of the server's.</summary>
-    public static async Task<IMetadataStore> OpenAsync(TimeProvider clock, CancellationToken ct)
+    // A copy of a database is much faster than the migrations.
+    private static readonly Lazy<Task<string>> Template = new(async () =>
     {
-        PostgresOptions options = new() { Url = await PostgresServer.CreateDatabaseAsync() };
+        string database = await PostgresServer.CreateDatabaseAsync();
+        await using SqlMetadataStore store = await OpenAsync(database, TimeProvider.System, CancellationToken.None);
+        return new NpgsqlConnectionStringBuilder(database).Database!;
+    });
+
+    /// <summary>Opens a store in a new database. Its clock is the test's instead of the server's.</summary>
+    public static async Task<IMetadataStore> OpenAsync(TimeProvider clock, CancellationToken ct) =>
+        await OpenAsync(await PostgresServer.CreateDatabaseAsync(await Template.Value), clock, ct);
+
+    private static async Task<SqlMetadataStore> OpenAsync(string database, TimeProvider clock, CancellationToken ct)
+    {
+        PostgresOptions options = new() { Url = database };
         DatabaseUrl url = DatabaseUrl.Parse(options.Url);
         return await SqlMetadataStore.OpenPostgresAsync(options, url, new ClockedDialect(url.ToString(), clock), NullLogger.Instance, ct);
     }

@@ -87,11 +87,11 @@ public sealed class BuildScriptTests : IDisposable
     {
         (await BuildAsync("--quick")).ShouldBe((0, 1));
 
-        File.WriteAllText(PathOf("docs/page.md"), "# Edited");
+        File.WriteAllText(PathOf("docs/README.md"), "# Edited");
 
         (await BuildAsync("--quick")).ShouldBe((0, 1));
-        File.ReadAllText(PathOf("artifacts/quick/streamhouse/streamhouse-guides/page.md")).ShouldBe("# Edited");
-        File.ReadAllText(PathOf("artifacts/streamhouse-guides/page.md")).ShouldBe("# Edited");
+        File.ReadAllText(PathOf("artifacts/quick/streamhouse/streamhouse-guides/README.md")).ShouldBe("# Edited");
+        File.ReadAllText(PathOf("artifacts/streamhouse-guides/README.md")).ShouldBe("# Edited");
     }
 
     [Fact]

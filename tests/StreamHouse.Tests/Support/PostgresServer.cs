@@ -17,9 +17,9 @@ public sealed class PostgresServer : IAsyncDisposable
 
     public PostgresServer() => _url = new Lazy<Task<string>>(() => ScriptAsync("start", _folder));
 
-    /// <summary>Creates an empty database.</summary>
+    /// <summary>Creates an empty database, or a copy of another one.</summary>
     /// <returns>Its connection string.</returns>
-    public static async Task<string> CreateDatabaseAsync()
+    public static async Task<string> CreateDatabaseAsync(string template = "template1")
     {
         RequiredTools.Require(Program);
         PostgresServer server = (await TestContext.Current.GetFixture<PostgresServer>())!;
@@ -27,7 +27,7 @@ public sealed class PostgresServer : IAsyncDisposable
         string name = $"test{Interlocked.Increment(ref server._databases)}";
         await using var connection = new NpgsqlConnection(Settings("postgres"));
         await connection.OpenAsync();
-        await using var create = new NpgsqlCommand($"CREATE DATABASE {name}", connection);
+        await using var create = new NpgsqlCommand($"CREATE DATABASE {name} TEMPLATE {template}", connection);
         await create.ExecuteNonQueryAsync();
         return Settings(name);
 

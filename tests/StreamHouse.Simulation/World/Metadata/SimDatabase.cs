@@ -3,15 +3,12 @@ using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.Kernel;
 using StreamHouse.Simulation.Mutations;
 using StreamHouse.Storage.Metadata;
-using StreamHouse.Storage.Metadata.Sqlite;
 
 namespace StreamHouse.Simulation.World.Metadata;
 
 /// <summary>The real SQL metadata store on an in-memory database. Each transaction happens at a single moment of virtual time.</summary>
 internal sealed class SimDatabase(SimKernel kernel, SqlMetadataStore store, MutatedMetadata mutated, SimRandom random) : IAsyncDisposable
 {
-    private static readonly EmptyDatabase Empty = new();
-
     public SimRandom Random => random;
 
     /// <summary>Contains the rule that is broken on purpose.</summary>
@@ -49,7 +46,7 @@ internal sealed class SimDatabase(SimKernel kernel, SqlMetadataStore store, Muta
 
     public static async Task<SimDatabase> OpenAsync(SimKernel kernel, SimRandom random)
     {
-        SqlMetadataStore store = await SqlMetadataStore.OpenAsync(Empty.Copy(kernel.World.Clock), CancellationToken.None);
+        SqlMetadataStore store = await SqlMetadataStore.OpenInMemoryAsync(kernel.World.Clock, CancellationToken.None);
         return new SimDatabase(kernel, store, new MutatedMetadata(store), random);
     }
 
