@@ -33,6 +33,11 @@ steps=()
 # All temporary files of the run go with it. PostgreSQL enters the folder as another user.
 scratch=$(mktemp -d -t shtest.XXXX)
 chmod 1777 "$scratch"
+# The quick tests sync many thousand times. They use a folder in memory, if that may hold programs and has a million free blocks.
+quick_scratch=$scratch
+if grep ' /dev/shm ' /proc/mounts | grep -qv noexec && [ "$(stat -f -c %a /dev/shm)" -gt 1000000 ]; then
+  quick_scratch=$(mktemp -d -p /dev/shm shtest.XXXX)
+fi
 
 # start COMMAND...: starts a job in a process group of its own, so that an interrupt can end it with all of its processes.
 start() {
@@ -58,7 +63,7 @@ clean_up() {
       *) eng/s3-server.sh stop "${file%/*}" ;;
     esac
   done || true
-  rm -rf "$scratch" || true
+  rm -rf "$scratch" "$quick_scratch" || true
 }
 trap clean_up EXIT
 trap 'exit 130' INT TERM HUP
@@ -101,17 +106,18 @@ make_bare_path() {
 # filter_of TIER SUITE: prints the runner's options that select the tier's tests.
 filter_of() {
   case $1:${2#StreamHouse.} in
-    quick:IntegrationTests | quick:Races | quick:Aspire.Tests) echo "-trait tier=quick -trait- tier=full -trait- tier=long" ;;
+    quick:IntegrationTests | quick:Races | quick:Aspire.Tests) echo "-trait tier=quick -trait- tier=long" ;;
     quick:*) echo "-trait- tier=full -trait- tier=long" ;;
-    full-only:IntegrationTests | full-only:Races | full-only:Aspire.Tests | full:*) echo "-trait- tier=long" ;;
+    full-only:IntegrationTests | full-only:Races | full-only:Aspire.Tests) echo "-trait- tier=quick -trait- tier=long" ;;
     full-only:*) echo "-trait tier=full -trait- tier=long" ;;
+    full:*) echo "-trait- tier=long" ;;
   esac
 }
 
 # suite TIER SUITE [OPTION...]: runs a suite, and prints its counts.
 suite() {
   local began=$SECONDS status=0 seconds=3600 step=$results/$1/$2 calls=0x400 options
-  local program=("tests/$2/bin/Release/net10.0/$2") settings=("TMPDIR=$scratch")
+  local program=("tests/$2/bin/Release/net10.0/$2") settings=()
   read -ra options <<<"$(filter_of "$1" "$2")"
   case $1:${2#StreamHouse.} in
     quick:Simulation) calls=0x40 ;;
@@ -123,9 +129,9 @@ suite() {
     *:Races) calls=0x1e ;;
   esac
   if [ "$1" = quick ]; then
-    settings+=(STREAMHOUSE_TEST_QUICK=1 "PATH=$scratch/path")
+    settings+=(STREAMHOUSE_TEST_QUICK=1 "PATH=$scratch/path" "TMPDIR=$quick_scratch")
   else
-    settings+=("STREAMHOUSE_TEST_ARTIFACTS=$PWD/artifacts")
+    settings+=("STREAMHOUSE_TEST_ARTIFACTS=$PWD/artifacts" "TMPDIR=$scratch")
   fi
   if [ "$1" = long ]; then
     # The long run keeps the defaults of the runtime, as a server in production does.
@@ -157,7 +163,7 @@ start_suites() {
 prepare_programs() {
   step programs ./build.sh &&
     step simulation ./simulate.sh --scenario single --seeds 1 &&
-    step "previous release" eng/previous-version.sh
+    { [ "$tier" != long ] || step "previous release" eng/previous-version.sh; }
 }
 
 # A new project tests/StreamHouse.*.Tests is found by itself.

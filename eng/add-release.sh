@@ -21,14 +21,14 @@ chmod 755 "$work"
 mkdir "$work/source"
 git archive "$commit" | tar -x -C "$work/source"
 
-build() { dotnet build "$1" --output "$2" --nologo --verbosity quiet -p:RunAnalyzers=false "-p:SourceRevisionId=$commit"; }
+build() { eng/dotnet.sh build "$@" --configuration Release --verbosity quiet -p:RunAnalyzers=false; }
 if [ -z "$programs" ]; then
   programs=$work/programs
   for project in Server Cli Raft.Hosting Testing Client.Schemas Aspire.Client Aspire.Hosting; do
-    [ ! -d "$work/source/src/StreamHouse.$project" ] || build "$work/source/src/StreamHouse.$project" "$programs"
+    [ ! -d "$work/source/src/StreamHouse.$project" ] || build "$work/source/src/StreamHouse.$project" --output "$programs" "-p:SourceRevisionId=$commit"
   done
 fi
-build eng/release-guard "$work/guard"
+build eng/release-guard
 
 database=$(eng/postgres.sh start "$work/postgres")
 port=$(free_port)
@@ -36,7 +36,7 @@ eng/s3-server.sh start "$work/s3" "$port" >/dev/null
 
 # Record into a copy, so that a failure leaves no half baseline. The copy keeps the files that the tool does not write.
 [ ! -d "$baseline" ] || cp -r "$baseline" "$work/baseline"
-"$work/guard/release-guard" "$work/source" "$programs" "$work/baseline" "$database" "http://127.0.0.1:$port"
+eng/release-guard/bin/Release/net10.0/release-guard "$work/source" "$programs" "$work/baseline" "$database" "http://127.0.0.1:$port"
 mkdir -p "$baseline"
 cp -r "$work/baseline/." "$baseline"
 

@@ -17,9 +17,9 @@ public sealed class InstallTests
     }
 
     [Fact]
+    [Long("It builds for six systems.")]
     public Task Packages_and_archives_of_a_clone_work_with_an_empty_cache()
     {
-        Assert.SkipUnless(Tier.IsLong, "It builds for six systems: --long runs it.");
         return TryAsync("--long");
     }
 

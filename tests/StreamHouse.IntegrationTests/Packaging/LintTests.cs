@@ -25,10 +25,9 @@ public sealed class LintTests
         """;
 
     [Fact]
+    [Long("It installs the linters again.")]
     public async Task Each_linter_finds_a_fault_in_a_new_file_and_skips_a_moved_one()
     {
-        Assert.SkipUnless(Tier.IsLong, "It installs the linters again: --long runs it.");
-
         ToolRun run = await Tool.RunAsync("bash", ["-c", Script, "bash", GuidePages.Root], "", patience: TimeSpan.FromMinutes(10));
 
         run.ExitCode.ShouldBe(1, run.Output + run.Error);
