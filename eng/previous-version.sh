@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 # The latest release. eng/add-release.sh changes this line.
-commit=e62b7669
+commit=bb10816b
 
 folder=${XDG_CACHE_HOME:-$HOME/.cache}/streamhouse/version-$commit
 if [ ! -d "$folder" ]; then
