@@ -1,7 +1,6 @@
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Tests.Objects;
-using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
 

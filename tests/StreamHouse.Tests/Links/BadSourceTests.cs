@@ -4,7 +4,6 @@ using StreamHouse.Contracts.Buffers;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Links;
-using StreamHouse.Tests.Clusters;
 
 namespace StreamHouse.Tests.Links;
 

@@ -236,6 +236,6 @@ public sealed class PeerTlsTests : IDisposable
         new("peer", "Peers:Port", new(IPAddress.Loopback, 0), 100) { Tls = tls }, new LogLines(),
         services => services.Configure<KestrelServerOptions>(kestrel => kestrel.ConfigureEndpointDefaults(listen => listen.Protocols = HttpProtocols.Http2)), map);
 
-    private Task ShouldLogAsync(string text) =>
+    private Task<string> ShouldLogAsync(string text) =>
         Eventually.ValueAsync(() => Task.FromResult(string.Join('\n', _log.All)), log => log.Contains(text, StringComparison.Ordinal), text);
 }

@@ -1,5 +1,4 @@
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.KafkaListening;
 using static StreamHouse.Kafka.KafkaErrorCode;

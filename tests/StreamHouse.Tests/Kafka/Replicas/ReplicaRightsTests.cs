@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Tests.Clusters;
 using static StreamHouse.Kafka.KafkaErrorCode;
 
 namespace StreamHouse.Tests.Kafka.Replicas;

@@ -1,5 +1,4 @@
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Tests.Clusters;
 using static StreamHouse.Kafka.KafkaErrorCode;
 
 namespace StreamHouse.Tests.Kafka.Replicas;

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.KafkaListening;
 
