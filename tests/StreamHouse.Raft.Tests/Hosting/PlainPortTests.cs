@@ -57,6 +57,12 @@ public sealed class PlainPortTests : ITransportEvents, IAsyncLifetime
     }
 
     [Theory, Full]
+    [InlineData("a guess", 1, 1)]
+    [InlineData("secret", 7, 0)]
+    public Task Refused_hello_ends_the_stream_before_its_silence_does(string secret, int to, int strangers) =>
+        Hello_with_another_secret_or_for_another_node_gets_no_answer(secret, to, strangers).WaitAsync(TimeSpan.FromSeconds(25));
+
+    [Theory, Full]
     [InlineData(-1)]
     [InlineData(FrameBytesMax + 1)]
     public async Task Impossible_length_ends_the_stream(int length)

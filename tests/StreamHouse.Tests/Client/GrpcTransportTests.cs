@@ -8,6 +8,7 @@ using StreamHouse.Client.Transport;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Tests.Rpc;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Client;
 
@@ -122,7 +123,8 @@ public sealed class GrpcTransportTests : IAsyncDisposable
         await client.DisposeAsync();
 
         (await Should.ThrowAsync<StreamHouseException>(client.Admin.GetTopicAsync(Topic))).Message.ShouldBe("The client was closed.");
-        await Should.ThrowAsync<Exception>(producer.SendAsync(Topic, default, "v"u8).AsTask().WaitAsync(Eventually.Limit));
+        await Should.ThrowAsync<Exception>(producer.SendAsync(Topic, default, "v"u8).AsTask())
+            .WaitAsync(new ProducerOptions().DeliveryTimeout / 2, PacedClock.Instance);
     }
 
     [Fact]

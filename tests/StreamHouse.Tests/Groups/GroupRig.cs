@@ -147,6 +147,6 @@ internal sealed class GroupRig : IAsyncDisposable
 
 internal static class GroupRigExtensions
 {
-    /// <summary>Waits for a limited time, so that a missing answer fails the test.</summary>
-    public static Task<T> Soon<T>(this Task<T> task) => task.WaitAsync(Eventually.Limit);
+    /// <summary>Fails if an answer is missing, before the timeout of a hand-over can stand in for it.</summary>
+    public static Task<T> Soon<T>(this Task<T> task) => task.WaitAsync(TimeSpan.FromSeconds(50), PacedClock.Instance);
 }

@@ -111,6 +111,7 @@ public sealed class PipelineTests
         await Eventually.TrueAsync(() => rig.Engine.Broker.Partitions.Describe(topic.Id)[0].LogEndOffset >= 3);
         await Eventually.TrueAsync(() => rig.Listener.Services.Memory.IsContested);
         rig.Engine.Broker.Partitions.Describe(topic.Id)[0].LogEndOffset.ShouldBe(3, "three requests of 300 KB fit into 1 MiB");
+        rig.Listener.Services.Memory.Used.ShouldBeLessThanOrEqualTo(1 << 20, "a fourth request is not on its way to the log");
         rig.Engine.Log.Open();
 
         await Task.WhenAll(sending);

@@ -8,15 +8,16 @@ public sealed class PartitionQuestionsTests
     public async Task Equal_questions_are_answered_once_and_every_answer_stands_where_its_question_did()
     {
         List<int> answered = [];
-        TaskCompletionSource slow = new();
+        TaskCompletionSource slow = new(), fast = new();
         async ValueTask<string> AnswerAsync(int question)
         {
             answered.Add(question);
-            await (question == 3 ? slow.Task : Task.CompletedTask);
+            await (question == 3 ? slow.Task : fast.Task);
             return $"answer {question}";
         }
 
         ValueTask<string[]> answers = PartitionQuestions.AnswerAsync([3, 1, 3, 2, 1, 3], AnswerAsync, CancellationToken.None);
+        fast.SetResult();
         slow.SetResult();
 
         (await answers).ShouldBe(["answer 3", "answer 1", "answer 3", "answer 2", "answer 1", "answer 3"]);
