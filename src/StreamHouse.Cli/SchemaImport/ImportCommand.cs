@@ -35,7 +35,8 @@ internal sealed class ImportCommand(GlobalOptions globals, Terminal terminal)
 
     private async Task<int> RunAsync(ParseResult parse, CancellationToken ct)
     {
-        using RestConnection connection = _source.Open(parse, parse.GetValue(globals.Timeout) ?? GlobalOptions.DefaultTimeout);
+        using RestConnection connection =
+            _source.Open(parse, parse.GetValue(globals.Timeout) ?? globals.Terminal.CallTimeout ?? GlobalOptions.DefaultTimeout);
         await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
         string prefix = parse.GetValue(_prefix) ?? "";
         terminal.Error.WriteLine($"Reading {connection.Address}.");

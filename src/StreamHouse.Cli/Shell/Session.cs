@@ -31,7 +31,7 @@ internal static class Session
         StreamHouseClientOptions options = ConnectionArguments.Resolve(parse, globals.Terminal);
         Uri server = new(options.Addresses[0]);
         TlsFiles tls = options.TlsFiles;
-        TimeSpan timeout = parse.GetValue(globals.Timeout) ?? GlobalOptions.DefaultTimeout;
+        TimeSpan timeout = parse.GetValue(globals.Timeout) ?? globals.Terminal.CallTimeout ?? GlobalOptions.DefaultTimeout;
         ProbeResult found = await ServerProbe.RunAsync(server, tls, timeout > ProbeTimeMin ? timeout : ProbeTimeMin, ct);
         if (found != ProbeResult.Grpc)
         {

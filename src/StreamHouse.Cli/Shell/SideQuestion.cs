@@ -14,17 +14,18 @@ internal static class SideQuestion
         where T : class
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(TimeLimit);
+        TimeSpan timeout = terminal.CallTimeout ?? TimeLimit;
+        limit.CancelAfter(timeout);
         try
         {
             StreamHouseClientOptions options = ConnectionArguments.Resolve(parse, terminal, isQuiet: true);
 
             // A probe fails at once if no server runs. The client alone would retry.
-            if (await ServerProbe.RunAsync(new Uri(options.Addresses[0]), options.TlsFiles, limit.Token) != ProbeResult.Grpc)
+            if (await ServerProbe.RunAsync(new Uri(options.Addresses[0]), options.TlsFiles, timeout, limit.Token) != ProbeResult.Grpc)
             {
                 return null;
             }
-            await using StreamHouseClient client = new(options with { CallTimeout = TimeLimit });
+            await using StreamHouseClient client = new(options with { CallTimeout = timeout });
             return await ask(client, limit.Token);
         }
         catch (Exception e) when (e is StreamHouseException or CommandException or InvalidOperationException or OperationCanceledException)

@@ -39,6 +39,9 @@ internal sealed class Terminal
     /// <summary>The clock.</summary>
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 
+    /// <summary>Replaces the default time limits of calls and side questions. Tests set it, because their machine may stall.</summary>
+    public TimeSpan? CallTimeout { get; init; }
+
     /// <summary>Returns the terminal of this process.</summary>
     public static Terminal OfProcess() => new()
     {

@@ -249,6 +249,7 @@ public sealed class NodeCommandTests : IAsyncLifetime
             Input = Stream.Null,
             Output = output,
             Error = error,
+            CallTimeout = Eventually.Limit,
             Environment = name => name == "STREAMHOUSE_ADDR" ? address : null,
             Clock = new SkippingClock(inPause ?? (() => Task.CompletedTask)),
         };

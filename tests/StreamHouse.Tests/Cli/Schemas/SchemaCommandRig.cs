@@ -45,6 +45,7 @@ public abstract class SchemaCommandRig : RegistryRig
             Input = typed,
             Output = output,
             Error = error,
+            CallTimeout = Eventually.Limit,
             IsInputInteractive = isInteractive,
             IsErrorInteractive = isInteractive,
             Environment = Variables.GetValueOrDefault,
