@@ -8,6 +8,7 @@ using Microsoft.Extensions.Hosting;
 using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.FrontEnds.Http;
+using StreamHouse.Tests.Client;
 using StreamHouse.Tests.Groups;
 using StreamHouse.Tests.Http;
 using StreamHouse.Tests.Rpc;
@@ -44,7 +45,7 @@ public sealed class ClusterApiTests : IAsyncLifetime
             return _isAway ? Task.CompletedTask : next(context);
         }));
         _http = await HttpTestServer.StartAsync(_api.Broker, options);
-        _client = new StreamHouseClient(_grpc.Address.GetLeftPart(UriPartial.Authority));
+        _client = new StreamHouseClient(PatientClient.Options(_grpc.Address.GetLeftPart(UriPartial.Authority)));
     }
 
     public async ValueTask DisposeAsync()

@@ -5,6 +5,7 @@ using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Client;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
 using StreamHouse.Tests.Rpc;
@@ -35,7 +36,7 @@ public sealed class OverloadTests
             ClusterProcess[] agents = [await AddAsync(rig, "a"), await AddAsync(rig, "b"), await AddAsync(rig, "c")];
             await rig.SettleAsync();
             TopicDescription topic = await agents[0].Broker.TopicAdmin.CreateAsync("t", Partitions, null, TopicConfig.Default, Ct);
-            await using StreamHouseClient client = new(_servers[0].Address.GetLeftPart(UriPartial.Authority));
+            await using StreamHouseClient client = new(PatientClient.Options(_servers[0].Address.GetLeftPart(UriPartial.Authority)));
             await using Producer producer = client.CreateProducer();
             await Task.WhenAll(Send(producer, 0, Partitions));
 

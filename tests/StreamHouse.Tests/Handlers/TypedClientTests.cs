@@ -6,6 +6,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using StreamHouse.Client;
 using StreamHouse.Records;
+using StreamHouse.Tests.Client;
 
 namespace StreamHouse.Tests.Handlers;
 
@@ -59,7 +60,7 @@ public sealed class TypedClientTests : HandlerRig
     [Fact]
     public async Task Serializer_can_be_replaced_and_one_without_the_type_fails_the_start()
     {
-        await using StreamHouseClient client = new(new StreamHouseClientOptions { Addresses = [Server.GrpcAddress], Serializer = new OneByte() });
+        await using StreamHouseClient client = new(PatientClient.Options(Server.GrpcAddress) with { Serializer = new OneByte() });
         await using Producer producer = client.CreateProducer();
         await producer.SendAsync("orders", new Order(9));
         JsonRecordSerializer empty = new(new JsonSerializerOptions { TypeInfoResolver = JsonTypeInfoResolver.Combine() });

@@ -21,6 +21,12 @@ public class SqliteKillTests
     [Fact]
     public async Task What_was_committed_survives_the_kill_of_its_process()
     {
+        // The process to kill runs this test too.
+        if (Environment.GetEnvironmentVariable(FolderVariable) is { } given)
+        {
+            await CommitUntilKilledAsync(given);
+            return;
+        }
         string folder = Directory.CreateTempSubdirectory("streamhouse-kill-").FullName;
         try
         {
@@ -40,15 +46,11 @@ public class SqliteKillTests
         }
     }
 
-    /// <summary>The other test runs this in a separate process and kills it.</summary>
-    [Fact]
-    public async Task Commits_until_killed()
+    private static async Task CommitUntilKilledAsync(string folder)
     {
-        string? folder = Environment.GetEnvironmentVariable(FolderVariable);
-        Assert.SkipWhen(folder is null, "runs only in the process that the other test starts");
-        await using SqlMetadataStore store = await OpenAsync(folder!);
+        await using SqlMetadataStore store = await OpenAsync(folder);
         await store.CreateTopicAsync(new TopicDescription(Topic, "t", 1, Durability.Local, TopicConfig.Default, DateTimeOffset.UnixEpoch), Ct);
-        await Task.WhenAll(Enumerable.Range(0, Groups).Select(group => CommitAsync(store, folder!, group)));
+        await Task.WhenAll(Enumerable.Range(0, Groups).Select(group => CommitAsync(store, folder, group)));
     }
 
     private static async Task CommitAsync(SqlMetadataStore store, string folder, int group)
@@ -65,7 +67,7 @@ public class SqliteKillTests
     {
         ProcessStartInfo start = new(Path.Combine(AppContext.BaseDirectory, "StreamHouse.Tests"))
         {
-            ArgumentList = { "-method", $"*{nameof(SqliteKillTests)}.{nameof(Commits_until_killed)}" },
+            ArgumentList = { "-method", $"*{nameof(SqliteKillTests)}.{nameof(What_was_committed_survives_the_kill_of_its_process)}" },
             RedirectStandardOutput = true,
         };
         start.Environment[FolderVariable] = folder;

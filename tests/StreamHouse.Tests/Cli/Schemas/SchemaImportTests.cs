@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Http;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.Testing;
+using StreamHouse.Tests.Client;
 using StreamHouse.Tests.Client.Schemas;
 using StreamHouse.Tests.Support;
 
@@ -20,8 +21,8 @@ public sealed class SchemaImportTests : SchemaCommandRig
     [Fact]
     public async Task Another_server_is_copied_whole_and_again_only_what_is_new()
     {
-        await using TestServer server = await TestServer.StartAsync(Ct);
-        await using StreamHouseClient client = new(server.GrpcAddress);
+        await using TestServer server = await TestServer.StartAsync(new TestServerOptions(), PacedClock.Instance, Ct);
+        await using StreamHouseClient client = new(PatientClient.Options(server.GrpcAddress));
         SchemaAdmin source = client.Schemas;
         await source.ImportAsync(new("z/money ü", 7, 500, Avro("Money", Id)));
         await source.RegisterAsync("a", Avro("Order", """{"name":"price","type":"Money"}""") with { References = [new("Money", "z/money ü", 7)] });

@@ -5,7 +5,9 @@ using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.Records;
 using StreamHouse.Testing;
+using StreamHouse.Tests.Client;
 using StreamHouse.Tests.Client.Schemas;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Cli.Schemas;
 
@@ -101,13 +103,14 @@ public sealed class SchemaRecordTests : SchemaCommandRig
     [Fact]
     public async Task A_user_who_may_not_read_the_schema_gets_the_stored_bytes()
     {
-        await using TestServer server = await TestServer.StartAsync(new TestServerOptions
+        TestServerOptions options = new()
         {
             Topics = { ["orders"] = 1 },
             Settings = { ["Security:CreateAdmin"] = "true", ["Security:AdminPassword"] = "long-secret" },
-        });
+        };
+        await using TestServer server = await TestServer.StartAsync(options, PacedClock.Instance, Ct);
         await using StreamHouseClient admin = new(
-            new StreamHouseClientOptions { Addresses = [server.GrpcAddress], Login = new() { User = "admin", Password = "long-secret" } });
+            PatientClient.Options(server.GrpcAddress) with { Login = new() { User = "admin", Password = "long-secret" } });
         await admin.Security.AddUserAsync("ann", "long-secret");
         await admin.Security.AddAclsAsync([new("User:ann", AccessOperation.Read, AccessResource.Topic, "orders")]);
         await admin.Schemas.RegisterAsync("private", Avro("Order", Id));
@@ -124,7 +127,7 @@ public sealed class SchemaRecordTests : SchemaCommandRig
     {
         int calls = 0;
         await using WebApplication older = await MockHttp.StartOlderServerAsync(() => calls++);
-        await using StreamHouseClient registry = new(older.Urls.Single());
+        await using StreamHouseClient registry = new(PatientClient.Options(older.Urls.Single()));
         await using Producer producer = Client.CreateProducer();
         await producer.SendAsync("orders", Framed(1, 2));
         await producer.SendAsync("orders", Framed(1, 4));

@@ -1,5 +1,6 @@
 using StreamHouse.Client;
 using StreamHouse.Testing;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Client.Schemas;
 
@@ -20,7 +21,7 @@ public abstract class RegistryRig : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Server = await TestServer.StartAsync(new TestServerOptions { Topics = { ["orders"] = 1 } });
+        Server = await TestServer.StartAsync(new TestServerOptions { Topics = { ["orders"] = 1 } }, PacedClock.Instance, Ct);
         Client = new(PatientClient.Options(Server.GrpcAddress));
     }
 

@@ -20,7 +20,7 @@ public sealed class RegistrySerializerTests : RegistryRig
     public async Task Typed_records_get_the_framing_and_come_back()
     {
         await using StreamHouseClient client = new(
-            new StreamHouseClientOptions { Addresses = [Server.GrpcAddress], Serializer = new AvroRecordSerializer() });
+            PatientClient.Options(Server.GrpcAddress) with { Serializer = new AvroRecordSerializer() });
         await using Producer producer = client.CreateProducer();
         await producer.SendAsync("orders", 42, new AvroOrder { Id = 1, Note = "a" });
         await producer.SendTombstoneAsync("orders", new AvroOrder { Id = 2 });

@@ -77,7 +77,7 @@ public sealed class SchemaAdminTests : RegistryRig
     public async Task An_older_server_is_named_as_the_cause()
     {
         await using WebApplication older = await MockHttp.StartOlderServerAsync();
-        await using StreamHouseClient client = new(older.Urls.Single());
+        await using StreamHouseClient client = new(PatientClient.Options(older.Urls.Single()));
 
         StreamHouseException failure = await Should.ThrowAsync<StreamHouseException>(() => client.Schemas.GetAsync(1));
 

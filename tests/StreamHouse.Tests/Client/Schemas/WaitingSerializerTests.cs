@@ -5,6 +5,7 @@ using StreamHouse.Client;
 using StreamHouse.Client.Schemas;
 using StreamHouse.Records;
 using StreamHouse.Testing;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Client.Schemas;
 
@@ -72,11 +73,10 @@ public sealed class WaitingSerializerTests : RegistryRig
     [Fact]
     public async Task An_outage_of_the_registry_loses_no_record_and_only_a_bad_one_becomes_a_dead_letter()
     {
-        await using TestServer registry = await TestServer.StartAsync(Ct);
-        await using StreamHouseClient patient = new(registry.GrpcAddress);
+        await using TestServer registry = await TestServer.StartAsync(new TestServerOptions(), PacedClock.Instance, Ct);
+        await using StreamHouseClient patient = new(PatientClient.Options(registry.GrpcAddress));
         int id = (await patient.Schemas.RegisterAsync("orders-value", Avro(AvroOrder.FullName, Id))).Schema.Id;
-        await using StreamHouseClient hasty = new(
-            new StreamHouseClientOptions { Addresses = [registry.GrpcAddress], CallTimeout = TimeSpan.FromMilliseconds(300) });
+        await using StreamHouseClient hasty = new(PatientClient.Options(registry.GrpcAddress) with { Retry = PatientClient.NoRetry });
         await using Producer producer = Client.CreateProducer();
         foreach (byte[] value in new[] { Framed(id, 2), Framed(200, 4), Framed(id, 6) })
         {
