@@ -19,8 +19,6 @@ public sealed class BalancedFleetTests : IAsyncLifetime
     private ClusterProcess _api = null!;
     private TopicPartition[] _busy = [];
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _rig = await ClusterRig.StartAsync();

@@ -16,8 +16,6 @@ public abstract class MeasuredServer : IAsyncLifetime
 
     private protected EngineRig Rig { get; private set; } = null!;
 
-    protected static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         Rig = await EngineRig.StartAsync(EngineRig.Options with { Balance = new BalanceOptions { HotBytesPerSecond = 1000 } }, Clock, Log);

@@ -17,8 +17,6 @@ public sealed class AgentGroupTests : IAsyncLifetime
 
     public static TheoryData<string, int> Strangers => new() { { "staging", 1 }, { "staging", 0 }, { "", 1 } };
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _rig = await ClusterRig.StartAsync();

@@ -24,8 +24,6 @@ public sealed class BucketWatchTests
         _watch = new BucketWatch(_health, _reads, "marker", write: null, _time);
     }
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public void An_upload_fails_since_its_start_although_each_attempt_sends_its_bytes_again()
     {

@@ -29,8 +29,6 @@ public sealed class MetadataLossTests : IAsyncLifetime, IWitnessCalls, ILeasedPa
     private MetadataLoss _loss = null!;
     private Predicate<WitnessQuestion> _renewsBefore = static _ => false;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _store = await SqlMetadataStore.OpenInMemoryAsync(_time, Ct);

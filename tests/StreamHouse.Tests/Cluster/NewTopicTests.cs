@@ -31,8 +31,6 @@ public sealed class NewTopicTests : IAsyncLifetime
     private LocalBroker _first = null!;
     private ClusterProcess _second = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _rig = await ClusterRig.StartAsync();

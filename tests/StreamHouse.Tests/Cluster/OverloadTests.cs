@@ -23,8 +23,6 @@ public sealed class OverloadTests
 
     private readonly List<GrpcTestServer> _servers = [];
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task The_others_refuse_what_they_cannot_take_and_recover_without_a_failed_call()
     {

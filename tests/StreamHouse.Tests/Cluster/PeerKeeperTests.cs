@@ -20,8 +20,6 @@ public sealed class PeerKeeperTests : IAsyncLifetime
     private PeerKeeper _peers = null!;
     private int _deaths;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _store = await SqlMetadataStore.OpenInMemoryAsync(_time, Ct);

@@ -18,8 +18,6 @@ public sealed class ProcessSessionTests : IAsyncLifetime
     private FaultyMetadata _metadata = null!;
     private ProcessSession _session = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _store = await SqlMetadataStore.OpenInMemoryAsync(_time, Ct);

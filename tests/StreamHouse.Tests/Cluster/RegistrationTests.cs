@@ -14,8 +14,6 @@ public sealed class RegistrationTests : IAsyncLifetime
     private readonly ManualTimeProvider _time = new();
     private SqlMetadataStore _store = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync() => _store = await SqlMetadataStore.OpenInMemoryAsync(_time, Ct);
 
     public ValueTask DisposeAsync() => _store.DisposeAsync();

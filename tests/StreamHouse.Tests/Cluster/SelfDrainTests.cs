@@ -22,8 +22,6 @@ public sealed class SelfDrainTests : IAsyncLifetime
 
     public SelfDrainTests() => _health = new StoreHealth("The object store", "uploads", _time, NullLogger.Instance);
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _store = await SqlMetadataStore.OpenInMemoryAsync(_time, Ct);

@@ -10,8 +10,6 @@ namespace StreamHouse.Tests.Cluster;
 /// <summary>A process asks who could do its work. Processes of older versions do not answer.</summary>
 public sealed class SurveyTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(Abilities.Objects, true)]
     [InlineData(Abilities.None, false)]

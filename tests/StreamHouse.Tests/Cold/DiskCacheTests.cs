@@ -9,8 +9,6 @@ public sealed class DiskCacheTests : IAsyncLifetime
 {
     private readonly CacheRig _rig = new();
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync() => await _rig.StartAsync();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();

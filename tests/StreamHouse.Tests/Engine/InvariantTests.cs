@@ -11,8 +11,6 @@ namespace StreamHouse.Tests.Engine;
 
 public sealed class InvariantTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(Durability.Local)]
     [InlineData(Durability.Object)]

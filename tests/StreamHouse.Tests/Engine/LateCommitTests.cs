@@ -5,8 +5,6 @@ namespace StreamHouse.Tests.Engine;
 
 public sealed class LateCommitTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

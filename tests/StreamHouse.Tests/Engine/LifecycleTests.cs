@@ -17,8 +17,6 @@ public class LifecycleTests
         Lifecycle = new LifecycleOptions { RetentionInterval = TimeSpan.FromMilliseconds(20), CollectInterval = TimeSpan.FromMilliseconds(20) },
     };
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(Durability.Local)]
     [InlineData(Durability.Object)]

@@ -15,8 +15,6 @@ namespace StreamHouse.Tests.Engine;
 /// </summary>
 public class LostMetadataTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Batches_of_a_group_without_rows_refuse_the_start_and_stay()
     {

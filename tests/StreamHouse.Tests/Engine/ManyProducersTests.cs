@@ -15,8 +15,6 @@ public class ManyProducersTests
 {
     private const int Producers = 400;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -9,8 +9,6 @@ namespace StreamHouse.Tests.Engine;
 /// <summary>What users do every day logs no error, and counts no fault.</summary>
 public sealed class OrdinaryOperationTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -13,8 +13,6 @@ public sealed class StableOffsetTests : IAsyncLifetime
     private EngineRig _rig = null!;
     private TopicDescription _topic = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     private TopicPartition Partition => new(_topic.Id, 0);
 
     public async ValueTask InitializeAsync()

@@ -11,8 +11,6 @@ public sealed class AgentGroupStoreTests : IAsyncLifetime
     private SqlMetadataStore _store = null!;
     private TopicPartition _partition;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _store = await SqlMetadataStore.OpenInMemoryAsync(TimeProvider.System, Ct);

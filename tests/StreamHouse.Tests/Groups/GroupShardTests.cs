@@ -16,8 +16,6 @@ public sealed class GroupShardTests : IAsyncLifetime
 
     private ClusterRig _rig = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync() => _rig = await ClusterRig.StartAsync();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();

@@ -17,8 +17,6 @@ public sealed class KeptPartitionTests : IAsyncDisposable
 
     public KeptPartitionTests() => _topic = _rig.AddTopic("t", partitions: 2);
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
     [Theory]

@@ -18,8 +18,6 @@ public sealed class FleetTopicTests : IAsyncLifetime
     private int[] _here = [];
     private int[] _elsewhere = [];
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _rig = await ClusterRig.StartAsync();

@@ -27,8 +27,6 @@ public sealed class ActivityHistoryTests
         _history = new ActivityHistory(_ledger, _topics, () => null, "a", _clock);
     }
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Engine_counts_traffic_by_topic_and_lag_by_group_and_sampling_asks_no_store()
     {

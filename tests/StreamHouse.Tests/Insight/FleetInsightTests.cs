@@ -26,8 +26,6 @@ public sealed class FleetInsightTests
         _insight = new FleetInsight(broker, new ReadinessProbe(broker, ReadinessTimes.Default, _clock), _clock, _fleet);
     }
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Nobody_is_asked_until_somebody_watches_and_then_a_hundred_watchers_share_one_round_with_full_history()
     {

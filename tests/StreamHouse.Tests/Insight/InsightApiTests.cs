@@ -13,8 +13,6 @@ namespace StreamHouse.Tests.Insight;
 /// <summary>The real engine behind all front ends, on the real clock.</summary>
 public sealed class InsightApiTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Appends_of_every_front_end_count_once()
     {

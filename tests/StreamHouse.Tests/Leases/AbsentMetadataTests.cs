@@ -9,8 +9,6 @@ namespace StreamHouse.Tests.Leases;
 /// <summary>A process of a cluster while the metadata does not respond.</summary>
 public sealed class AbsentMetadataTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     /// <summary>Clients repeat a refused fetch at once.</summary>
     [Fact]
     public void A_reader_at_the_end_of_the_log_is_refused_only_after_its_wait() => SharedRig.Run(async rig =>

@@ -10,8 +10,6 @@ namespace StreamHouse.Tests.Leases;
 /// <summary>A process that has lost a partition, but does not know it yet.</summary>
 public sealed class FormerLeaderTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(false, BrokerErrorCode.OffsetOutOfRange)]
     [InlineData(true, BrokerErrorCode.NotLeader)] // Otherwise the reader would leave its position, although the next leader has that offset.

@@ -12,8 +12,6 @@ public sealed class HalfDeadTests
 {
     private readonly Session _other = new(Guid.NewGuid(), "b", new Dictionary<string, string>());
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)] // The process notices by its milestones. Otherwise producers would find its partitions unable to store anything.

@@ -12,8 +12,6 @@ public sealed class MovingTests
     private readonly Session _other = new(Guid.NewGuid(), "b", new Dictionary<string, string>());
     private SharedRig _rig = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public void New_topics_do_not_delay_moves() => Run(async () =>
     {

@@ -14,8 +14,6 @@ public sealed class ReplacedSessionTests : IAsyncLifetime
     private PausingClock _clock = null!;
     private SharedRig _rig = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     private Guid Incarnation => _rig.Broker.Server.Incarnation;
 
     public async ValueTask InitializeAsync() => _rig = await SharedRig.StartAsync(time => _clock = new PausingClock(time));

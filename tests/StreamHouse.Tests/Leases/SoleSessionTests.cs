@@ -23,8 +23,6 @@ public sealed class SoleSessionTests : IDisposable
     private readonly Stack<IAsyncDisposable> _started = [];
     private FaultyMetadata _metadata = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public void Dispose() => _metrics.Dispose();
 
     [Fact]

@@ -14,8 +14,6 @@ public sealed class UnclaimedLeaseTests
     private readonly Session _hanging = new(Guid.NewGuid(), "b", new Dictionary<string, string>());
     private SharedRig _rig = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

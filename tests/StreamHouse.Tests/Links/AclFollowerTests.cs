@@ -21,8 +21,6 @@ public sealed class AclFollowerTests : IAsyncDisposable
 
     public AclFollowerTests() => _access = TestAccess.Create(new SecurityOptions { Logins = true }, _store);
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Acls_that_cover_the_source_topic_become_literal_ones_on_the_mirror()
     {

@@ -16,8 +16,6 @@ public sealed class BadSourceTests : IAsyncDisposable
     private readonly ScriptedSource _source = new();
     private readonly BufferPool _buffers = new(0);
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData("485454502F312E3120343030", "speaks HTTP")]
     [InlineData("15030300020250", "speaks TLS")]

@@ -16,8 +16,6 @@ public sealed class LinkRequestTests : IAsyncDisposable
 
     public LinkRequestTests() => _source.On(ApiKey.Fetch, call => call.ReplyAsync(Echo(call)));
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     // The ranges are not recorded from brokers. Each is key:min-max.
     [Theory]
     [InlineData("2.8", "1:0-12 2:0-6 3:0-11 8:0-8 9:0-7 10:0-3 16:0-4 17:0-1 23:0-4 29:0-2 32:0-4 36:0-2 44:0-1", "12 5 11 8 7 3 4 1 4 2 4 2 1")]

@@ -10,8 +10,6 @@ namespace StreamHouse.Tests.Merging;
 /// <summary>How a pass packs runs into objects, and what it does with slices that it cannot merge.</summary>
 public sealed class MergePassTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Partitions_share_objects_although_retention_cuts_each_into_ten_runs()
     {

@@ -10,8 +10,6 @@ namespace StreamHouse.Tests.Merging;
 
 public sealed class MergerTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Small_objects_become_one_mixed_object_without_a_GET()
     {

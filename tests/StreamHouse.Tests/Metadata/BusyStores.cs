@@ -16,8 +16,6 @@ internal sealed class BusyStores(string url) : IAsyncDisposable
 
     public IEnumerable<SqlMetadataStore> All => _servers.Select(server => server.Store);
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     /// <summary>Starts servers, one after another.</summary>
     public async Task AddAsync(int count)
     {

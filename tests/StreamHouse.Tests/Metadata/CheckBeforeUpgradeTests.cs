@@ -12,8 +12,6 @@ public sealed class CheckBeforeUpgradeTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-check-").FullName;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]

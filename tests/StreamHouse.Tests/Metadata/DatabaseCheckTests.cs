@@ -11,8 +11,6 @@ public sealed class DatabaseCheckTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-check-").FullName;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]

@@ -10,8 +10,6 @@ namespace StreamHouse.Tests.Metadata;
 [Full]
 public sealed class HostedPoolerTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     // The check of the stores reads the owner first. So does a running server after a lock timeout, which makes it try the functions again.
     [Fact]
     public async Task The_owner_can_be_read_before_any_write()

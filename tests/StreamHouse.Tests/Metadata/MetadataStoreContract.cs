@@ -16,8 +16,6 @@ public abstract class MetadataStoreContract : IAsyncLifetime
 
     protected IMetadataStore Store => _store!;
 
-    protected static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     /// <summary>Runs SQL on the store's tables.</summary>
     private protected virtual ISqlExecutor Sql => ((SqlMetadataStore)Store).Executor;
 

@@ -8,8 +8,6 @@ namespace StreamHouse.Tests.Metadata;
 [Full]
 public sealed class PostgresCrowdTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     // Each server always has eight calls in flight. So the first twelve would keep all connections.
     [Fact]
     public async Task Forty_busy_servers_join_and_commit_with_the_default_of_100_connections()

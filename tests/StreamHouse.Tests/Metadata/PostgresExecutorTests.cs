@@ -8,8 +8,6 @@ namespace StreamHouse.Tests.Metadata;
 /// <summary>What callers learn when PostgreSQL does not respond.</summary>
 public sealed class PostgresExecutorTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     [Full]
     public async Task A_call_that_ends_while_it_times_out_has_its_own_result()

@@ -16,8 +16,6 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
     private int _primary;
     private int _standby;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     private string Primary => Path.Combine(_folder, "primary");
 
     private string Standby => Path.Combine(_folder, "standby");

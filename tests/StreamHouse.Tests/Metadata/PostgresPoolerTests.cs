@@ -15,8 +15,6 @@ public sealed class PostgresPoolerTests
     private const string DropsOptions = "ignore_startup_parameters=options,search_path";
     private const string RefusesOptions = "ignore_startup_parameters=extra_float_digits";
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     // Two server processes serve all clients in turn, so a prepared statement or a setting of a session would reach the wrong one.
     [Theory]
     [InlineData("pool_mode=transaction", "default_pool_size=2", 100)]

@@ -19,8 +19,6 @@ public sealed class PostgresRuleTests : IAsyncLifetime
     private string _database = "";
     private SqlMetadataStore _store = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _database = await PostgresServer.CreateDatabaseAsync();

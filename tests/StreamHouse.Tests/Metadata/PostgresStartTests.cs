@@ -15,8 +15,6 @@ namespace StreamHouse.Tests.Metadata;
 [Full]
 public sealed class PostgresStartTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Several_processes_that_start_at_once_create_the_schema_once()
     {

@@ -14,8 +14,6 @@ public sealed class SqliteFileTests : IDisposable
 {
     private readonly TemporaryMetadataFile _file = new();
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public void Dispose() => _file.Dispose();
 
     [Fact]

@@ -16,8 +16,6 @@ public class SqliteKillTests
 
     private static readonly TopicId Topic = new(new Guid("70000000-0000-4000-8000-00000000000b"));
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task What_was_committed_survives_the_kill_of_its_process()
     {

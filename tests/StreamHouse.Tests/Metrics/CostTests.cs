@@ -14,8 +14,6 @@ namespace StreamHouse.Tests.Metrics;
 /// <summary>The engine counts what each topic uses, and prices it.</summary>
 public sealed class CostTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Topics_share_an_object_by_their_bytes_and_the_reader_pays_the_GET()
     {

@@ -13,8 +13,6 @@ namespace StreamHouse.Tests.Metrics;
 /// <summary>The metrics of lag, tails and load.</summary>
 public sealed class MonitoringTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public Task Lag_is_bounded_and_its_series_end_with_the_metadata_and_the_topic() => CheckLagAsync();
 

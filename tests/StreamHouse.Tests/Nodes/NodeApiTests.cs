@@ -22,8 +22,6 @@ public sealed class NodeApiTests
         LostObjects = 2,
     };
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Client_and_HTTP_show_every_field_and_pass_on_changes()
     {

@@ -26,8 +26,6 @@ public sealed class NodeCommandTests : IAsyncLifetime
     private GrpcTestServer _server = null!;
     private bool _isStopped;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _rig = await ClusterRig.StartAsync();

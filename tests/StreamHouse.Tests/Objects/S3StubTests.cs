@@ -8,8 +8,6 @@ namespace StreamHouse.Tests.Objects;
 /// <summary>Requests to S3 and responses that the S3 server of the integration tests does not give.</summary>
 public sealed class S3StubTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Several_servers_create_the_bucket_at_once()
     {

@@ -15,8 +15,6 @@ public sealed class S3UploadTests : IDisposable
 
     public S3UploadTests() => _store = (_mock.Options with { MultipartFromBytes = 8 << 20 }).Open(PacedClock.Instance, NullLoggerFactory.Instance);
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(100_000)]
     [InlineData(InParts)]

@@ -11,8 +11,6 @@ public sealed class StoreCheckTests : IDisposable
 {
     private readonly S3Mock _mock = new();
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_working_bucket_meets_every_requirement()
     {

@@ -29,8 +29,6 @@ internal sealed class OwnerRig : IAsyncDisposable
     public static BrokerOptions Fast { get; } =
         Slow with { Lifecycle = Slow.Lifecycle with { MilestoneInterval = TimeSpan.FromMilliseconds(250) } };
 
-    public static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public MemoryObjectStore Objects { get; } = new() { Clock = PacedClock.Instance };
 
     public LogLines Log { get; } = new();
@@ -118,7 +116,7 @@ internal sealed record OwnerServer(LocalBroker Broker, FaultyMetadata Metadata)
         batch.CopyTo(buffer.Span);
         Task<AppendResult> answer = Broker.Partitions.Append(new AppendRequest(partition, new BufferSlice(buffer, 0, batch.Length), Acks.All));
         buffer.Release();
-        AppendResult result = await answer.WaitAsync(Eventually.Limit, OwnerRig.Ct);
+        AppendResult result = await answer.WaitAsync(Eventually.Limit, Ct);
         result.Error.ShouldBe(BrokerErrorCode.None, result.Message);
         return result.BaseOffset;
     }
@@ -131,7 +129,7 @@ internal sealed record OwnerServer(LocalBroker Broker, FaultyMetadata Metadata)
         for (long offset = 0; ;)
         {
             FetchRequest request = new([new FetchPartition(partition, offset, 1 << 20)], 1, 1 << 20, TimeSpan.Zero);
-            using FetchResult result = await Broker.Partitions.FetchAsync(request, OwnerRig.Ct);
+            using FetchResult result = await Broker.Partitions.FetchAsync(request, Ct);
             PartitionFetch fetch = result.Partitions[0];
             fetch.Error.ShouldBe(BrokerErrorCode.None, fetch.Message);
             if (fetch.Bytes == 0)
@@ -142,7 +140,7 @@ internal sealed record OwnerServer(LocalBroker Broker, FaultyMetadata Metadata)
         }
     }
 
-    public Task StopAsync() => Broker.StopAsync(OwnerRig.Ct);
+    public Task StopAsync() => Broker.StopAsync(Ct);
 
     /// <summary>Ends the server without another change of its database.</summary>
     public Task KillAsync()
@@ -152,12 +150,12 @@ internal sealed record OwnerServer(LocalBroker Broker, FaultyMetadata Metadata)
     }
 
     /// <summary>Waits until the server wants its process to exit.</summary>
-    public Task<Exception> FailureAsync() => Broker.Failed.WaitAsync(OwnerRig.Slow.Lifecycle.MilestoneInterval / 2, PacedClock.Instance, OwnerRig.Ct);
+    public Task<Exception> FailureAsync() => Broker.Failed.WaitAsync(OwnerRig.Slow.Lifecycle.MilestoneInterval / 2, PacedClock.Instance, Ct);
 
     private async Task<TopicPartition> FindPartitionAsync(string name)
     {
         TopicDescription topic = Broker.Topics.Find(name)
-            ?? await Broker.TopicAdmin.CreateAsync(name, 1, Durability.Object, TopicConfig.Default, OwnerRig.Ct);
+            ?? await Broker.TopicAdmin.CreateAsync(name, 1, Durability.Object, TopicConfig.Default, Ct);
         await Eventually.TrueAsync(() => Broker.Partitions.Describe(topic.Id)[0].Online);
         return new TopicPartition(topic.Id, 0);
     }

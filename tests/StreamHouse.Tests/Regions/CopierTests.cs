@@ -20,8 +20,6 @@ public sealed class CopierTests : IAsyncLifetime
 
     private TopicDescription Topic => _rig.Broker.Topics.Find("t")!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _rig = await EngineRig.StartAsync(

@@ -14,8 +14,6 @@ namespace StreamHouse.Tests.Regions;
 
 public sealed class LocalWriteTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData("counter", "5", null)]
     [InlineData("counter", "5", "")]

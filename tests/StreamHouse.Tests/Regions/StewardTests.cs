@@ -18,8 +18,6 @@ public sealed class StewardTests : IAsyncLifetime
 
     private TopicDescription Topic => _rig.Broker.Topics.Find("t")!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _rig = await EngineRig.StartAsync();

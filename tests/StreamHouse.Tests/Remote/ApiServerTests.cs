@@ -22,8 +22,6 @@ public sealed class ApiServerTests : IAsyncLifetime
     private ClusterProcess _api = null!;
     private TopicDescription _topic = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     private IPartitions Api => _api.Broker.Partitions;
 
     public async ValueTask InitializeAsync()

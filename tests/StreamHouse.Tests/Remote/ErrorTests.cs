@@ -40,8 +40,6 @@ public sealed class ErrorTests : IAsyncLifetime
     private ClusterProcess _agent = null!;
     private MemberIdentity _member;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _rig = await ClusterRig.StartAsync();

@@ -25,8 +25,6 @@ public sealed class FollowingTests
     private ClusterProcess _api = null!;
     private TopicPartition _partition;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public void A_fetch_that_has_waited_long_still_learns_of_new_records() => Run(async () =>
     {

@@ -37,8 +37,6 @@ public sealed class PeerConnectionTests : IAsyncLifetime
     private ClusterNode _node = null!;
     private RequestDelegate? _instead;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     private Wire.PeerService.PeerServiceClient Stranger => new(_server.Channel);
 
     public async ValueTask InitializeAsync()

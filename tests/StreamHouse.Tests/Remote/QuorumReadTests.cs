@@ -13,8 +13,6 @@ namespace StreamHouse.Tests.Remote;
 [Full]
 public sealed class QuorumReadTests(QuorumServers servers) : IClassFixture<QuorumServers>
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(true, ReadConsistency.Eventual)]
     [InlineData(true, ReadConsistency.Strong)]

@@ -21,8 +21,6 @@ public sealed class QuorumServers : IAsyncLifetime
 
     public StreamHouseServer ApiServer => _servers["api"];
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         // A busy machine must not cause an election.

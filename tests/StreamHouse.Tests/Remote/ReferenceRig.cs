@@ -27,8 +27,6 @@ public abstract class ReferenceRig : IAsyncLifetime
 
     protected TopicPartition Partition { get; private set; }
 
-    protected static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         Rig = await ClusterRig.StartAsync();

@@ -29,8 +29,6 @@ public sealed class RepairTests : IAsyncLifetime
     private readonly Dictionary<(long, TopicId), int> _sequences = [];
     private EngineRig _rig = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync() =>
         _rig = await EngineRig.StartAsync(CompactionRig.ByHand with { AcceptOldMetadata = true }, loggers: _log);
 

@@ -29,8 +29,6 @@ public sealed class GrpcApiTests
 {
     private readonly MemoryBroker _broker = new();
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Health_is_told_for_every_service_and_watchers_hear_of_the_stop()
     {

@@ -18,8 +18,6 @@ namespace StreamHouse.Tests.Rpc;
 /// <summary>The calls of all gRPC connections share limits of memory.</summary>
 public sealed class GrpcMemoryTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(4, 1 << 20)]
     [InlineData(200, 0)]

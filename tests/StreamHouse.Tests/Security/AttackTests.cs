@@ -20,8 +20,6 @@ public sealed class AttackTests : IAsyncLifetime
     private SecuredRig _rig = null!;
     private TopicDescription _topic = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _rig = await SecuredRig.StartAsync();

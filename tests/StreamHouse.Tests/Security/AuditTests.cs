@@ -21,8 +21,6 @@ public sealed class AuditTests
     private const string Interval = GroupSettings.HeartbeatIntervalName;
     private static readonly Origin Here = new(FrontEnd.Kafka, IPAddress.Loopback);
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Every_kind_of_action_is_in_the_log_and_in_the_topic_without_a_secret()
     {

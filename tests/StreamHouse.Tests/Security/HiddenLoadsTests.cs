@@ -17,8 +17,6 @@ namespace StreamHouse.Tests.Security;
 /// <summary>Loads, plans and waiting children name only the topics that the caller may describe.</summary>
 public sealed class HiddenLoadsTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Caller_sees_only_its_topics_also_in_explanations()
     {

@@ -6,8 +6,6 @@ namespace StreamHouse.Tests.Security;
 
 public sealed class HiddenSettingsTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_user_who_may_not_see_settings_cannot_tell_the_cleanup_policy()
     {

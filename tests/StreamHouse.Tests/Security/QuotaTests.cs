@@ -23,8 +23,6 @@ public sealed class QuotaTests : IAsyncLifetime
     private SecuredRig _rig = null!;
     private TopicDescription _topic = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _rig = await SecuredRig.StartAsync(limits: new LimitOptions { FailuresPerSecondMax = 10 });

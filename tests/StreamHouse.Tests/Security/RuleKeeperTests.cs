@@ -12,8 +12,6 @@ public sealed class RuleKeeperTests
 {
     private readonly MemoryAccessStore _store = new();
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Servers_that_change_rules_at_the_same_time_lose_none()
     {

@@ -24,8 +24,6 @@ public sealed class SessionTests : IAsyncLifetime
     private SecuredRig _rig = null!;
     private TopicDescription _topic = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         await File.WriteAllTextAsync(_keys, _issuer.Keys, Ct);

@@ -5,8 +5,6 @@ namespace StreamHouse.Tests.Security;
 
 public sealed class SplitRightTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Asking_for_automatic_splits_needs_the_right_to_add_partitions()
     {

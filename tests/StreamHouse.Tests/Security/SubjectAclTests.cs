@@ -17,8 +17,6 @@ public sealed class SubjectAclTests : IAsyncLifetime
 
     private SecuredRig _rig = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync() => _rig = await SecuredRig.StartAsync();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();

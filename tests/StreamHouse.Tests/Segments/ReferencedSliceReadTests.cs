@@ -14,8 +14,6 @@ public sealed class ReferencedSliceReadTests : IDisposable
 
     private readonly SegmentWorld _world = new(new SegmentCacheOptions { BlockBytes = BlockBytes });
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public void Dispose() => _world.Dispose();
 
     [Fact]

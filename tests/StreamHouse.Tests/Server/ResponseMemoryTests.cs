@@ -32,8 +32,6 @@ public sealed class ResponseMemoryTests : IAsyncLifetime
     private GrpcTestServer _grpc = null!;
     private HttpTestServer _http = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _rig = await EngineRig.StartAsync();

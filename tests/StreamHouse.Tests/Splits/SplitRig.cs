@@ -21,8 +21,6 @@ public abstract class SplitRig : IAsyncLifetime
 
     protected TopicDescription Topic => Broker.Topics.Find("t")!;
 
-    protected static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync() => Rig = await EngineRig.StartAsync(OptionsOf(Quick));
 
     public async ValueTask DisposeAsync()

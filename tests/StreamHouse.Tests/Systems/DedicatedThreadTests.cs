@@ -10,8 +10,6 @@ namespace StreamHouse.Tests.Systems;
 /// <summary>How work reaches the threads that wait for a disk, and how it leaves them.</summary>
 public sealed class DedicatedThreadTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -17,8 +17,6 @@ public sealed class LargeBufferTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("buffers").FullName;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]

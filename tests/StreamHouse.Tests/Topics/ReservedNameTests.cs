@@ -8,8 +8,6 @@ namespace StreamHouse.Tests.Topics;
 /// <summary>Version 0.1.0 stored topics under names that are reserved today.</summary>
 public sealed class ReservedNameTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData("__group_coordinators", 1)]
     [InlineData("__group_coordinators.eu", 32)]

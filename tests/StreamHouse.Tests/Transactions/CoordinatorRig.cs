@@ -29,8 +29,6 @@ public abstract class CoordinatorRig : IAsyncLifetime
 
     protected static TimeSpan Minute => TimeSpan.FromMinutes(1);
 
-    protected static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     protected ManualTimeProvider Clock { get; } = new();
 
     protected BrokerMetrics Metrics { get; } = new();

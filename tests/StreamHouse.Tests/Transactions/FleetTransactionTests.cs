@@ -19,8 +19,6 @@ public sealed class FleetTransactionTests : IAsyncLifetime
 
     private ClusterRig _rig = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _rig = await ClusterRig.StartAsync();

@@ -13,8 +13,6 @@ public sealed class KafkaTransactionTests
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(1, 3, KafkaErrorCode.InvalidProducerEpoch)]
     [InlineData(2, 4, KafkaErrorCode.ProducerFenced)]

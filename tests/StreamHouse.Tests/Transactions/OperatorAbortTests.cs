@@ -20,8 +20,6 @@ public sealed class OperatorAbortTests : IAsyncLifetime
     private TopicDescription _topic = null!;
     private TestTransactor _hanging = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _rig = await KafkaRig.StartAsync();

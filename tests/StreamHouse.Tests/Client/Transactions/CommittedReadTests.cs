@@ -15,8 +15,6 @@ namespace StreamHouse.Tests.Client.Transactions;
 /// <summary>What readers by gRPC and HTTP get of transactions, without the help of a client.</summary>
 public sealed class CommittedReadTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(1)]
     [InlineData(37)]

@@ -12,8 +12,6 @@ public sealed class ProducerTransactionTests : IAsyncLifetime
 {
     private TransactionRig _rig = null!;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync() => _rig = await StartAsync();
 
     public async ValueTask DisposeAsync() => await _rig.CloseAsync();

@@ -34,8 +34,6 @@ internal sealed class TransactionRig : IClientTransport
     /// <summary>Whether a loss lasts beyond the delivery timeout.</summary>
     public bool AreLossesLong { get; set; }
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public static async Task<TransactionRig> StartAsync(TimeProvider? engineClock = null)
     {
         TransactionRig rig = new() { Engine = await EngineRig.StartAsync(clock: engineClock) };

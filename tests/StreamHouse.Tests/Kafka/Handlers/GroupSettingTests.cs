@@ -12,8 +12,6 @@ public sealed class GroupSettingTests
     private const string Session = GroupSettings.SessionTimeoutName;
     private const string Interval = GroupSettings.HeartbeatIntervalName;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Session_timeout_and_heartbeat_interval_apply_to_their_group_only()
     {
