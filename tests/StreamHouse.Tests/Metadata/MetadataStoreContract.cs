@@ -11,6 +11,7 @@ namespace StreamHouse.Tests.Metadata;
 public abstract class MetadataStoreContract : IAsyncLifetime
 {
     private IMetadataStore? _store;
+    private TemporaryMetadataFile? _file;
 
     protected ManualTimeProvider Clock { get; } = new();
 
@@ -24,11 +25,19 @@ public abstract class MetadataStoreContract : IAsyncLifetime
     public virtual async ValueTask DisposeAsync()
     {
         await CloseAsync();
+        _file?.Dispose();
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>Opens a new, empty store that uses <see cref="Clock"/>.</summary>
-    protected abstract Task<IMetadataStore> OpenAsync();
+    /// <summary>Opens a new, empty store that uses <see cref="Clock"/>. The default is SQLite in memory.</summary>
+    protected virtual async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
+
+    /// <summary>Opens SQLite on a file that is deleted after the test.</summary>
+    protected async Task<IMetadataStore> OpenFileAsync()
+    {
+        _file ??= new();
+        return await SqlMetadataStore.OpenSqliteAsync(_file.Options, Clock, Ct);
+    }
 
     /// <summary>Ends the use of the store after a test.</summary>
     protected virtual ValueTask CloseAsync() => ((IAsyncDisposable)Store).DisposeAsync();

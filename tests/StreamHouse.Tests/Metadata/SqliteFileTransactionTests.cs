@@ -1,14 +1,11 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Transactions;
-using StreamHouse.Storage.Metadata;
 
 namespace StreamHouse.Tests.Metadata;
 
 /// <summary>Only a store on a file remembers the rows of transactions.</summary>
 public sealed class SqliteFileTransactionTests : TransactionStoreContract
 {
-    private readonly TemporaryMetadataFile _file = new();
-
     [Fact]
     public async Task Taking_verdicts_forgets_a_decided_row()
     {
@@ -29,13 +26,7 @@ public sealed class SqliteFileTransactionTests : TransactionStoreContract
         (await Store.FindTransactionAsync("", "x", Ct)).ShouldBeNull();
     }
 
-    public override async ValueTask DisposeAsync()
-    {
-        await base.DisposeAsync();
-        _file.Dispose();
-    }
-
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenSqliteAsync(_file.Options, Clock, Ct);
+    protected override Task<IMetadataStore> OpenAsync() => OpenFileAsync();
 
     private async Task RememberAsync(TransactionState state)
     {

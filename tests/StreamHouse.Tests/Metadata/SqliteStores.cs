@@ -1,26 +1,14 @@
 using StreamHouse.Broker.Metadata;
-using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Sqlite;
 
 namespace StreamHouse.Tests.Metadata;
 
 public sealed class SqliteFileTopicStoreTests : TopicStoreContract
 {
-    private readonly TemporaryMetadataFile _file = new();
-
-    public override async ValueTask DisposeAsync()
-    {
-        await base.DisposeAsync();
-        _file.Dispose();
-    }
-
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenSqliteAsync(_file.Options, Clock, Ct);
+    protected override Task<IMetadataStore> OpenAsync() => OpenFileAsync();
 }
 
-public sealed class SqliteMemoryTopicStoreTests : TopicStoreContract
-{
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
-}
+public sealed class SqliteMemoryTopicStoreTests : TopicStoreContract;
 
 /// <summary>A temporary folder for a metadata file.</summary>
 internal sealed class TemporaryMetadataFile : IDisposable
@@ -36,140 +24,55 @@ internal sealed class TemporaryMetadataFile : IDisposable
 
 public sealed class SqliteFileSessionTests : SessionStoreContract
 {
-    private readonly TemporaryMetadataFile _file = new();
-
-    public override async ValueTask DisposeAsync()
-    {
-        await base.DisposeAsync();
-        _file.Dispose();
-    }
-
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenSqliteAsync(_file.Options, Clock, Ct);
+    protected override Task<IMetadataStore> OpenAsync() => OpenFileAsync();
 }
 
-public sealed class SqliteMemorySessionTests : SessionStoreContract
-{
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
-}
+public sealed class SqliteMemorySessionTests : SessionStoreContract;
 
 public sealed class SqliteFileLeaseTests : LeaseStoreContract
 {
-    private readonly TemporaryMetadataFile _file = new();
-
-    public override async ValueTask DisposeAsync()
-    {
-        await base.DisposeAsync();
-        _file.Dispose();
-    }
-
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenSqliteAsync(_file.Options, Clock, Ct);
+    protected override Task<IMetadataStore> OpenAsync() => OpenFileAsync();
 }
 
-public sealed class SqliteMemoryLeaseTests : LeaseStoreContract
-{
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
-}
+public sealed class SqliteMemoryLeaseTests : LeaseStoreContract;
 
 public sealed class SqliteFileManifestTests : ManifestStoreContract
 {
-    private readonly TemporaryMetadataFile _file = new();
-
-    public override async ValueTask DisposeAsync()
-    {
-        await base.DisposeAsync();
-        _file.Dispose();
-    }
-
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenSqliteAsync(_file.Options, Clock, Ct);
+    protected override Task<IMetadataStore> OpenAsync() => OpenFileAsync();
 }
 
-public sealed class SqliteMemoryManifestTests : ManifestStoreContract
-{
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
-}
+public sealed class SqliteMemoryManifestTests : ManifestStoreContract;
 
 public sealed class SqliteFileGroupOffsetTests : GroupStoreContract
 {
-    private readonly TemporaryMetadataFile _file = new();
-
-    public override async ValueTask DisposeAsync()
-    {
-        await base.DisposeAsync();
-        _file.Dispose();
-    }
-
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenSqliteAsync(_file.Options, Clock, Ct);
+    protected override Task<IMetadataStore> OpenAsync() => OpenFileAsync();
 }
 
-public sealed class SqliteMemoryGroupOffsetTests : GroupStoreContract
-{
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
-}
+public sealed class SqliteMemoryGroupOffsetTests : GroupStoreContract;
 
 public sealed class SqliteFileObjectLedgerTests : ObjectLedgerContract
 {
-    private readonly TemporaryMetadataFile _file = new();
-
-    public override async ValueTask DisposeAsync()
-    {
-        await base.DisposeAsync();
-        _file.Dispose();
-    }
-
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenSqliteAsync(_file.Options, Clock, Ct);
+    protected override Task<IMetadataStore> OpenAsync() => OpenFileAsync();
 }
 
-public sealed class SqliteMemoryObjectLedgerTests : ObjectLedgerContract
-{
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
-}
+public sealed class SqliteMemoryObjectLedgerTests : ObjectLedgerContract;
 
-public sealed class SqliteMemoryUsageTests : UsageStoreContract
-{
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
-}
+public sealed class SqliteMemoryUsageTests : UsageStoreContract;
 
-public sealed class SqliteMemorySettingTests : SettingStoreContract
-{
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
-}
+public sealed class SqliteMemorySettingTests : SettingStoreContract;
 
-public sealed class SqliteMemoryMergeTests : MergeStoreContract
-{
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
-}
+public sealed class SqliteMemoryMergeTests : MergeStoreContract;
 
-public sealed class SqliteMemoryTransactionTests : TransactionStoreContract
-{
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
-}
+public sealed class SqliteMemoryTransactionTests : TransactionStoreContract;
 
-public sealed class SqliteMemoryCompactionTests : CompactionStoreContract
-{
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
-}
+public sealed class SqliteMemoryCompactionTests : CompactionStoreContract;
 
-public sealed class SqliteMemorySharedObjectTests : SharedObjectContract
-{
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
-}
+public sealed class SqliteMemorySharedObjectTests : SharedObjectContract;
 
-public sealed class SqliteMemoryReplicaTests : ReplicaStoreContract
-{
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
-}
+public sealed class SqliteMemoryReplicaTests : ReplicaStoreContract;
 
-public sealed class SqliteMemoryHoldTests : HoldStoreContract
-{
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
-}
+public sealed class SqliteMemoryHoldTests : HoldStoreContract;
 
-public sealed class SqliteMemoryMirrorTests : MirrorStoreContract
-{
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
-}
+public sealed class SqliteMemoryMirrorTests : MirrorStoreContract;
 
-public sealed class SqliteMemorySplitTests : SplitStoreContract
-{
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
-}
+public sealed class SqliteMemorySplitTests : SplitStoreContract;
