@@ -1,10 +1,10 @@
 using StreamHouse.Broker.Balancing;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
 
 namespace StreamHouse.Tests.Balancing;
@@ -100,10 +100,7 @@ public sealed class BalancedFleetTests : IAsyncLifetime
         byte[] batch = KeyedBatches.Of(KeyedBatches.Keys(percentOfOne: 40), valueBytes: 100);
         foreach (TopicPartition partition in _busy)
         {
-            SharedBuffer buffer = _api.Broker.Buffers.Rent(batch.Length);
-            batch.CopyTo(buffer.Span);
-            await _api.Broker.Partitions.Append(new AppendRequest(partition, new BufferSlice(buffer, 0, batch.Length), Acks.All));
-            buffer.Release();
+            await _api.Broker.AppendBatch(partition, batch, Acks.All);
         }
         foreach (ClusterProcess agent in _agents)
         {

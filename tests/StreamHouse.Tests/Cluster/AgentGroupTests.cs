@@ -1,6 +1,5 @@
 using StreamHouse.Broker;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Tests.Engine;
@@ -121,10 +120,7 @@ public sealed class AgentGroupTests : IAsyncLifetime
     private async Task<BrokerErrorCode> AppendAsync(LocalBroker broker)
     {
         byte[] batch = EngineRig.Batch(["order"]);
-        SharedBuffer buffer = broker.Buffers.Rent(batch.Length);
-        batch.CopyTo(buffer.Span);
-        Task<AppendResult> answer = broker.Partitions.Append(new AppendRequest(_orders, new BufferSlice(buffer, 0, batch.Length), Acks.All));
-        buffer.Release();
+        Task<AppendResult> answer = broker.AppendBatch(_orders, batch, Acks.All);
         return (await answer).Error;
     }
 }

@@ -1,5 +1,4 @@
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
@@ -91,11 +90,7 @@ public sealed class TransactionCompactionTests : IAsyncLifetime
         {
             ProducerId = _producer.Id, ProducerEpoch = _producer.Epoch, BaseSequence = _sequence, IsTransactional = true,
         });
-        SharedBuffer buffer = _rig.Broker.Buffers.Rent(batch.Length);
-        batch.CopyTo(buffer.Span);
-        AppendResult result = await _rig.Broker.Partitions.Append(
-            new AppendRequest(Partition, new BufferSlice(buffer, 0, batch.Length), Acks.All) { Transaction = new TransactionClaim(Id, false) });
-        buffer.Release();
+        AppendResult result = await _rig.Broker.AppendBatch(Partition, batch, Acks.All, new TransactionClaim(Id, false));
         result.Error.ShouldBe(BrokerErrorCode.None, result.Message);
         _sequence += result.RecordCount;
     }

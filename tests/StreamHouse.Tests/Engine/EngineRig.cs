@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -14,6 +13,7 @@ using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
+using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.NodeLogs;
 using StreamHouse.Tests.Metrics;
@@ -124,12 +124,7 @@ internal sealed class EngineRig : IAsyncDisposable
 
     public Task<AppendResult> Append(TopicDescription topic, byte[] batch, int partition = 0, Acks acks = Acks.All)
     {
-        SharedBuffer buffer = Broker.Buffers.Rent(batch.Length);
-        batch.CopyTo(buffer.Span);
-        Task<AppendResult> answer = Broker.Partitions.Append(
-            new AppendRequest(new TopicPartition(topic.Id, partition), new BufferSlice(buffer, 0, batch.Length), acks));
-        buffer.Release();
-        return answer;
+        return Broker.AppendBatch(new TopicPartition(topic.Id, partition), batch, acks);
     }
 
     /// <summary>Appends a batch of values and returns its base offset.</summary>
@@ -219,7 +214,7 @@ internal sealed class EngineRig : IAsyncDisposable
         Log = new GatedLogDevice((ILogDevice?)_memoryDevice ?? _folderDevice!);
         Objects = new FaultyObjectStore(_stored);
         Broker = await LocalBroker.StartAsync(
-            new BrokerPorts((IMetadataStore)(object)Metadata, Objects, Log, _clock, new SystemRandom(), _metrics, _loggers)
+            new BrokerPorts((IMetadataStore)(object)Metadata, Objects, Log, _clock, new SystemRandomSource(), _metrics, _loggers)
             {
                 Exports = NextExports, Tracer = NextTracer, Links = NextLinks, Payloads = NextPayloads,
             },
@@ -252,10 +247,5 @@ internal sealed class EngineRig : IAsyncDisposable
             position += size;
         }
         return from;
-    }
-
-    private sealed class SystemRandom : IRandomSource
-    {
-        public void Fill(Span<byte> destination) => RandomNumberGenerator.Fill(destination);
     }
 }

@@ -1,5 +1,4 @@
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
@@ -216,12 +215,7 @@ public sealed class StableOffsetTests : IAsyncLifetime
         {
             ProducerId = writer.Producer.Id, ProducerEpoch = writer.Producer.Epoch, BaseSequence = writer.Sequence++, IsTransactional = true,
         }).ToArray();
-        SharedBuffer buffer = _rig.Broker.Buffers.Rent(batch.Length);
-        batch.CopyTo(buffer.Span);
-        Task<AppendResult> answer = _rig.Broker.Partitions.Append(
-            new AppendRequest(Partition, new BufferSlice(buffer, 0, batch.Length), Acks.All) { Transaction = new TransactionClaim(writer.Id, false) });
-        buffer.Release();
-        return answer;
+        return _rig.Broker.AppendBatch(Partition, batch, Acks.All, new TransactionClaim(writer.Id, false));
     }
 
     private Task<FetchResult> FetchAsync(long offset, TimeSpan wait = default, int bytesMin = 1) => _rig.Broker.Partitions.FetchAsync(

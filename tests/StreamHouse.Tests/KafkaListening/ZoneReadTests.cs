@@ -1,7 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Diagnostics;
-using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -207,11 +206,7 @@ public sealed class ZoneReadTests : IAsyncLifetime
     private async Task AppendAsync(string value, ClusterProcess? leader = null)
     {
         byte[] batch = EngineRig.Batch([value]);
-        SharedBuffer buffer = (leader ?? Leader).Broker.Buffers.Rent(batch.Length);
-        batch.CopyTo(buffer.Span);
-        Task<AppendResult> answer = (leader ?? Leader).Broker.Partitions.Append(
-            new AppendRequest(new TopicPartition(_topic.Id, _partition), new BufferSlice(buffer, 0, batch.Length), Acks.All));
-        buffer.Release();
+        Task<AppendResult> answer = (leader ?? Leader).Broker.AppendBatch(new TopicPartition(_topic.Id, _partition), batch, Acks.All);
         (await answer.WaitAsync(Eventually.Limit)).Error.ShouldBe(Contracts.BrokerErrorCode.None);
     }
 

@@ -3,7 +3,6 @@ using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Metadata;
-using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -127,11 +126,7 @@ internal sealed class SharedRig : IAsyncDisposable
     public Task<AppendResult> Append(TopicPartition partition, long producer = -1, int sequence = -1)
     {
         byte[] batch = EngineRig.Batch(["v"], producer, sequence);
-        SharedBuffer buffer = Broker.Buffers.Rent(batch.Length);
-        batch.CopyTo(buffer.Span);
-        Task<AppendResult> answer = Broker.Partitions.Append(new AppendRequest(partition, new BufferSlice(buffer, 0, batch.Length), Acks.All));
-        buffer.Release();
-        return answer;
+        return Broker.AppendBatch(partition, batch, Acks.All);
     }
 
     public async ValueTask DisposeAsync()

@@ -3,6 +3,7 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.NodeLogs;
@@ -122,7 +123,8 @@ public sealed class SoleSessionTests : IDisposable
     }
 
     private BrokerPorts Ports() => new(
-        (IMetadataStore)(object)_metadata, _objects, new MemoryLogDevice { RunsAtOnce = true }, _time, new SystemRandom(), _metrics, new LogLines());
+        (IMetadataStore)(object)_metadata, _objects, new MemoryLogDevice { RunsAtOnce = true }, _time,
+        new SystemRandomSource(), _metrics, new LogLines());
 
     private Task AdvanceAsync(TimeSpan time) => Task.Delay(time, _time, Ct);
 
@@ -138,9 +140,4 @@ public sealed class SoleSessionTests : IDisposable
             }
         },
         _time);
-
-    private sealed class SystemRandom : IRandomSource
-    {
-        public void Fill(Span<byte> destination) => Random.Shared.NextBytes(destination);
-    }
 }

@@ -3,7 +3,6 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Storage.Files;
@@ -112,10 +111,7 @@ internal sealed record OwnerServer(LocalBroker Broker, FaultyMetadata Metadata)
     {
         TopicPartition partition = await FindPartitionAsync(topic);
         byte[] batch = EngineRig.Batch([value]);
-        SharedBuffer buffer = Broker.Buffers.Rent(batch.Length);
-        batch.CopyTo(buffer.Span);
-        Task<AppendResult> answer = Broker.Partitions.Append(new AppendRequest(partition, new BufferSlice(buffer, 0, batch.Length), Acks.All));
-        buffer.Release();
+        Task<AppendResult> answer = Broker.AppendBatch(partition, batch, Acks.All);
         AppendResult result = await answer.WaitAsync(Eventually.Limit, Ct);
         result.Error.ShouldBe(BrokerErrorCode.None, result.Message);
         return result.BaseOffset;

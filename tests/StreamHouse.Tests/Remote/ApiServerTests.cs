@@ -247,10 +247,7 @@ public sealed class ApiServerTests : IAsyncLifetime
 
     private async Task<AppendResult> AppendAsync(LocalBroker api, int partition, byte[] batch)
     {
-        SharedBuffer buffer = api.Buffers.Rent(batch.Length);
-        batch.CopyTo(buffer.Span);
-        Task<AppendResult> answer = api.Partitions.Append(new AppendRequest(Of(partition), new BufferSlice(buffer, 0, batch.Length), Acks.All));
-        buffer.Release();
+        Task<AppendResult> answer = api.AppendBatch(Of(partition), batch, Acks.All);
         return await answer.WaitAsync(Eventually.Limit, Ct);
     }
 

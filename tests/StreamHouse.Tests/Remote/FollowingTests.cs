@@ -1,7 +1,6 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Tests.Engine;
@@ -259,10 +258,7 @@ public sealed class FollowingTests
     private async Task<AppendResult> AppendAsync(ClusterProcess process, Acks acks = Acks.All)
     {
         byte[] batch = EngineRig.Batch(["value"]);
-        SharedBuffer buffer = process.Broker.Buffers.Rent(batch.Length);
-        batch.CopyTo(buffer.Span);
-        Task<AppendResult> answer = process.Broker.Partitions.Append(new AppendRequest(_partition, new BufferSlice(buffer, 0, batch.Length), acks));
-        buffer.Release();
+        Task<AppendResult> answer = process.Broker.AppendBatch(_partition, batch, acks);
         return await answer;
     }
 

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using StreamHouse.Broker;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting;
@@ -48,10 +47,7 @@ public sealed class QuorumServers : IAsyncLifetime
     public async Task AppendAsync(TopicPartition partition, params string[] values)
     {
         byte[] batch = EngineRig.Batch(values);
-        SharedBuffer buffer = Api.Buffers.Rent(batch.Length);
-        batch.CopyTo(buffer.Span);
-        Task<AppendResult> answer = Api.Partitions.Append(new AppendRequest(partition, new BufferSlice(buffer, 0, batch.Length), Acks.All));
-        buffer.Release();
+        Task<AppendResult> answer = Api.AppendBatch(partition, batch, Acks.All);
         AppendResult result = await answer;
         (result.Error, result.Durability).ShouldBe((BrokerErrorCode.None, AckDurability.Quorum), result.Message);
     }

@@ -3,7 +3,6 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Repair;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
@@ -477,11 +476,7 @@ public sealed class RepairTests : IAsyncLifetime
         byte[] batch = CompactionRig.Batch(
             record,
             new RecordBatchOptions { ProducerId = producer.Id, ProducerEpoch = producer.Epoch, BaseSequence = sequence, IsTransactional = true });
-        SharedBuffer buffer = _rig.Broker.Buffers.Rent(batch.Length);
-        batch.CopyTo(buffer.Span);
-        AppendResult result = await _rig.Broker.Partitions.Append(
-            new AppendRequest(partition, new BufferSlice(buffer, 0, batch.Length), Acks.All) { Transaction = new TransactionClaim(id, false) });
-        buffer.Release();
+        AppendResult result = await _rig.Broker.AppendBatch(partition, batch, Acks.All, new TransactionClaim(id, false));
         result.Error.ShouldBe(BrokerErrorCode.None, result.Message);
     }
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using StreamHouse.Broker;
 using StreamHouse.Broker.Partitions;
@@ -15,7 +14,7 @@ namespace StreamHouse.Tests.Segments;
 
 public class DamagedObjectsTests : IDisposable
 {
-    private readonly Warnings _log = new();
+    private readonly LogLines _log = new() { LevelMin = LogLevel.Warning };
 
     public void Dispose() => _log.Dispose();
 
@@ -38,8 +37,8 @@ public class DamagedObjectsTests : IDisposable
             read.Partitions[0].Message!.ShouldContain(key);
         }
 
-        _log.Lines.Where(l => l.Contains(key)).ShouldHaveSingleItem()
-            .ShouldStartWith($"orders/0 cannot be read from offset 0 up to 2, because object {key}");
+        _log.All.Where(l => l.Contains(key)).ShouldHaveSingleItem()
+            .ShouldStartWith($"Warning: orders/0 cannot be read from offset 0 up to 2, because object {key}");
         rig.Read("streamhouse.damaged_objects").ShouldBe(1);
     }
 
@@ -55,12 +54,12 @@ public class DamagedObjectsTests : IDisposable
         SegmentRow[] rows = [.. Enumerable.Range(0, 50).Select(Row)];
         ReportAll();
         ReportAll();
-        _log.Lines.Count.ShouldBe(DamagedObjects.WarningsMax);
+        _log.All.Length.ShouldBe(DamagedObjects.WarningsMax);
         objects.Count.ShouldBe(50);
 
         clock.Advance(TimeSpan.FromMinutes(1));
         ReportAll();
-        _log.Lines.Count.ShouldBe(2 * DamagedObjects.WarningsMax);
+        _log.All.Length.ShouldBe(2 * DamagedObjects.WarningsMax);
 
         clock.Advance(DamagedObjects.Remembered);
         objects.Count.ShouldBe(0);
@@ -76,32 +75,4 @@ public class DamagedObjectsTests : IDisposable
 
     private static SegmentRow Row(int number) => new(
         SegmentWorld.Partition(0), number, number + 1, 1, SegmentWorld.ObjectId(number), $"k{number}", 100, 0, 50, 0, 1, DateTimeOffset.UnixEpoch);
-
-    private sealed class Warnings : ILoggerFactory, ILogger
-    {
-        public ConcurrentQueue<string> Lines { get; } = [];
-
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public void AddProvider(ILoggerProvider provider)
-        {
-        }
-
-        public void Dispose()
-        {
-        }
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
-        {
-            if (IsEnabled(logLevel))
-            {
-                Lines.Enqueue(formatter(state, exception));
-            }
-        }
-    }
 }

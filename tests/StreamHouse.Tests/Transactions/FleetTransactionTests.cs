@@ -1,13 +1,13 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Transactions;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 using StreamHouse.Records;
+using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
 
 namespace StreamHouse.Tests.Transactions;
@@ -157,12 +157,7 @@ public sealed class FleetTransactionTests : IAsyncLifetime
         {
             ProducerId = producer.Id, ProducerEpoch = producer.Epoch, BaseSequence = 0, IsTransactional = true,
         }).ToArray();
-        SharedBuffer buffer = leader.Broker.Buffers.Rent(batch.Length);
-        batch.CopyTo(buffer.Span);
-        Task<AppendResult> answer = leader.Broker.Partitions.Append(
-            new AppendRequest(partition, new BufferSlice(buffer, 0, batch.Length), Acks.All) { Transaction = new TransactionClaim("x", true) });
-        buffer.Release();
-        return answer;
+        return leader.Broker.AppendBatch(partition, batch, Acks.All, new TransactionClaim("x", true));
     }
 
     private static async Task<TopicPartition> CreateAsync(ClusterProcess through, string name = "t") =>

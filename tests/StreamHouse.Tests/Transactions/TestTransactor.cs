@@ -1,11 +1,11 @@
 using StreamHouse.Broker;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 using StreamHouse.Records;
 using StreamHouse.Tests.Compaction;
+using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.Transactions;
 
@@ -31,11 +31,7 @@ internal sealed class TestTransactor(Func<LocalBroker> broker, string id)
         {
             ProducerId = Producer.Id, ProducerEpoch = Producer.Epoch, BaseSequence = sequence, IsTransactional = true,
         });
-        SharedBuffer buffer = broker().Buffers.Rent(batch.Length);
-        batch.CopyTo(buffer.Span);
-        AppendResult result = await broker().Partitions.Append(
-            new AppendRequest(partition, new BufferSlice(buffer, 0, batch.Length), Acks.All) { Transaction = new TransactionClaim(id, true) });
-        buffer.Release();
+        AppendResult result = await broker().AppendBatch(partition, batch, Acks.All, new TransactionClaim(id, true));
         result.Error.ShouldBe(BrokerErrorCode.None, result.Message);
         _sequences[partition] = sequence + result.RecordCount;
         return result.BaseOffset;
