@@ -28,7 +28,8 @@ public sealed class OlderPortTests : ITransportEvents
 
         link.Start();
 
-        await _accepted.Task.WaitAsync(Eventually.Limit);
+        // After 30 s Kestrel ends the connection itself.
+        await _accepted.Task.WaitAsync(TimeSpan.FromSeconds(25));
     }
 
     Task<Refusal?> ITransportEvents.OnGreetingAsync(Greeting greeting) => Task.FromResult<Refusal?>(null);
