@@ -5,7 +5,7 @@ using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.Emit;
 using StreamHouse.Raft.Tests.Simulation;
 using StreamHouse.Raft.Tests.Transcripts;
-using StreamHouse.Raft.Tests.World;
+using StreamHouse.Tests.Server;
 
 namespace StreamHouse.Raft.Tests.Mutations;
 
@@ -53,7 +53,7 @@ public sealed class MutatedCore
 
     private static MemoryStream Compile()
     {
-        string folder = Folders.PathOf("src/StreamHouse.Raft");
+        string folder = Repository.PathOf("src/StreamHouse.Raft");
         Dictionary<string, string> sources = Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories)
             .Where(file => Path.GetRelativePath(folder, file).Split(Path.DirectorySeparatorChar)[0] is not ("obj" or "bin"))
             .ToDictionary(file => Path.GetFileNameWithoutExtension(file), File.ReadAllText);

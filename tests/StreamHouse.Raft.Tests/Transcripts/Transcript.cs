@@ -1,11 +1,11 @@
-using StreamHouse.Raft.Tests.World;
+using StreamHouse.Tests.Server;
 
 namespace StreamHouse.Raft.Tests.Transcripts;
 
 /// <summary>Plays the files in <c>Scripts</c>: one sentence a line, and comments after <c>#</c>.</summary>
 internal static class Transcript
 {
-    public static string Folder { get; } = Folders.PathOf("tests/StreamHouse.Raft.Tests/Transcripts/Scripts");
+    public static string Folder { get; } = Repository.PathOf("tests/StreamHouse.Raft.Tests/Transcripts/Scripts");
 
     public static IReadOnlyList<Sentence> Language { get; } = [.. Actions.All, .. Expectations.All];
 

@@ -1,10 +1,11 @@
+using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Tests.Engine;
-using StreamHouse.Tests.Lifecycle;
 using StreamHouse.Tests.Merging;
+using StreamHouse.Tests.Support;
 using static StreamHouse.Tests.Compaction.CompactionRig;
 
 namespace StreamHouse.Tests.Compaction;
@@ -95,7 +96,7 @@ public sealed class CompactionFaultTests
     [Fact]
     public async Task A_missing_object_stops_only_its_partition_and_no_tombstone_after_it_goes()
     {
-        using LifecycleRig.LogLines log = new();
+        using LogLines log = new() { LevelMin = LogLevel.Trace };
         await using EngineRig rig = await EngineRig.StartAsync(ByHand with { Merging = ByHand.Merging with { Enabled = false } }, loggers: log);
         TopicDescription broken = await rig.CreateTopicAsync(
             "broken", 1, Durability.Object, ("cleanup.policy", "compact"), ("delete.retention.ms", "0"));

@@ -3,7 +3,6 @@ using StreamHouse.Broker.Health;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Tests.Lifecycle;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
@@ -11,7 +10,7 @@ namespace StreamHouse.Tests.Engine;
 public class StorageHealthTests : IDisposable
 {
     private readonly ManualTimeProvider _clock = new();
-    private readonly LifecycleRig.LogLines _log = new();
+    private readonly LogLines _log = new() { LevelMin = LogLevel.Trace };
     private readonly StorageHealth _health;
 
     public StorageHealthTests() => _health = new StorageHealth(_clock, _log);

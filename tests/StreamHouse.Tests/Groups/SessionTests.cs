@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
-using StreamHouse.Tests.Lifecycle;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Groups;
 
@@ -181,7 +181,7 @@ public sealed class SessionTests
     [Fact]
     public async Task Reason_of_a_member_that_leaves_is_logged()
     {
-        LifecycleRig.LogLines lines = new();
+        LogLines lines = new() { LevelMin = LogLevel.Trace };
         await using GroupRig rig = new(logger: new Logger<GroupCoordinator>(lines));
         JoinResult member = (await rig.StableAsync(1))[0];
 

@@ -4,7 +4,7 @@ using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Tests.Engine;
-using StreamHouse.Tests.Lifecycle;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.KafkaListening;
 
@@ -57,7 +57,7 @@ public sealed class LimitTests
     [Fact]
     public async Task Request_above_the_limit_is_logged_once_a_minute_with_its_client_and_the_setting()
     {
-        LifecycleRig.LogLines log = new();
+        LogLines log = new() { LevelMin = LogLevel.Trace };
         await using ListenerRig rig = await ListenerRig.StartAsync(log, new KafkaOptions { RequestBytesMax = 1 << 20 });
         byte[] request = RawClient.Produce("t", new byte[2 << 20], 1);
         for (int i = 0; i < 2; i++)

@@ -43,7 +43,7 @@ internal sealed class LifecycleRig : IAsyncDisposable
 
     public ObjectCollector Collector { get; }
 
-    public LogLines Log { get; } = new();
+    public LogLines Log { get; } = new() { LevelMin = LogLevel.Trace };
 
     public BrokerMetrics Metrics => _metrics;
 
@@ -150,30 +150,5 @@ internal sealed class LifecycleRig : IAsyncDisposable
         private readonly Random _random = new(1);
 
         public void Fill(Span<byte> destination) => _random.NextBytes(destination);
-    }
-
-    internal sealed class LogLines : ILoggerFactory, ILogger
-    {
-        public List<(LogLevel Level, string Text)> Lines { get; } = [];
-
-        public IEnumerable<string> Errors => Lines.Where(l => l.Level == LogLevel.Error).Select(l => l.Text);
-
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public void AddProvider(ILoggerProvider provider)
-        {
-        }
-
-        public void Dispose()
-        {
-        }
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Lines.Add((logLevel, formatter(state, exception)));
     }
 }

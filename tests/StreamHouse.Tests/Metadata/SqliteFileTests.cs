@@ -1,11 +1,11 @@
 using System.Buffers.Binary;
-using System.Diagnostics;
 using Microsoft.Data.Sqlite;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Sqlite;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Metadata;
 
@@ -212,7 +212,7 @@ public sealed class SqliteFileTests : IDisposable
         string folder = Directory.CreateTempSubdirectory("streamhouse-full-").FullName;
         try
         {
-            Assert.SkipUnless(Run("mount", "-t", "tmpfs", "-o", "size=2m", "tmpfs", folder), "mounting a small file system needs root");
+            Assert.SkipUnless(SmallDisk.TryMount(folder, "2m"), "mounting a small file system needs root");
             string ballast = Path.Combine(folder, "ballast");
             await using SqlMetadataStore store =
                 await SqlMetadataStore.OpenSqliteAsync(new SqliteOptions { Path = Path.Combine(folder, "metadata.db") }, TimeProvider.System, Ct);
@@ -236,7 +236,7 @@ public sealed class SqliteFileTests : IDisposable
         }
         finally
         {
-            Run("umount", folder);
+            SmallDisk.Unmount(folder);
             Directory.Delete(folder, recursive: true);
         }
     }
@@ -368,20 +368,6 @@ public sealed class SqliteFileTests : IDisposable
         catch (IOException)
         {
             // The disk is full, as intended.
-        }
-    }
-
-    private static bool Run(string program, params string[] arguments)
-    {
-        try
-        {
-            using Process process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
-            process.WaitForExit();
-            return process.ExitCode == 0;
-        }
-        catch (System.ComponentModel.Win32Exception)
-        {
-            return false;
         }
     }
 }

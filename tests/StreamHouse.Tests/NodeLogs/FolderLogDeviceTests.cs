@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Diagnostics;
@@ -6,6 +5,7 @@ using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Storage.NodeLogs;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.NodeLogs;
 
@@ -142,7 +142,7 @@ public abstract class FolderLogDeviceContract(Platform platform) : IDisposable
     public async Task A_really_full_disk_stops_appends_and_lets_them_go_on_afterwards()
     {
         Directory.CreateDirectory(_folder);
-        if (!Mount(_folder, "8m"))
+        if (!SmallDisk.TryMount(_folder, "8m"))
         {
             Assert.Skip("Mounting a tmpfs needs root.");
         }
@@ -170,28 +170,11 @@ public abstract class FolderLogDeviceContract(Platform platform) : IDisposable
         }
         finally
         {
-            Execute("umount", "-l", _folder);
+            SmallDisk.Unmount(_folder);
         }
     }
 
     private static bool HappensSoon(Task task) => task.Wait(Eventually.Limit);
-
-    private static bool Mount(string folder, string size) =>
-        Environment.UserName == "root" && Execute("mount", "-t", "tmpfs", "-o", "size=" + size, "tmpfs", folder);
-
-    private static bool Execute(string command, params string[] arguments)
-    {
-        try
-        {
-            using Process process = Process.Start(new ProcessStartInfo(command, arguments) { RedirectStandardError = true })!;
-            process.WaitForExit();
-            return process.ExitCode == 0;
-        }
-        catch (System.ComponentModel.Win32Exception)
-        {
-            return false;
-        }
-    }
 
     private Task<NodeLogRecovery> OpenAsync(FolderLogDevice device, Dictionary<long, KnownGroup> groups) => NodeLog.OpenAsync(
         device, Small, 192L << 20, LogRig.ClusterId, groups, _pool, new LogRig.SeededRandom(new Random(1)),

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
 namespace StreamHouse.Tests.Support;
@@ -5,21 +6,16 @@ namespace StreamHouse.Tests.Support;
 /// <summary>Collects what a program logs, one line per message. A line of an exception ends with its type.</summary>
 internal sealed class LogLines : ILoggerFactory, ILogger
 {
-    private readonly List<string> _lines = [];
+    private readonly ConcurrentQueue<(LogLevel Level, string Text, string Suffix)> _lines = [];
 
     /// <summary>The lowest level to collect.</summary>
     public LogLevel LevelMin { get; init; } = LogLevel.Information;
 
-    public string[] All
-    {
-        get
-        {
-            lock (_lines)
-            {
-                return [.. _lines];
-            }
-        }
-    }
+    public string[] All => [.. _lines.Select(line => $"{line.Level}: {line.Text}{line.Suffix}")];
+
+    public List<(LogLevel Level, string Text)> Lines => [.. _lines.Select(line => (line.Level, line.Text))];
+
+    public IEnumerable<string> Errors => _lines.Where(line => line.Level == LogLevel.Error).Select(line => line.Text);
 
     public ILogger CreateLogger(string categoryName) => this;
 
@@ -34,20 +30,11 @@ internal sealed class LogLines : ILoggerFactory, ILogger
     {
         if (IsEnabled(logLevel))
         {
-            lock (_lines)
-            {
-                _lines.Add($"{logLevel}: {formatter(state, exception)}{(exception is null ? "" : $" [{exception.GetType().Name}]")}");
-            }
+            _lines.Enqueue((logLevel, formatter(state, exception), exception is null ? "" : $" [{exception.GetType().Name}]"));
         }
     }
 
-    public void Clear()
-    {
-        lock (_lines)
-        {
-            _lines.Clear();
-        }
-    }
+    public void Clear() => _lines.Clear();
 
     public void Dispose()
     {

@@ -14,8 +14,6 @@ public sealed class PortableSocketsTests() : ClientSocketsContract(Platform.Port
 /// <summary>What a Kafka connection expects of every system's sockets.</summary>
 public abstract class ClientSocketsContract(Platform platform)
 {
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
-
     [Fact]
     public Task Only_the_native_platform_serves_on_an_event_loop() => ServeAsync((_, _) =>
     {
@@ -27,7 +25,7 @@ public abstract class ClientSocketsContract(Platform platform)
     public Task Bytes_arrive_in_order_until_the_client_stops_sending() => ServeAsync(async (client, server) =>
     {
         Task<byte[]> received = ReceiveAllAsync(server);
-        await client.SendAsync(new byte[] { 1, 2, 3, 4, 5 }, Token);
+        await client.SendAsync(new byte[] { 1, 2, 3, 4, 5 }, Ct);
         client.Shutdown(SocketShutdown.Send);
 
         (await received).ShouldBe([1, 2, 3, 4, 5]);
@@ -102,7 +100,7 @@ public abstract class ClientSocketsContract(Platform platform)
 
         stream.StopReceiving();
 
-        (await reading.WaitAsync(Eventually.Limit, Token)).ShouldBe(0);
+        (await reading.WaitAsync(Eventually.Limit, Ct)).ShouldBe(0);
         await EventLoop.LeaveAsync();
     }
 
@@ -140,7 +138,7 @@ public abstract class ClientSocketsContract(Platform platform)
     {
         await using NetworkStream stream = new(client);
         using MemoryStream all = new();
-        await stream.CopyToAsync(all, Token);
+        await stream.CopyToAsync(all, Ct);
         return all.ToArray();
     }
 
@@ -148,8 +146,8 @@ public abstract class ClientSocketsContract(Platform platform)
     {
         using TcpListener listener = new(IPAddress.Loopback, 0);
         listener.Start();
-        await client.ConnectAsync(listener.LocalEndpoint, Token);
-        return await listener.AcceptSocketAsync(Token);
+        await client.ConnectAsync(listener.LocalEndpoint, Ct);
+        return await listener.AcceptSocketAsync(Ct);
     }
 
     private async Task ServeAsync(Func<Socket, Transport, Task> test)
@@ -158,7 +156,7 @@ public abstract class ClientSocketsContract(Platform platform)
         using Socket client = new(SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            await sockets.ServeAsync(await ConnectAsync(client), server => test(client, server)).WaitAsync(Eventually.Limit, Token);
+            await sockets.ServeAsync(await ConnectAsync(client), server => test(client, server)).WaitAsync(Eventually.Limit, Ct);
         }
         finally
         {

@@ -1,0 +1,25 @@
+using System.Diagnostics;
+
+namespace StreamHouse.Tests.Support;
+
+/// <summary>A file system that a test can fill. It needs root.</summary>
+internal static class SmallDisk
+{
+    public static bool TryMount(string folder, string size) => Execute("mount", "-t", "tmpfs", "-o", "size=" + size, "tmpfs", folder);
+
+    public static void Unmount(string folder) => Execute("umount", "-l", folder);
+
+    private static bool Execute(string command, params string[] arguments)
+    {
+        try
+        {
+            using Process process = Process.Start(new ProcessStartInfo(command, arguments) { RedirectStandardError = true })!;
+            process.WaitForExit();
+            return process.ExitCode == 0;
+        }
+        catch (System.ComponentModel.Win32Exception)
+        {
+            return false;
+        }
+    }
+}
