@@ -56,9 +56,10 @@ client() { "${@:2}" & pids[$1]=$!; }
 
 # await_end NAME: waits until a process ends, and returns its status.
 await_end() {
-  local pid=${pids[$1]}
+  local status=0
+  wait "${pids[$1]}" || status=$?
   unset "pids[$1]"
-  wait "$pid"
+  return $status
 }
 
 # crash NAME...: kills processes. Fails if one of them has ended before.
