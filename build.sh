@@ -8,6 +8,7 @@ cd "$(dirname "$0")"
 case "$*" in
   "") kind=published ;;
   --quick) kind=quick ;;
+  -h | --help) sed -n '2,4s/^# //p' build.sh; exit 0 ;;
   *) echo "usage: ./build.sh [--quick]" >&2; exit 2 ;;
 esac
 case $(uname -m) in

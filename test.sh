@@ -12,6 +12,8 @@ usage="usage: ./test.sh [TIER] [SUITE [RUNNER OPTION...]]
 refuse() { printf 'test.sh: %s\n%s\n' "$1" "$usage" >&2; exit 2; }
 
 tier=quick
+[ "${STREAMHOUSE_TEST_LONG:-}" != 1 ] || tier=long
+unset STREAMHOUSE_TEST_LONG STREAMHOUSE_TEST_QUICK STREAMHOUSE_TEST_ARTIFACTS
 case ${1:-} in
   --quick | --full | --full-only | --long) tier=${1#--}; shift ;;
   -h | --help) echo "$usage"; exit 0 ;;
@@ -28,7 +30,7 @@ results=$PWD/artifacts/test-results
 if [ "$tier" = full-only ]; then rm -rf "$results/full-only"; else rm -rf "$results"; fi
 mkdir -p "$results"
 report=eng/test-report/bin/Release/net10.0/test-report
-steps=()
+steps=() suite_jobs=() tools=''
 
 # All temporary files of the run go with it. PostgreSQL enters the folder as another user.
 scratch=$(mktemp -d -t shtest.XXXX)
@@ -53,9 +55,11 @@ run() {
 
 clean_up() {
   local job file
+  # An installation that is cut short would leave the system's packages half configured.
+  [ -z "$tools" ] || wait "$tools" 2>/dev/null || true
   # SIGTERM is not enough, because a server inside a suite's process takes it for its own stop signal.
   for job in $(jobs -p); do kill -KILL -- "-$job" 2>/dev/null || true; done
-  wait 2>/dev/null
+  finish_suites 2>/dev/null
   # The daemons of the stores have left those groups.
   find "$scratch" -path '*/data/postmaster.pid' -o -name ceph.conf 2>/dev/null | while read -r file; do
     case $file in
@@ -65,8 +69,16 @@ clean_up() {
   done || true
   rm -rf "$scratch" "$quick_scratch" || true
 }
+
+interrupt() {
+  local step
+  for step in "${steps[@]}"; do
+    [ ! -e "$step.log" ] || [ -e "$step.status" ] || printf 'Unfinished: %s\n%s\n' "${step##*/}" "$(tail -n 10 "$step.log")"
+  done
+  exit 130
+}
 trap clean_up EXIT
-trap 'exit 130' INT TERM HUP
+trap interrupt INT TERM HUP
 
 # step NAME COMMAND...: runs a step that is no suite. Only a failure prints its output.
 step() {
@@ -86,12 +98,13 @@ build() {
   local stamp=artifacts/tests.built state
   exec 9>artifacts/.lock
   flock 9
-  state=$(eng/stamp.sh state src proto tests samples eng bench)
+  state=$(eng/stamp.sh state src proto tests samples eng bench docs) || return
   if eng/stamp.sh check $stamp "$state true" || eng/stamp.sh check $stamp "$state $2"; then return; fi
   echo "Building. The first build takes several minutes on two cores."
   rm -f $stamp
   step build eng/dotnet.sh build "$1" --configuration Release --verbosity quiet -clp:NoSummary "-p:RunAnalyzers=$2" || return
-  eng/stamp.sh mark $stamp "$state $2" $report.dll {src,tests}/*/bin/Release/net10.0/[Ss]tream*.dll
+  eng/stamp.sh mark $stamp "$state $2" $report tests/*/bin/Release/net10.0/StreamHouse.*{Tests,Simulation} \
+    {src,tests}/*/bin/Release/net10.0/[Ss]tream*.dll
 }
 
 # The quick tests find only these programs. So a test that needs another one fails on every machine.
@@ -106,7 +119,7 @@ make_bare_path() {
 # filter_of TIER SUITE: prints the runner's options that select the tier's tests.
 filter_of() {
   case $1:${2#StreamHouse.} in
-    quick:IntegrationTests | quick:Races | quick:Aspire.Tests) echo "-trait tier=quick -trait- tier=long" ;;
+    quick:IntegrationTests) echo "-trait tier=quick -trait- tier=long" ;;
     quick:*) echo "-trait- tier=full -trait- tier=long" ;;
     full-only:IntegrationTests | full-only:Races | full-only:Aspire.Tests) echo "-trait- tier=quick -trait- tier=long" ;;
     full-only:*) echo "-trait tier=full -trait- tier=long" ;;
@@ -157,6 +170,15 @@ start_suites() {
   local name
   for name in "${@:2}"; do steps+=("$results/$1/$name"); done
   start in_turn "$@"
+  suite_jobs+=($!)
+}
+
+# Waits for all jobs, and ends the servers that a crashed suite has left in its group.
+finish_suites() {
+  local job
+  wait
+  for job in "${suite_jobs[@]}"; do kill -KILL -- "-$job" 2>/dev/null || true; done
+  suite_jobs=()
 }
 
 # Compiles all that the full tests would otherwise compile beside the real clock.
@@ -173,7 +195,11 @@ for project in tests/StreamHouse.*.Tests/*.csproj; do
   [ "$name" = StreamHouse.Aspire.Tests ] || small+=("$name")
 done
 
-if [ "$tier" != quick ]; then
+if [ "$tier" = quick ]; then
+  for name in "${small[@]}" "${@:1:1}"; do
+    grep -qF "/$name.csproj" tests/quick.slnf || refuse "tests/quick.slnf lacks $name. Add it, or use --full."
+  done
+else
   start step tools eng/test-tools.sh
   tools=$!
 fi
@@ -195,17 +221,18 @@ if [ "$tier" != quick ]; then
   [ $# -gt 0 ] || run step lint eng/lint.sh || abort
   wait $programs || abort
 fi
-wait
+finish_suites
 
 if [ $# -gt 0 ]; then
   steps+=("$results/$tier/$1")
   start suite "$tier" "$@"
+  suite_jobs+=($!)
 elif [ "$tier" != quick ]; then
   [ "$tier" = long ] || tier=full-only
   start_suites "$tier" StreamHouse.Simulation
   start_suites "$tier" StreamHouse.Tests "${small[@]}" StreamHouse.Aspire.Tests StreamHouse.Races StreamHouse.IntegrationTests
 fi
-wait
+finish_suites
 
 printf '%5d s  in all\n' $SECONDS
 $report summary "${steps[@]}"

@@ -11,7 +11,8 @@ build_state() {
     eng/dotnet.sh --version
     uname -m
     {
-      find "$@" \( -name bin -o -name obj -o -name node_modules -o -name __pycache__ \) -prune -o -type f -not -name '*.md' -print0
+      find "$@" \( -name bin -o -name obj -o -name node_modules -o -name __pycache__ \) -prune \
+        -o -type f \( -not -name '*.md' -o -path 'docs/*' \) -print0
       find . -maxdepth 1 -type f \( -iname '*.props' -o -iname '*.targets' -o -iname nuget.config -o -name global.json -o -name .editorconfig \
         -o -name '*.slnx' -o -name BannedSymbols.txt -o -name build.sh -o -name simulate.sh \) -print0
     } | LC_ALL=C sort -z | xargs -0 sha256sum

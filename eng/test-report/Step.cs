@@ -22,9 +22,9 @@ internal sealed record Step(int Passed, int Skipped, IReadOnlyList<Failure> Fail
         {
             failures.Add(OfSuite($"No test failed, but it ended with the exit code {status}."));
         }
-        else if (failures.Count == 0 && Count("total") == 0)
+        else if (failures.Count == 0 && Count("passed") == 0)
         {
-            failures.Add(OfSuite("It ran no test. Check the filter and the tier."));
+            failures.Add(OfSuite("It ran no test, or skipped all. Check the filter and the tier."));
         }
         return new(Count("passed"), Count("skipped") + Count("not-run"), failures);
 

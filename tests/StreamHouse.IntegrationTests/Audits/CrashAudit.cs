@@ -32,7 +32,7 @@ internal sealed class CrashAudit(int seed, IReadOnlyDictionary<string, string> e
 
     private string Address => $"http://127.0.0.1:{_port}";
 
-    private TestSite Site => TestSite.Busy.In(_folder).With($"GrpcPort={_port}");
+    private TestSite Site => TestSite.Busy.In(_folder).With($"GrpcPort={_port}", "ShutdownTimeout=5m");
 
     /// <summary>Runs the audit. Deletes its data if no violation was found.</summary>
     /// <returns>A summary with figures.</returns>

@@ -28,7 +28,7 @@ public sealed class ManyPartitionsTests(ITestOutputHelper output)
             await using ServerProcess second = await TestSite.Busy.In(folder).With("LocalUploads:FlushInterval=1s").StartProcessAsync();
             await ReadAsync(second);
             await TieredAsync(second);
-            ServerMemory.PeakBytes(second.Id).ShouldBeLessInLongRun(1L << 30);
+            ServerMemory.PeakBytes(second.Id).ShouldBeLessThan(1L << 30);
         }
         finally
         {
@@ -66,7 +66,7 @@ public sealed class ManyPartitionsTests(ITestOutputHelper output)
         Print("one record to each acknowledged", began);
         long resident = ServerMemory.PeakBytes(server.Id);
         output.WriteLine($"largest resident memory: {resident >> 20} MiB");
-        resident.ShouldBeLessInLongRun(1L << 30);
+        resident.ShouldBeLessThan(1L << 30);
     }
 
     private async Task ReadAsync(ServerProcess server)

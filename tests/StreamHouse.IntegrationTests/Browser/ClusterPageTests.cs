@@ -14,8 +14,6 @@ namespace StreamHouse.IntegrationTests.Browser;
 /// <summary>Two agents, seen through an API server. One test does everything, because a fleet is expensive.</summary>
 public sealed class ClusterPageTests(ConsoleFixture fixture, S3Server s3) : BrowserTest(fixture), IClassFixture<S3Server>
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Api_server_shows_the_whole_fleet_while_partitions_are_moved_drained_and_taken_over()
     {

@@ -7,8 +7,6 @@ namespace StreamHouse.IntegrationTests.Browser;
 /// <summary>The pages Overview, Why slow and Cluster of a server that runs alone.</summary>
 public sealed class OverviewPageTests(ConsoleFixture fixture) : BrowserTest(fixture)
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Overview_opens_with_history_and_shows_traffic_lag_health_and_cost()
     {

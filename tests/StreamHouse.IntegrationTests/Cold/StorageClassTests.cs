@@ -14,8 +14,6 @@ namespace StreamHouse.IntegrationTests.Cold;
 /// <summary>The S3 server of the tests has the class STANDARD_IA, and no other.</summary>
 public sealed class StorageClassTests(S3Server s3) : IClassFixture<S3Server>
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData("STANDARD_IA", 1 << 20, "STANDARD_IA")]
     [InlineData("STANDARD_IA", 17 << 20, "STANDARD_IA")]

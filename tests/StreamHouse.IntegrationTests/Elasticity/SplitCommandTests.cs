@@ -18,8 +18,6 @@ public sealed class SplitCommandTests
 
     private static readonly string[] Keys = [.. Enumerable.Range(0, 40).Select(i => $"key-{i}")];
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Topic_is_checked_split_and_described_and_its_producers_follow_the_partitioner()
     {

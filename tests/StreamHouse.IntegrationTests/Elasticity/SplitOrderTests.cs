@@ -12,8 +12,6 @@ public sealed class SplitOrderTests(ITestOutputHelper output)
     private const string Topic = "orders";
     private const string FastHeartbeats = "Groups:ConsumerHeartbeatInterval=200ms";
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Single_server_keeps_the_order_of_murmur2_keys()
     {

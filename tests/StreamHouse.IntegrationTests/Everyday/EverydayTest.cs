@@ -24,8 +24,6 @@ public abstract class EverydayTest(EverydayServer server) : IClassFixture<Everyd
 {
     internal EmbeddedServer Server { get; } = server.Running;
 
-    protected static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     protected StreamHouseClient Client { get; } = new(server.Running.Grpc.ToString());
 
     protected HttpClient Http { get; } = new() { BaseAddress = server.Running.Http };

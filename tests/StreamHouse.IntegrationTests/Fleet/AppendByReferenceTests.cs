@@ -17,8 +17,6 @@ public sealed class AppendByReferenceTests(S3Server s3, ITestOutputHelper output
 
     private readonly List<TopicPartitionOffset> _acknowledged = [];
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Few_bytes_cross_zones_and_killed_servers_lose_and_double_nothing()
     {

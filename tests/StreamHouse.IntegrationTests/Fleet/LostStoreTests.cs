@@ -18,8 +18,6 @@ public sealed class LostStoreTests(S3Server s3) : IClassFixture<S3Server>
     private const string LacksMetadata = "It has stepped aside, because it cannot reach the metadata store";
     private const string LacksObjects = "It has drained itself, because it cannot use the object store";
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_server_steps_aside_only_if_another_one_has_the_store()
     {

@@ -21,8 +21,6 @@ public sealed class OperationsTests(OperatedFleet shared, S3Server emptyBucket)
     private readonly StreamHouseClient _client =
         new(new StreamHouseClientOptions { Addresses = [shared.Fleet.Nodes[2].Grpc], CallTimeout = Eventually.Limit });
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     private TestFleet Fleet => shared.Fleet;
 
     private FleetNode Api => Fleet.Nodes[2];

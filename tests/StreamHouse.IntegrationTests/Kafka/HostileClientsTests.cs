@@ -88,7 +88,7 @@ public sealed class HostileClientsTests(ITestOutputHelper output)
         _log.Faults.ShouldBeEmpty();
         member.Owned.Count.ShouldBe(Partitions, "the group was left alone");
         long peak = ServerMemory.PeakBytes(server.Process.Id);
-        peak.ShouldBeLessInLongRun(MemoryBytesMax);
+        peak.ShouldBeLessThan(MemoryBytesMax);
         foreach (Socket socket in left.SelectMany(s => s))
         {
             // The server's timeouts must close the connections that were left hanging.

@@ -64,7 +64,7 @@ public sealed class SlowReadersTests(ITestOutputHelper output)
         long peak = ServerMemory.PeakBytes(server.Id);
         await stop.CancelAsync();
         await Task.WhenAll(slow);
-        peak.ShouldBeLessInLongRun(MemoryBytesMax);
+        peak.ShouldBeLessThan(MemoryBytesMax);
         output.WriteLine($"{produced} batches read {rounds} times beside {SlowReaders} slow readers; peak memory {peak >> 20} MiB");
     }
 

@@ -20,8 +20,6 @@ public sealed class MirrorSourceTests
 
     private static readonly MirrorRequest Orders = new("east") { Topic = Topic };
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(MockCluster.Old)]
     [InlineData(MockCluster.Recent)]

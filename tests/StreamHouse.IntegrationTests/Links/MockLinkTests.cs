@@ -13,8 +13,6 @@ public sealed class MockLinkTests
 
     public static TheoryData<string> Versions => [MockCluster.Old, MockCluster.Recent];
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Theory]
     [MemberData(nameof(Versions))]
     public async Task A_link_reads_from_several_leaders_and_follows_one_that_moves(string version)

@@ -17,8 +17,6 @@ public sealed class RecordedLinkTests
         .SelectMany(file => RecordedSequence.ReadFile(Path.Combine(AppContext.BaseDirectory, $"Kafka/Golden/Recorded/{file}.jsonl")))
         .SelectMany(sequence => sequence.Steps).Where(step => step is { Kind: ResponseKind.Compare, Body: not null }).ToLookup(step => step.Api);
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Fetches_with_their_aborted_transactions()
     {

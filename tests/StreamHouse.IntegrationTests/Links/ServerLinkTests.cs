@@ -18,8 +18,6 @@ public sealed class ServerLinkTests : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-link-").FullName;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_link_reads_topics_offsets_and_records()
     {

@@ -18,8 +18,6 @@ public sealed class MonitoredFleetTests(S3Server s3) : IClassFixture<S3Server>
 
     private static readonly string[] Settings = ["Metrics:LagInterval=500ms", "Cost:ReportInterval=500ms", "Cost:Currency=EUR"];
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Dashboards_have_data_alerts_fire_and_cost_outlives_the_agents()
     {

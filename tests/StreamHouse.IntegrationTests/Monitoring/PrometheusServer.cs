@@ -38,8 +38,6 @@ internal sealed partial class PrometheusServer : IAsyncDisposable
     /// <summary>The path of the project's alerts.</summary>
     public static string Rules { get; } = Path.Combine(GuidePages.Root, "deploy/prometheus/alerts.yaml");
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     /// <summary>Waits until a query has a result.</summary>
     /// <param name="query">The query.</param>
     /// <param name="meanwhile">Runs between two attempts.</param>

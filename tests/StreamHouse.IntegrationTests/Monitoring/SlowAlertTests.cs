@@ -14,8 +14,6 @@ public sealed class SlowAlertTests(S3Server s3) : IClassFixture<S3Server>
     private const string SharedBucket = "Broker:AllowOtherClusters=true";
     private const string ThreeRecords = """{"records":[{"value":"a"},{"value":"b"},{"value":"c"}]}""";
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Only_groups_whose_lag_does_not_shrink_fire()
     {

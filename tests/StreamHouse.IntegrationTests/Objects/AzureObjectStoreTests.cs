@@ -20,8 +20,6 @@ public sealed class AzureObjectStoreTests(Azurite azurite) : ObjectStoreContract
 
     protected override int[] Sizes => [0, 1, 300_001, InBlocks];
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _options =

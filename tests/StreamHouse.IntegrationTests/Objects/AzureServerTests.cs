@@ -21,8 +21,6 @@ public sealed class AzureServerTests(Azurite azurite, ITestOutputHelper output) 
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_killed_server_keeps_everything_acknowledged()
     {

@@ -17,8 +17,6 @@ public sealed class S3VersioningTests(S3Server s3) : IClassFixture<S3Server>, ID
             RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
         });
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_versioned_bucket_gets_a_warning_and_keeps_no_version_of_the_probe()
     {

@@ -12,7 +12,7 @@ public sealed class ActiveActiveTests
     [Fact]
     public async Task Three_regions_converge_with_each_kind_of_merge()
     {
-        await using RegionRig rig = await TestSite.Quiet.StartRegionsAsync(3);
+        await using RegionRig rig = await TestSite.Quiet.With(BackgroundWork.AllButRetention).StartRegionsAsync(3);
         (Region east, Region west, Region south) = (rig.East, rig.West, rig.All[2]);
         await CreateTopicsAsync(rig);
 
@@ -43,7 +43,7 @@ public sealed class ActiveActiveTests
     [Fact]
     public async Task Bad_records_and_settings_are_refused()
     {
-        await using RegionRig rig = await TestSite.Quiet.StartRegionsAsync();
+        await using RegionRig rig = await TestSite.Quiet.With(BackgroundWork.AllButRetention).StartRegionsAsync();
         Region east = rig.East;
         await CreateTopicsAsync(rig);
         await using Producer producer = east.Client.CreateProducer();

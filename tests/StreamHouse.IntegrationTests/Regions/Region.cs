@@ -30,8 +30,6 @@ internal sealed class Region(string name, TestSite site) : IAsyncDisposable
 
     public Uri Http => _server!.Http;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     /// <param name="settings">More settings. Without any, those of the last start.</param>
     public async Task StartAsync(params string[] settings)
     {

@@ -41,7 +41,7 @@ public sealed class SecuredFleetTests(S3Server s3) : IClassFixture<S3Server>
         }
         TestContext.Current.TestOutputHelper!.WriteLine($"Delays in ms: {string.Join(", ", delays.Select(d => (int)d.TotalMilliseconds))}");
         // A busy machine can delay one change, so the slowest does not count.
-        delays.Order().ElementAt(2).ShouldBeLessInLongRun(TimeSpan.FromSeconds(2));
+        delays.Order().ElementAt(2).ShouldBeLessThan(TimeSpan.FromSeconds(2));
 
         await ShouldRefuseAsync(fleet.Nodes[0], []);
         await ShouldRefuseAsync(fleet.Nodes[0], [new("authorization", $"Basic {Convert.ToBase64String("admin:admin-secret"u8)}")]);

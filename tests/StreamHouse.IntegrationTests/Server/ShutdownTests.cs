@@ -26,7 +26,7 @@ public sealed class ShutdownTests
             List<string> acknowledged = [];
             List<ErrorCode> refusals = [];
             string topic;
-            await using (ServerProcess server = await TestSite.Busy.In(folder).StartProcessAsync())
+            await using (ServerProcess server = await TestSite.Busy.In(folder).With("ShutdownTimeout=5m").StartProcessAsync())
             {
                 using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
                 topic = await channel.CreateTopicAsync(partitions: 4);

@@ -17,8 +17,6 @@ public sealed class StoresCheckTests(S3Server s3) : IClassFixture<S3Server>, IDi
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-check-").FullName;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]

@@ -15,8 +15,6 @@ public sealed class SplitClientTests
     private static readonly byte[] Staying = KeyOf(0);
     private static readonly byte[] Moved = KeyOf(3);
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Late_producer_reroutes_its_records_in_order_except_those_for_a_chosen_partition()
     {

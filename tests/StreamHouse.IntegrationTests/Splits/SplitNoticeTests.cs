@@ -13,8 +13,6 @@ namespace StreamHouse.IntegrationTests.Splits;
 [Quick]
 public sealed class SplitNoticeTests
 {
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Split_ends_the_connections_of_producers_and_Java_clients_and_so_does_a_late_batch()
     {

@@ -1,6 +1,6 @@
 namespace StreamHouse.IntegrationTests.Support;
 
-/// <summary>Bounds on resident memory and on durations. The runtime and the machine's load decide these, so only the long run checks them.</summary>
+/// <summary>Bounds on durations. The runtime and the machine's load decide these, so only the long run checks them.</summary>
 internal static class MeasuredBounds
 {
     public static void ShouldBeLessInLongRun<T>(this T measured, T bound)

@@ -44,8 +44,6 @@ internal sealed class ExactlyOnceRun : IAsyncDisposable
         _copies = _workers.ToDictionary(w => w.Target, _ => new ConcurrentQueue<string>());
     }
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     /// <param name="rounds">The number of rounds.</param>
     /// <param name="restartServerAsync">Kills the server of a round with SIGKILL, and starts it again.</param>
     public async Task RunAsync(int rounds, Func<int, Task> restartServerAsync)

@@ -22,8 +22,6 @@ public sealed class ExactlyOnceTests(S3Server s3) : IClassFixture<S3Server>
 
     private static readonly int Rounds = Tier.IsLong ? 100 : 3;
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Each_input_is_copied_once_while_a_unified_server_and_the_workers_are_killed()
     {
