@@ -85,7 +85,7 @@ internal static class PostgresStores
     private static readonly Lazy<Task<string>> Template = new(async () =>
     {
         string database = await PostgresServer.CreateDatabaseAsync();
-        await using SqlMetadataStore store = await OpenAsync(database, TimeProvider.System, CancellationToken.None);
+        await using SqlMetadataStore store = await OpenAsync(database, new ManualTimeProvider(), CancellationToken.None);
         return new NpgsqlConnectionStringBuilder(database).Database!;
     });
 

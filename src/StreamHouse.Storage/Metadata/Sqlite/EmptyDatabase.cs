@@ -25,7 +25,11 @@ internal sealed class EmptyDatabase : IDisposable
     {
         SqliteConnection copy = SqliteConnections.ConnectInMemory();
         CopyTo(copy);
-        return new InlineSqlExecutor(new SqlSession(copy, new SqliteDialect(":memory:", clock)));
+        SqlSession session = new(copy, new SqliteDialect(":memory:", clock));
+
+        // The usage report takes this time for the beginning of the cluster.
+        session.Execute($"UPDATE schema_version SET applied_at = {session.Dialect.Now}");
+        return new InlineSqlExecutor(session);
     }
 
     public void CopyTo(SqliteConnection target)
