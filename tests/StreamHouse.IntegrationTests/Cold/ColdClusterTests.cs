@@ -8,6 +8,7 @@ using StreamHouse.Kafka.Messages;
 using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.KafkaListening;
+using StreamHouse.Tests.Sites;
 using static StreamHouse.IntegrationTests.Cold.NumberedTopic;
 
 namespace StreamHouse.IntegrationTests.Cold;
@@ -17,7 +18,7 @@ public sealed class ColdClusterTests : IAsyncDisposable
 {
     private const int Records = 50;
 
-    private readonly TestCluster _cluster = new(voters: 1);
+    private readonly TestCluster _cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
 
     private Uri Node => new(_cluster["a"].Endpoints.Http);
 

@@ -2,6 +2,7 @@ using System.Text;
 using StreamHouse.Client;
 using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.Nodes;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Elasticity;
 
@@ -13,7 +14,7 @@ internal sealed class SkewedCluster : IAsyncDisposable
     private static readonly string[] ShortTimes =
         ["Balance:ReportInterval=500ms", "Balance:HotAfter=1s", "Balance:RelieveAfter=1s", "Balance:HotBytesPerSecond=1000", "Balance:StayFor=2s"];
 
-    private readonly ClusterSite _site = new(voters: 3);
+    private readonly ClusterSite _site = TestSite.WithoutRetention.CreateClusterSite(voters: 3);
     private readonly CancellationTokenSource _stop = new();
     private NodeServer[] _nodes = [];
     private Task _writing = Task.CompletedTask;

@@ -26,7 +26,7 @@ public sealed class SplitOrderTests(ITestOutputHelper output)
     [InlineData(RecordDurability.Object)]
     public async Task Three_nodes_keep_the_order_of_crc32_keys(RecordDurability durability)
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         cluster.Site.Shared.Add(FastHeartbeats);
         await cluster.StartAllAsync(cluster.Site.Seeds);
         await using StreamHouseClient client = cluster.Connect("a");

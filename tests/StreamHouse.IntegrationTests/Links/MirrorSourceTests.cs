@@ -193,7 +193,7 @@ public sealed class MirrorSourceTests
     [Fact]
     public async Task A_quorum_mirror_follows_a_source_of_three_servers_while_both_lose_one()
     {
-        using ClusterSite east = new(3), west = new(3);
+        using ClusterSite east = TestSite.WithoutRetention.CreateClusterSite(3), west = TestSite.WithoutRetention.CreateClusterSite(3);
         List<LinkSite> running = [];
         try
         {

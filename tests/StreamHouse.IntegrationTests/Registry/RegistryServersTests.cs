@@ -17,7 +17,7 @@ public sealed class RegistryServersTests(S3Gateway gateway)
     [Fact]
     public async Task Nodes_of_a_cluster_share_their_ids_and_keep_them_without_one_node()
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         await cluster.FoundAsync();
         await using StreamHouseClient a = cluster.Connect("a"), b = cluster.Connect("b"), c = cluster.Connect("c");
 
@@ -130,7 +130,7 @@ public sealed class RegistryServersTests(S3Gateway gateway)
     [Fact]
     public async Task Registration_in_a_cluster_survives_a_kill_of_all_nodes_right_after_the_response_and_the_loss_of_the_one_that_answered()
     {
-        using ClusterSite site = new(voters: 3);
+        using ClusterSite site = TestSite.WithoutRetention.CreateClusterSite(voters: 3);
         using HttpClient http = new();
         await using ServerProcess a = Launch("a"), b = Launch("b"), c = Launch("c");
         await Task.WhenAll(a.WaitUntilReadyAsync(), b.WaitUntilReadyAsync(), c.WaitUntilReadyAsync());

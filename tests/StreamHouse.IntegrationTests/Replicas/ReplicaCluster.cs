@@ -3,6 +3,7 @@ using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.Nodes;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Replicas;
 
@@ -11,7 +12,7 @@ namespace StreamHouse.IntegrationTests.Replicas;
 /// </summary>
 public sealed class ReplicaCluster : IAsyncLifetime
 {
-    private readonly ClusterSite _site = new(voters: 1);
+    private readonly ClusterSite _site = TestSite.WithoutRetention.CreateClusterSite(voters: 1);
     private readonly ConcurrentDictionary<string, NodeServer> _nodes = [];
 
     /// <summary>A client that first asks a.</summary>

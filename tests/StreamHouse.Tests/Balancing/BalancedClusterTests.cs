@@ -1,5 +1,6 @@
 using StreamHouse.Client;
 using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Tests.Balancing;
 
@@ -12,7 +13,7 @@ public sealed class BalancedClusterTests
     [InlineData(RecordDurability.Quorum, BalanceStepKind.MoveLeader)]
     public async Task Each_node_ends_with_one_of_three_busy_partitions_and_no_record_is_lost(RecordDurability durability, BalanceStepKind kind)
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         cluster.Site.Shared.AddRange(
         [
             "Balance:ReportInterval=500ms", "Balance:HotBytesPerSecond=1", "Balance:HotAfter=0s", "Balance:IdleBytesPerSecond=1",

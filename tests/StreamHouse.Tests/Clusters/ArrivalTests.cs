@@ -1,4 +1,5 @@
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Tests.Clusters;
 
@@ -9,7 +10,7 @@ public sealed class ArrivalTests
     [Fact]
     public async Task A_node_with_other_seeds_voters_or_secret_is_refused_and_joins_when_they_are_corrected()
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         await cluster.FoundAsync();
         await File.WriteAllTextAsync(cluster.Site.PathOf("wrong"), "the secret of another cluster");
         string wrongSecret = $"Peers:SecretPath={cluster.Site.PathOf("wrong")}";
@@ -29,7 +30,7 @@ public sealed class ArrivalTests
     [Fact]
     public async Task Of_two_nodes_that_list_themselves_first_the_outvoted_one_is_refused_and_none_founds_meanwhile()
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         Task others = cluster.StartAllAsync("a", "c");
 
         await cluster.ShouldRefuseAsync("b", [cluster.Site.SeedsOf("b", "a", "c")], ExitCode.InvalidConfiguration, "Cluster:Seeds is");
@@ -42,7 +43,7 @@ public sealed class ArrivalTests
     [Fact]
     public async Task Two_clusters_never_mix_their_nodes_or_folders()
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         await cluster.FoundAsync();
         await cluster.StartAsync("x", cluster.Site.SeedsOf("x"));
 
@@ -58,7 +59,7 @@ public sealed class ArrivalTests
     [Fact]
     public async Task A_node_whose_port_is_no_seed_names_its_port_and_all_silent_seeds()
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
 
         await cluster.ShouldRefuseAsync(
             "x", ["StartTimeout=1s"], ExitCode.DataFolderUnusable, [.. cluster.Site.Seeds.Select(cluster.Site.AddressOf),
@@ -68,7 +69,7 @@ public sealed class ArrivalTests
     [Fact]
     public async Task A_node_finds_the_cluster_by_a_name_alone()
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         await cluster.FoundAsync();
 
         await cluster.StartAsync("b", "Cluster:Seeds", $"Cluster:Dns=localhost:{cluster.Site.PortOf("a")}");

@@ -6,6 +6,7 @@ using StreamHouse.Replication;
 using StreamHouse.Replication.Nodes;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Storage.Metadata;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Tests.Clusters;
 
@@ -15,7 +16,7 @@ internal sealed class BareNodes : IAsyncDisposable
     private readonly ConcurrentDictionary<string, Undo> _opened = [];
     private readonly ConcurrentDictionary<string, ReplicatedNode> _nodes = [];
 
-    public ClusterSite Site { get; } = new(voters: 3);
+    public ClusterSite Site { get; } = TestSite.WithoutRetention.CreateClusterSite(voters: 3);
 
     /// <summary>The clock of the SQL statements.</summary>
     public TimeProvider Clock { get; init; } = TimeProvider.System;

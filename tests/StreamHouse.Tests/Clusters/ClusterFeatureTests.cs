@@ -2,6 +2,7 @@ using StreamHouse.Client;
 using StreamHouse.Hosting;
 using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Objects;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Clusters;
@@ -19,7 +20,7 @@ public sealed class ClusterFeatureTests
     [InlineData(RecordDurability.Quorum)]
     public async Task A_group_continues_on_another_node_after_the_offsets_of_a_transaction(RecordDurability durability)
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         await cluster.FoundAsync(durability);
         await using StreamHouseClient one = cluster.Connect("b");
         await using StreamHouseClient other = cluster.Connect("c");
@@ -45,7 +46,7 @@ public sealed class ClusterFeatureTests
     [InlineData(RecordDurability.Quorum)]
     public async Task Compaction_keeps_the_last_value_and_retention_removes_old_records(RecordDurability durability)
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         cluster.Site.Shared.AddRange(["Compaction:Interval=200ms", "Compaction:DirtyBytesMin=0", "Lifecycle:RetentionInterval=200ms"]);
         cluster.Site.Shared.Add("LocalUploads:FlushInterval=100ms");
         await cluster.FoundAsync(durability);
@@ -72,7 +73,8 @@ public sealed class ClusterFeatureTests
     [InlineData(RecordDurability.Quorum)]
     public async Task An_API_server_serves_without_a_folder_and_knows_the_logins(RecordDurability durability)
     {
-        await using TestCluster cluster = new(voters: 3) { Login = new() { User = "admin", Password = "admin-secret" } };
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
+        cluster.Login = new() { User = "admin", Password = "admin-secret" };
         cluster.Site.Shared.AddRange(Admin);
         await cluster.FoundAsync(durability);
 
@@ -87,7 +89,8 @@ public sealed class ClusterFeatureTests
     [Fact]
     public async Task A_refused_start_does_not_reset_the_admin()
     {
-        await using TestCluster cluster = new(voters: 1) { Login = new() { User = "admin", Password = "admin-secret" } };
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
+        cluster.Login = new() { User = "admin", Password = "admin-secret" };
         cluster.Site.Shared.AddRange(Admin);
         await cluster.FoundAsync();
         string[] reset = ["Role=Api", "Security:ResetAdmin=true", "Security:AdminPassword=other-secret", "Cluster:SessionTimeToLive=17s"];
@@ -104,7 +107,7 @@ public sealed class ClusterFeatureTests
     [InlineData(RecordDurability.Quorum)]
     public async Task Nodes_and_engines_share_the_peer_port_with_TLS_and_a_node_without_a_certificate_stays_out(RecordDurability durability)
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         using TestAuthority authority = new(cluster.Site.PathOf(), "authority") { Address = System.Net.IPAddress.Loopback };
         (string certificate, string key) = authority.Issue("node");
         cluster.Site.Shared.AddRange(
@@ -125,7 +128,7 @@ public sealed class ClusterFeatureTests
     public async Task Objects_go_to_the_bucket_and_a_node_without_it_is_refused()
     {
         using S3Mock bucket = new();
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         cluster.Site.Shared.AddRange(ClusterSite.SettingsOf(bucket));
         await cluster.FoundAsync();
 
@@ -140,7 +143,8 @@ public sealed class ClusterFeatureTests
     [Fact]
     public async Task A_single_server_grows_into_a_cluster_with_its_records_users_and_offsets()
     {
-        await using TestCluster cluster = new(voters: 3) { Login = new() { User = "admin", Password = "admin-secret" } };
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
+        cluster.Login = new() { User = "admin", Password = "admin-secret" };
         StreamHouseServer single = await cluster.StartAsync("a", [.. TestCluster.Unified, .. Admin]);
         await cluster.CreateTopicAsync();
         await using (StreamHouseClient before = cluster.Connect("a"))

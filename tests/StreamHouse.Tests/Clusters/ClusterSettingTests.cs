@@ -2,6 +2,7 @@ using System.Text;
 using StreamHouse.Hosting.Clusters;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Tests.Clusters;
 
@@ -17,7 +18,7 @@ public sealed class ClusterSettingTests
     [InlineData("Mode", "Set Mode=Cluster too")]
     public async Task A_wrong_setting_is_explained_before_the_folder_is_created(string setting, string advice)
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
 
         await cluster.ShouldRefuseAsync("a", [setting], ExitCode.InvalidConfiguration, advice);
 
@@ -31,7 +32,7 @@ public sealed class ClusterSettingTests
     [InlineData("127.0.0.1,127.0.0.2:7", "127.0.0.1:50052 127.0.0.2:7")]
     public void Seeds_get_one_spelling(string seeds, string expected)
     {
-        using ClusterSite site = new(voters: 1);
+        using ClusterSite site = TestSite.WithoutRetention.CreateClusterSite(voters: 1);
 
         ClusterSettings.OptionsOf(site.SurroundingsOf("a", $"Cluster:Seeds={seeds}").Settings, 1).Seeds.ShouldBe(expected.Split(' '));
     }
@@ -47,7 +48,7 @@ public sealed class ClusterSettingTests
     [InlineData("a,A:50052", "a:50052 is listed twice")]
     public void A_seed_that_is_no_address_is_named(string seeds, string problem)
     {
-        using ClusterSite site = new(voters: 1);
+        using ClusterSite site = TestSite.WithoutRetention.CreateClusterSite(voters: 1);
 
         Should.Throw<Exception>(() => site.SurroundingsOf("a", $"Cluster:Seeds={seeds}")).Message.ShouldContain(problem);
     }
@@ -59,7 +60,7 @@ public sealed class ClusterSettingTests
     [InlineData("utf-16BE", "\n\n")]
     public void The_byte_order_mark_and_the_line_end_of_a_secret_do_not_count(string encoding, string end)
     {
-        using ClusterSite site = new(voters: 1);
+        using ClusterSite site = TestSite.WithoutRetention.CreateClusterSite(voters: 1);
         File.WriteAllText(site.PathOf("other"), ClusterSite.Secret + end, Encoding.GetEncoding(encoding));
 
         ClusterSecret.Read(site.PathOf("other")).Value.ShouldBe(ClusterSecret.Read(site.PathOf("secret")).Value);
@@ -68,7 +69,7 @@ public sealed class ClusterSettingTests
     [Fact]
     public void A_secret_of_raw_bytes_is_refused_because_decoding_would_make_them_alike()
     {
-        using ClusterSite site = new(voters: 1);
+        using ClusterSite site = TestSite.WithoutRetention.CreateClusterSite(voters: 1);
         File.WriteAllBytes(site.PathOf("one"), [.. Enumerable.Repeat((byte)0x80, 32)]);
 
         Should.Throw<StartupException>(() => ClusterSecret.Read(site.PathOf("one"))).Message.ShouldContain("is not text");
@@ -80,7 +81,7 @@ public sealed class ClusterSettingTests
     [InlineData(null, "cannot be read")]
     public async Task A_secret_that_is_short_or_missing_is_refused(string? content, string problem)
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         string path = cluster.Site.PathOf("other");
         if (content is not null)
         {

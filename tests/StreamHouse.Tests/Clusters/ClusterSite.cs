@@ -12,19 +12,15 @@ namespace StreamHouse.Tests.Clusters;
 /// <summary>The folders, ports, logs and settings of the nodes of one test. A node has a name, and the seeds are a, b and c.</summary>
 internal sealed class ClusterSite : IDisposable
 {
-    /// <summary>Settings that keep all records in the tails. A checkpoint would upload them.</summary>
-    public static string[] NoUploads { get; } = ["LocalUploads:FlushInterval=1h", "Recovery:Enabled=false"];
-
     public const string Secret = "the secret of a cluster in a test";
 
     private readonly string _root = TestSite.CreateFolder();
     private readonly TestSite _site;
     private readonly Dictionary<string, (Socket Port, LogLines Log)> _nodes = [];
 
-    /// <param name="site">Null keeps the background work on, except retention, because it writes the objects that a cluster copies.</param>
-    public ClusterSite(int voters, TestSite? site = null)
+    public ClusterSite(int voters, TestSite site)
     {
-        _site = site ?? TestSite.Quiet.With(BackgroundWork.AllButRetention);
+        _site = site;
         Seeds = ["a", .. voters == 1 ? [] : new[] { "b", "c" }];
         File.WriteAllText(PathOf("secret"), Secret);
         Shared =

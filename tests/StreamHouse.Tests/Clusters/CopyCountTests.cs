@@ -1,4 +1,5 @@
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Tests.Clusters;
 
@@ -9,7 +10,7 @@ public sealed class CopyCountTests
     [Fact]
     public async Task A_new_cluster_with_too_few_nodes_for_a_write_names_the_setting_and_serves_when_it_is_lowered()
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
 
         await cluster.ShouldRefuseAsync(
             "a", ["Objects:Copies=3", "StartTimeout=1s"], ExitCode.DataFolderUnusable, "needs 2 nodes", "lower Objects:Copies");
@@ -22,7 +23,7 @@ public sealed class CopyCountTests
     [Fact]
     public async Task A_node_warns_of_copies_that_its_cluster_cannot_place_and_writes_continue()
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         await cluster.FoundAsync();
         await cluster.StopAsync("a");
         cluster.Site.Shared.Add("Objects:Copies=3");

@@ -1,6 +1,7 @@
 using StreamHouse.Client;
 using StreamHouse.Replication.Rosters;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Tests.Clusters;
 
@@ -16,7 +17,7 @@ public sealed class DamagedFolderTests
     [InlineData("no node.json", "no node.json")]
     public async Task A_damaged_voter_is_refused_and_returns_as_a_new_node_by_the_advice(string damage, string problem)
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         await cluster.FoundAsync();
         await cluster.StopAsync("a");
         Damage(cluster.Site.PathOf("a"), damage);
@@ -36,7 +37,7 @@ public sealed class DamagedFolderTests
     [InlineData("no node.json")]
     public async Task The_only_voter_is_told_to_recover_instead_of_emptying_its_folder(string damage)
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         await cluster.FoundAsync();
         await cluster.StopAsync("a");
         Damage(cluster.Site.PathOf("a"), damage);
@@ -51,7 +52,7 @@ public sealed class DamagedFolderTests
     [Fact]
     public async Task A_recovered_node_is_the_only_voter_until_the_others_return_and_they_follow_its_second_recovery()
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         await cluster.FoundAsync();
         await cluster.AwaitWholeAsync("a");
         await cluster.StopAllAsync();
@@ -70,7 +71,7 @@ public sealed class DamagedFolderTests
     [Fact]
     public async Task A_folder_with_only_the_metadata_of_a_voter_is_not_for_a_single_server_or_another_name()
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         await cluster.FoundAsync();
         await cluster.StopAsync("a");
         Damage(cluster.Site.PathOf("a"), "no node.json and no log");
@@ -87,7 +88,7 @@ public sealed class DamagedFolderTests
     [Fact]
     public async Task A_flipped_bit_in_an_object_is_read_from_another_copy_and_mended()
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         await cluster.FoundAsync();
         await cluster.AwaitWholeAsync("a");
         await cluster.StopAsync("a");

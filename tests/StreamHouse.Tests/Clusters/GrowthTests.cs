@@ -1,5 +1,6 @@
 using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Objects;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Tests.Clusters;
 
@@ -13,7 +14,7 @@ public sealed class GrowthTests
     public async Task A_new_bucket_is_refused_and_the_single_server_keeps_its_folder(bool isDrained)
     {
         using S3Mock bucket = new();
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         await cluster.RunSingleServerAsync(isDrained);
 
         await cluster.ShouldRefuseAsync(
@@ -28,7 +29,7 @@ public sealed class GrowthTests
     public async Task A_single_server_with_a_bucket_grows_only_with_that_bucket()
     {
         using S3Mock bucket = new();
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         cluster.Site.Shared.AddRange(ClusterSite.SettingsOf(bucket));
         await cluster.RunSingleServerAsync(drains: true);
 
@@ -41,7 +42,7 @@ public sealed class GrowthTests
     [Fact]
     public async Task A_node_log_without_its_metadata_file_is_refused_and_keeps_its_records()
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         await cluster.RunSingleServerAsync(drains: false);
         File.Move(cluster.Site.PathOf("a", "metadata.db"), cluster.Site.PathOf("elsewhere.db"));
 

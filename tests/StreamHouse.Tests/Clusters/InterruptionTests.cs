@@ -4,6 +4,7 @@ using StreamHouse.Hosting.Engines;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Objects;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Tests.Clusters;
 
@@ -18,7 +19,7 @@ public sealed class InterruptionTests
     [Fact]
     public async Task The_next_start_completes_a_founding()
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         for (int step = 0; step < FoundingSteps.Length; step++)
         {
             await InterruptAsync(cluster.Site, FoundingSteps[..(step + 1)]);
@@ -33,7 +34,7 @@ public sealed class InterruptionTests
     [Fact]
     public async Task The_next_start_completes_a_growth_with_all_records()
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         await cluster.RunSingleServerAsync(drains: true);
         Directory.Move(cluster.Site.PathOf("a"), cluster.Site.PathOf("before"));
         for (int step = 0; step < FoundingSteps.Length; step++)
@@ -52,7 +53,7 @@ public sealed class InterruptionTests
     public async Task An_interrupted_growth_refuses_a_new_bucket_and_continues_without_it()
     {
         using S3Mock bucket = new();
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         await cluster.RunSingleServerAsync(drains: true);
         await InterruptAsync(cluster.Site, FoundingSteps[..2]);
 
@@ -65,7 +66,7 @@ public sealed class InterruptionTests
     [Fact]
     public async Task A_repeated_recovery_keeps_the_changes_that_only_the_log_has()
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         await PrepareLaggingFileAsync(cluster);
         Directory.Move(cluster.Site.PathOf("a"), cluster.Site.PathOf("before"));
         for (int step = 0; step < RecoverySteps.Length; step++)

@@ -4,6 +4,7 @@ using StreamHouse.Cli;
 using StreamHouse.Client;
 using StreamHouse.Hosting;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 using Terminal = StreamHouse.Cli.Shell.Terminal;
 
 namespace StreamHouse.Tests.Clusters;
@@ -18,7 +19,7 @@ public sealed class MembershipTests
     [Fact]
     public async Task A_replaced_voter_hands_over_its_seat_and_its_copies_and_stops()
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         cluster.Site.Shared.Add(CleanStop);
         await cluster.FoundAsync();
         await using StreamHouseClient client = cluster.Connect("b");
@@ -38,7 +39,7 @@ public sealed class MembershipTests
     [Fact]
     public async Task The_command_waits_for_the_new_node_and_replaces_a_voter_that_is_down()
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         await cluster.FoundAsync();
         await cluster.StopAsync("a");
         using MemoryStream output = new();
@@ -58,7 +59,7 @@ public sealed class MembershipTests
     public async Task Five_voters_survive_the_loss_of_their_leader_and_one_more()
     {
         string[] names = ["a", "b", "c", "d", "e"];
-        await using TestCluster cluster = new(voters: 5);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 5);
         await cluster.StartAllAsync(names);
         await cluster.CreateTopicAsync();
         string? leader = null;
@@ -74,7 +75,7 @@ public sealed class MembershipTests
     [Fact]
     public async Task The_only_voter_leaves_with_the_only_copies_and_nothing_is_lost()
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         cluster.Site.Shared.Add(CleanStop);
         await cluster.FoundAsync();
         await cluster.StartAsync("b");
@@ -91,7 +92,7 @@ public sealed class MembershipTests
     [Fact]
     public async Task The_stream_of_events_shows_a_loss_and_a_join()
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         await cluster.StartAllAsync("a", "b");
         await using StreamHouseClient client = cluster.Connect("a");
         using CancellationTokenSource late = new(Eventually.Limit);
@@ -108,7 +109,7 @@ public sealed class MembershipTests
     [Fact]
     public async Task A_minority_acknowledges_nothing_but_lists_the_nodes_and_stays_alive()
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         await cluster.FoundAsync();
         await using StreamHouseClient client = cluster.Connect("a");
         await client.Admin.CreateTopicAsync(new("refused") { Partitions = 1 });
@@ -139,7 +140,7 @@ public sealed class MembershipTests
     [Fact]
     public async Task Health_and_a_waiting_producer_tell_of_a_missing_node_until_it_returns()
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         await cluster.FoundAsync();
         await using StreamHouseClient client = cluster.Connect("a");
         await using StringWriter waiting = new();
@@ -164,7 +165,7 @@ public sealed class MembershipTests
     [Fact]
     public async Task All_nodes_stop_cleanly_at_the_same_time_and_start_again()
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         cluster.Site.Shared.Add(CleanStop);
         await cluster.FoundAsync();
 

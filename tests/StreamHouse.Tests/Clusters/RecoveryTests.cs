@@ -3,6 +3,7 @@ using StreamHouse.Client;
 using StreamHouse.Hosting;
 using StreamHouse.Replication.Rosters;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Tests.Clusters;
 
@@ -13,7 +14,7 @@ public sealed class RecoveryTests
     [Fact]
     public async Task The_last_voter_brings_back_all_records_for_an_empty_node_and_an_old_voter()
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         await cluster.FoundAsync();
         await cluster.AwaitWholeAsync("a");
         await cluster.StopAsync("a");
@@ -33,7 +34,7 @@ public sealed class RecoveryTests
     [Fact]
     public async Task Two_empty_nodes_take_the_places_of_the_lost_voters()
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         await cluster.FoundAsync();
         await cluster.AwaitWholeAsync("a");
         await cluster.StopAllAsync();
@@ -51,7 +52,7 @@ public sealed class RecoveryTests
     [Fact]
     public async Task A_recovery_is_refused_while_the_cluster_has_a_leader_and_on_an_empty_folder()
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         await cluster.FoundAsync();
         await cluster.StopAsync("c");
         await cluster.AwaitNodesAsync("a", nodes => nodes.Leader is "a" or "b");
@@ -72,7 +73,7 @@ public sealed class RecoveryTests
     [Fact]
     public async Task A_recovery_without_node_json_is_refused_by_a_cluster_that_was_recovered_before()
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         await cluster.FoundAsync();
         await cluster.StopAllAsync();
         await cluster.RecoverAsync("a");
@@ -92,7 +93,7 @@ public sealed class RecoveryTests
     [InlineData("c", "a")]
     public async Task The_report_names_the_silent_voters_and_its_advice_keeps_the_later_changes(string first, string second)
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         await cluster.FoundAsync();
         await cluster.StopAsync("a");
         await using (StreamHouseClient before = cluster.Connect("b"))
@@ -117,7 +118,7 @@ public sealed class RecoveryTests
     [Fact]
     public async Task The_report_ranks_a_voter_from_before_an_earlier_recovery_lower()
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         await cluster.FoundAsync();
         await cluster.StopAllAsync();
         await cluster.RecoverAsync("c");
@@ -141,7 +142,7 @@ public sealed class RecoveryTests
     [Fact]
     public async Task A_running_voter_with_a_longer_log_is_preferred_and_one_that_has_answered_is_not_called_silent()
     {
-        await using TestCluster cluster = new(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         await cluster.FoundAsync();
         await cluster.StopAsync("a");
         await cluster.WriteAsync("b");

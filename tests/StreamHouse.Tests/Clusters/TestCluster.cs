@@ -10,7 +10,7 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.Tests.Clusters;
 
 /// <summary>Whole servers with <c>Mode=Cluster</c> in the test's process. Their topic has one partition, whose records are numbered from 0.</summary>
-internal sealed class TestCluster(int voters, TestSite? site = null) : IAsyncDisposable
+internal sealed class TestCluster(int voters, TestSite site) : IAsyncDisposable
 {
     public const string Topic = "orders";
 

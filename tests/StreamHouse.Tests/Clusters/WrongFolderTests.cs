@@ -1,5 +1,6 @@
 using StreamHouse.Client;
 using StreamHouse.Services.Starting;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Tests.Clusters;
 
@@ -10,7 +11,7 @@ public sealed class WrongFolderTests
     [Fact]
     public async Task A_copy_of_a_folder_is_refused_under_another_name_beside_the_original_and_as_an_old_backup()
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         await cluster.FoundAsync();
         await cluster.StartAsync("b");
         await cluster.StopAsync("b");
@@ -31,7 +32,7 @@ public sealed class WrongFolderTests
     [Fact]
     public async Task A_node_that_was_removed_while_it_was_stopped_returns_only_with_an_empty_folder()
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         await cluster.FoundAsync();
         await cluster.StartAsync("b");
         await cluster.StopAsync("b");
@@ -50,7 +51,7 @@ public sealed class WrongFolderTests
     [Fact]
     public async Task A_single_server_refuses_the_folder_of_a_node()
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         await cluster.FoundAsync();
         await cluster.StopAsync("a");
 
@@ -63,7 +64,7 @@ public sealed class WrongFolderTests
     [Fact]
     public async Task The_folder_of_a_single_server_cannot_join_a_cluster_and_stays_usable()
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         await cluster.StartAsync("a", TestCluster.Unified);
         await cluster.CreateTopicAsync();
         await cluster.StopAsync("a");

@@ -2,6 +2,7 @@ using StreamHouse.Broker;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Tests.Holding;
 
@@ -13,7 +14,7 @@ public sealed class HolderMemoryTests
     [InlineData("Role=Api", 48, 32, 10)]
     public void Holder_has_shorter_tails_unless_its_settings_say_otherwise(string settings, long tailMebibytes, int flushMebibytes, double minutes)
     {
-        using ClusterSite site = new(voters: 1);
+        using ClusterSite site = TestSite.WithoutRetention.CreateClusterSite(voters: 1);
 
         BrokerOptions options = EngineOptions.From(site.SurroundingsOf("a", ["MemoryBytesMax=536870912", .. settings.Split(' ')]).Settings);
 

@@ -1,5 +1,6 @@
 using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Tests.Holding;
 
@@ -9,7 +10,7 @@ public sealed class HolderStartTests
     [Fact]
     public async Task Damaged_log_of_replicas_refuses_the_start_with_advice_that_works()
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         await cluster.StartAsync("a");
         await cluster.StopAllAsync();
         string folder = cluster.Site.PathOf("a", "replicas");
@@ -31,7 +32,7 @@ public sealed class HolderStartTests
     [InlineData("Topics:DurabilityDefault=Quorum", "a single server has no replicas")]
     public async Task Single_server_refuses_settings_for_replicas(string setting, string phrase)
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
 
         await cluster.ShouldRefuseAsync("a", [.. TestCluster.Unified, setting], ExitCode.InvalidConfiguration, phrase);
     }

@@ -3,6 +3,7 @@ using StreamHouse.Broker.Segments;
 using StreamHouse.Client;
 using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.Objects;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Parking;
@@ -22,7 +23,7 @@ public sealed class BucketOutageTests
     public async Task Quorum_topic_takes_many_tails_of_records_without_the_bucket(bool isFleet, int status, string code)
     {
         using S3Mock bucket = new();
-        await using TestCluster servers = new(voters: 3);
+        await using TestCluster servers = TestSite.WithoutRetention.CreateCluster(voters: 3);
         servers.Site.Shared.AddRange([.. ClusterSite.SettingsOf(bucket), $"Tail:UntieredBytesMax={TailBytes}", "Tail:RetainedBytesMax=0"]);
         servers.Site.Shared.Add($"LocalUploads:FlushBytes={TailBytes / 4}");
         if (isFleet)

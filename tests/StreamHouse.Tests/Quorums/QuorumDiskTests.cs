@@ -1,6 +1,7 @@
 using StreamHouse.Client;
 using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.Objects;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Quorums;
@@ -12,7 +13,7 @@ public sealed class QuorumDiskTests
     public async Task A_parked_object_lies_on_as_many_disks_as_a_majority_of_the_replicas()
     {
         using S3Mock bucket = new();
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         cluster.Site.Shared.AddRange([.. ClusterSite.SettingsOf(bucket), "LocalUploads:FlushInterval=1s"]);
         await cluster.StartAllAsync("a", "b", "c");
         bucket.Habit = _ => S3Mock.Error(403, "AccessDenied");

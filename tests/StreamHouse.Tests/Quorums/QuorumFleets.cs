@@ -2,6 +2,7 @@ using Npgsql;
 using StreamHouse.Client;
 using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.Objects;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Quorums;
@@ -11,11 +12,11 @@ internal static class QuorumFleets
 {
     public static TestCluster Create(string database, S3Mock bucket, params string[] settings)
     {
-        TestCluster fleet = new(voters: 3);
+        TestCluster fleet = TestSite.WithoutUploads.CreateCluster(voters: 3);
         fleet.Site.Shared.AddRange(
         [
             "Mode=Distributed", "Cluster:Seeds", "Cluster:Voters", "Peers:SecretPath", "Cluster:HoldsReplicas=true", $"Postgres:Url={database}",
-            .. ClusterSite.NoUploads, "ShutdownTimeout=20s", "Cluster:ReplicaTick=25ms", .. ClusterSite.SettingsOf(bucket), .. settings,
+            "ShutdownTimeout=20s", "Cluster:ReplicaTick=25ms", .. ClusterSite.SettingsOf(bucket), .. settings,
         ]);
         return fleet;
     }

@@ -1,6 +1,7 @@
 using StreamHouse.Client;
 using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.Objects;
+using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Quorums;
@@ -167,7 +168,7 @@ public sealed class QuorumLifeTests
     public async Task Object_topics_that_wait_for_the_bucket_leave_memory_to_quorum_topics()
     {
         using S3Mock bucket = new();
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         cluster.Site.Shared.AddRange([.. ClusterSite.SettingsOf(bucket), "Tail:UntieredBytesMax=16777216", "Tail:WaitTimeout=600s"]);
         await cluster.FoundAsync(RecordDurability.Quorum);
         await using StreamHouseClient client = cluster.Connect("a");
@@ -190,7 +191,7 @@ public sealed class QuorumLifeTests
     [Fact]
     public async Task A_batch_above_the_limit_of_an_entry_is_refused_and_takes_no_offset()
     {
-        await using TestCluster cluster = new(voters: 1);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
         await cluster.FoundAsync(RecordDurability.Quorum);
         await using StreamHouseClient client = cluster.Connect("a");
         await client.Admin.AlterTopicAsync(Topic, new() { SetConfig = new Dictionary<string, string> { ["max.message.bytes"] = "30000000" } });
@@ -205,12 +206,7 @@ public sealed class QuorumLifeTests
         await cluster.ShouldServeAsync("a");
     }
 
-    private static TestCluster Create()
-    {
-        TestCluster cluster = new(voters: 3);
-        cluster.Site.Shared.AddRange([.. ClusterSite.NoUploads, "ShutdownTimeout=20s"]);
-        return cluster;
-    }
+    private static TestCluster Create() => TestSite.WithoutUploads.With("ShutdownTimeout=20s").CreateCluster(voters: 3);
 
     private static async Task<TestCluster> CreateFleetAsync(S3Mock bucket, params string[] settings) =>
         QuorumFleets.Create(await PostgresServer.CreateDatabaseAsync(), bucket, settings);

@@ -6,13 +6,14 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting;
 using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Tests.Remote;
 
 /// <summary>Three nodes and an API server in the test's process. They upload only on request.</summary>
 public sealed class QuorumServers : IAsyncLifetime
 {
-    private readonly ClusterSite _site = new(voters: 3);
+    private readonly ClusterSite _site = TestSite.WithoutUploads.CreateClusterSite(voters: 3);
     private readonly ConcurrentDictionary<string, LocalBroker> _brokers = [];
     private readonly ConcurrentDictionary<string, StreamHouseServer> _servers = [];
 
@@ -23,7 +24,7 @@ public sealed class QuorumServers : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         // A busy machine must not cause an election.
-        _site.Shared.AddRange([.. ClusterSite.NoUploads, "Cluster:ReplicaTick=50ms", "Cluster:ReplicaPause=10s"]);
+        _site.Shared.AddRange(["Cluster:ReplicaTick=50ms", "Cluster:ReplicaPause=10s"]);
         await Task.WhenAll(_site.Seeds.Select(name => StartAsync(name)));
         await StartAsync("api", "Role=Api");
     }

@@ -30,6 +30,12 @@ internal sealed record TestSite
     /// <summary>All background work, as in production. It is for audits, guides and fleets.</summary>
     public static TestSite Busy { get; } = Quiet.With(BackgroundWork.All);
 
+    /// <summary>All background work except retention. It writes the objects that a cluster copies.</summary>
+    public static TestSite WithoutRetention { get; } = Quiet.With(BackgroundWork.AllButRetention);
+
+    /// <summary>Only merging and compaction, so the records stay in the tails.</summary>
+    public static TestSite WithoutUploads { get; } = Quiet.With(BackgroundWork.Merging | BackgroundWork.Compaction);
+
     /// <summary>The data folder, which is kept. Null for a temporary one.</summary>
     public string? Folder { get; private init; }
 
@@ -59,6 +65,9 @@ internal sealed record TestSite
 
     /// <summary>Returns a cluster in this process. The test starts its nodes.</summary>
     public TestCluster CreateCluster(int voters) => new(voters, this);
+
+    /// <summary>Returns the folders, ports and settings of a cluster, for a test that hosts the nodes itself.</summary>
+    public ClusterSite CreateClusterSite(int voters) => new(voters, this);
 
     public StreamHouseServerOptions ToOptions(LogLines? log = null, TextWriter? output = null)
     {

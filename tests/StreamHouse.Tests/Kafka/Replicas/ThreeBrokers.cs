@@ -4,6 +4,7 @@ using StreamHouse.Kafka.Messages;
 using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.KafkaListening;
 using StreamHouse.Tests.Security;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Tests.Kafka.Replicas;
 
@@ -25,16 +26,15 @@ public sealed class ThreeBrokers : IAsyncLifetime
 
     public SortedSet<int> Running { get; } = [1, 2, 3];
 
-    internal TestCluster Cluster { get; } = new(voters: 3) { Login = new() { User = "admin", Password = Password } };
+    // A throttle holds a move only while its partition has a tail to copy.
+    internal TestCluster Cluster { get; } = TestSite.WithoutUploads.CreateCluster(voters: 3);
 
     public async ValueTask InitializeAsync()
     {
         // Long ticks keep a busy machine from causing an election.
         Cluster.Site.Shared.AddRange(["Cluster:Tick=200ms", "Cluster:ReplicaTick=50ms", "Cluster:ReplicaPause=10s", "ShutdownTimeout=10s"]);
         Cluster.Site.Shared.AddRange(["Security:CreateAdmin=true", $"Security:AdminPassword={Password}"]);
-
-        // A throttle holds a move only while its partition has a tail to copy.
-        Cluster.Site.Shared.AddRange(ClusterSite.NoUploads);
+        Cluster.Login = new() { User = "admin", Password = Password };
         await Task.WhenAll(Cluster.Site.Seeds.Select(StartAsync));
         using RawClient first = await ConnectAsync("a", "admin");
         MetadataResponse metadata = new();
