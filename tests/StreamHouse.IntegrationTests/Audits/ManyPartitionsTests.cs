@@ -16,24 +16,17 @@ public sealed class ManyPartitionsTests(ITestOutputHelper output)
     [Fact]
     public async Task Ten_thousand_partitions_take_little_memory_and_few_objects()
     {
-        string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
-        try
+        using TempFolder folder = new();
+        await using (ServerProcess first = await TestSite.Quiet.In(folder.Path).StartProcessAsync())
         {
-            await using (ServerProcess first = await TestSite.Quiet.In(folder).StartProcessAsync())
-            {
-                await ProduceAsync(first);
-                await first.KillAsync();
-            }
-            await (Tier.IsLong ? ShouldStartSoonAsync(folder) : Task.CompletedTask);
-            await using ServerProcess second = await TestSite.Busy.In(folder).With("LocalUploads:FlushInterval=1s").StartProcessAsync();
-            await ReadAsync(second);
-            await TieredAsync(second);
-            ServerMemory.PeakBytes(second.Id).ShouldBeLessThan(1L << 30);
+            await ProduceAsync(first);
+            await first.KillAsync();
         }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+        await (Tier.IsLong ? ShouldStartSoonAsync(folder.Path) : Task.CompletedTask);
+        await using ServerProcess second = await TestSite.Busy.In(folder.Path).With("LocalUploads:FlushInterval=1s").StartProcessAsync();
+        await ReadAsync(second);
+        await TieredAsync(second);
+        ServerMemory.PeakBytes(second.Id).ShouldBeLessThan(1L << 30);
     }
 
     // The best of three starts counts, because a busy machine can delay one.

@@ -18,8 +18,8 @@ public sealed class ConsoleHostingTests(ConsoleFixture fixture) : BrowserTest(fi
     [Fact]
     public async Task Console_starts_with_the_first_browser_limits_names_and_tabs_and_survives_a_broken_connection()
     {
-        string folder = Directory.CreateTempSubdirectory("streamhouse-console-").FullName;
-        using TestAuthority authority = new(folder, "authority");
+        using TempFolder folder = new();
+        using TestAuthority authority = new(folder.Path, "authority");
         (string certificate, string key) = authority.Issue("server");
         string[] settings =
         [
@@ -63,7 +63,6 @@ public sealed class ConsoleHostingTests(ConsoleFixture fixture) : BrowserTest(fi
         (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
         await Expect(tab.Page.Locator("#connection")).ToContainTextAsync("The server does not respond");
         server.Log.ShouldNotContain("ERROR");
-        Directory.Delete(folder, recursive: true);
 
         async Task<HttpStatusCode> StatusOfAsync(string host) =>
             (await browser.SendAsync(new HttpRequestMessage(HttpMethod.Get, "/") { Headers = { Host = host } })).StatusCode;

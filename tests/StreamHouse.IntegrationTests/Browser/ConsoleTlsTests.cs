@@ -11,8 +11,8 @@ public sealed class ConsoleTlsTests(ConsoleFixture fixture, S3Server s3) : Brows
     [Long("It starts a fleet of its own.")]
     public async Task Console_reaches_other_agents_when_all_ports_have_tls_and_grpc_demands_certificates()
     {
-        string folder = Directory.CreateTempSubdirectory("streamhouse-console-").FullName;
-        using TestAuthority servers = new(folder, "servers"), clients = new(folder, "clients");
+        using TempFolder folder = new();
+        using TestAuthority servers = new(folder.Path, "servers"), clients = new(folder.Path, "clients");
         string database = await PostgresServer.CreateDatabaseAsync();
         await using ServerProcess one = await StartAsync("one");
         await using ServerProcess two = await StartAsync("two");
@@ -25,11 +25,10 @@ public sealed class ConsoleTlsTests(ConsoleFixture fixture, S3Server s3) : Brows
             await tab.Page.CloseAsync();
         }
         await Task.WhenAll(one.KillAsync(), two.KillAsync());
-        Directory.Delete(folder, recursive: true);
 
         Task<ServerProcess> StartAsync(string name)
         {
-            string data = Directory.CreateDirectory(Path.Combine(folder, name)).FullName;
+            string data = Directory.CreateDirectory(Path.Combine(folder.Path, name)).FullName;
             (string certificate, string key) = servers.Issue(name);
             string[] settings =
             [

@@ -225,20 +225,13 @@ public sealed class StreamctlTests : IAsyncLifetime
     public async Task File_comes_out_raw_byte_for_byte()
     {
         await RunAsync("topic", "create", "t", "-p", "1");
-        string path = Path.GetTempFileName();
+        using TempFile file = new();
         byte[] lines = Encoding.UTF8.GetBytes(string.Concat(Enumerable.Range(0, 20_000).Select(i => string.Create(CultureInfo.InvariantCulture, $"line {i} é\n"))));
-        await File.WriteAllBytesAsync(path, lines, TestContext.Current.CancellationToken);
-        try
+        await File.WriteAllBytesAsync(file.Path, lines, TestContext.Current.CancellationToken);
+        foreach (string codec in (string[])["none", "gzip", "zstd"])
         {
-            foreach (string codec in (string[])["none", "gzip", "zstd"])
-            {
-                CliRun produced = await RunAsync("produce", "t", "--file", path, "--compression", codec);
-                produced.ExitCode.ShouldBe(ExitCode.Success, produced.Error);
-            }
-        }
-        finally
-        {
-            File.Delete(path);
+            CliRun produced = await RunAsync("produce", "t", "--file", file.Path, "--compression", codec);
+            produced.ExitCode.ShouldBe(ExitCode.Success, produced.Error);
         }
 
         CliRun consumed = await RunAsync("consume", "t", "--output", "raw");

@@ -58,17 +58,10 @@ public sealed class ClusterFilesTests
         {
             guide.ShouldContain(named);
         }
-        DirectoryInfo folder = Directory.CreateTempSubdirectory("streamhouse-unit-");
-        try
-        {
-            string copy = Path.Combine(folder.FullName, "streamhouse-node.service");
-            await File.WriteAllTextAsync(copy, text.Replace(unit["ExecStart"], "/bin/true", StringComparison.Ordinal));
-            (await RunAsync("systemd-analyze", "verify", copy)).Error.ShouldNotContain("streamhouse-node.service");
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
+        using TempFolder folder = new();
+        string copy = Path.Combine(folder.Path, "streamhouse-node.service");
+        await File.WriteAllTextAsync(copy, text.Replace(unit["ExecStart"], "/bin/true", StringComparison.Ordinal));
+        (await RunAsync("systemd-analyze", "verify", copy)).Error.ShouldNotContain("streamhouse-node.service");
     }
 
     [Fact]

@@ -28,23 +28,16 @@ public sealed class TypedHandlersSampleTests
     [Long("Publishing takes minutes.")]
     public async Task Sample_is_published_without_a_warning_and_runs(string shape)
     {
-        DirectoryInfo work = Directory.CreateTempSubdirectory("streamhouse-publish-");
-        try
-        {
-            ToolRun published = await Tool.RunAsync(
-                "dotnet",
-                ["publish", "--use-current-runtime", $"-p:Shape={shape}", "-p:RunAnalyzers=false", "--artifacts-path", $"{work}", "--output",
-                    $"{work}/out"],
-                "", Folder, TimeSpan.FromMinutes(15));
+        using TempFolder work = new();
+        ToolRun published = await Tool.RunAsync(
+            "dotnet",
+            ["publish", "--use-current-runtime", $"-p:Shape={shape}", "-p:RunAnalyzers=false", "--artifacts-path", $"{work.Path}", "--output",
+                $"{work.Path}/out"],
+            "", Folder, TimeSpan.FromMinutes(15));
 
-            published.ExitCode.ShouldBe(0, published.Output);
-            published.Output.ShouldNotContain("warning");
-            await RunAsync($"{work}/out/TypedHandlers", kills: 2);
-        }
-        finally
-        {
-            work.Delete(recursive: true);
-        }
+        published.ExitCode.ShouldBe(0, published.Output);
+        published.Output.ShouldNotContain("warning");
+        await RunAsync($"{work.Path}/out/TypedHandlers", kills: 2);
     }
 
     private static async Task RunAsync(string program, int kills)

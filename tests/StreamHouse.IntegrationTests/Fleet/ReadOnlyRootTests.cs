@@ -14,15 +14,16 @@ public sealed class ReadOnlyRootTests(S3Server s3) : IClassFixture<S3Server>
     [Fact]
     public async Task A_server_of_a_fleet_needs_no_disk()
     {
-        string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
+        using TempFolder folder = new();
         // Only the test's folder stays writable, for the file that tells the test the server's ports.
-        string readOnly = $"exec unshare --mount sh -c 'mount --bind {folder} {folder} && mount -o remount,bind,ro / && exec \"$0\" \"$@\"' \"$0\" \"$@\"";
+        string readOnly = $"exec unshare --mount sh -c 'mount --bind {folder.Path} {folder.Path} "
+            + "&& mount -o remount,bind,ro / && exec \"$0\" \"$@\"' \"$0\" \"$@\"";
         Dictionary<string, string> environment = new(s3.Environment)
         {
             ["AGENT_ID"] = "a", ["DATABASE_URL"] = await PostgresServer.CreateDatabaseAsync(),
         };
-        await using (ServerProcess server = await TestSite.Busy.In(folder)
-            .With("Mode=Distributed", $"EndpointsFile={folder}/endpoints.json")
+        await using (ServerProcess server = await TestSite.Busy.In(folder.Path)
+            .With("Mode=Distributed", $"EndpointsFile={folder.Path}/endpoints.json")
             .StartProcessAsync(environment, shell: readOnly))
         {
             using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
@@ -30,9 +31,8 @@ public sealed class ReadOnlyRootTests(S3Server s3) : IClassFixture<S3Server>
             await channel.ProduceAsync(topic, 0, "a", "b");
             (await channel.FetchAsync(topic, 0, 0)).ShouldBe([(0L, "a"), (1L, "b")]);
 
-            Directory.GetFileSystemEntries(folder).ShouldBe([Path.Combine(folder, "endpoints.json")]);
+            Directory.GetFileSystemEntries(folder.Path).ShouldBe([Path.Combine(folder.Path, "endpoints.json")]);
             (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
         }
-        Directory.Delete(folder, recursive: true);
     }
 }

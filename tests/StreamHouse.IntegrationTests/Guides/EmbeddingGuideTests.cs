@@ -10,22 +10,15 @@ public sealed partial class EmbeddingGuideTests
     [InlineData("docs/use/embedding.md")]
     public async Task Programs_print_what_their_comments_say(string page)
     {
-        DirectoryInfo folder = Directory.CreateTempSubdirectory("streamhouse-guide-");
-        try
+        using TempFolder folder = new();
+        GuideBlock[] programs = [.. GuidePages.BlocksOf(page).Where(block => block.Language == "csharp")];
+        programs.ShouldNotBeEmpty();
+        foreach (GuideBlock program in programs)
         {
-            GuideBlock[] programs = [.. GuidePages.BlocksOf(page).Where(block => block.Language == "csharp")];
-            programs.ShouldNotBeEmpty();
-            foreach (GuideBlock program in programs)
-            {
-                IReadOnlyList<string> printed = await GuideCompiler.RunAsync(program.Text.Replace("\"events-data\"", $"\"{folder.FullName}\""));
+            IReadOnlyList<string> printed = await GuideCompiler.RunAsync(program.Text.Replace("\"events-data\"", $"\"{folder.Path}\""));
 
-                printed.ShouldNotBeEmpty();
-                printed.ShouldBe(Expected().Matches(program.Text).Select(match => match.Groups[1].Value), program.ToString());
-            }
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
+            printed.ShouldNotBeEmpty();
+            printed.ShouldBe(Expected().Matches(program.Text).Select(match => match.Groups[1].Value), program.ToString());
         }
     }
 

@@ -48,25 +48,18 @@ public sealed class HttpServerTests
     [Fact]
     public async Task Records_are_found_by_offset_and_time_before_and_after_a_kill()
     {
-        string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
-        try
+        using TempFolder folder = new();
+        await using (ServerProcess server = await TestSite.Quiet.In(folder.Path).StartProcessAsync())
         {
-            await using (ServerProcess server = await TestSite.Quiet.In(folder).StartProcessAsync())
-            {
-                using HttpCalls http = new(server.Http);
-                await http.CreateTopicAsync("t");
-                await http.ProduceAsync("t", """{"records":[{"value":"a","timestamp":1000},{"value":"b","timestamp":2000},{"value":"c","timestamp":3000}]}""");
-                await CheckAsync(http);
-                await server.KillAsync();
-            }
-            await using EmbeddedServer next = await TestSite.Quiet.In(folder).StartEmbeddedAsync();
-            using HttpCalls again = new(next.Http);
-            await CheckAsync(again);
+            using HttpCalls http = new(server.Http);
+            await http.CreateTopicAsync("t");
+            await http.ProduceAsync("t", """{"records":[{"value":"a","timestamp":1000},{"value":"b","timestamp":2000},{"value":"c","timestamp":3000}]}""");
+            await CheckAsync(http);
+            await server.KillAsync();
         }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+        await using EmbeddedServer next = await TestSite.Quiet.In(folder.Path).StartEmbeddedAsync();
+        using HttpCalls again = new(next.Http);
+        await CheckAsync(again);
 
         static async Task CheckAsync(HttpCalls http)
         {
@@ -98,64 +91,50 @@ public sealed class HttpServerTests
     [Fact]
     public async Task Reader_of_events_resumes_where_it_was_when_the_server_was_killed()
     {
-        string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
-        try
+        using TempFolder folder = new();
+        string? lastId = null;
+        List<string> seen = [];
+        for (int round = 0; round < 3; round++)
         {
-            string? lastId = null;
-            List<string> seen = [];
-            for (int round = 0; round < 3; round++)
+            await using ServerProcess server = await TestSite.Quiet.In(folder.Path).StartProcessAsync();
+            using HttpCalls http = new(server.Http);
+            if (round == 0)
             {
-                await using ServerProcess server = await TestSite.Quiet.In(folder).StartProcessAsync();
-                using HttpCalls http = new(server.Http);
-                if (round == 0)
-                {
-                    await http.CreateTopicAsync("t", partitions: 2);
-                }
-                for (int i = 0; i < 4; i++)
-                {
-                    await http.ProduceAsync("t", $$"""{"records":[{"value":"{{round}}.{{i}}","partition":{{i % 2}}}]}""");
-                }
-                // Each round leaves its fourth record to a later round.
-                await foreach ((string id, string data) in http.FollowAsync("/v1/topics/t/events?from=earliest", lastId, round == 2 ? 6 : 3))
-                {
-                    lastId = id;
-                    seen.Add((string)JsonNode.Parse(data)!["value"]!);
-                }
-                await server.KillAsync();
+                await http.CreateTopicAsync("t", partitions: 2);
             }
-            seen.Order().ShouldBe(from round in Enumerable.Range(0, 3) from i in Enumerable.Range(0, 4) select $"{round}.{i}");
+            for (int i = 0; i < 4; i++)
+            {
+                await http.ProduceAsync("t", $$"""{"records":[{"value":"{{round}}.{{i}}","partition":{{i % 2}}}]}""");
+            }
+            // Each round leaves its fourth record to a later round.
+            await foreach ((string id, string data) in http.FollowAsync("/v1/topics/t/events?from=earliest", lastId, round == 2 ? 6 : 3))
+            {
+                lastId = id;
+                seen.Add((string)JsonNode.Parse(data)!["value"]!);
+            }
+            await server.KillAsync();
         }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+        seen.Order().ShouldBe(from round in Enumerable.Range(0, 3) from i in Enumerable.Range(0, 4) select $"{round}.{i}");
     }
 
     [Fact]
     public async Task Group_offsets_are_there_after_a_kill()
     {
-        string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
-        try
+        using TempFolder folder = new();
+        await using (ServerProcess server = await TestSite.Quiet.In(folder.Path).StartProcessAsync())
         {
-            await using (ServerProcess server = await TestSite.Quiet.In(folder).StartProcessAsync())
-            {
-                using HttpCalls http = new(server.Http);
-                await http.CreateTopicAsync("t", partitions: 2);
-                (HttpStatusCode status, _) = await http.SendAsync(
-                    HttpMethod.Put, "/v1/groups/g/offsets", """{"offsets":[{"topic":"t","partition":1,"offset":42,"metadata":"note"}]}""");
-                status.ShouldBe(HttpStatusCode.OK);
-                await server.KillAsync();
-            }
-            await using EmbeddedServer next = await TestSite.Quiet.In(folder).StartEmbeddedAsync();
-            using HttpCalls again = new(next.Http);
-            (_, JsonNode? offsets) = await again.SendAsync(HttpMethod.Get, "/v1/groups/g/offsets?topic=t");
-            JsonNode offset = offsets!["offsets"]!.AsArray().ShouldHaveSingleItem()!;
-            ((int)offset["partition"]!, (long)offset["offset"]!, (string?)offset["metadata"]).ShouldBe((1, 42L, "note"));
+            using HttpCalls http = new(server.Http);
+            await http.CreateTopicAsync("t", partitions: 2);
+            (HttpStatusCode status, _) = await http.SendAsync(
+                HttpMethod.Put, "/v1/groups/g/offsets", """{"offsets":[{"topic":"t","partition":1,"offset":42,"metadata":"note"}]}""");
+            status.ShouldBe(HttpStatusCode.OK);
+            await server.KillAsync();
         }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+        await using EmbeddedServer next = await TestSite.Quiet.In(folder.Path).StartEmbeddedAsync();
+        using HttpCalls again = new(next.Http);
+        (_, JsonNode? offsets) = await again.SendAsync(HttpMethod.Get, "/v1/groups/g/offsets?topic=t");
+        JsonNode offset = offsets!["offsets"]!.AsArray().ShouldHaveSingleItem()!;
+        ((int)offset["partition"]!, (long)offset["offset"]!, (string?)offset["metadata"]).ShouldBe((1, 42L, "note"));
     }
 
     [Fact]
@@ -214,62 +193,55 @@ public sealed class HttpServerTests
     [Fact]
     public async Task Metrics_tell_of_real_traffic_and_please_promtool()
     {
-        string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
-        try
+        using TempFolder folder = new();
+        string first;
+        await using (ServerProcess server = await TestSite.Quiet.In(folder.Path).StartProcessAsync())
         {
-            string first;
-            await using (ServerProcess server = await TestSite.Quiet.In(folder).StartProcessAsync())
-            {
-                using HttpCalls http = new(server.Http);
-                await http.CreateTopicAsync("local");
-                await http.CreateTopicAsync("object", durability: "object");
-                await http.ProduceAsync("local", """{"records":[{"value":"a"},{"value":"b"},{"value":"c"}]}""");
-                await http.ProduceAsync("object", """{"records":[{"value":"a"},{"value":"b"}]}""");
-                (await http.ReadAsync("/v1/topics/local/partitions/0/records?offset=1")).Count.ShouldBe(2);
-                first = await http.TextAsync("/metrics");
-                (await server.StopAsync()).ShouldBe(0, server.Log);
-            }
-            await using EmbeddedServer next = await TestSite.Quiet.In(folder).StartEmbeddedAsync();
-            using HttpCalls again = new(next.Http);
-            // These records are only in objects now.
-            (await again.ReadAsync("/v1/topics/object/partitions/0/records")).Count.ShouldBe(2);
-            (await again.ReadAsync("/v1/topics/object/partitions/0/records")).Count.ShouldBe(2);
-            string second = await again.TextAsync("/metrics");
+            using HttpCalls http = new(server.Http);
+            await http.CreateTopicAsync("local");
+            await http.CreateTopicAsync("object", durability: "object");
+            await http.ProduceAsync("local", """{"records":[{"value":"a"},{"value":"b"},{"value":"c"}]}""");
+            await http.ProduceAsync("object", """{"records":[{"value":"a"},{"value":"b"}]}""");
+            (await http.ReadAsync("/v1/topics/local/partitions/0/records?offset=1")).Count.ShouldBe(2);
+            first = await http.TextAsync("/metrics");
+            (await server.StopAsync()).ShouldBe(0, server.Log);
+        }
+        await using EmbeddedServer next = await TestSite.Quiet.In(folder.Path).StartEmbeddedAsync();
+        using HttpCalls again = new(next.Http);
+        // These records are only in objects now.
+        (await again.ReadAsync("/v1/topics/object/partitions/0/records")).Count.ShouldBe(2);
+        (await again.ReadAsync("/v1/topics/object/partitions/0/records")).Count.ShouldBe(2);
+        string second = await again.TextAsync("/metrics");
 
-            // The page also has gauges with labels, and those of the runtime.
-            first.Split('\n').Count(l => l.EndsWith(" gauge", StringComparison.Ordinal) && !l.Contains("_dotnet_", StringComparison.Ordinal))
-                .ShouldBeGreaterThanOrEqualTo(Enum.GetValues<BrokerGauge>().Length + 3);
-            Value(first, "streamhouse_append_records_total").ShouldBe(5);
-            Value(first, "streamhouse_append_bytes_total").ShouldBeGreaterThan(0);
-            Value(first, "streamhouse_produce_requests_total", "http", "none").ShouldBe(2);
-            Value(first, "streamhouse_fetch_requests_total", "http", "none").ShouldBe(1);
-            Value(first, "streamhouse_read_records_total", "tail").ShouldBe(2);
-            Value(first, "streamhouse_append_duration_seconds_count", "local").ShouldBe(1);
-            Value(first, "streamhouse_append_duration_seconds_count", "object").ShouldBe(1);
-            Value(first, "streamhouse_nodelog_sync_duration_seconds_count").ShouldBeGreaterThanOrEqualTo(1);
-            Value(first, "streamhouse_nodelog_frame_batches_sum").ShouldBeGreaterThanOrEqualTo(1);
-            Value(first, "streamhouse_nodelog_size_bytes").ShouldBeGreaterThan(0);
-            Value(first, "streamhouse_tail_size_bytes").ShouldBeGreaterThan(0);
-            Value(first, "streamhouse_upload_duration_seconds_count", "succeeded").ShouldBe(1);
-            Value(first, "streamhouse_upload_bytes_total").ShouldBeGreaterThan(0);
-            Value(first, "streamhouse_commit_slices_total").ShouldBe(1);
-            Value(first, "streamhouse_object_store_duration_seconds_count", "put", "succeeded").ShouldBeGreaterThanOrEqualTo(1);
-            Value(first, "streamhouse_leases_taken_total").ShouldBe(2);
-            Value(first, "streamhouse_topics").ShouldBe(2);
-            Value(first, "streamhouse_partitions").ShouldBe(2);
-            Value(second, "streamhouse_leases_taken_total").ShouldBe(2);
-            Value(second, "streamhouse_read_records_total", "segment").ShouldBe(4);
-            Value(second, "streamhouse_segment_cache_misses_total").ShouldBeGreaterThanOrEqualTo(1);
-            Value(second, "streamhouse_segment_cache_hits_total").ShouldBeGreaterThanOrEqualTo(1);
-            Value(second, "streamhouse_segment_cache_size_bytes").ShouldBeGreaterThan(0);
-            RequiredTools.Require("promtool");
-            (await PromTool.CheckAsync(first)).ShouldBeEmpty();
-            (await PromTool.CheckAsync(second)).ShouldBeEmpty();
-        }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+        // The page also has gauges with labels, and those of the runtime.
+        first.Split('\n').Count(l => l.EndsWith(" gauge", StringComparison.Ordinal) && !l.Contains("_dotnet_", StringComparison.Ordinal))
+            .ShouldBeGreaterThanOrEqualTo(Enum.GetValues<BrokerGauge>().Length + 3);
+        Value(first, "streamhouse_append_records_total").ShouldBe(5);
+        Value(first, "streamhouse_append_bytes_total").ShouldBeGreaterThan(0);
+        Value(first, "streamhouse_produce_requests_total", "http", "none").ShouldBe(2);
+        Value(first, "streamhouse_fetch_requests_total", "http", "none").ShouldBe(1);
+        Value(first, "streamhouse_read_records_total", "tail").ShouldBe(2);
+        Value(first, "streamhouse_append_duration_seconds_count", "local").ShouldBe(1);
+        Value(first, "streamhouse_append_duration_seconds_count", "object").ShouldBe(1);
+        Value(first, "streamhouse_nodelog_sync_duration_seconds_count").ShouldBeGreaterThanOrEqualTo(1);
+        Value(first, "streamhouse_nodelog_frame_batches_sum").ShouldBeGreaterThanOrEqualTo(1);
+        Value(first, "streamhouse_nodelog_size_bytes").ShouldBeGreaterThan(0);
+        Value(first, "streamhouse_tail_size_bytes").ShouldBeGreaterThan(0);
+        Value(first, "streamhouse_upload_duration_seconds_count", "succeeded").ShouldBe(1);
+        Value(first, "streamhouse_upload_bytes_total").ShouldBeGreaterThan(0);
+        Value(first, "streamhouse_commit_slices_total").ShouldBe(1);
+        Value(first, "streamhouse_object_store_duration_seconds_count", "put", "succeeded").ShouldBeGreaterThanOrEqualTo(1);
+        Value(first, "streamhouse_leases_taken_total").ShouldBe(2);
+        Value(first, "streamhouse_topics").ShouldBe(2);
+        Value(first, "streamhouse_partitions").ShouldBe(2);
+        Value(second, "streamhouse_leases_taken_total").ShouldBe(2);
+        Value(second, "streamhouse_read_records_total", "segment").ShouldBe(4);
+        Value(second, "streamhouse_segment_cache_misses_total").ShouldBeGreaterThanOrEqualTo(1);
+        Value(second, "streamhouse_segment_cache_hits_total").ShouldBeGreaterThanOrEqualTo(1);
+        Value(second, "streamhouse_segment_cache_size_bytes").ShouldBeGreaterThan(0);
+        RequiredTools.Require("promtool");
+        (await PromTool.CheckAsync(first)).ShouldBeEmpty();
+        (await PromTool.CheckAsync(second)).ShouldBeEmpty();
     }
 
     [Fact]

@@ -23,33 +23,27 @@ internal sealed class KcatClient(string bootstrap) : IInteropClient
 
     public async Task ProduceAsync(string topic, string codec, IReadOnlyList<InteropRecord> records)
     {
-        string file = Path.GetTempFileName();
-        try
+        using TempFile file = new();
+        foreach (InteropRecord record in records)
         {
-            foreach (InteropRecord record in records)
+            List<string> arguments = ["-P", "-b", bootstrap, "-t", topic, "-p", "0", "-z", codec, "-X", "acks=all"];
+            foreach ((string name, byte[]? value) in record.Headers)
             {
-                List<string> arguments = ["-P", "-b", bootstrap, "-t", topic, "-p", "0", "-z", codec, "-X", "acks=all"];
-                foreach ((string name, byte[]? value) in record.Headers)
-                {
-                    arguments.AddRange(["-H", value is null ? name : $"{name}={Encoding.UTF8.GetString(value)}"]);
-                }
-                if (record.Value is { Length: > 0 })
-                {
-                    // The whole file is the value.
-                    await File.WriteAllBytesAsync(file, record.Value);
-                    await RunAsync([.. arguments, .. record.Key is null ? Array.Empty<string>() : ["-k", Encoding.UTF8.GetString(record.Key)], file]);
-                }
-                else
-                {
-                    // The file has one line: the key, a colon, and an empty value.
-                    await File.WriteAllBytesAsync(file, [.. record.Key ?? [], (byte)':', (byte)'\n']);
-                    await RunAsync([.. arguments, .. record.Value is null ? ["-Z"] : Array.Empty<string>(), "-K", ":", "-l", file]);
-                }
+                arguments.AddRange(["-H", value is null ? name : $"{name}={Encoding.UTF8.GetString(value)}"]);
             }
-        }
-        finally
-        {
-            File.Delete(file);
+            if (record.Value is { Length: > 0 })
+            {
+                // The whole file is the value.
+                await File.WriteAllBytesAsync(file.Path, record.Value);
+                await RunAsync(
+                    [.. arguments, .. record.Key is null ? Array.Empty<string>() : ["-k", Encoding.UTF8.GetString(record.Key)], file.Path]);
+            }
+            else
+            {
+                // The file has one line: the key, a colon, and an empty value.
+                await File.WriteAllBytesAsync(file.Path, [.. record.Key ?? [], (byte)':', (byte)'\n']);
+                await RunAsync([.. arguments, .. record.Value is null ? ["-Z"] : Array.Empty<string>(), "-K", ":", "-l", file.Path]);
+            }
         }
     }
 

@@ -117,8 +117,8 @@ public sealed class MirrorSourceTests
     [Fact]
     public async Task A_mirror_works_over_tls_with_scram_and_a_wrong_password_stops_only_its_own_link()
     {
-        string folder = Directory.CreateTempSubdirectory("streamhouse-link-").FullName;
-        using TestAuthority authority = new(folder, "authority") { Address = IPAddress.Loopback };
+        using TempFolder folder = new();
+        using TestAuthority authority = new(folder.Path, "authority") { Address = IPAddress.Loopback };
         (string certificate, string key) = authority.Issue("server");
         await using LinkSite source =
             await LinkSite.StartAsync([.. LinkSite.Logins, $"Kafka:TlsCertificatePath={certificate}", $"Kafka:TlsKeyPath={key}"]);
@@ -148,7 +148,6 @@ public sealed class MirrorSourceTests
         await ShouldEqualAsync(site.Plain, secured, 1);
         string shown = System.Text.Json.JsonSerializer.Serialize(await site.Mirrors.DescribeAsync(null, Ct));
         string.Join('\n', [shown, .. site.Log.All, .. source.Log.All]).ShouldNotContain(LinkSite.Password);
-        Directory.Delete(folder, recursive: true);
 
         string[] LinkOf(string name, string user) =>
         [

@@ -16,22 +16,15 @@ public sealed class InteropTests
     public async Task Pythons_client_uses_a_real_server()
     {
         RequiredTools.Require("/usr/bin/python3", "/usr/bin/protoc", PythonGrpc);
-        string generated = Directory.CreateTempSubdirectory("interop-").FullName;
-        try
-        {
-            string[] files = [.. Directory.GetFiles(Protos, "*.proto", SearchOption.AllDirectories)];
-            await RunAsync("/usr/bin/protoc", [$"-I{Protos}", $"--python_out={generated}", .. files], Here);
-            string batch = Path.Combine(generated, "batch");
-            await File.WriteAllBytesAsync(batch, GrpcCalls.BatchOf("a", "b", "c"));
-            await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
-            string output = await RunAsync(
-                "/usr/bin/python3", [Path.Combine(Here, "Rpc", "server.py"), $"{server.Grpc.Port}", generated, batch], Here);
-            Held(output).ShouldBe(26);
-        }
-        finally
-        {
-            Directory.Delete(generated, recursive: true);
-        }
+        using TempFolder generated = new();
+        string[] files = [.. Directory.GetFiles(Protos, "*.proto", SearchOption.AllDirectories)];
+        await RunAsync("/usr/bin/protoc", [$"-I{Protos}", $"--python_out={generated.Path}", .. files], Here);
+        string batch = Path.Combine(generated.Path, "batch");
+        await File.WriteAllBytesAsync(batch, GrpcCalls.BatchOf("a", "b", "c"));
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
+        string output = await RunAsync(
+            "/usr/bin/python3", [Path.Combine(Here, "Rpc", "server.py"), $"{server.Grpc.Port}", generated.Path, batch], Here);
+        Held(output).ShouldBe(26);
     }
 
     [Fact]
@@ -39,18 +32,11 @@ public sealed class InteropTests
     {
         RequiredTools.Require("node", "npm");
         string modules = await InstallNodeModulesAsync();
-        string batch = Path.GetTempFileName();
-        try
-        {
-            await File.WriteAllBytesAsync(batch, GrpcCalls.BatchOf("a", "b", "c"));
-            await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
-            string output = await RunAsync("node", [Path.Combine(Here, "Rpc", "server.cjs"), $"{server.Grpc.Port}", Protos, modules, batch], Here);
-            Held(output).ShouldBe(14);
-        }
-        finally
-        {
-            File.Delete(batch);
-        }
+        using TempFile batch = new();
+        await File.WriteAllBytesAsync(batch.Path, GrpcCalls.BatchOf("a", "b", "c"));
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
+        string output = await RunAsync("node", [Path.Combine(Here, "Rpc", "server.cjs"), $"{server.Grpc.Port}", Protos, modules, batch.Path], Here);
+        Held(output).ShouldBe(14);
     }
 
     private static async Task<string> InstallNodeModulesAsync()

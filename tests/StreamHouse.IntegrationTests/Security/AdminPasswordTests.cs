@@ -21,9 +21,9 @@ public sealed class AdminPasswordTests
     [Fact]
     public async Task Admin_has_the_given_password_before_a_port_is_open()
     {
-        DirectoryInfo folder = Directory.CreateTempSubdirectory("streamhouse-test-");
+        using TempFolder folder = new();
         await using PortWatch output = new(FreePorts.Next());
-        StreamHouseServerOptions options = TestSite.Quiet.In(folder.FullName)
+        StreamHouseServerOptions options = TestSite.Quiet.In(folder.Path)
             .With($"HttpPort={output.Port}", "Security:AdminPassword=admin-secret", "Security:CreateAdmin=true").ToOptions(output: output);
 
         await using (await StreamHouseServer.StartAsync(options))
@@ -32,7 +32,6 @@ public sealed class AdminPasswordTests
         }
 
         output.ToString().ShouldBe("closed: The user admin has the password of Security:AdminPassword.\nopen: Started.\n");
-        folder.Delete(recursive: true);
     }
 
     /// <summary>Begins each line with the state of a port.</summary>

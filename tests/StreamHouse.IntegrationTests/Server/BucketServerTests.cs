@@ -15,32 +15,25 @@ public sealed class BucketServerTests(S3Server s3) : IClassFixture<S3Server>
     [Fact]
     public async Task Records_go_to_the_bucket_and_are_read_from_there_after_a_kill()
     {
-        string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
-        try
+        using TempFolder folder = new();
+        string topic;
+        await using (ServerProcess server = await TestSite.Busy.In(folder.Path).StartProcessAsync(s3.Environment))
         {
-            string topic;
-            await using (ServerProcess server = await TestSite.Busy.In(folder).StartProcessAsync(s3.Environment))
-            {
-                using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
-                topic = await channel.CreateTopicAsync(durability: TopicDurability.Object);
-                (await channel.ProduceAsync(topic, 0, "a", "b")).Durability.ShouldBe(DurabilityReached.Object);
-                GetStatusResponse status = await channel.UnaryAsync(AdminService.GetStatus, new GetStatusRequest());
-                status.ObjectStore.ShouldContain(s3.Bucket);
-                await server.KillAsync();
-            }
-            Directory.Exists(Path.Combine(folder, "objects")).ShouldBeFalse();
+            using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
+            topic = await channel.CreateTopicAsync(durability: TopicDurability.Object);
+            (await channel.ProduceAsync(topic, 0, "a", "b")).Durability.ShouldBe(DurabilityReached.Object);
+            GetStatusResponse status = await channel.UnaryAsync(AdminService.GetStatus, new GetStatusRequest());
+            status.ObjectStore.ShouldContain(s3.Bucket);
+            await server.KillAsync();
+        }
+        Directory.Exists(Path.Combine(folder.Path, "objects")).ShouldBeFalse();
 
-            await using ServerProcess next = await TestSite.Busy.In(folder).StartProcessAsync(s3.Environment);
-            using GrpcChannel again = GrpcChannel.ForAddress(next.Grpc);
-            (await again.FetchAsync(topic, 0, 0)).ShouldBe([(0L, "a"), (1L, "b")]);
-            using HttpClient http = new() { BaseAddress = next.Http };
-            (await http.GetStringAsync("/health/ready", Token)).ShouldContain("ready");
-            next.Log.ShouldNotContain("TESTSECRET");
-        }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+        await using ServerProcess next = await TestSite.Busy.In(folder.Path).StartProcessAsync(s3.Environment);
+        using GrpcChannel again = GrpcChannel.ForAddress(next.Grpc);
+        (await again.FetchAsync(topic, 0, 0)).ShouldBe([(0L, "a"), (1L, "b")]);
+        using HttpClient http = new() { BaseAddress = next.Http };
+        (await http.GetStringAsync("/health/ready", Token)).ShouldContain("ready");
+        next.Log.ShouldNotContain("TESTSECRET");
     }
 
     [Theory]

@@ -43,28 +43,21 @@ public sealed partial class ServerLifetimeTests
     [Fact]
     public async Task Endpoints_file_names_the_ports_and_goes_when_the_server_stops()
     {
-        string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
-        string path = Path.Combine(folder, "endpoints.json");
-        try
+        using TempFolder folder = new();
+        string path = Path.Combine(folder.Path, "endpoints.json");
+        await using ServerProcess server = await TestSite.Quiet.In(folder.Path).StartProcessAsync();
+        using (var endpoints = JsonDocument.Parse(await File.ReadAllTextAsync(path)))
         {
-            await using ServerProcess server = await TestSite.Quiet.In(folder).StartProcessAsync();
-            using (var endpoints = JsonDocument.Parse(await File.ReadAllTextAsync(path)))
-            {
-                endpoints.RootElement.GetProperty("pid").GetInt32().ShouldBe(server.Id);
-            }
-            using (TcpClient client = new())
-            {
-                await client.ConnectAsync(IPAddress.Loopback, server.Http.Port);
-            }
-
-            (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
-
-            File.Exists(path).ShouldBeFalse();
+            endpoints.RootElement.GetProperty("pid").GetInt32().ShouldBe(server.Id);
         }
-        finally
+        using (TcpClient client = new())
         {
-            Directory.Delete(folder, recursive: true);
+            await client.ConnectAsync(IPAddress.Loopback, server.Http.Port);
         }
+
+        (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
+
+        File.Exists(path).ShouldBeFalse();
     }
 
     [Theory]
@@ -127,39 +120,25 @@ public sealed partial class ServerLifetimeTests
     [Fact]
     public async Task Killed_server_does_not_keep_its_folder_locked()
     {
-        string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
-        try
+        using TempFolder folder = new();
+        await using (ServerProcess first = await TestSite.Quiet.In(folder.Path).StartProcessAsync())
         {
-            await using (ServerProcess first = await TestSite.Quiet.In(folder).StartProcessAsync())
-            {
-                await first.KillAsync();
-            }
-
-            await using ServerProcess second = await TestSite.Quiet.In(folder).StartProcessAsync();
-
-            (await second.StopAsync()).ShouldBe(ExitCode.Success, second.Log);
+            await first.KillAsync();
         }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+
+        await using ServerProcess second = await TestSite.Quiet.In(folder.Path).StartProcessAsync();
+
+        (await second.StopAsync()).ShouldBe(ExitCode.Success, second.Log);
     }
 
     [Fact]
     public async Task Data_folder_that_is_a_file_is_refused()
     {
-        string file = Path.GetTempFileName();
-        try
-        {
-            await using ServerProcess server = TestSite.Quiet.In(file).LaunchProcess();
+        using TempFile file = new();
+        await using ServerProcess server = TestSite.Quiet.In(file.Path).LaunchProcess();
 
-            (await server.WaitForExitAsync()).ShouldBe(ExitCode.DataFolderUnusable, server.Log);
-            server.Log.ShouldContain(file);
-        }
-        finally
-        {
-            File.Delete(file);
-        }
+        (await server.WaitForExitAsync()).ShouldBe(ExitCode.DataFolderUnusable, server.Log);
+        server.Log.ShouldContain(file.Path);
     }
 
     [Fact]

@@ -20,45 +20,38 @@ public sealed class ShutdownTests
     [Fact]
     public async Task Produces_in_flight_at_a_stop_are_answered_and_what_was_acknowledged_is_kept()
     {
-        string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
-        try
+        using TempFolder folder = new();
+        List<string> acknowledged = [];
+        List<ErrorCode> refusals = [];
+        string topic;
+        await using (ServerProcess server = await TestSite.Busy.In(folder.Path).With("ShutdownTimeout=5m").StartProcessAsync())
         {
-            List<string> acknowledged = [];
-            List<ErrorCode> refusals = [];
-            string topic;
-            await using (ServerProcess server = await TestSite.Busy.In(folder).With("ShutdownTimeout=5m").StartProcessAsync())
-            {
-                using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
-                topic = await channel.CreateTopicAsync(partitions: 4);
-                Task[] producers = [.. Enumerable.Range(0, 8).Select(i => ProduceUntilRefusedAsync(channel, topic, i, acknowledged, refusals))];
-                await Eventually.TrueAsync(() => Count(acknowledged) > 200);
+            using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
+            topic = await channel.CreateTopicAsync(partitions: 4);
+            Task[] producers = [.. Enumerable.Range(0, 8).Select(i => ProduceUntilRefusedAsync(channel, topic, i, acknowledged, refusals))];
+            await Eventually.TrueAsync(() => Count(acknowledged) > 200);
 
-                long began = Stopwatch.GetTimestamp();
-                (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
+            long began = Stopwatch.GetTimestamp();
+            (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
 
-                Stopwatch.GetElapsedTime(began).ShouldBeLessInLongRun(TimeSpan.FromSeconds(10));
-                await Task.WhenAll(producers).WaitAsync(Eventually.Limit, Token);
-            }
-            refusals.ShouldAllBe(code => code == ErrorCode.ShuttingDown || code == ErrorCode.None);
-
-            await using EmbeddedServer next = await TestSite.Busy.In(folder).StartEmbeddedAsync();
-            using GrpcChannel again = GrpcChannel.ForAddress(next.Grpc);
-            HashSet<string> kept = [];
-            for (int partition = 0; partition < 4; partition++)
-            {
-                long offset = 0;
-                while (await again.FetchAsync(topic, partition, offset) is { Count: > 0 } records)
-                {
-                    kept.UnionWith(records.Select(r => r.Value));
-                    offset = records[^1].Offset + 1;
-                }
-            }
-            acknowledged.ShouldAllBe(value => kept.Contains(value));
+            Stopwatch.GetElapsedTime(began).ShouldBeLessInLongRun(TimeSpan.FromSeconds(10));
+            await Task.WhenAll(producers).WaitAsync(Eventually.Limit, Token);
         }
-        finally
+        refusals.ShouldAllBe(code => code == ErrorCode.ShuttingDown || code == ErrorCode.None);
+
+        await using EmbeddedServer next = await TestSite.Busy.In(folder.Path).StartEmbeddedAsync();
+        using GrpcChannel again = GrpcChannel.ForAddress(next.Grpc);
+        HashSet<string> kept = [];
+        for (int partition = 0; partition < 4; partition++)
         {
-            Directory.Delete(folder, recursive: true);
+            long offset = 0;
+            while (await again.FetchAsync(topic, partition, offset) is { Count: > 0 } records)
+            {
+                kept.UnionWith(records.Select(r => r.Value));
+                offset = records[^1].Offset + 1;
+            }
         }
+        acknowledged.ShouldAllBe(value => kept.Contains(value));
     }
 
     [Fact]
@@ -150,37 +143,30 @@ public sealed class ShutdownTests
     [Fact]
     public async Task Node_log_that_cannot_be_written_ends_the_process_and_loses_nothing_acknowledged()
     {
-        string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
-        try
+        using TempFolder folder = new();
+        string topic;
+        List<string> acknowledged = [];
+        // Ignore SIGXFSZ, which comes with EFBIG. Otherwise it would end the process before the process sees the error.
+        await using (ServerProcess server = await TestSite.Quiet.In(folder.Path).StartProcessAsync(shell: "trap '' XFSZ"))
         {
-            string topic;
-            List<string> acknowledged = [];
-            // Ignore SIGXFSZ, which comes with EFBIG. Otherwise it would end the process before the process sees the error.
-            await using (ServerProcess server = await TestSite.Quiet.In(folder).StartProcessAsync(shell: "trap '' XFSZ"))
+            using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
+            topic = await channel.CreateTopicAsync();
+            for (int i = 0; i < 20; i++)
             {
-                using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
-                topic = await channel.CreateTopicAsync();
-                for (int i = 0; i < 20; i++)
-                {
-                    await channel.ProduceAsync(topic, 0, $"{i}");
-                    acknowledged.Add($"{i}");
-                }
-
-                // From now on the kernel refuses all file writes of the process with EFBIG. Unlike a full disk, this cannot pass.
-                LimitFileSize(server.Id, 1);
-                RpcException failed = await Should.ThrowAsync<RpcException>(() => channel.ProduceAsync(topic, 0, "never durable"));
-
-                (await server.WaitForExitAsync()).ShouldBe(ExitCode.StorageFailed, server.Log);
-                failed.StatusCode.ShouldNotBe(StatusCode.OK);
+                await channel.ProduceAsync(topic, 0, $"{i}");
+                acknowledged.Add($"{i}");
             }
-            await using EmbeddedServer next = await TestSite.Busy.In(folder).StartEmbeddedAsync();
-            using GrpcChannel again = GrpcChannel.ForAddress(next.Grpc);
-            (await again.FetchAsync(topic, 0, 0)).Select(r => r.Value).Take(20).ShouldBe(acknowledged);
+
+            // From now on the kernel refuses all file writes of the process with EFBIG. Unlike a full disk, this cannot pass.
+            LimitFileSize(server.Id, 1);
+            RpcException failed = await Should.ThrowAsync<RpcException>(() => channel.ProduceAsync(topic, 0, "never durable"));
+
+            (await server.WaitForExitAsync()).ShouldBe(ExitCode.StorageFailed, server.Log);
+            failed.StatusCode.ShouldNotBe(StatusCode.OK);
         }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+        await using EmbeddedServer next = await TestSite.Busy.In(folder.Path).StartEmbeddedAsync();
+        using GrpcChannel again = GrpcChannel.ForAddress(next.Grpc);
+        (await again.FetchAsync(topic, 0, 0)).Select(r => r.Value).Take(20).ShouldBe(acknowledged);
     }
 
     // These clients write until the connection closes, so a write can fail before they read a status. .NET then reports the server's orderly GOAWAY.

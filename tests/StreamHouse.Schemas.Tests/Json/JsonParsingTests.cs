@@ -72,23 +72,16 @@ public sealed class JsonParsingTests
     {
         using TcpListener listener = new(IPAddress.Loopback, 0);
         listener.Start();
-        string file = Path.GetTempFileName();
-        try
+        using TempFile file = new();
+        File.WriteAllText(file.Path, "false");
+        foreach (string address in new[] { $"http://{listener.LocalEndpoint}/a.json", new Uri(file.Path).AbsoluteUri, file.Path.Replace('\\', '/') })
         {
-            File.WriteAllText(file, "false");
-            foreach (string address in new[] { $"http://{listener.LocalEndpoint}/a.json", new Uri(file).AbsoluteUri, file.Replace('\\', '/') })
-            {
-                Should.Throw<InvalidDataException>(() => Parse($"{{'$ref':'{address}'}}")).Message.ShouldContain("neither in the schema nor");
-                Should.Throw<InvalidDataException>(() => Parse($"{{'$id':'{address}/b','not':{{'$ref':'{address}'}}}}"));
-                Parse($"{{'$schema':'{address}'}}").Check("1").ShouldBeNull();
-            }
+            Should.Throw<InvalidDataException>(() => Parse($"{{'$ref':'{address}'}}")).Message.ShouldContain("neither in the schema nor");
+            Should.Throw<InvalidDataException>(() => Parse($"{{'$id':'{address}/b','not':{{'$ref':'{address}'}}}}"));
+            Parse($"{{'$schema':'{address}'}}").Check("1").ShouldBeNull();
+        }
 
-            listener.Pending().ShouldBeFalse();
-        }
-        finally
-        {
-            File.Delete(file);
-        }
+        listener.Pending().ShouldBeFalse();
     }
 
     [Fact, Full]

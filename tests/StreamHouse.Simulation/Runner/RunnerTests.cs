@@ -34,18 +34,11 @@ public sealed class RunnerTests
     {
         StringWriter here = new();
         SeedRun.Run(AllScenarios.Find("local transactions")!, 1, null, here);
-        string file = Path.GetTempFileName();
-        try
-        {
-            SimulationRunner.Run(["--scenario", "local transactions", "--seeds", "1", "--trace", file], new StringWriter()).ShouldBe(0);
+        using TempFile file = new();
+        SimulationRunner.Run(["--scenario", "local transactions", "--seeds", "1", "--trace", file.Path], new StringWriter()).ShouldBe(0);
 
-            here.ToString().Length.ShouldBeGreaterThan(10_000);
-            File.ReadAllText(file).ShouldBe(here.ToString());
-        }
-        finally
-        {
-            File.Delete(file);
-        }
+        here.ToString().Length.ShouldBeGreaterThan(10_000);
+        File.ReadAllText(file.Path).ShouldBe(here.ToString());
     }
 
     [Fact]

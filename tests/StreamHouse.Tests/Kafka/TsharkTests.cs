@@ -76,27 +76,20 @@ public sealed class TsharkTests
     /// <summary>Returns for each frame the version that tshark detected and its complaints.</summary>
     private static async Task<string[]> DissectAsync(byte[] capture)
     {
-        string path = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
-        await File.WriteAllBytesAsync(path, capture);
-        try
-        {
-            string[] arguments =
-            [
-                "-n", "-r", path, "-d", "tcp.port==9092,kafka", "-T", "fields",
-                "-e", "kafka.api_version", "-e", "_ws.malformed", "-e", "_ws.expert.message",
-            ];
-            using Process process = Process.Start(new ProcessStartInfo("tshark", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })
-                ?? throw new InvalidOperationException("tshark did not start.");
-            Task<string> complaints = process.StandardError.ReadToEndAsync();
-            string output = await process.StandardOutput.ReadToEndAsync();
-            await process.WaitForExitAsync();
-            process.ExitCode.ShouldBe(0, await complaints);
-            return output.TrimEnd('\n').Split('\n');
-        }
-        finally
-        {
-            File.Delete(path);
-        }
+        using TempFile file = new();
+        await File.WriteAllBytesAsync(file.Path, capture);
+        string[] arguments =
+        [
+            "-n", "-r", file.Path, "-d", "tcp.port==9092,kafka", "-T", "fields",
+            "-e", "kafka.api_version", "-e", "_ws.malformed", "-e", "_ws.expert.message",
+        ];
+        using Process process = Process.Start(new ProcessStartInfo("tshark", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })
+            ?? throw new InvalidOperationException("tshark did not start.");
+        Task<string> complaints = process.StandardError.ReadToEndAsync();
+        string output = await process.StandardOutput.ReadToEndAsync();
+        await process.WaitForExitAsync();
+        process.ExitCode.ShouldBe(0, await complaints);
+        return output.TrimEnd('\n').Split('\n');
     }
 
     private static void AddExchange(PcapFile capture, List<string> frames, ApiSchema api, int version, int round)

@@ -25,22 +25,15 @@ public class SqliteKillTests
             await CommitUntilKilledAsync(given);
             return;
         }
-        string folder = Directory.CreateTempSubdirectory("streamhouse-kill-").FullName;
-        try
-        {
-            await KillAfterAsync(folder, commits: 300);
+        using TempFolder folder = new();
+        await KillAfterAsync(folder.Path, commits: 300);
 
-            await using SqlMetadataStore store = await OpenAsync(folder);
-            for (int group = 0; group < Groups; group++)
-            {
-                long reported = Reported(folder, group);
-                long found = (await store.FetchOffsetsAsync($"g{group}", Ct))[0].Offset;
-                found.ShouldBeInRange(reported, reported + 1, "every reported commit, and at most the one in flight");
-            }
-        }
-        finally
+        await using SqlMetadataStore store = await OpenAsync(folder.Path);
+        for (int group = 0; group < Groups; group++)
         {
-            Directory.Delete(folder, recursive: true);
+            long reported = Reported(folder.Path, group);
+            long found = (await store.FetchOffsetsAsync($"g{group}", Ct))[0].Offset;
+            found.ShouldBeInRange(reported, reported + 1, "every reported commit, and at most the one in flight");
         }
     }
 

@@ -103,18 +103,17 @@ public sealed class MonitoringTests
     [InlineData("1:cpu:/a", 4, "cpu/a/cpu.cfs_quota_us=-1", "cpu/a/cpu.cfs_period_us=100000")]
     public void Processor_limit_is_the_lowest_of_the_cgroups(string membership, double cores, params string[] files)
     {
-        string root = Directory.CreateTempSubdirectory("cgroups").FullName;
-        ProcessorLimit limit = new(root, 4);
+        using TempFolder root = new();
+        ProcessorLimit limit = new(root.Path, 4);
         limit.Read().ShouldBe(4);
         foreach (string[] file in files.Select(f => $"sys/fs/cgroup/{f}").Append($"proc/self/cgroup={membership}").Select(f => f.Split('=')))
         {
-            string path = Path.Combine(root, file[0]);
+            string path = Path.Combine(root.Path, file[0]);
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             File.WriteAllText(path, file[1] + "\n");
         }
 
         double found = limit.Read();
-        Directory.Delete(root, recursive: true);
 
         (found, limit.Read()).ShouldBe((cores, cores));
     }

@@ -184,23 +184,16 @@ public sealed class StoreCheckTests : IDisposable
     [InlineData("not/yet/there")]
     public async Task A_folder_is_checked_without_a_trace(string inner)
     {
-        DirectoryInfo folder = Directory.CreateTempSubdirectory("streamhouse-test-");
-        try
-        {
-            IReadOnlyList<StoreFinding> findings = await StoreCheck.RunAsync(new FolderStoreOptions { Path = Path.Join(folder.FullName, inner) }, Ct);
+        using TempFolder folder = new();
+        IReadOnlyList<StoreFinding> findings = await StoreCheck.RunAsync(new FolderStoreOptions { Path = Path.Join(folder.Path, inner) }, Ct);
 
-            findings.ShouldAllBe(f => f.Verdict == StoreVerdict.Holds);
-            folder.EnumerateFileSystemInfos().ShouldBeEmpty();
+        findings.ShouldAllBe(f => f.Verdict == StoreVerdict.Holds);
+        Directory.EnumerateFileSystemEntries(folder.Path).ShouldBeEmpty();
 
-            string file = Path.Join(folder.FullName, "file");
-            await File.WriteAllTextAsync(file, "", Ct);
-            findings = await StoreCheck.RunAsync(new FolderStoreOptions { Path = Path.Join(file, inner) }, Ct);
-            findings.Single(f => f.Verdict == StoreVerdict.Fails).Detail.ShouldBe($"{file} is not a folder.");
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
+        string file = Path.Join(folder.Path, "file");
+        await File.WriteAllTextAsync(file, "", Ct);
+        findings = await StoreCheck.RunAsync(new FolderStoreOptions { Path = Path.Join(file, inner) }, Ct);
+        findings.Single(f => f.Verdict == StoreVerdict.Fails).Detail.ShouldBe($"{file} is not a folder.");
     }
 
     public void Dispose() => _mock.Dispose();

@@ -155,10 +155,10 @@ public sealed class ConsolePassTests
     public async Task Token_logs_in_but_its_name_does_not_make_it_the_super_user()
     {
         using TestIssuer issuer = new();
-        string keys = Path.GetTempFileName();
-        await File.WriteAllTextAsync(keys, issuer.Keys);
+        using TempFile keys = new();
+        await File.WriteAllTextAsync(keys.Path, issuer.Keys);
         await using SecuredRig rig = await SecuredRig.StartAsync(
-            new SecurityOptions { TokenKeys = keys, TokenIssuer = TestIssuer.Name, TokenAudience = TestIssuer.Audience });
+            new SecurityOptions { TokenKeys = keys.Path, TokenIssuer = TestIssuer.Name, TokenAudience = TestIssuer.Audience });
         await rig.Access.Authenticator.Keys!.RefreshAsync();
         ConsoleHost host = HostOf(rig, new ConsoleOptions());
 
@@ -167,7 +167,6 @@ public sealed class ConsolePassTests
         await using StreamHouseClient client = user.CreateClient();
         (await client.Security.WhoAmIAsync()).ShouldBe(new ClientIdentity("admin", "token", IsSuperUser: false, ServerHasLogins: true));
         await Should.ThrowAsync<UnauthorizedAccessException>(host.LogInAsync(RequestFrom(Browser), null, "not a token"));
-        File.Delete(keys);
     }
 
     private static DefaultHttpContext RequestFrom(IPAddress browser) => new() { Connection = { RemoteIpAddress = browser } };

@@ -53,10 +53,10 @@ public sealed class StreamizTests
 
     private static async Task RunAsync(string bootstrap, Func<Task> until)
     {
-        DirectoryInfo state = Directory.CreateTempSubdirectory("streamiz-");
+        using TempFolder state = new();
         StreamConfig<StringSerDes, StringSerDes> config = new()
         {
-            ApplicationId = "counts", BootstrapServers = bootstrap, StateDir = state.FullName, Guarantee = ProcessingGuarantee.EXACTLY_ONCE,
+            ApplicationId = "counts", BootstrapServers = bootstrap, StateDir = state.Path, Guarantee = ProcessingGuarantee.EXACTLY_ONCE,
             AutoOffsetReset = AutoOffsetReset.Earliest, Logger = NullLoggerFactory.Instance,
         };
         StreamBuilder builder = new();
@@ -72,15 +72,8 @@ public sealed class StreamizTests
             .ToStream()
             .Map((word, count, _) => KeyValuePair.Create($"{word.Key}@{word.Window.StartMs / 3_600_000}", $"{count}"))
             .To<StringSerDes, StringSerDes>("hourly");
-        try
-        {
-            using KafkaStream stream = new(builder.Build(), config);
-            await stream.StartAsync();
-            await until();
-        }
-        finally
-        {
-            state.Delete(recursive: true);
-        }
+        using KafkaStream stream = new(builder.Build(), config);
+        await stream.StartAsync();
+        await until();
     }
 }
