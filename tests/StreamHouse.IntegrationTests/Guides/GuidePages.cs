@@ -1,3 +1,5 @@
+using StreamHouse.Tests.Server;
+
 namespace StreamHouse.IntegrationTests.Guides;
 
 /// <summary>Finds the Markdown pages of the repository and their fenced blocks.</summary>
@@ -7,7 +9,7 @@ internal static class GuidePages
     private static readonly string[] Skipped = ["tests", "bin", "obj", "artifacts", "node_modules", "data"];
 
     /// <summary>Root folder of the repository.</summary>
-    public static string Root { get; } = FindRoot();
+    public static string Root { get; } = Repository.Root;
 
     /// <summary>Paths of all pages in the repository, except notes about test data.</summary>
     public static IReadOnlyList<string> All { get; } =
@@ -35,15 +37,5 @@ internal static class GuidePages
             }
         }
         return blocks;
-    }
-
-    private static string FindRoot()
-    {
-        string folder = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(folder, "StreamHouse.slnx")))
-        {
-            folder = Path.GetDirectoryName(folder)!;
-        }
-        return folder;
     }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.Tests.Server;
 using StreamHouse.Tests.Sites;
 
 [assembly: AssemblyFixture(typeof(S3Gateway))]
@@ -43,19 +44,10 @@ public sealed class S3Gateway : IAsyncDisposable
 
     private static async Task ScriptAsync(params string[] arguments)
     {
-        using Process script = Process.Start(new ProcessStartInfo(Find("eng/s3-server.sh"), arguments) { RedirectStandardError = true })!;
+        using Process script = Process.Start(
+            new ProcessStartInfo(Repository.PathOf("eng/s3-server.sh"), arguments) { RedirectStandardError = true })!;
         string errors = await script.StandardError.ReadToEndAsync();
         await script.WaitForExitAsync();
         script.ExitCode.ShouldBe(0, errors);
-    }
-
-    private static string Find(string path)
-    {
-        string? folder = AppContext.BaseDirectory;
-        while (folder is not null && !File.Exists(Path.Combine(folder, path)))
-        {
-            folder = Path.GetDirectoryName(folder);
-        }
-        return Path.Combine(folder ?? throw new FileNotFoundException($"{path} is not above the tests."), path);
     }
 }

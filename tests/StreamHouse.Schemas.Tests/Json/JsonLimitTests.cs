@@ -1,5 +1,4 @@
 using StreamHouse.Schemas.Model;
-using StreamHouse.Tests.Support;
 using static StreamHouse.Schemas.Tests.Json.JsonSchemas;
 
 namespace StreamHouse.Schemas.Tests.Json;

@@ -1,7 +1,6 @@
 using System.Collections;
 using System.Reflection;
 using StreamHouse.Broker.Producers;
-using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Producers;
 

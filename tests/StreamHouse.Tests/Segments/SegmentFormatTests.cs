@@ -3,7 +3,6 @@ using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Records;
-using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Segments;
 

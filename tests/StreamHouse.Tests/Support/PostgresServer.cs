@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
+using StreamHouse.Tests.Server;
 using StreamHouse.Tests.Support;
 
 [assembly: AssemblyFixture(typeof(PostgresServer))]
@@ -57,7 +58,7 @@ public sealed class PostgresServer : IAsyncDisposable
     {
         RequiredTools.Require(tool);
         using Process script = Process.Start(
-            new ProcessStartInfo(Find(path), arguments) { RedirectStandardError = true, RedirectStandardOutput = true })!;
+            new ProcessStartInfo(Repository.PathOf(path), arguments) { RedirectStandardError = true, RedirectStandardOutput = true })!;
         string output = await script.StandardOutput.ReadToEndAsync();
         await script.WaitForExitAsync();
         return script.ExitCode == 0 ? output.Trim() : throw new InvalidOperationException(await script.StandardError.ReadToEndAsync());
@@ -74,14 +75,4 @@ public sealed class PostgresServer : IAsyncDisposable
     // Hundreds of databases have hundreds of files each. Deleting them from a disk takes minutes.
     private static string FindRoom() =>
         Directory.Exists("/dev/shm") && new DriveInfo("/dev/shm").AvailableFreeSpace > 10L << 30 ? "/dev/shm" : Path.GetTempPath();
-
-    private static string Find(string path)
-    {
-        string? folder = AppContext.BaseDirectory;
-        while (folder is not null && !File.Exists(Path.Combine(folder, path)))
-        {
-            folder = Path.GetDirectoryName(folder);
-        }
-        return Path.Combine(folder ?? throw new FileNotFoundException($"{path} is not above the tests."), path);
-    }
 }

@@ -1,7 +1,6 @@
 using StreamHouse.Client;
 using StreamHouse.Client.Groups;
 using StreamHouse.Client.Groups.Assignment;
-using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Client.Groups;
 

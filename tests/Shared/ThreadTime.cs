@@ -1,14 +1,15 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 
-namespace StreamHouse.Tests.Support;
+namespace StreamHouse.SharedTesting;
 
-/// <summary>The processor time of the calling thread. Other load hardly changes it. Outside Linux it is the elapsed time.</summary>
+/// <summary>The processor time of the calling thread. Other load hardly changes it. On Windows it is the elapsed time.</summary>
 internal static class ThreadTime
 {
-    private const int ThreadClock = 3;
+    // CLOCK_THREAD_CPUTIME_ID
+    private static readonly int ThreadClock = OperatingSystem.IsMacOS() ? 16 : 3;
 
-    public static TimeSpan Now => OperatingSystem.IsLinux() && ReadClock(ThreadClock, out TimeSpec time) == 0
+    public static TimeSpan Now => !OperatingSystem.IsWindows() && ReadClock(ThreadClock, out TimeSpec time) == 0
         ? TimeSpan.FromSeconds(time.Seconds) + TimeSpan.FromTicks(time.Nanoseconds / TimeSpan.NanosecondsPerTick)
         : Stopwatch.GetElapsedTime(0);
 
