@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Text;
 using StreamHouse.Client;
@@ -133,14 +132,15 @@ public sealed class FullDiskTests
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "Mounting a small file system needs root.");
         string folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
-        Assert.SkipUnless(await RunAsync("mount", "-t", "tmpfs", "-o", "size=24m", "tmpfs", folder), "Mounting is not permitted here.");
+        ToolRun mount = await Tool.RunAsync("mount", ["-t", "tmpfs", "-o", "size=24m", "tmpfs", folder], "");
+        Assert.SkipUnless(mount.ExitCode == 0, "Mounting is not permitted here.");
         try
         {
             await test(folder);
         }
         finally
         {
-            await RunAsync("umount", folder);
+            await Tool.RunAsync("umount", [folder], "");
             Directory.Delete(folder, recursive: true);
         }
     }
@@ -202,12 +202,5 @@ public sealed class FullDiskTests
         {
             // The file system is full, as intended.
         }
-    }
-
-    private static async Task<bool> RunAsync(string command, params string[] arguments)
-    {
-        using Process process = Process.Start(new ProcessStartInfo(command, arguments) { RedirectStandardError = true })!;
-        await process.WaitForExitAsync();
-        return process.ExitCode == 0;
     }
 }

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using StreamHouse.Cli;
 using StreamHouse.Cli.Shell;
-using StreamHouse.IntegrationTests.Support;
 
 namespace StreamHouse.IntegrationTests.Cli;
 

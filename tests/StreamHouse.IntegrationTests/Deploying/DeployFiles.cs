@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using StreamHouse.IntegrationTests.Guides;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Support;
 using YamlDotNet.Serialization;
 

@@ -4,7 +4,6 @@ using StreamHouse.Cli;
 using StreamHouse.Cli.Shell;
 using StreamHouse.IntegrationTests.Guides;
 using StreamHouse.IntegrationTests.Objects;
-using StreamHouse.IntegrationTests.Support;
 using static StreamHouse.IntegrationTests.Deploying.DeployFiles;
 
 namespace StreamHouse.IntegrationTests.Deploying;

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Guides;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Everyday;

@@ -1,6 +1,5 @@
 using StreamHouse.IntegrationTests.Audits;
 using StreamHouse.IntegrationTests.Guides;
-using StreamHouse.IntegrationTests.Support;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 

@@ -1,6 +1,5 @@
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Fleet;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Guides;

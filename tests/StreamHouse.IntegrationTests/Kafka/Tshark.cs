@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 
 namespace StreamHouse.IntegrationTests.Kafka;
@@ -22,20 +21,13 @@ internal static class Tshark
     /// <summary>Returns all frames that hold Kafka messages, and all malformed frames.</summary>
     public static async Task<List<KafkaFrame>> DissectAsync(string capture, int port)
     {
-        ProcessStartInfo start = new(
+        string output = await Tool.OutputAsync(
             "tshark",
             [
                 "-n", "-r", capture, "-d", $"tcp.port=={port},kafka", "-Y", "kafka || _ws.malformed", "-T", "fields", "-E", "separator=|",
                 "-e", "frame.number", "-e", "_ws.malformed", "-e", "kafka.api_key", "-e", "kafka.api_version", "-e", "kafka.request_frame",
-            ])
-        {
-            RedirectStandardOutput = true, RedirectStandardError = true,
-        };
-        using Process process = Process.Start(start)!;
-        Task<string> errors = process.StandardError.ReadToEndAsync();
-        string output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        process.ExitCode.ShouldBe(0, await errors);
+            ],
+            patience: TimeSpan.FromMinutes(10));
         return [.. output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(Parse)];
     }
 

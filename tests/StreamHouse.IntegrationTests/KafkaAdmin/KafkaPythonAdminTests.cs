@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
@@ -15,9 +14,9 @@ public sealed class KafkaPythonAdminTests
         RequiredTools.Require(Python, "/usr/lib/python3/dist-packages/kafka/__init__.py");
         await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
 
-        string[] told = await RunAsync(Path.Combine(AppContext.BaseDirectory, "KafkaAdmin", "admin.py"), server.Kafka);
+        string told = await Tool.OutputAsync(Python, [Path.Combine(AppContext.BaseDirectory, "KafkaAdmin", "admin.py"), server.Kafka]);
 
-        told.ShouldBe(
+        told.Split('\n', StringSplitOptions.RemoveEmptyEntries).ShouldBe(
         [
             """["create", [["admin", 0]]]""",
             """["invalid", "InvalidTopicError"]""",
@@ -36,26 +35,5 @@ public sealed class KafkaPythonAdminTests
             """["deleted groups", [["group", "NoError"], ["nope", "GroupIdNotFoundError"]]]""",
             """["topics", []]""",
         ]);
-    }
-
-    private static async Task<string[]> RunAsync(params string[] arguments)
-    {
-        using CancellationTokenSource limit = new(Eventually.Limit);
-        using Process process = Process.Start(new ProcessStartInfo(Python, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        Task<string> output = process.StandardOutput.ReadToEndAsync(limit.Token);
-        Task<string> errors = process.StandardError.ReadToEndAsync(limit.Token);
-        try
-        {
-            await process.WaitForExitAsync(limit.Token);
-        }
-        finally
-        {
-            if (!process.HasExited)
-            {
-                process.Kill();
-            }
-        }
-        process.ExitCode.ShouldBe(0, await errors);
-        return (await output).Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 }

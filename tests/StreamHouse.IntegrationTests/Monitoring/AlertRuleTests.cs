@@ -1,5 +1,4 @@
 using StreamHouse.IntegrationTests.Guides;
-using StreamHouse.IntegrationTests.Support;
 
 namespace StreamHouse.IntegrationTests.Monitoring;
 

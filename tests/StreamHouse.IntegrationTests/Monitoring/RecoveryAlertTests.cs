@@ -1,7 +1,6 @@
 using Microsoft.Data.Sqlite;
 using StreamHouse.IntegrationTests.Deploying;
 using StreamHouse.IntegrationTests.Recovery;
-using StreamHouse.IntegrationTests.Support;
 
 namespace StreamHouse.IntegrationTests.Monitoring;
 

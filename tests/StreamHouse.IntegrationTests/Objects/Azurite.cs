@@ -66,16 +66,9 @@ public sealed class Azurite : IAsyncDisposable
     {
         string source = Path.Combine(GuidePages.Root, "tests/StreamHouse.IntegrationTests/Objects/azurite");
         string folder = Directory.CreateDirectory(Path.Combine(AppContext.BaseDirectory, "azurite")).FullName;
-        string installed = Path.Combine(folder, "installed-lock.json");
-        string wanted = await File.ReadAllTextAsync(Path.Combine(source, "package-lock.json"));
-        if (!File.Exists(installed) || await File.ReadAllTextAsync(installed) != wanted)
-        {
-            File.Copy(Path.Combine(source, "package.json"), Path.Combine(folder, "package.json"), overwrite: true);
-            await File.WriteAllTextAsync(Path.Combine(folder, "package-lock.json"), wanted);
-            ToolRun npm = await Tool.RunAsync("npm", ["ci", "--ignore-scripts", "--no-audit", "--no-fund"], "", folder, TimeSpan.FromMinutes(10));
-            npm.ExitCode.ShouldBe(0, npm.Error);
-            await File.WriteAllTextAsync(installed, wanted);
-        }
+        File.Copy(Path.Combine(source, "package.json"), Path.Combine(folder, "package.json"), overwrite: true);
+        File.Copy(Path.Combine(source, "package-lock.json"), Path.Combine(folder, "package-lock.json"), overwrite: true);
+        await PackageInstaller.InstallNpmAsync(folder);
         return Path.Combine(folder, "node_modules/azurite/dist/src/blob/main.js");
     }
 

@@ -1,5 +1,4 @@
 using StreamHouse.IntegrationTests.Guides;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Packaging;

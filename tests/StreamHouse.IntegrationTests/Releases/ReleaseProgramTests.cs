@@ -1,6 +1,5 @@
 using System.IO.Compression;
 using StreamHouse.IntegrationTests.Guides;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.ReleaseGuard.Promises;
 using StreamHouse.ReleaseGuard.Running;
 

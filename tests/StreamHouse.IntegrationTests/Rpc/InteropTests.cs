@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using StreamHouse.IntegrationTests.Server;
 using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
@@ -18,11 +17,11 @@ public sealed class InteropTests
         RequiredTools.Require("/usr/bin/python3", "/usr/bin/protoc", PythonGrpc);
         using TempFolder generated = new();
         string[] files = [.. Directory.GetFiles(Protos, "*.proto", SearchOption.AllDirectories)];
-        await RunAsync("/usr/bin/protoc", [$"-I{Protos}", $"--python_out={generated.Path}", .. files], Here);
+        await Tool.OutputAsync("/usr/bin/protoc", [$"-I{Protos}", $"--python_out={generated.Path}", .. files], Here);
         string batch = Path.Combine(generated.Path, "batch");
         await File.WriteAllBytesAsync(batch, GrpcCalls.BatchOf("a", "b", "c"));
         await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
-        string output = await RunAsync(
+        string output = await Tool.OutputAsync(
             "/usr/bin/python3", [Path.Combine(Here, "Rpc", "server.py"), $"{server.Grpc.Port}", generated.Path, batch], Here);
         Held(output).ShouldBe(26);
     }
@@ -35,7 +34,8 @@ public sealed class InteropTests
         using TempFile batch = new();
         await File.WriteAllBytesAsync(batch.Path, GrpcCalls.BatchOf("a", "b", "c"));
         await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
-        string output = await RunAsync("node", [Path.Combine(Here, "Rpc", "server.cjs"), $"{server.Grpc.Port}", Protos, modules, batch.Path], Here);
+        string output = await Tool.OutputAsync(
+            "node", [Path.Combine(Here, "Rpc", "server.cjs"), $"{server.Grpc.Port}", Protos, modules, batch.Path], Here);
         Held(output).ShouldBe(14);
     }
 
@@ -46,31 +46,11 @@ public sealed class InteropTests
         {
             Directory.CreateDirectory(modules);
             await File.WriteAllTextAsync(Path.Combine(modules, "package.json"), """{ "private": true }""");
-            await RunAsync(
+            await Tool.OutputAsync(
                 "npm", ["install", "--no-audit", "--no-fund", "--no-package-lock", "@grpc/grpc-js@1.14.7", "@grpc/proto-loader@0.8.1"], modules);
         }
         return modules;
     }
 
     private static int Held(string output) => output.Split('\n').Count(line => line.StartsWith("held:", StringComparison.Ordinal));
-
-    private static async Task<string> RunAsync(string program, string[] arguments, string folder)
-    {
-        ProcessStartInfo start = new(program, arguments) { WorkingDirectory = folder, RedirectStandardOutput = true, RedirectStandardError = true };
-        using Process process = Process.Start(start)!;
-        using CancellationTokenSource patience = new(Eventually.Limit);
-        Task<string> output = process.StandardOutput.ReadToEndAsync(patience.Token);
-        Task<string> errors = process.StandardError.ReadToEndAsync(patience.Token);
-        try
-        {
-            await process.WaitForExitAsync(patience.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            process.Kill(entireProcessTree: true);
-            throw;
-        }
-        process.ExitCode.ShouldBe(0, $"{program} said:\n{await output}\n{await errors}");
-        return await output;
-    }
 }

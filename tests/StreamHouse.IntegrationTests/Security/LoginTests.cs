@@ -3,7 +3,6 @@ using System.Text.Json;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Kafka;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Security;
 using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;

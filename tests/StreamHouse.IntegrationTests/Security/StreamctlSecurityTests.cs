@@ -1,6 +1,5 @@
 using System.Text;
 using StreamHouse.IntegrationTests.Cli;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Security;

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using StreamHouse.Kafka;
 using StreamHouse.KafkaCodec;
 using StreamHouse.Tests.Support;
@@ -83,12 +82,7 @@ public sealed class TsharkTests
             "-n", "-r", file.Path, "-d", "tcp.port==9092,kafka", "-T", "fields",
             "-e", "kafka.api_version", "-e", "_ws.malformed", "-e", "_ws.expert.message",
         ];
-        using Process process = Process.Start(new ProcessStartInfo("tshark", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })
-            ?? throw new InvalidOperationException("tshark did not start.");
-        Task<string> complaints = process.StandardError.ReadToEndAsync();
-        string output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        process.ExitCode.ShouldBe(0, await complaints);
+        string output = await Tool.OutputAsync("tshark", arguments);
         return output.TrimEnd('\n').Split('\n');
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Metrics;
@@ -10,16 +9,8 @@ internal static class PromTool
     public static async Task<string> CheckAsync(string page)
     {
         RequiredTools.Require("promtool");
-        using Process process = Process.Start(new ProcessStartInfo("promtool", ["check", "metrics"])
-        {
-            RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
-        }) ?? throw new InvalidOperationException("promtool did not start.");
-        Task<string> output = process.StandardOutput.ReadToEndAsync();
-        Task<string> error = process.StandardError.ReadToEndAsync();
-        await process.StandardInput.WriteAsync(page);
-        process.StandardInput.Close();
-        await process.WaitForExitAsync();
-        string complaints = (await output + await error).Trim();
-        return process.ExitCode == 0 ? complaints : $"exit code {process.ExitCode}: {complaints}";
+        ToolRun run = await Tool.RunAsync("promtool", ["check", "metrics"], page);
+        string complaints = (run.Output + run.Error).Trim();
+        return run.ExitCode == 0 ? complaints : $"exit code {run.ExitCode}: {complaints}";
     }
 }

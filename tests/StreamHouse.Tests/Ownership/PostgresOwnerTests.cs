@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
 using StreamHouse.Broker.Metadata;
@@ -173,14 +172,7 @@ public sealed class PostgresOwnerTests : IAsyncDisposable
     private static Task CopyAsync(string from, string to) =>
         ShellAsync($"pg_dump --format=custom --no-acl {from} | pg_restore --no-owner --dbname {to}");
 
-    private static async Task ShellAsync(string script)
-    {
-        using Process shell = Process.Start(
-            new ProcessStartInfo("bash", ["-euo", "pipefail", "-c", $"exec 2>&1\n{script}"]) { RedirectStandardOutput = true })!;
-        string output = await shell.StandardOutput.ReadToEndAsync(Ct);
-        await shell.WaitForExitAsync(Ct);
-        shell.ExitCode.ShouldBe(0, output);
-    }
+    private static async Task ShellAsync(string script) => await Tool.OutputAsync("bash", ["-euo", "pipefail", "-c", $"exec 2>&1\n{script}"]);
 
     private async Task<SqlMetadataStore> OpenAsync(string url) =>
         _rig.Keep(await SqlMetadataStore.OpenPostgresAsync(new PostgresOptions { Url = url }, NullLogger<SqlMetadataStore>.Instance, Ct));

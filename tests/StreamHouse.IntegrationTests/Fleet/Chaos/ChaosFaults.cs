@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using StreamHouse.IntegrationTests.Audits;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
 
 namespace StreamHouse.IntegrationTests.Fleet.Chaos;

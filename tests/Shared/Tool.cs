@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace StreamHouse.IntegrationTests.Support;
+namespace StreamHouse.SharedTesting;
 
 /// <summary>The exit code and output of a program.</summary>
 internal sealed record ToolRun(int ExitCode, string Output, string Error);
@@ -15,6 +15,14 @@ internal static class Tool
     public static string? Published(string program) =>
         !Tier.IsQuick && Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_ARTIFACTS") is { Length: > 0 } folder
             ? Path.Combine(folder, program) : null;
+
+    /// <summary>Runs a program without input, checks that it succeeds, and returns its output.</summary>
+    public static async Task<string> OutputAsync(string program, IEnumerable<string> arguments, string? folder = null, TimeSpan? patience = null)
+    {
+        ToolRun run = await RunAsync(program, arguments, "", folder, patience);
+        run.ExitCode.ShouldBe(0, $"{program} said:\n{run.Output}\n{run.Error}");
+        return run.Output;
+    }
 
     /// <summary>Runs a program.</summary>
     /// <param name="program">The program's name or path.</param>
