@@ -3,7 +3,6 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
-using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.Scenarios;
 
 namespace StreamHouse.Simulation.Actors;
@@ -95,12 +94,12 @@ internal sealed class RestoreClient(SimRun run)
         {
             (long offset, MadeBatch batch) = log.LastIdempotent;
             AppendResult again = await AppendAsync(partition, batch, claim: null);
-            Demand(again.BaseOffset == offset, $"A retry of the batch at offset {offset} of {partition} got offset {again.BaseOffset}.");
+            Require(again.BaseOffset == offset, $"A retry of the batch at offset {offset} of {partition} got offset {again.BaseOffset}.");
             await AppendAsync(partition);
 
             List<(long, ulong)> read = await ReadCommittedAsync(partition);
             List<(long, ulong)> expected = [.. log.Committed.Select(r => (r.Key, r.Value))];
-            Demand(
+            Require(
                 read.SequenceEqual(expected),
                 $"{partition} lacks the offsets [{Offsets(expected.Except(read))}], and should not show [{Offsets(read.Except(expected))}].");
         }
@@ -121,22 +120,14 @@ internal sealed class RestoreClient(SimRun run)
             }
             catch (Exception e) when (ClientLink.IsFailure(e) || e is BrokerException { Code: BrokerErrorCode.UnknownTopic })
             {
-                Demand(run.Kernel.Now < until, $"No progress within two minutes: {e.Message}");
+                Require(run.Kernel.Now < until, $"No progress within two minutes: {e.Message}");
             }
-        }
-    }
-
-    private static void Demand(bool holds, string otherwise)
-    {
-        if (!holds)
-        {
-            throw new InvariantException(otherwise);
         }
     }
 
     private Producer NewProducer(string? id, ProducerIdentity identity)
     {
-        Demand(_producerIds.Add(identity.Id), $"Producer id {identity.Id} was given out twice.");
+        Require(_producerIds.Add(identity.Id), $"Producer id {identity.Id} was given out twice.");
         return new Producer(id, identity);
     }
 
@@ -167,7 +158,7 @@ internal sealed class RestoreClient(SimRun run)
             {
                 return records;
             }
-            Demand(fetched.Batches.Length > 0, $"A transaction stays open at offset {offset} of {partition}.");
+            Require(fetched.Batches.Length > 0, $"A transaction stays open at offset {offset} of {partition}.");
             CommittedRecords committed = CommittedRecords.Of(fetched, offset);
             records.AddRange(committed.Records);
             next = committed.NextOffset;

@@ -4,7 +4,6 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Clusters.Machines;
 using StreamHouse.Simulation.Scenarios;
 using StreamHouse.Simulation.World.Metadata;
-using static StreamHouse.Simulation.Quorums.QuorumScript;
 
 namespace StreamHouse.Simulation.Balancing;
 

@@ -121,7 +121,7 @@ internal sealed class BalanceRun : IDisposable
         await _run.UntilAsync(() => _sending == 0, "the last responses");
         await AwaitAssignedAsync();
         BalanceReport report = await PlanAsync();
-        QuorumScript.Require(
+        Require(
             report.Made.Select(s => s.Reason).SequenceEqual(Enumerable.Reverse(Watch.Steps).Take(LoadBoard.ShownSteps).Select(s => s.Reason)),
             "The history differs from the stored plans.");
         await Fleet.AwaitEmptyTailsAsync();

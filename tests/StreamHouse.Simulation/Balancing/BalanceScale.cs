@@ -1,6 +1,5 @@
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Clusters.Machines;
-using StreamHouse.Simulation.Quorums;
 using StreamHouse.Simulation.Scenarios;
 
 namespace StreamHouse.Simulation.Balancing;
@@ -38,9 +37,9 @@ internal sealed class BalanceScale(string name, int agents, int partitions) : Sc
 
         (int steps, TimeSpan settledAt) = (balance.Watch.Steps.Count, balance.Watch.ChangedAt);
         run.Kernel.Trace.Add("scale", $"{steps} steps in {settledAt - began} have lowered the skew from {skew} to {balance.Watch.Skew}");
-        QuorumScript.Require(skew > 3 && steps <= 40, $"The balancer has needed {steps} steps for 30 partitions, at {skew} times the mean.");
+        Require(skew > 3 && steps <= 40, $"The balancer has needed {steps} steps for 30 partitions, at {skew} times the mean.");
         await run.Kernel.DelayAsync(balance.Fleet.Options.Balance.StayFor * 3);
-        QuorumScript.Require(balance.Watch.ChangedAt == settledAt, "Partitions have moved after the load was even.");
+        Require(balance.Watch.ChangedAt == settledAt, "Partitions have moved after the load was even.");
         await balance.FinishAsync();
     }
 }

@@ -5,7 +5,6 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Quorums;
 using StreamHouse.Simulation.Scenarios;
 using StreamHouse.Simulation.World.Metadata;
-using static StreamHouse.Simulation.Quorums.QuorumScript;
 
 namespace StreamHouse.Simulation.Balancing;
 

@@ -130,8 +130,6 @@ public sealed class FinalAuditTests
         return batch;
     }
 
-    private static void Fails(Action act, string why) => Should.Throw<InvariantException>(act).Message.ShouldContain(why);
-
     private Task FailsAsync(Func<long, Fetched> fetch, string why) =>
         FailsAsync(() => FinalAudit.ReadAsync(_log.Partition, offset => Task.FromResult(fetch(offset))), why);
 

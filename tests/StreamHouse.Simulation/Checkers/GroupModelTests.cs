@@ -54,13 +54,4 @@ public sealed class GroupModelTests
     }
 
     private static GroupOffset Found(OffsetCommit commit) => new(commit.Partition, commit.Offset, -1, commit.Metadata, default);
-
-    private static void Fails(Action act, params string[] why)
-    {
-        string message = Should.Throw<InvariantException>(act).Message;
-        foreach (string part in why)
-        {
-            message.ShouldContain(part);
-        }
-    }
 }

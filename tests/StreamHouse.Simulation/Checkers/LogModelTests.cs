@@ -96,13 +96,4 @@ public sealed class LogModelTests
     }
 
     private static TopicModel Topic(string name) => new(new TopicDescription(new TopicId(Guid.NewGuid()), name, 1, Durability.Local, EngineOptions.Topic, default));
-
-    private static void Fails(Action act, params string[] why)
-    {
-        string message = Should.Throw<InvariantException>(act).Message;
-        foreach (string part in why)
-        {
-            message.ShouldContain(part);
-        }
-    }
 }

@@ -252,6 +252,4 @@ internal sealed class QuorumIncident(string name, int agents, Func<QuorumScript,
         Require(end == kept.EndOffset, $"The recovery has promised the records below {kept.EndOffset}, but the log ends at {end}.");
         Require(s.Row.Replicas!.Wanted.Count == 3, "The recovered partition has not got its factor back.");
     }
-
-    private static void Require(bool condition, string problem) => QuorumScript.Require(condition, problem);
 }

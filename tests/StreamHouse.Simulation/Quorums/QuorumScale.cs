@@ -71,7 +71,7 @@ internal sealed class QuorumScale(string name, int agents, int partitions) : Sce
         await fleet.SettleAsync();
         (int moved, int received, int share) = (ReplicasOf(fleet).Except(before).Count(), fleet.HostOf(added).Replicas.Count, before.Count / agents);
         run.Kernel.Trace.Add("scale", $"a join has moved {moved} of {before.Count} replicas");
-        QuorumScript.Require(
+        Require(
             moved < 2 * share && received > share / 2, $"A join has moved {moved} of {before.Count} replicas, {received} of them to the new agent.");
     }
 }

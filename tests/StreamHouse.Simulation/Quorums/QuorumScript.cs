@@ -5,7 +5,6 @@ using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Actors;
-using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.Clusters.Machines;
 using StreamHouse.Simulation.Scenarios;
 using StreamHouse.Simulation.World.Network;
@@ -26,8 +25,6 @@ internal sealed class QuorumScript(SimRun run, QuorumFleet fleet, TopicPartition
     public Lease Row => run.World.Database.Store.ReadLeasesAsync([partition], CancellationToken.None).GetAwaiter().GetResult()[0];
 
     public SimMachine Leader => fleet.LeaderOf(partition)!;
-
-    public static void Require(bool condition, string problem) => _ = condition ? 0 : throw new InvariantException(problem);
 
     public static async Task<QuorumScript> CreateAsync(SimRun run, QuorumFleet fleet, string topic, IEnumerable<SimMachine> holders)
     {

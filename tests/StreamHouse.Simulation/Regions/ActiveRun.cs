@@ -6,7 +6,6 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Records.Partitioning;
 using StreamHouse.Simulation.Kernel;
 using StreamHouse.Simulation.Scenarios;
-using static StreamHouse.Simulation.Regions.SimRegions;
 
 namespace StreamHouse.Simulation.Regions;
 
@@ -122,7 +121,7 @@ internal sealed class ActiveRun(SimRun run, SimRegions all, MergeKind kind, int 
         try
         {
             await new RegionClient(region).AppendAsync(new NamedPartition(Topic, 1 - HomeOf(entry.Key).Number), [entry]);
-            Demand(false, $"{region.Name} has taken '{entry.Key}' in another partition, where it never meets the other writes.");
+            Require(false, $"{region.Name} has taken '{entry.Key}' in another partition, where it never meets the other writes.");
         }
         catch (BrokerException e) when (e.Code == BrokerErrorCode.InvalidRecord)
         {

@@ -26,7 +26,7 @@ internal sealed class History
     {
         foreach (Entry entry in entries)
         {
-            SimRegions.Demand(Logs[partition].TryAdd(offset++, entry), $"Offset {offset - 1} of {partition} was acknowledged twice.");
+            Require(Logs[partition].TryAdd(offset++, entry), $"Offset {offset - 1} of {partition} was acknowledged twice.");
         }
     }
 
@@ -48,7 +48,7 @@ internal sealed class History
         SortedDictionary<long, Entry> written = Logs[partition];
         foreach ((long offset, Entry entry) in log.Records)
         {
-            SimRegions.Demand(
+            Require(
                 written.GetValueOrDefault(offset) == entry,
                 $"{name} has {entry} at offset {offset} of {partition}, not {written.GetValueOrDefault(offset)}.");
         }

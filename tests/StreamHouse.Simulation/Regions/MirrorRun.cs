@@ -5,7 +5,6 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Scenarios;
 using StreamHouse.Simulation.World.Metadata;
-using static StreamHouse.Simulation.Regions.SimRegions;
 
 namespace StreamHouse.Simulation.Regions;
 
@@ -58,7 +57,7 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
 
         // Earlier positions may have been read before the second mirror existed.
         (_watchesOffsets, _knownPosition) = (true, Active.History.Position ?? 0);
-        Demand(await Active.WorkAsync(steps), "The source has refused a record.");
+        Require(await Active.WorkAsync(steps), "The source has refused a record.");
         if (run.Random.Chance(0.25) && Active.History.Logs.TryAdd(new NamedPartition(History.Plain, 1), []))
         {
             await Source.DoAsync(
@@ -111,13 +110,13 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
         Task<bool> writing = Active.WorkAsync(int.MaxValue);
         await all.WaitAsync(run.Random.NextDouble());
         await AwaitPromotionsAsync(Promotion.Planned);
-        Demand(!await writing, "The sealed source has taken all records.");
+        Require(!await writing, "The sealed source has taken all records.");
         await DemandReadOnlyAsync(Source);
         RegionClient reader = new(Mirror);
         foreach (NamedPartition partition in Active.History.Logs.Keys)
         {
             string? fault = Active.History.Compare("The promoted mirror", partition, await reader.ReadAsync(partition));
-            Demand(fault is null, $"{fault}");
+            Require(fault is null, $"{fault}");
         }
         await SwapAsync(Active.History.Before(static _ => long.MaxValue));
     }
@@ -144,8 +143,8 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
         foreach ((NamedPartition partition, long end) in ends)
         {
             ReadLog log = await new RegionClient(Mirror).ReadAsync(partition);
-            Demand(log.End == end, $"{partition} was promoted at {end}, but ends at {log.End}.");
-            Demand(kept.Compare("The promoted mirror", partition, log, checksKeys: false) is null, $"{partition} has a gap below its promotion.");
+            Require(log.End == end, $"{partition} was promoted at {end}, but ends at {log.End}.");
+            Require(kept.Compare("The promoted mirror", partition, log, checksKeys: false) is null, $"{partition} has a gap below its promotion.");
             kept.Logs[partition] = kept.Compare("", partition, log) is null ? kept.Logs[partition] : log.Records;
             await all.UntilAsync(async () =>
                 (await StatusAsync(partition.Topic)).Partitions[partition.Number].StrayOffsets is var stray
@@ -168,10 +167,10 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
                 {
                     string branch = (await Mirror.World.Database.Store.ListTopicsAsync(default)).Select(t => t.Name)
                         .LastOrDefault(name => name.StartsWith($"{topic}.diverged", StringComparison.Ordinal)) ?? "";
-                    Demand(branch.Length > 0, $"No branch keeps the stray records of {partition}.");
+                    Require(branch.Length > 0, $"No branch keeps the stray records of {partition}.");
                     string? fault =
                         former.Compare("The branch", partition, await new RegionClient(Mirror).ReadAsync(partition with { Topic = branch }));
-                    Demand(fault is null, $"{fault}");
+                    Require(fault is null, $"{fault}");
                 }
             }
         }
@@ -216,12 +215,12 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
         _ = Active.Client.Producer is { } former && _producerIds.Add(former.Id);
         Active = new Pipeline(Mirror, history, run.Random.Fork());
         await Active.ProcessAsync();
-        Demand(!_producerIds.Contains(Active.Client.Producer!.Value.Id), "A producer has the id of one that may reconnect from the other region.");
+        Require(!_producerIds.Contains(Active.Client.Producer!.Value.Id), "A producer has the id of one that may reconnect from the other region.");
     }
 
     private async Task DemandReadOnlyAsync(SimRegion region)
     {
-        Demand(!await new Pipeline(region, new History(), run.Random.Fork()).WorkAsync(1), $"{region.Name} has taken a record while read-only.");
+        Require(!await new Pipeline(region, new History(), run.Random.Fork()).WorkAsync(1), $"{region.Name} has taken a record while read-only.");
 
         // After a crash, the coordinator repeats the abort. Its marker would follow an early promotion.
         await all.UntilAsync(async () =>
@@ -246,7 +245,7 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
                 .Select(b => b!.Partitions.Describe(History.Output.In(b))).Where(p => p.Online),
         ];
         long epoch = outputs.Count == 0 ? 0 : region.World.Database.Store.ReadLeasesAsync([outputs[0].Partition], default).Result[0].Epoch;
-        Demand(
+        Require(
             position <= _knownPosition || outputs.TrueForAll(p => p.LeaderEpoch < epoch || p.HighWatermark > Active.History.Outputs[position]),
             $"The group's position {position} was copied before its output.");
     }

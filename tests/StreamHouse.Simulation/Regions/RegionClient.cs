@@ -7,6 +7,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 using StreamHouse.Records;
 using StreamHouse.Simulation.Actors;
+using StreamHouse.Simulation.Checkers;
 
 namespace StreamHouse.Simulation.Regions;
 
@@ -52,7 +53,7 @@ internal sealed class RegionClient(SimRegion region)
         for (int i = 0; i < times; i++)
         {
             long answer = await AppendAsync(partition, entries, Producer.Value, _sequences.GetValueOrDefault(partition), transaction: null);
-            SimRegions.Demand(i == 0 || answer == offset, $"A repeated batch got offset {answer} after {offset}.");
+            Invariants.Require(i == 0 || answer == offset, $"A repeated batch got offset {answer} after {offset}.");
             offset = answer;
         }
         _sequences[partition] = _sequences.GetValueOrDefault(partition) + entries.Count;
@@ -109,7 +110,7 @@ internal sealed class RegionClient(SimRegion region)
         AbortedFilter filter = new(fetched.Aborted);
         foreach (RecordBatchView batch in new RecordBatchWalker(fetched.Batches))
         {
-            SimRegions.Demand(batch.Crc == batch.ComputeCrc(), $"The batch at offset {batch.BaseOffset} has a wrong checksum.");
+            Invariants.Require(batch.Crc == batch.ComputeCrc(), $"The batch at offset {batch.BaseOffset} has a wrong checksum.");
             for (RecordReader reader = filter.Hides(batch) ? default : new(batch, batch.Payload); reader.MoveNext();)
             {
                 if (reader.Current.Offset >= next)

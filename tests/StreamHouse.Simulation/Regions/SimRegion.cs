@@ -94,7 +94,7 @@ internal sealed class SimRegion : IDisposable
                 || e is BrokerException { Code: BrokerErrorCode.UnknownTopic or BrokerErrorCode.UnknownPartition })
             {
                 _lastServer = server + 1;
-                SimRegions.Demand(Kernel.Now < until, $"No progress in {Name} within five minutes: {e.Message}");
+                Require(Kernel.Now < until, $"No progress in {Name} within five minutes: {e.Message}");
             }
         }
     }

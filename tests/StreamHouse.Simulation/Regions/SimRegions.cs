@@ -1,5 +1,4 @@
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.Scenarios;
 using StreamHouse.Simulation.World.Metadata;
 using StreamHouse.Simulation.World.Network;
@@ -27,14 +26,6 @@ internal sealed class SimRegions : IDisposable
     public List<SimRegion> Regions { get; } = [];
 
     public SimNetwork Network { get; }
-
-    public static void Demand(bool holds, string otherwise)
-    {
-        if (!holds)
-        {
-            throw new InvariantException(otherwise);
-        }
-    }
 
     /// <summary>Most regions are one server, because a run then costs little.</summary>
     public static Durability Choose(SimRun run) =>
@@ -95,7 +86,7 @@ internal sealed class SimRegions : IDisposable
     {
         for (TimeSpan began = _run.Kernel.Now; await findFault() is { } fault; await _run.Kernel.DelayAsync((_run.Kernel.Now - began) / 4))
         {
-            Demand(_run.Kernel.Now - began < TimeSpan.FromMinutes(2), $"After two minutes: {fault}");
+            Require(_run.Kernel.Now - began < TimeSpan.FromMinutes(2), $"After two minutes: {fault}");
             await WaitAsync(0.3);
         }
     }

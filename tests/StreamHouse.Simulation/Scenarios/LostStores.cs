@@ -129,12 +129,4 @@ internal sealed class LostStores : Scenario
         node.Process.Start(async () => answer.SetResult(await ask(node.Broker!)));
         return answer.Task;
     }
-
-    private static void Require(bool holds, string message)
-    {
-        if (!holds)
-        {
-            throw new InvariantException(message);
-        }
-    }
 }

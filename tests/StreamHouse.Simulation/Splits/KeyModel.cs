@@ -3,7 +3,6 @@ using System.Text;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Records;
 using StreamHouse.Simulation.Actors;
-using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.Kernel;
 
 namespace StreamHouse.Simulation.Splits;
@@ -121,14 +120,6 @@ internal sealed class KeyModel
                 !(latestSent?.SentAt > record.Acknowledged!.Value.At), $"{record} was acknowledged before {latestSent} was sent, but follows it.");
             lastOf[record.Producer] = record;
             latestSent = latestSent?.SentAt > record.SentAt ? latestSent : record;
-        }
-    }
-
-    private static void Require(bool condition, string message)
-    {
-        if (!condition)
-        {
-            throw new InvariantException(message);
         }
     }
 }

@@ -1,5 +1,4 @@
 using StreamHouse.Replication.Rosters;
-using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.Clusters.Machines;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Migrating;
@@ -42,14 +41,6 @@ internal sealed class FolderWatch(SimCluster cluster)
             SqlSession tables = leader.Folder.Metadata!.Writer;
             long? ahead = tables.Scalar("SELECT max(expires_at) - @now FROM sessions");
             Require(!(ahead > SessionLife.TotalMilliseconds), $"By the clock of leader {leader.Name}, a session expires only after {ahead} ms.");
-        }
-    }
-
-    private static void Require(bool condition, string problem)
-    {
-        if (!condition)
-        {
-            throw new InvariantException(problem);
         }
     }
 

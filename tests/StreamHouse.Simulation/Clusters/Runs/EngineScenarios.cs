@@ -2,7 +2,6 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Replication.Copies;
-using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.Clusters.Checks;
 using StreamHouse.Simulation.Clusters.Machines;
 using StreamHouse.Simulation.Quorums;
@@ -103,6 +102,4 @@ internal sealed class RecoveredCluster : Scenario
         machine.IsHeld = true;
         machine.Kill();
     }
-
-    private static void Require(bool condition, string problem) => _ = condition ? 0 : throw new InvariantException(problem);
 }

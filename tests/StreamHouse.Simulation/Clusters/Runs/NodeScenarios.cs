@@ -6,7 +6,6 @@ using StreamHouse.Replication.Copies;
 using StreamHouse.Replication.Nodes;
 using StreamHouse.Replication.Recordings;
 using StreamHouse.Replication.Routing;
-using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.Clusters.Machines;
 using StreamHouse.Simulation.Scenarios;
 using StreamHouse.Storage.Metadata;
@@ -77,8 +76,6 @@ internal sealed class NodeIncident(string name, int machines, int copies, Func<S
     }
 
     private static TimeSpan Seconds(double seconds) => TimeSpan.FromSeconds(seconds);
-
-    private static void Require(bool condition, string problem) => _ = condition ? 0 : throw new InvariantException(problem);
 
     private static Task WaitAfterAsync(SimRun run, Action act, double seconds)
     {

@@ -25,7 +25,7 @@ internal sealed class CopiedDatabase : Scenario
             OwnerFleet copy = await live.BesideAsync(await DatabaseCopy.CreateAsync(live.World.Database), CopyKind.Dump);
             copy.World.Clocks = process => process.Clock.Skew = TimeSpan.FromMinutes(run.Random.Between(-30, 30));
             await run.Kernel.DelayAsync(run.Random.Duration(TimeSpan.Zero, TimeSpan.FromSeconds(60)));
-            OwnerFleet.Demand(!await copy.TryStartAsync(options, run.Random.Between(1, 2)), "A copy has started beside the live fleet.");
+            Require(!await copy.TryStartAsync(options, run.Random.Between(1, 2)), "A copy has started beside the live fleet.");
             await copy.UntilStoppedAsync(TimeSpan.Zero);
             await live.NextMilestoneAsync();
             await live.AuditAsync(log);
@@ -37,8 +37,8 @@ internal sealed class CopiedDatabase : Scenario
         OwnerFleet[] rivals = [await live.BesideAsync(last, CopyKind.Dump), await live.BesideAsync(last, CopyKind.Dump)];
         Task<bool>[] starts = Array.ConvertAll(rivals, rival => rival.TryStartAsync(OwnerFleet.Options with { DatabaseMoved = true }, nodes: 2));
         (bool first, bool second) = (await starts[0], await starts[1]);
-        OwnerFleet.Demand(first != second, $"Not exactly one of two dumps has taken over. {rivals[0].Refusals} {rivals[1].Refusals}");
+        Require(first != second, $"Not exactly one of two dumps has taken over. {rivals[0].Refusals} {rivals[1].Refusals}");
         await rivals[first ? 0 : 1].AuditAsync(log);
-        OwnerFleet.Demand(!await live.TryStartAsync(OwnerFleet.Options), "The former database has started after a take-over.");
+        Require(!await live.TryStartAsync(OwnerFleet.Options), "The former database has started after a take-over.");
     }
 }

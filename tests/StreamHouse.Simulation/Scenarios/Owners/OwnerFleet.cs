@@ -34,16 +34,8 @@ internal sealed class OwnerFleet(SimRun run, SimWorld world)
     public static async Task<OwnerFleet> StartAsync(SimRun run, int nodes)
     {
         OwnerFleet fleet = new(run, run.World);
-        Demand(await fleet.TryStartAsync(Options, nodes), $"A new fleet does not start: {fleet.Refusals}");
+        Require(await fleet.TryStartAsync(Options, nodes), $"A new fleet does not start: {fleet.Refusals}");
         return fleet;
-    }
-
-    public static void Demand(bool holds, string otherwise)
-    {
-        if (!holds)
-        {
-            throw new InvariantException(otherwise);
-        }
     }
 
     /// <summary>Restores a copy into another database. It has the same bucket, and no servers yet.</summary>
@@ -97,13 +89,13 @@ internal sealed class OwnerFleet(SimRun run, SimWorld world)
             {
                 return false;
             }
-            Demand(log.Acknowledged.TryAdd(offset.Value, batch.Hashes[0]), $"Offset {offset.Value} of {log.Partition} was acknowledged twice.");
+            Require(log.Acknowledged.TryAdd(offset.Value, batch.Hashes[0]), $"Offset {offset.Value} of {log.Partition} was acknowledged twice.");
         }
         return true;
     }
 
     public async Task WriteAsync(OwnedLog log, int records) =>
-        Demand(await TryWriteAsync(log, records), $"The owner of the bucket takes no records. {Refusals}");
+        Require(await TryWriteAsync(log, records), $"The owner of the bucket takes no records. {Refusals}");
 
     /// <summary>Checks that the fleet serves every acknowledged record, and takes a new one.</summary>
     public async Task AuditAsync(OwnedLog log)
@@ -112,7 +104,7 @@ internal sealed class OwnerFleet(SimRun run, SimWorld world)
         List<ulong> records = await TryCallAsync(async b => (await FinalAudit.ReadAsync(b, log.Partition)).Records) ?? [];
         foreach ((long offset, ulong hash) in log.Acknowledged)
         {
-            Demand(offset < records.Count && records[(int)offset] == hash, $"The record at offset {offset} of {log.Partition} is lost.");
+            Require(offset < records.Count && records[(int)offset] == hash, $"The record at offset {offset} of {log.Partition} is lost.");
         }
     }
 
@@ -138,7 +130,7 @@ internal sealed class OwnerFleet(SimRun run, SimWorld world)
     {
         for (TimeSpan until = run.Kernel.Now + limit; !condition(); await run.Kernel.DelayAsync(TimeSpan.FromMilliseconds(100)))
         {
-            Demand(run.Kernel.Now < until, otherwise);
+            Require(run.Kernel.Now < until, otherwise);
         }
     }
 

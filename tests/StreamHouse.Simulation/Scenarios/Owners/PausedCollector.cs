@@ -38,7 +38,7 @@ internal sealed class PausedCollector : Scenario
             }
         };
         await run.UntilAsync(() => process.Paused, "a pass of the collector");
-        OwnerFleet.Demand(
+        Require(
             await successor.TryStartAsync(OwnerFleet.Options with { AcceptOldMetadata = true }), $"The restore is refused: {successor.Refusals}");
 
         // The database's response takes a quarter as long as the request did.

@@ -28,7 +28,7 @@ internal sealed class PromotedClone : Scenario
         live.Kill();
         await run.Kernel.DelayAsync(TimeSpan.FromSeconds(1));
         OwnerFleet standby = await live.BesideAsync(await DatabaseCopy.CreateAsync(live.World.Database), CopyKind.Promoted);
-        OwnerFleet.Demand(await standby.TryStartAsync(OwnerFleet.Options, nodes: 2), $"A failover is refused: {standby.Refusals}");
+        Require(await standby.TryStartAsync(OwnerFleet.Options, nodes: 2), $"A failover is refused: {standby.Refusals}");
         await standby.AuditAsync(log);
         await standby.NextMilestoneAsync();
     }

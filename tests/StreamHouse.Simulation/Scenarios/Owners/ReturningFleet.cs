@@ -17,7 +17,7 @@ internal sealed class ReturningFleet : Scenario
 
         run.World.Bucket.Links[former.World.Nodes[0].Process.Name] = BrokenLink.WritesHang;
         await run.Kernel.DelayAsync(TimeSpan.FromMinutes(run.Random.Between(15, 25)));
-        OwnerFleet.Demand(
+        Require(
             await successor.TryStartAsync(OwnerFleet.Options with { AcceptOldMetadata = true }), $"The restore is refused: {successor.Refusals}");
         await successor.WriteAsync(log, 3);
         run.World.Bucket.Links.Clear();

@@ -23,9 +23,9 @@ internal sealed class RollbackUnderServers : Scenario
         // An idle fleet must notice it too.
         await (run.Random.Chance(0.7) ? fleet.TryWriteAsync(log, 3) : Task.CompletedTask);
         await fleet.UntilStoppedAsync(TimeSpan.FromSeconds(10));
-        OwnerFleet.Demand(!await fleet.TryStartAsync(OwnerFleet.Options), "A restart has forgotten the rollback.");
-        OwnerFleet.Demand(!await fleet.TryStartAsync(OwnerFleet.Options with { DatabaseMoved = true }), "A rollback has passed as a move.");
-        OwnerFleet.Demand(
+        Require(!await fleet.TryStartAsync(OwnerFleet.Options), "A restart has forgotten the rollback.");
+        Require(!await fleet.TryStartAsync(OwnerFleet.Options with { DatabaseMoved = true }), "A rollback has passed as a move.");
+        Require(
             await fleet.TryStartAsync(OwnerFleet.Options with { AcceptOldMetadata = true }, nodes: 2), $"The repair is refused: {fleet.Refusals}");
         await fleet.AuditAsync(log);
     }

@@ -24,10 +24,10 @@ internal sealed class UnnoticedRollback : Scenario
         fleet.Kill();
         await copy.RestoreAsync(fleet.World.Database, CopyKind.Files);
 
-        OwnerFleet.Demand(await fleet.TryStartAsync(OwnerFleet.Options), $"The restart is refused: {fleet.Refusals}");
+        Require(await fleet.TryStartAsync(OwnerFleet.Options), $"The restart is refused: {fleet.Refusals}");
         await fleet.WriteAsync(log, lost + 1);
         await run.Kernel.DelayAsync(TimeSpan.FromMinutes(10));
-        OwnerFleet.Demand(
+        Require(
             theirs.TrueForAll(run.World.Bucket.Objects.ContainsKey), "The collector has deleted the only copy of acknowledged records.");
         await fleet.AuditAsync(log);
     }
