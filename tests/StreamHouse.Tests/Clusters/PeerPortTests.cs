@@ -94,6 +94,6 @@ public sealed class PeerPortTests(SharedNodes shared)
     private async Task ShouldStillLeadAsync()
     {
         (await shared.Nodes["api"].Admin.ListAsync(CancellationToken.None)).Term.ShouldBe(_term);
-        await shared.AwaitEqualTablesAsync();
+        await shared.Nodes.AwaitEqualTablesAsync();
     }
 }

@@ -1,4 +1,3 @@
-using StreamHouse.Broker.Metadata;
 using StreamHouse.Tests.Metadata;
 
 namespace StreamHouse.Tests.Clusters;
@@ -7,7 +6,5 @@ namespace StreamHouse.Tests.Clusters;
 [Full]
 public sealed class RaftBalanceTests(SharedNodes nodes) : BalanceStoreContract
 {
-    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
-
-    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+    protected override SharedNodes RaftNodes => nodes;
 }

@@ -1,6 +1,4 @@
-using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
-using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Metadata;
 using StreamHouse.Tests.Objects;
 
@@ -10,112 +8,84 @@ namespace StreamHouse.Tests.Clusters;
 [Full]
 public sealed class RaftTopicTests(SharedNodes nodes) : TopicStoreContract
 {
-    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
-
-    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+    protected override SharedNodes RaftNodes => nodes;
 }
 
 [Collection(nameof(SharedNodes))]
 [Full]
 public sealed class RaftSessionTests(SharedNodes nodes) : SessionStoreContract
 {
-    private protected override ISqlExecutor Sql => nodes.Sql;
-
-    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
-
-    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+    protected override SharedNodes RaftNodes => nodes;
 }
 
 [Collection(nameof(SharedNodes))]
 [Full]
 public sealed class RaftLeaseTests(SharedNodes nodes) : LeaseStoreContract
 {
-    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
-
-    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+    protected override SharedNodes RaftNodes => nodes;
 }
 
 [Collection(nameof(SharedNodes))]
 [Full]
 public sealed class RaftManifestTests(SharedNodes nodes) : ManifestStoreContract
 {
-    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
-
-    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+    protected override SharedNodes RaftNodes => nodes;
 }
 
 [Collection(nameof(SharedNodes))]
 [Full]
 public sealed class RaftGroupTests(SharedNodes nodes) : GroupStoreContract
 {
-    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
-
-    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+    protected override SharedNodes RaftNodes => nodes;
 }
 
 [Collection(nameof(SharedNodes))]
 [Full]
 public sealed class RaftObjectLedgerTests(SharedNodes nodes) : ObjectLedgerContract
 {
-    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
-
-    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+    protected override SharedNodes RaftNodes => nodes;
 }
 
 [Collection(nameof(SharedNodes))]
 [Full]
 public sealed class RaftUsageTests(SharedNodes nodes) : UsageStoreContract
 {
-    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
-
-    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+    protected override SharedNodes RaftNodes => nodes;
 }
 
 [Collection(nameof(SharedNodes))]
 [Full]
 public sealed class RaftSettingTests(SharedNodes nodes) : SettingStoreContract
 {
-    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
-
-    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+    protected override SharedNodes RaftNodes => nodes;
 }
 
 [Collection(nameof(SharedNodes))]
 [Full]
 public sealed class RaftMergeTests(SharedNodes nodes) : MergeStoreContract
 {
-    private protected override ISqlExecutor Sql => nodes.Sql;
-
-    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
-
-    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+    protected override SharedNodes RaftNodes => nodes;
 }
 
 [Collection(nameof(SharedNodes))]
 [Full]
 public sealed class RaftTransactionTests(SharedNodes nodes) : TransactionStoreContract
 {
-    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
-
-    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+    protected override SharedNodes RaftNodes => nodes;
 }
 
 [Collection(nameof(SharedNodes))]
 [Full]
 public sealed class RaftCompactionTests(SharedNodes nodes) : CompactionStoreContract
 {
-    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
-
-    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+    protected override SharedNodes RaftNodes => nodes;
 }
 
 [Collection(nameof(SharedNodes))]
 [Full]
 public sealed class RaftSharedObjectTests(SharedNodes nodes) : SharedObjectContract
 {
-    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
-
-    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+    protected override SharedNodes RaftNodes => nodes;
 }
 
 [Collection(nameof(SharedNodes))]
@@ -136,34 +106,26 @@ public sealed class RemoteObjectTests(SharedNodes nodes) : ObjectStoreContract
 [Full]
 public sealed class RaftReplicaTests(SharedNodes nodes) : ReplicaStoreContract
 {
-    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
-
-    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+    protected override SharedNodes RaftNodes => nodes;
 }
 
 [Collection(nameof(SharedNodes))]
 [Full]
 public sealed class RaftHoldTests(SharedNodes nodes) : HoldStoreContract
 {
-    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
-
-    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+    protected override SharedNodes RaftNodes => nodes;
 }
 
 [Collection(nameof(SharedNodes))]
 [Full]
 public sealed class RaftMirrorTests(SharedNodes nodes) : MirrorStoreContract
 {
-    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
-
-    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+    protected override SharedNodes RaftNodes => nodes;
 }
 
 [Collection(nameof(SharedNodes))]
 [Full]
 public sealed class RaftSplitTests(SharedNodes nodes) : SplitStoreContract
 {
-    protected override ValueTask CloseAsync() => nodes.AwaitEqualTablesAsync();
-
-    protected override Task<IMetadataStore> OpenAsync() => nodes.ResetAsync(Clock);
+    protected override SharedNodes RaftNodes => nodes;
 }

@@ -61,8 +61,6 @@ public sealed class SharedNodes : IAsyncLifetime
         return Nodes[ofHolder ? "b" : "api"].Objects;
     }
 
-    internal async ValueTask AwaitEqualTablesAsync() => await Nodes.AwaitEqualTablesAsync();
-
     private static int Refill(SqlSession session, string table, object?[][] rows)
     {
         session.Execute($"DELETE FROM {table}");

@@ -3,6 +3,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Storage.Metadata;
+using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Metadata;
@@ -17,8 +18,11 @@ public abstract class MetadataStoreContract : IAsyncLifetime
 
     protected IMetadataStore Store => _store!;
 
+    /// <summary>The cluster whose store the tests borrow. Null if each test opens its own.</summary>
+    protected virtual SharedNodes? RaftNodes => null;
+
     /// <summary>Runs SQL on the store's tables.</summary>
-    private protected virtual ISqlExecutor Sql => ((SqlMetadataStore)Store).Executor;
+    private protected ISqlExecutor Sql => RaftNodes?.Sql ?? ((SqlMetadataStore)Store).Executor;
 
     public async ValueTask InitializeAsync() => _store = await OpenAsync();
 
@@ -30,7 +34,8 @@ public abstract class MetadataStoreContract : IAsyncLifetime
     }
 
     /// <summary>Opens a new, empty store that uses <see cref="Clock"/>. The default is SQLite in memory.</summary>
-    protected virtual async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
+    protected virtual async Task<IMetadataStore> OpenAsync() =>
+        RaftNodes is { } nodes ? await nodes.ResetAsync(Clock) : await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
 
     /// <summary>Opens SQLite on a file that is deleted after the test.</summary>
     protected async Task<IMetadataStore> OpenFileAsync()
@@ -40,7 +45,8 @@ public abstract class MetadataStoreContract : IAsyncLifetime
     }
 
     /// <summary>Ends the use of the store after a test.</summary>
-    protected virtual ValueTask CloseAsync() => ((IAsyncDisposable)Store).DisposeAsync();
+    private Task CloseAsync() =>
+        RaftNodes is { } nodes ? nodes.Nodes.AwaitEqualTablesAsync() : ((IAsyncDisposable)Store).DisposeAsync().AsTask();
 
     protected static Guid Id(int number)
     {
