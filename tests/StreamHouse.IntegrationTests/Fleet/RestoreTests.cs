@@ -1,5 +1,4 @@
 using Confluent.Kafka;
-using Npgsql;
 using StreamHouse.IntegrationTests.Kafka.Transactions;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
@@ -18,7 +17,7 @@ public sealed class RestoreTests(S3Server s3) : IClassFixture<S3Server>, IDispos
     [Fact]
     public async Task A_restored_dump_gets_the_later_records_back_hides_aborted_ones_and_leaves_no_transaction_open()
     {
-        (string first, string restored) = (await CreateDatabaseAsync(), await CreateDatabaseAsync());
+        (string first, string restored) = (await PostgresServer.CreateDatabaseUrlAsync(), await PostgresServer.CreateDatabaseUrlAsync());
         await using (ServerProcess server = await StartAsync(first, "node-1"))
         {
             await new CommittedTopics(server.Kafka).CreateAsync("t");
@@ -80,16 +79,9 @@ public sealed class RestoreTests(S3Server s3) : IClassFixture<S3Server>, IDispos
             TestContext.Current.CancellationToken)));
     }
 
-    private static async Task<string> CreateDatabaseAsync()
-    {
-        NpgsqlConnectionStringBuilder database = new(await PostgresServer.CreateDatabaseAsync());
-        return $"postgres://{database.Username}@{database.Host}:{database.Port}/{database.Database}";
-    }
-
     private async Task RunAsync(string program, params string[] arguments)
     {
-        ToolRun run = await Tool.RunAsync(program, arguments, "", _folder);
-        run.ExitCode.ShouldBe(0, run.Error);
+        await Tool.OutputAsync(program, arguments, _folder);
     }
 
     private Task<ServerProcess> StartAsync(string database, string agent, params string[] settings)

@@ -14,8 +14,7 @@ internal sealed class LoneServer : IAsyncDisposable
     /// <summary>Starts the server, and returns its HTTP address.</summary>
     public async Task<Uri> StartAsync(params string[] settings)
     {
-        ToolRun mount = await Tool.RunAsync("mount", ["-t", "tmpfs", "-o", "size=256m", "tmpfs", Disk], "");
-        mount.ExitCode.ShouldBe(0, mount.Error);
+        await Tool.OutputAsync("mount", ["-t", "tmpfs", "-o", "size=256m", "tmpfs", Disk]);
         (string certificate, string key) = IssueCertificate(days: 90);
         string[] all = [$"Kafka:TlsCertificatePath={certificate}", $"Kafka:TlsKeyPath={key}", "NodeLog:FileBytes=4194304", .. settings];
         Process = await TestSite.Busy.In(Path.Combine(Disk, "data")).With(all).StartProcessAsync();

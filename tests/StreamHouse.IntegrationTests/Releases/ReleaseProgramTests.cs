@@ -63,8 +63,7 @@ public sealed class ReleaseProgramTests
 
     private static async Task DotnetAsync(params string[] args)
     {
-        ToolRun run = await Tool.RunAsync(
-            "dotnet", [.. args, "--nologo", "-v", "q", "-m:1", "-nodeReuse:false"], "", patience: TimeSpan.FromMinutes(5));
-        run.ExitCode.ShouldBe(0, run.Output + run.Error);
+        await Tool.OutputAsync(
+            "dotnet", [.. args, "--nologo", "-v", "q", "-m:1", "-nodeReuse:false"], patience: TimeSpan.FromMinutes(5));
     }
 }

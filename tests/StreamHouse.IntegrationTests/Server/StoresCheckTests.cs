@@ -23,8 +23,7 @@ public sealed class StoresCheckTests(S3Server s3) : IClassFixture<S3Server>, IDi
     public async Task A_data_folder_stays_as_it_is_and_its_faults_are_named()
     {
         string data = Path.Combine(_folder, "data");
-        ToolRun first = await Tool.RunAsync(ServerProcess.Executable, ["--check", "--data-dir", data], "");
-        first.ExitCode.ShouldBe(0, first.Output + first.Error);
+        await Tool.OutputAsync(ServerProcess.Executable, ["--check", "--data-dir", data]);
         Directory.EnumerateFileSystemEntries(_folder).ShouldBeEmpty();
 
         await using (ServerProcess server = await TestSite.Busy.In(data).StartProcessAsync(new Dictionary<string, string>()))

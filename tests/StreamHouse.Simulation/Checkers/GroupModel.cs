@@ -33,9 +33,6 @@ internal sealed class GroupModel(string name)
     /// <summary>Number of commits by former generations, which must all be refused.</summary>
     public int Refused { get; private set; }
 
-    /// <summary>For each partition, the lowest offset that a query may return from now on.</summary>
-    public IReadOnlyDictionary<TopicPartition, long> Floors => _floors;
-
     /// <summary>Notes that a member has received its partitions.</summary>
     /// <param name="member">The member's id.</param>
     /// <param name="leader">The leader of the generation, according to the member.</param>

@@ -243,11 +243,7 @@ public sealed class ProducerBatchingTests
             {
                 _ = rig.Send($"{i}");
             }
-            while (rig.Cluster.Held.Count > 0)
-            {
-                rig.Cluster.Held[0].Accept();
-                rig.Time.Settle();
-            }
+            rig.AcceptHeld();
             rig.Time.Await(rig.Producer.FlushAsync());
 
             rig.Cluster.Sent.Select(batch => batch.Partition).Distinct().Count().ShouldBe(4);

@@ -47,11 +47,7 @@ public sealed class ProducerBufferTests
             rig.Producer.BufferedBytes.ShouldBe(1000);
 
             rig.Cluster.Holds = false;
-            while (rig.Cluster.Held.Count > 0)
-            {
-                rig.Cluster.Held[0].Accept();
-                rig.Time.Settle();
-            }
+            rig.AcceptHeld();
             rig.Time.Await(rig.Producer.FlushAsync());
             rig.Cluster.Partition(ProducerRig.Topic, 0).End.ShouldBe(9);
             rig.Producer.BufferedBytes.ShouldBe(0);

@@ -64,11 +64,7 @@ public sealed class ProducerRetryTests
             rig.Time.Settle();
             rig.Cluster.Held.Count.ShouldBe(3);
             rig.Cluster.Holds = false;
-            while (rig.Cluster.Held.Count > 0)
-            {
-                rig.Cluster.Held[0].Accept();
-                rig.Time.Settle();
-            }
+            rig.AcceptHeld();
             rig.Time.Await(Task.WhenAll(sends));
 
             rig.Cluster.Partition(ProducerRig.Topic, 0).Values.ShouldBe(["0", "1", "2", "3", "4", "5", "6"]);
@@ -89,11 +85,7 @@ public sealed class ProducerRetryTests
 
             // The later batches are still in flight: nothing may overtake them.
             rig.Cluster.Held.Count.ShouldBe(3);
-            while (rig.Cluster.Held.Count > 0)
-            {
-                rig.Cluster.Held[0].Accept();
-                rig.Time.Settle();
-            }
+            rig.AcceptHeld();
             rig.Cluster.Holds = false;
             rig.Time.Await(Task.WhenAll(sends));
 

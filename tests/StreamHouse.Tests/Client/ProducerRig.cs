@@ -35,4 +35,13 @@ internal sealed class ProducerRig
         Cluster.Sent.Clear();
         Cluster.Holds = true;
     }
+
+    public void AcceptHeld()
+    {
+        while (Cluster.Held.Count > 0)
+        {
+            Cluster.Held[0].Accept();
+            Time.Settle();
+        }
+    }
 }

@@ -1,6 +1,6 @@
 using System.Net;
-using System.Net.Sockets;
 using System.Text;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Tests.Objects;
 
@@ -13,11 +13,7 @@ internal sealed class S3Stub : IDisposable
     public S3Stub(Func<HttpListenerRequest, (int Status, string Body)> respond)
     {
         _respond = respond;
-        using (TcpListener free = new(IPAddress.Loopback, 0))
-        {
-            free.Start();
-            Endpoint = $"http://127.0.0.1:{((IPEndPoint)free.LocalEndpoint).Port}";
-        }
+        Endpoint = $"http://127.0.0.1:{FreePorts.Next()}";
         _listener.Prefixes.Add($"{Endpoint}/");
         _listener.Start();
         _ = ServeAsync();

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Npgsql;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Ownership;
 using StreamHouse.Storage.Metadata;
@@ -34,7 +33,7 @@ public sealed class PostgresOwnerTests : IAsyncDisposable
     [Fact]
     public async Task Copy_cannot_start_beside_the_live_fleet_but_is_a_restore_after_its_death()
     {
-        string original = await CreateDatabaseAsync(), copied = await CreateDatabaseAsync();
+        string original = await PostgresServer.CreateDatabaseUrlAsync(), copied = await PostgresServer.CreateDatabaseUrlAsync();
         OwnerServer live = await _rig.StartAsync(
             await OpenAsync(original), Fast with { Lifecycle = Fast.Lifecycle with { MilestoneInterval = TimeSpan.FromSeconds(1) } });
         await live.AppendAsync("a");
@@ -58,7 +57,7 @@ public sealed class PostgresOwnerTests : IAsyncDisposable
     [Fact]
     public async Task Dump_of_a_stopped_fleet_is_a_move()
     {
-        string original = await CreateDatabaseAsync(), moved = await CreateDatabaseAsync();
+        string original = await PostgresServer.CreateDatabaseUrlAsync(), moved = await PostgresServer.CreateDatabaseUrlAsync();
         await WriteAndStopAsync(original);
         await CopyAsync(original, moved);
 
@@ -68,7 +67,7 @@ public sealed class PostgresOwnerTests : IAsyncDisposable
     [Fact]
     public async Task Dump_that_replaces_the_tables_stops_a_running_server()
     {
-        string original = await CreateDatabaseAsync();
+        string original = await PostgresServer.CreateDatabaseUrlAsync();
         SqlMetadataStore database = await OpenAsync(original);
         OwnerServer server = await _rig.StartAsync(database, Slow);
         await server.AppendAsync("a");
@@ -85,7 +84,7 @@ public sealed class PostgresOwnerTests : IAsyncDisposable
     [Fact]
     public async Task Missing_tables_stop_a_running_server()
     {
-        SqlMetadataStore database = await OpenAsync(await CreateDatabaseAsync());
+        SqlMetadataStore database = await OpenAsync(await PostgresServer.CreateDatabaseUrlAsync());
         OwnerServer server = await _rig.StartAsync(database, Slow);
 
         await ExecuteAsync(database, "DROP TABLE cluster");
@@ -96,7 +95,7 @@ public sealed class PostgresOwnerTests : IAsyncDisposable
     [Fact]
     public async Task Database_that_refuses_the_control_functions_still_tells_a_dump_from_the_owner()
     {
-        string original = await CreateDatabaseAsync(), moved = await CreateDatabaseAsync();
+        string original = await PostgresServer.CreateDatabaseUrlAsync(), moved = await PostgresServer.CreateDatabaseUrlAsync();
         string role = $"hosted_{Guid.NewGuid():N}";
         await ShellAsync($"psql -Xq {original} -c 'CREATE ROLE {role} LOGIN'");
         foreach (string database in new[] { original, moved })
@@ -161,12 +160,6 @@ public sealed class PostgresOwnerTests : IAsyncDisposable
         await _rig.NextMilestoneAsync();
         OwnerState state = (await promoted.ReadOwnerAsync(null, Ct))!;
         (state.StoredTimeline, state.Milestone / OwnerState.EraLength).ShouldBe((2, isRecovery ? 1 : 0));
-    }
-
-    private static async Task<string> CreateDatabaseAsync()
-    {
-        NpgsqlConnectionStringBuilder database = new(await PostgresServer.CreateDatabaseAsync());
-        return $"postgres://{database.Username}@{database.Host}:{database.Port}/{database.Database}";
     }
 
     private static Task CopyAsync(string from, string to) =>

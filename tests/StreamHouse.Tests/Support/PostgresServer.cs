@@ -36,6 +36,13 @@ public sealed class PostgresServer : IAsyncDisposable
             $"Host={administrator.Host};Port={administrator.Port};Username={administrator.UserInfo};Database={database}";
     }
 
+    /// <summary>Creates an empty database, and returns the URL that PostgreSQL's own programs accept.</summary>
+    public static async Task<string> CreateDatabaseUrlAsync()
+    {
+        NpgsqlConnectionStringBuilder database = new(await CreateDatabaseAsync());
+        return $"postgres://{database.Username}@{database.Host}:{database.Port}/{database.Database}";
+    }
+
     /// <summary>Runs a statement.</summary>
     /// <returns>The first column of the first row.</returns>
     public static async Task<object?> QueryAsync(string database, string sql)
