@@ -138,7 +138,8 @@ suite() {
     *:Simulation) program=(nice -n 19 "artifacts/simulation/$2") calls=0x200 ;;
     # These tests often wait, so several share a core. Their hundreds of servers live too briefly to optimize much.
     *:IntegrationTests) options+=(-maxThreads 2x) calls=0x2710 ;;
-    *:Tests) options+=(-maxThreads 2x) ;;
+    # Thousands of test cases stay in memory, which makes each collection costly.
+    *:Tests) options+=(-maxThreads 2x) settings+=(DOTNET_GCgen0size=0x10000000 DOTNET_gcConcurrent=0) ;;
     *:Races) calls=0x1e ;;
   esac
   if [ "$1" = quick ]; then
