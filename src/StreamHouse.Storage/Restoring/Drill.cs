@@ -62,10 +62,15 @@ public sealed class Drill(IObjectStore store, RecoveryContext context)
         BucketClaim claim = await BucketClaim.AwaitSilenceAsync(cluster, scratch, context.Clock, context.Random, static _ => { }, ct);
         await claim.ClaimAsync(tables.Store, known: 0, ct);
 
-        // The appends then prove an upload and its commit too. No limit of a topic may refuse them.
+        // The appends then prove an upload and its commit too. No limit, mirror, seal, merge or split of a topic may refuse them.
         tables.Write(session =>
         {
             session.Execute("UPDATE topics SET durability = 'object'");
+            session.Execute("UPDATE partition_leases SET gate = 0");
+            foreach (string table in (string[])["mirrors", "mirror_patterns", "region_topics", "splits"])
+            {
+                session.Execute($"DELETE FROM {table}");
+            }
             CheckpointDatabase.ListTopics(session).ForEach(
                 topic => TopicSql.ChangeConfig(session, topic.Id, _ => TopicConfig.Default.With(TopicConfig.CleanupPausedName, "true")));
         });

@@ -8,6 +8,25 @@ namespace StreamHouse.IntegrationTests.Regions;
 public sealed class PromotionTests
 {
     [Fact]
+    public async Task Drill_passes_with_a_mirror_a_promoted_topic_and_a_sealed_one()
+    {
+        await using RegionRig rig = await RegionRig.StartMirroredAsync();
+        await DrillAsync(rig.West);
+
+        await rig.West.RunAsync("mirror promote orders");
+
+        await DrillAsync(rig.West);
+        await DrillAsync(rig.East);
+
+        static async Task DrillAsync(Region region)
+        {
+            using TempFolder vault = new();
+            await region.RunAsync($"backup create --to {vault.Path}");
+            await region.RunAsync($"cluster drill --from {vault.Path}", 0, "can be restored");
+        }
+    }
+
+    [Fact]
     public async Task Planned_promotion_and_failback_in_place_move_the_writers_there_and_back()
     {
         await using RegionRig rig = await RegionRig.StartMirroredAsync();
