@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs missing tools that the tests need besides the .NET SDK: real servers and clients, from Debian's packages, and linters from npm.
+# Installs missing tools that the tests need besides the .NET SDK: real servers and clients, and linters, from Debian, npm and conda-forge.
 # Without root it only prints what to install.
 set -euo pipefail
 
@@ -54,8 +54,16 @@ missing=()
 for proof in "${!needed[@]}"; do
   [ -e "$proof" ] || missing+=("${needed[$proof]}")
 done
-linters=$(dirname "$0")/lint/install.sh
-[ ${#missing[@]} -gt 0 ] || exec "$linters"
+
+install_other_packages() {
+  local list tests=tests/StreamHouse.IntegrationTests
+  cd "$(dirname "$0")/.."
+  eng/lint/install.sh
+  for list in "$tests"/*/*/package-lock.json; do eng/packages.sh "$list"; done
+  # Without micromamba, the tests of its packages say what is missing.
+  ! command -v micromamba || eng/packages.sh $tests/Registry/clients/environment.yml
+}
+[ ${#missing[@]} -gt 0 ] || { install_other_packages; exit; }
 
 if [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then
   echo "The tests need these Debian packages: ${missing[*]}" >&2
@@ -69,4 +77,4 @@ policy=/usr/sbin/policy-rc.d
 [ -e "$policy" ] || { printf '#!/bin/sh\nexit 101\n' >"$policy"; chmod +x "$policy"; trap 'rm -f "$policy"' EXIT; }
 apt-get update -qq
 apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
-"$linters"
+install_other_packages

@@ -64,11 +64,8 @@ public sealed class Azurite : IAsyncDisposable
 
     private static async Task<string> InstallAsync()
     {
-        string source = Path.Combine(GuidePages.Root, "tests/StreamHouse.IntegrationTests/Objects/azurite");
-        string folder = Directory.CreateDirectory(Path.Combine(AppContext.BaseDirectory, "azurite")).FullName;
-        File.Copy(Path.Combine(source, "package.json"), Path.Combine(folder, "package.json"), overwrite: true);
-        File.Copy(Path.Combine(source, "package-lock.json"), Path.Combine(folder, "package-lock.json"), overwrite: true);
-        await PackageInstaller.InstallNpmAsync(folder);
+        string folder = Path.Combine(GuidePages.Root, "tests/StreamHouse.IntegrationTests/Objects/azurite");
+        folder = await PackageInstaller.InstallAsync(folder);
         return Path.Combine(folder, "node_modules/azurite/dist/src/blob/main.js");
     }
 

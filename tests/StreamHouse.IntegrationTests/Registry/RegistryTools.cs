@@ -3,7 +3,7 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Registry;
 
-/// <summary>Installs the registry clients beside their drivers on first use, and again when their lists of packages change.</summary>
+/// <summary>Provides the registry clients for their drivers.</summary>
 internal static class RegistryTools
 {
     /// <summary>The folder with the drivers and their schemas, copied by the build.</summary>
@@ -21,10 +21,7 @@ internal static class RegistryTools
             return null;
         }
 
-        string prefix = Path.Combine(Folder, "python");
-        await PackageInstaller.InstallAsync(
-            Folder, "environment.yml", "python", "micromamba", "create", "-qy", "-p", prefix, "--override-channels", "-c", "conda-forge", "-f",
-                "environment.yml");
+        string prefix = await PackageInstaller.InstallAsync(Folder, "environment.yml");
         return Path.Combine(prefix, "bin", "python");
     }
 

@@ -1,19 +1,23 @@
+using StreamHouse.IntegrationTests.Guides;
+
 namespace StreamHouse.IntegrationTests.Support;
 
-/// <summary>Installs packages into a folder on first use, and again when their list changes.</summary>
+/// <summary>Finds the packages of npm and conda-forge that a folder lists. <c>./test.sh --full</c> has installed them before the tests.</summary>
 internal static class PackageInstaller
 {
-    public static Task InstallNpmAsync(string folder) =>
-        InstallAsync(folder, "package-lock.json", "node_modules", "npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund");
+    /// <summary>Installs the packages of a list if they are missing, and returns their folder.</summary>
+    public static async Task<string> InstallAsync(string folder, string list = "package-lock.json") =>
+        (await Tool.OutputAsync(Path.Combine(GuidePages.Root, "eng", "packages.sh"), [list], folder, TimeSpan.FromMinutes(10))).Trim();
 
-    public static async Task InstallAsync(string folder, string list, string target, string program, params string[] arguments)
+    /// <summary>Lets the scripts in a folder import its packages.</summary>
+    public static async Task InstallNpmAsync(string folder)
     {
-        string stamp = Path.Combine(folder, target, ".installed");
-        string wanted = await File.ReadAllTextAsync(Path.Combine(folder, list));
-        if (!File.Exists(stamp) || await File.ReadAllTextAsync(stamp) != wanted)
+        string modules = Path.Combine(await InstallAsync(folder), "node_modules");
+        DirectoryInfo link = new(Path.Combine(folder, "node_modules"));
+        if (link.Exists)
         {
-            await Tool.OutputAsync(program, arguments, folder, TimeSpan.FromMinutes(10));
-            await File.WriteAllTextAsync(stamp, wanted);
+            link.Delete(recursive: true);
         }
+        link.CreateAsSymbolicLink(modules);
     }
 }
