@@ -11,7 +11,7 @@ public sealed class MirrorPagesTests(ConsoleFixture fixture) : BrowserTest(fixtu
     public async Task Mirror_is_created_paused_reset_promoted_failed_back_and_deleted()
     {
         int port = FreePorts.Next();
-        await using Region east = new("east", TestSite.Quiet);
+        await using Region east = new("east", TestSite.WithoutRetention);
         await east.StartAsync($"Links:west:Address=127.0.0.1:{port}");
         await using NodeServer west = await NodeServer.StartAsync(null, $"KafkaPort={port}", east.Link, "Regions:SyncInterval=100ms");
         await using StreamHouseClient client = new(west.Grpc);
@@ -77,7 +77,7 @@ public sealed class MirrorPagesTests(ConsoleFixture fixture) : BrowserTest(fixtu
     [Fact]
     public async Task Console_that_may_change_nothing_offers_no_action()
     {
-        await using Region east = new("east", TestSite.Quiet);
+        await using Region east = new("east", TestSite.WithoutRetention);
         await east.StartAsync();
         await east.CreateAsync("orders");
         await using NodeServer west = await NodeServer.StartAsync(null, east.Link, "Console:ReadOnly=true");

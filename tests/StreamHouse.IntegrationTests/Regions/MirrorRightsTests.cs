@@ -9,11 +9,11 @@ public sealed class MirrorRightsTests
     [Fact]
     public async Task Status_hides_topics_without_a_right_and_a_reset_needs_no_right_on_its_masked_branch()
     {
-        await using Region east = new("east", TestSite.Quiet);
+        await using Region east = new("east", TestSite.Quiet.With(BackgroundWork.Checkpoints));
         await east.StartAsync();
         await east.CreateAsync("orders", "a");
         await east.CreateAsync("salaries", "b");
-        await using EmbeddedServer west = await TestSite.Quiet
+        await using EmbeddedServer west = await TestSite.Quiet.With(BackgroundWork.Checkpoints)
             .With(east.Link, "Security:CreateAdmin=true", $"Security:AdminPassword={SecuredServer.LoginOf("admin").Password}")
             .StartEmbeddedAsync();
         await using StreamHouseClient admin = Connect("admin");

@@ -48,7 +48,7 @@ public sealed class MirrorTests
     [Fact]
     public async Task Settings_partitions_and_chosen_group_offsets_follow_under_another_name()
     {
-        await using RegionRig rig = await TestSite.Quiet.StartRegionsAsync();
+        await using RegionRig rig = await TestSite.Quiet.With(BackgroundWork.Checkpoints).StartRegionsAsync();
         (Region east, Region west) = rig;
         await east.CreateAsync("orders", "a", "b", "c");
         await west.RunAsync("mirror create orders --link east --as copy --groups bill.* --durability object", 0, "mirror copy of orders at east");
@@ -68,7 +68,7 @@ public sealed class MirrorTests
     [Fact]
     public async Task Pattern_picks_up_later_topics_and_commands_take_all_its_mirrors()
     {
-        await using RegionRig rig = await TestSite.Quiet.StartRegionsAsync();
+        await using RegionRig rig = await TestSite.Quiet.With(BackgroundWork.Checkpoints).StartRegionsAsync();
         (Region east, Region west) = rig;
         await east.CreateAsync("shop.a", "a");
         await east.CreateAsync("old.shop.a");
@@ -98,7 +98,7 @@ public sealed class MirrorTests
     [Fact]
     public async Task Http_has_every_operation()
     {
-        await using RegionRig rig = await TestSite.Quiet.StartRegionsAsync();
+        await using RegionRig rig = await TestSite.Quiet.With(BackgroundWork.Checkpoints).StartRegionsAsync();
         (Region east, Region west) = rig;
         await east.CreateAsync("orders", "a");
         const string Copy = "/v1/mirrors/copy";

@@ -1,5 +1,6 @@
 using Microsoft.CodeAnalysis;
 using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Broker.Reading;
 using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.IntegrationTests.Guides;
@@ -8,6 +9,7 @@ using StreamHouse.ReleaseGuard.Running;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Security;
+using StreamHouse.Storage.Caching;
 using StreamHouse.Tests.Nodes;
 
 namespace StreamHouse.IntegrationTests.Releases;
@@ -41,6 +43,9 @@ public sealed class TodaysFacts
         _ = new KafkaMetrics(new FrontEndMetrics(metrics.Meter), TimeProvider.System);
         _ = new SecurityMetrics(metrics.Meter);
         _ = new NodeMetrics(metrics.Meter, new ScriptedNodes());
+        _ = new DiskCacheMetrics(metrics.Meter, () => 0, 1, () => false);
+        ColdRedirects.CreateCounter(metrics.Meter);
+        ReplicaMetrics.Observe(metrics.Meter, () => [], 1);
         ServerTls.ObserveExpiry(metrics.Meter, []);
         using MetricsCollector collector = new(metrics);
         return

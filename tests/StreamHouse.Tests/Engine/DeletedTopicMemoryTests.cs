@@ -10,6 +10,7 @@ public class DeletedTopicMemoryTests
     [Theory]
     [InlineData(Durability.Local)]
     [InlineData(Durability.Object)]
+    [Full]
     public async Task Topics_that_come_and_go_leave_nothing_in_memory(Durability durability)
     {
         const int Topics = 60;

@@ -37,6 +37,7 @@ public sealed class SqliteFileTests : IDisposable
 
     // Connections that close in any order leave the log in about one round of 150.
     [Fact]
+    [Full]
     public async Task A_closed_store_leaves_no_write_ahead_log()
     {
         for (int round = 0; round < 600; round++)

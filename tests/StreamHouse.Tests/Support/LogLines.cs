@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace StreamHouse.Tests.Support;
 
@@ -17,7 +18,10 @@ internal sealed class LogLines : ILoggerFactory, ILogger
 
     public IEnumerable<string> Errors => _lines.Where(line => line.Level == LogLevel.Error).Select(line => line.Text);
 
-    public ILogger CreateLogger(string categoryName) => this;
+    // ASP.NET Core's four lines for each request would crowd out the cause of a failure.
+    public ILogger CreateLogger(string categoryName) => LevelMin == LogLevel.Information
+        && categoryName is "Microsoft.AspNetCore.Hosting.Diagnostics" or "Microsoft.AspNetCore.Routing.EndpointMiddleware"
+        ? NullLogger.Instance : this;
 
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
 
