@@ -186,6 +186,7 @@ finish_suites() {
 prepare_programs() {
   step programs ./build.sh &&
     step simulation ./simulate.sh --scenario single --seeds 1 &&
+    step "mutated engine" artifacts/simulation/StreamHouse.Simulation -method '*.A_batch_costs_a_few_checks*' &&
     { [ "$tier" != long ] || step "previous release" eng/previous-version.sh; }
 }
 

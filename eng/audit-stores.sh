@@ -79,7 +79,7 @@ for store in "$@"; do
   fi
   for name in "${names[@]}"; do
     STREAMHOUSE_TEST_S3_ENDPOINT=$endpoint STREAMHOUSE_TEST_POSTGRES_BIN=$conda/bin \
-      "$tests" -noLogo -showLiveOutput -failSkips -class "*.$name" "${except[@]}" || failed+=("$name over $store")
+      env STREAMHOUSE_TEST_ALL=1 "$tests" -noLogo -showLiveOutput -failSkips -class "*.$name" "${except[@]}" || failed+=("$name over $store")
   done
   stop
 done

@@ -8,8 +8,7 @@ cd "$(dirname "$0")/.."
 command -v pngquant >/dev/null || { echo "console-pictures.sh: pngquant is missing. Install Debian's package of that name." >&2; exit 1; }
 
 if [ "${1:-}" != --no-tests ]; then
-  dotnet build tests/StreamHouse.IntegrationTests --nologo --verbosity quiet
-  tests/StreamHouse.IntegrationTests/bin/Debug/net10.0/StreamHouse.IntegrationTests -namespace 'StreamHouse.IntegrationTests.Browser*'
+  ./test.sh --long StreamHouse.IntegrationTests -namespace 'StreamHouse.IntegrationTests.Browser*'
 fi
 mkdir -p docs/use/pictures
 for name in $(grep -oP '\]\(pictures/\K[^)]+' docs/use/console.md); do

@@ -26,6 +26,7 @@ internal sealed class LongAttribute(string reason) : BeforeAfterTestAttribute, I
 
     public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("tier", "long")];
 
-    // Other runners than ./test.sh do not filter by the trait.
-    public override void Before(MethodInfo methodUnderTest, IXunitTest test) => Assert.SkipUnless(Tier.IsLong, $"{Reason} ./test.sh --long runs it.");
+    // Other runners than ./test.sh do not filter by the trait. STREAMHOUSE_TEST_ALL=1 lets them run these tests, with few rounds.
+    public override void Before(MethodInfo methodUnderTest, IXunitTest test) => Assert.SkipUnless(
+        Tier.IsLong || Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_ALL") == "1", $"{Reason} ./test.sh --long runs it.");
 }

@@ -7,6 +7,7 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.IntegrationTests.Audits;
 
 /// <summary>Servers and buckets: a bucket belongs to one server, and another server refuses it.</summary>
+[Long("It waits for real timeouts.")]
 public sealed class BucketTests(S3Server s3) : IClassFixture<S3Server>
 {
     [Fact]

@@ -12,6 +12,7 @@ namespace StreamHouse.IntegrationTests.Audits;
 public sealed class CrashAuditTests(ITestOutputHelper output)
 {
     [Fact]
+    [Long("It starts many processes, and a shorter crash audit runs in CI.")]
     public Task Killed_server_keeps_everything_acknowledged() => AuditAsync([]);
 
     [Fact]
@@ -39,6 +40,7 @@ public sealed class CrashAuditTests(ITestOutputHelper output)
     });
 
     [Fact]
+    [Long("It starts many processes, and a shorter crash audit runs in CI.")]
     public async Task Server_asked_to_stop_under_load_drains_within_ten_seconds_and_loses_nothing() => output.WriteLine(
         await new CrashAudit(AuditSeed.Next(), new Dictionary<string, string>(), async server =>
         {
@@ -48,6 +50,7 @@ public sealed class CrashAuditTests(ITestOutputHelper output)
         }).RunAsync(rounds: 4));
 
     [Fact]
+    [Long("It starts many processes, and a shorter crash audit runs in CI.")]
     public async Task Server_paused_under_load_goes_on_where_it_was() => output.WriteLine(
         await new CrashAudit(AuditSeed.Next(), new Dictionary<string, string>(), async server =>
         {

@@ -1,6 +1,7 @@
 namespace StreamHouse.IntegrationTests.Audits;
 
 /// <summary>The crash audit with the files and locks of macOS and Windows. Runs 3 rounds, or 100 with <c>STREAMHOUSE_TEST_LONG=1</c>.</summary>
+[Long("It starts many processes, and a shorter crash audit runs in CI.")]
 public sealed class PortableAuditTests(ITestOutputHelper output)
 {
     // Small files and uploads, so that the kills meet renames, commits and recycled files.

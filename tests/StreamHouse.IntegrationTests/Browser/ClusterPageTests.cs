@@ -12,6 +12,7 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.IntegrationTests.Browser;
 
 /// <summary>Two agents, seen through an API server. One test does everything, because a fleet is expensive.</summary>
+[Long("It starts a fleet of its own.")]
 public sealed class ClusterPageTests(ConsoleFixture fixture, S3Server s3) : BrowserTest(fixture), IClassFixture<S3Server>
 {
     [Fact]

@@ -8,6 +8,7 @@ using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Browser;
 
+[Long("It starts a fleet of its own.")]
 public sealed class ConsoleFleetTests(ConsoleFixture fixture, S3Server s3) : BrowserTest(fixture), IClassFixture<S3Server>
 {
     internal static readonly string[] Logins = ["Security:CreateAdmin=true", "Security:AdminPassword=admin-secret"];

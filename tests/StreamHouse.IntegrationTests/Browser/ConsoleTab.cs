@@ -15,6 +15,8 @@ public sealed class ConsoleTab
 
     private static readonly string Pictures = Path.Combine(GuidePages.Root, "artifacts", "screenshots");
 
+    private static readonly bool KeepsPictures = Tier.IsLong || Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_PICTURES") == "1";
+
     private readonly ConcurrentQueue<string> _errors = [];
 
     public ConsoleTab(IPage page)
@@ -147,7 +149,7 @@ public sealed class ConsoleTab
     {
         if (hasFailed && !Page.IsClosed)
         {
-            await SaveAsync($"failed-{TestContext.Current.TestMethod?.MethodName}");
+            await ShootAsync($"failed-{TestContext.Current.TestMethod?.MethodName}");
         }
         await Page.CloseAsync();
     }
@@ -158,7 +160,12 @@ public sealed class ConsoleTab
         await Assertions.Expect(Page.Locator("html")).ToHaveAttributeAsync("data-theme", scheme == ColorScheme.Dark ? "dark" : "light");
     }
 
-    private Task<byte[]> SaveAsync(string name) => Page.ScreenshotAsync(new() { Path = Path.Combine(Pictures, $"{name}.png"), FullPage = true });
+    // Pictures take much processor time, and no verdict rests on them. Without one, the page still gets the frames to settle.
+    private Task SaveAsync(string name) => KeepsPictures
+        ? ShootAsync(name)
+        : Page.EvaluateAsync("new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))");
+
+    private Task<byte[]> ShootAsync(string name) => Page.ScreenshotAsync(new() { Path = Path.Combine(Pictures, $"{name}.png"), FullPage = true });
 
     private async Task<IEnumerable<string>> RunAxeAsync(string theme, AxeRunOptions options)
     {

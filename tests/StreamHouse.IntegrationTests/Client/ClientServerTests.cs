@@ -68,6 +68,7 @@ public sealed class ClientServerTests
     }
 
     [Fact]
+    [Long("It starts many processes, and a shorter crash audit runs in CI.")]
     public async Task Kills_under_load_lose_and_repeat_nothing_for_producer_and_consumer()
     {
         const int Partitions = 3;

@@ -8,6 +8,7 @@ using static StreamHouse.IntegrationTests.Cold.NumberedTopic;
 namespace StreamHouse.IntegrationTests.Cold;
 
 /// <summary>An agent, an API server and a cold server as real processes, with <c>Kafka:Leaders=Api</c>. All records count as old.</summary>
+[Long("It starts a fleet of its own.")]
 public sealed class ColdFleetTests(S3Gateway gateway) : IDisposable
 {
     private const int Records = 200;

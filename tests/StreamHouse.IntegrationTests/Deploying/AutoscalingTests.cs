@@ -12,6 +12,7 @@ namespace StreamHouse.IntegrationTests.Deploying;
 /// Plays the autoscalers of deploy/kubernetes against real processes. A busy machine cannot promise them a whole core each. So the load stays the
 /// same, and the pods get a CPU limit that it exceeds, and later that of the files again.
 /// </summary>
+[Long("It starts a fleet of its own.")]
 public sealed class AutoscalingTests(S3Gateway gateway)
 {
     private const double SmallLimit = 0.002;

@@ -12,6 +12,7 @@ public sealed class ComposeTests(S3Gateway gateway)
         Yaml((await RunAsync("/usr/bin/docker-compose", "-f", PathOf("compose.yaml"), "config")).Output)["services"]!.AsObject());
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task The_servers_create_the_bucket_and_serve_clients_of_the_host()
     {
         JsonObject services = await Services.Value;

@@ -13,6 +13,7 @@ public sealed class TypedHandlersSampleTests
     private static readonly string Folder = Path.Combine(GuidePages.Root, "samples", "TypedHandlers");
 
     [Fact]
+    [Long("It starts many processes, and a shorter crash audit runs in CI.")]
     public async Task Sample_is_killed_20_times_and_handles_each_record_in_the_order_of_its_key()
     {
         (await File.ReadAllLinesAsync(Path.Combine(Folder, "Program.cs"))).Length.ShouldBeLessThan(40);

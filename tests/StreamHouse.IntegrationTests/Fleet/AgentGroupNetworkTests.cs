@@ -10,6 +10,7 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>Runs the example of docs/operate/zones.md: production and staging in two networks without a route between them.</summary>
+[Long("It starts a fleet of its own.")]
 public sealed class AgentGroupNetworkTests(S3Server s3) : IClassFixture<S3Server>, IAsyncDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-pools-").FullName;

@@ -9,6 +9,7 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>Real API servers, and real load balancers in front of them.</summary>
+[Long("It starts a fleet of its own.")]
 public sealed class ApiServerTests(S3Server s3, ITestOutputHelper output) : IClassFixture<S3Server>
 {
     /// <summary>Clients know only the load balancer, while an agent and an API server die. No client reports an error.</summary>

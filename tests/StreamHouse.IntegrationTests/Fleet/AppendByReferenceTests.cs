@@ -9,6 +9,7 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>A Kafka client writes through two API servers in zone c to agents in the zones a and b.</summary>
+[Long("It starts a fleet of its own.")]
 public sealed class AppendByReferenceTests(S3Server s3, ITestOutputHelper output) : IClassFixture<S3Server>
 {
     private const string Topic = "events";

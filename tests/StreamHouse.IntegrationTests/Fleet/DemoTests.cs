@@ -7,9 +7,12 @@ namespace StreamHouse.IntegrationTests.Fleet;
 [Collection(AuditSuite.Name)]
 public sealed class DemoTests(ITestOutputHelper output)
 {
+    [Fact]
+    public Task Demo_of_one_server_succeeds() => Demo_succeeds("complete");
+
     [Theory]
+    [Long("Each needs the machine alone for about a minute.")]
     [InlineData("cluster")]
-    [InlineData("complete")]
     [InlineData("distributed")]
     [InlineData("elastic")]
     [InlineData("recovery")]

@@ -23,6 +23,7 @@ public sealed class FleetAuditTests(S3Gateway gateway, ITestOutputHelper output)
     private static readonly string[] FixedFaults = ["a server is frozen for longer than its session lives", "PostgreSQL restarts"];
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task No_fault_of_a_fleet_loses_or_doubles_a_record_or_reaches_a_client()
     {
         await KafkaTools.RequireAsync();

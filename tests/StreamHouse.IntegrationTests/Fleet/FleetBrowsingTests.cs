@@ -8,6 +8,7 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>Browsing records in a fleet, where no agent leads all partitions.</summary>
+[Long("It starts a fleet of its own.")]
 public sealed class FleetBrowsingTests(S3Server s3) : IClassFixture<S3Server>
 {
     [Fact]

@@ -7,6 +7,7 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>Pages of topics and groups, and resets, where leaders and coordinators are other servers than the one that is asked.</summary>
+[Long("It starts a fleet of its own.")]
 public sealed class FleetInspectionTests(S3Server s3) : IClassFixture<S3Server>
 {
     private const int Partitions = 6;

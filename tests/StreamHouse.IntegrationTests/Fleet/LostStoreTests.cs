@@ -12,6 +12,7 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>What clients, load balancers and operators see of servers that have lost a store.</summary>
+[Long("It starts a fleet of its own.")]
 public sealed class LostStoreTests(S3Server s3) : IClassFixture<S3Server>
 {
     // The reason of a session that has only expired names the metadata store too. Such a server has not stepped aside yet.

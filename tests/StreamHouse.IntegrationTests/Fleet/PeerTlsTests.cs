@@ -18,6 +18,7 @@ public sealed class PeerTlsTests(S3Server s3) : IClassFixture<S3Server>, IDispos
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task Api_server_needs_a_certificate_to_forward_records_and_both_sides_say_so()
     {
         using TestAuthority authority = new(_folder, "authority");

@@ -6,6 +6,7 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>Load balancers ask an API server whether it can serve clients.</summary>
+[Long("It starts a fleet of its own.")]
 public sealed class ReadinessTests(S3Server s3) : IClassFixture<S3Server>
 {
     [Fact]

@@ -8,6 +8,7 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>A client whose requests go to different API servers sees one state.</summary>
+[Long("It starts a fleet of its own.")]
 public sealed class TwoApiServersTests(S3Server s3) : IClassFixture<S3Server>
 {
     [Fact]

@@ -19,6 +19,7 @@ public sealed class ZoneReadTests(S3Gateway gateway)
     private JsonNode? _statistics;
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task Consumer_reads_everything_in_its_zone_and_goes_on_when_its_servers_die()
     {
         await using S3Server s3 = new(gateway);

@@ -13,6 +13,7 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>Producers write through an API server in zone a to agents in the zones a and b.</summary>
+[Long("It starts a fleet of its own.")]
 public sealed class ZoneWriteTests(S3Server s3) : IClassFixture<S3Server>
 {
     private const int ValueBytes = 10_000;

@@ -37,6 +37,7 @@ public sealed class CoordinatorDeathTests(S3Server s3) : IClassFixture<S3Server>
     }
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task Another_server_of_the_cluster_continues_with_the_members()
     {
         await KafkaTools.RequireAsync();

@@ -49,6 +49,7 @@ public sealed class GroupTests
     }
 
     [Fact]
+    [Long("It waits for real timeouts.")]
     public async Task Cooperative_members_come_go_and_die_and_no_partition_has_two_owners()
     {
         await KafkaTools.RequireAsync();
@@ -97,6 +98,7 @@ public sealed class GroupTests
     }
 
     [Fact]
+    [Long("It waits for real timeouts.")]
     public async Task Producers_and_groups_go_on_when_the_server_is_started_again_under_load()
     {
         await KafkaTools.RequireAsync();

@@ -5,6 +5,7 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.IntegrationTests.Monitoring;
 
 /// <summary>A real Prometheus scrapes a server with a hot partition.</summary>
+[Long("It waits for Prometheus's real intervals.")]
 public sealed class LoadAlertTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-hot-").FullName;

@@ -4,6 +4,7 @@ using StreamHouse.IntegrationTests.Recovery;
 
 namespace StreamHouse.IntegrationTests.Monitoring;
 
+[Long("It waits for Prometheus's real intervals.")]
 public sealed class RecoveryAlertTests
 {
     [Fact]

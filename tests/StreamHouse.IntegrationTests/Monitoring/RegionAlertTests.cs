@@ -6,6 +6,7 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.IntegrationTests.Monitoring;
 
 /// <summary>A real Prometheus scrapes a server with mirrors and active-active topics.</summary>
+[Long("It waits for Prometheus's real intervals.")]
 public sealed class RegionAlertTests
 {
     [Fact]

@@ -22,6 +22,7 @@ public sealed class AzureServerTests(Azurite azurite, ITestOutputHelper output) 
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
 
     [Fact]
+    [Long("It starts many processes, and a shorter crash audit runs in CI.")]
     public async Task A_killed_server_keeps_everything_acknowledged()
     {
         AzureStoreOptions container = await azurite.CreateContainerAsync();
@@ -39,6 +40,7 @@ public sealed class AzureServerTests(Azurite azurite, ITestOutputHelper output) 
     }
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task A_server_moves_into_a_fleet_on_Azure()
     {
         string data = Path.Combine(_folder, "data");

@@ -29,6 +29,7 @@ public sealed class RegistryServersTests(S3Gateway gateway)
     }
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task Fleet_takes_a_schema_of_another_server_at_once_and_keeps_answering_without_its_database()
     {
         await using S3Server s3 = new(gateway);
@@ -111,6 +112,7 @@ public sealed class RegistryServersTests(S3Gateway gateway)
     }
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task Registration_in_a_fleet_survives_a_kill_of_its_server_and_of_PostgreSQL_right_after_the_response()
     {
         await using S3Server s3 = new(gateway);

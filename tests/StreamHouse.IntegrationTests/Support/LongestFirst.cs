@@ -11,7 +11,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Longest =
     [
-        nameof(Browser.BrowserTests), $".{nameof(Guides.GuideTests)}", nameof(Fleet.ApiServerTests), nameof(Releases.ReleaseDataTests),
+        nameof(Browser.BrowserTests), $".{nameof(Guides.GuideTests)}", nameof(Packaging.InstallTests), nameof(Releases.ReleaseDataTests),
         $".{nameof(Audits.CrashAuditTests)}", nameof(Objects.AzureServerTests), nameof(Transactions.ExactlyOnceTests), ".Fleet.", ".Kafka.",
     ];
 

@@ -9,6 +9,7 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Telemetry;
 
+[Long("It starts a fleet of its own.")]
 public sealed class FleetTraceTests(S3Server s3) : IClassFixture<S3Server>, IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-traces-").FullName;

@@ -13,6 +13,7 @@ namespace StreamHouse.IntegrationTests.Fleet.Chaos;
 public sealed class ChaosTests(S3Server s3, ITestOutputHelper output) : IClassFixture<S3Server>
 {
     [Fact]
+    [Trait("tier", "long")]
     public async Task Clients_with_default_settings_get_through_an_upgrade_and_every_fault()
     {
         bool isLong = Tier.IsLong;

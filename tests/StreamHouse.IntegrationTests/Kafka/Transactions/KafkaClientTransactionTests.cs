@@ -44,6 +44,7 @@ public sealed class KafkaClientTransactionTests(S3Gateway gateway)
     }
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public Task Open_transaction_survives_its_coordinator_in_a_fleet() => KillCoordinatorAsync(apiServers: 0);
 
     [Fact]
