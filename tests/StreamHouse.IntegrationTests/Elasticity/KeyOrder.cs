@@ -9,6 +9,7 @@ internal sealed class KeyOrder
     private readonly HashSet<string> _seen = [];
     private readonly Dictionary<string, int> _last = [];
     private readonly List<string> _late = [];
+    private readonly SortedDictionary<int, int> _delivered = [];
 
     /// <summary>The records that came after a newer one of their key.</summary>
     public IReadOnlyList<string> Late
@@ -29,11 +30,21 @@ internal sealed class KeyOrder
         (string key, int number) = (parts[0], int.Parse(parts[1], CultureInfo.InvariantCulture));
         lock (_lock)
         {
-            if (_seen.Add(value) && number < _last.GetValueOrDefault(key))
+            bool isNew = _seen.Add(value);
+            _delivered[partition] = _delivered.GetValueOrDefault(partition) + (isNew ? 1 : 0);
+            if (isNew && number < _last.GetValueOrDefault(key))
             {
                 _late.Add($"{value} in partition {partition}, after {_last[key]}");
             }
             _last[key] = Math.Max(number, _last.GetValueOrDefault(key));
+        }
+    }
+
+    public string Describe(IEnumerable<string> values)
+    {
+        lock (_lock)
+        {
+            return $"{CountMissing(values)} missing. Distinct records by partition: {string.Join(", ", _delivered)}";
         }
     }
 

@@ -37,7 +37,8 @@ internal sealed class KeyedReaders : IAsyncDisposable
                     await Task.WhenAll(_running.Where(reader => reader.IsFaulted));
                     return order.CountMissing(values) == 0;
                 },
-                $"{name} has all {values.Length} records");
+                $"{name} has all {values.Length} records",
+                () => string.Join('\n', _orders.Select(reader => $"{reader.Key}: {reader.Value.Describe(values)}")));
             order.Late.Take(5).ShouldBeEmpty(name);
         }
     }
