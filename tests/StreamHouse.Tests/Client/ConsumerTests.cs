@@ -30,6 +30,23 @@ public sealed class ConsumerTests : IAsyncDisposable
     }
 
     [Fact]
+    public void Child_skips_no_records_if_the_server_learns_the_split_offset_between_two_messages()
+    {
+        _cluster.Topics[Topic] = 2;
+        _cluster.BatchesPerMessage = 1;
+        _cluster.Ancestors.Enqueue(new() { Partition = 0, SplitOffset = -1 });
+        _cluster.Ancestors.Enqueue(new() { Partition = 0, SplitOffset = 0 });
+        Append(1, 2, 2, 2);
+        _time.Run(() =>
+        {
+            Consumer consumer = NewConsumer();
+            consumer.Assign(Topic, ConsumerStart.Earliest);
+
+            Read(consumer, 4).Select(record => record.Offset).ShouldBe([0L, 1, 2, 3]);
+        });
+    }
+
+    [Fact]
     public void Cancelled_enumeration_leaves_what_was_read_ahead()
     {
         Append(0, 2, 2, 2);

@@ -68,6 +68,9 @@ internal sealed class FakeCluster : IClientTransport
     /// <summary>Batches per message. Small, so that records span several messages.</summary>
     public int BatchesPerMessage { get; set; } = 1;
 
+    /// <summary>The ancestors that the next messages name, one for each message.</summary>
+    public Queue<SplitAncestor> Ancestors { get; } = new();
+
     public Dictionary<(string Group, string Topic, int Partition), long> Committed { get; } = [];
 
     public FakePartition Partition(string topic, int partition)

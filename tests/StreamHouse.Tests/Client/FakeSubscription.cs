@@ -111,6 +111,7 @@ internal sealed class FakeSubscription : IDeliveryStream
                     Partition = number,
                     HighWatermark = partition.End,
                     NextOffset = next,
+                    Ancestors = _cluster.Ancestors.TryDequeue(out SplitAncestor? ancestor) ? [ancestor] : null,
                     Batches = batches.SelectMany(batch => batch.Bytes).ToArray(),
                 };
             }
