@@ -27,6 +27,9 @@ internal sealed class TopicReader : IAsyncDisposable
     private readonly Backoff _unstable;
     private readonly TaskCompletionSource _finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    // The partitions that have failed in this subscription. If it was the client that refused a message, the server still sends the next ones.
+    private readonly HashSet<int> _broken = [];
+
     private Task _looking = Task.CompletedTask;
     private int? _failing;
     private ByteString? _boundId;
@@ -127,6 +130,7 @@ internal sealed class TopicReader : IAsyncDisposable
         }
         await using IDeliveryStream stream = _transport.Subscribe(request);
         _boundId = null;
+        _broken.Clear();
         while (true)
         {
             await _queue.RoomAsync(end.Token);
@@ -246,7 +250,14 @@ internal sealed class TopicReader : IAsyncDisposable
             if ((delivery.Error ?? FindUnknownSplit(delivery) ?? (_options.CheckCrc ? Check(delivery) : null)) is { } error)
             {
                 delivery.Dispose();
+                _broken.Add(delivery.Partition);
                 return Fail(delivery.Partition, changes, error, end);
+            }
+            if (_broken.Contains(delivery.Partition))
+            {
+                // This message would step over the refused records. The next subscription reads both.
+                delivery.Dispose();
+                return _cursors.IsCurrent(changes);
             }
             Succeed(delivery.Partition);
             if (delivery.Ancestors is { } ancestors && !_cursors.TryAdmit(delivery.Partition, ancestors))
