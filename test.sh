@@ -34,12 +34,12 @@ steps=() suite_jobs=() tools=''
 
 # All temporary files of the run go with it. PostgreSQL enters the folder as another user.
 scratch=$(mktemp -d -t shtest.XXXX)
-chmod 1777 "$scratch"
-# The quick tests sync many thousand times. They use a folder in memory, if that may hold programs and has a million free blocks.
-quick_scratch=$scratch
-if grep ' /dev/shm ' /proc/mounts | grep -qv noexec && [ "$(stat -f -c %a /dev/shm)" -gt 1000000 ]; then
-  quick_scratch=$(mktemp -d -p /dev/shm shtest.XXXX)
+# The tests sync many thousand times. Most use a folder in memory, if that may hold programs and has two million free blocks.
+fast_scratch=$scratch
+if grep ' /dev/shm ' /proc/mounts | grep -qv noexec && [ "$(stat -f -c %a /dev/shm)" -gt 2000000 ]; then
+  fast_scratch=$(mktemp -d -p /dev/shm shtest.XXXX)
 fi
+chmod 1777 "$scratch" "$fast_scratch"
 
 # start COMMAND...: starts a job in a process group of its own, so that an interrupt can end it with all of its processes.
 start() {
@@ -61,13 +61,13 @@ clean_up() {
   for job in $(jobs -p); do kill -KILL -- "-$job" 2>/dev/null || true; done
   finish_suites 2>/dev/null
   # The daemons of the stores have left those groups.
-  find "$scratch" -path '*/data/postmaster.pid' -o -name ceph.conf 2>/dev/null | while read -r file; do
+  find "$scratch" "$fast_scratch" -path '*/data/postmaster.pid' -o -name ceph.conf 2>/dev/null | while read -r file; do
     case $file in
       *.pid) eng/postgres.sh stop "${file%/data/*}" ;;
       *) eng/s3-server.sh stop "${file%/*}" ;;
     esac
   done || true
-  rm -rf "$scratch" "$quick_scratch" || true
+  rm -rf "$scratch" "$fast_scratch" || true
 }
 
 interrupt() {
@@ -142,10 +142,14 @@ suite() {
     *:Tests) options+=(-maxThreads 2x) settings+=(DOTNET_GCgen0size=0x10000000 DOTNET_gcConcurrent=0) ;;
     *:Races) calls=0x1e ;;
   esac
+  case $1:${2#StreamHouse.} in
+    quick:* | full*:Tests) settings+=("TMPDIR=$fast_scratch") ;;
+    *) settings+=("TMPDIR=$scratch") ;;
+  esac
   if [ "$1" = quick ]; then
-    settings+=(STREAMHOUSE_TEST_QUICK=1 "PATH=$scratch/path" "TMPDIR=$quick_scratch")
+    settings+=(STREAMHOUSE_TEST_QUICK=1 "PATH=$scratch/path")
   else
-    settings+=("STREAMHOUSE_TEST_ARTIFACTS=$PWD/artifacts" "TMPDIR=$scratch")
+    settings+=("STREAMHOUSE_TEST_ARTIFACTS=$PWD/artifacts")
   fi
   if [ "$1" = long ]; then
     # The long run keeps the defaults of the runtime, as a server in production does.

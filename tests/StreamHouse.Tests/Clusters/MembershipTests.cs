@@ -138,6 +138,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Long("It waits for real timeouts.")]
     public async Task Health_and_a_waiting_producer_tell_of_a_missing_node_until_it_returns()
     {
         await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);

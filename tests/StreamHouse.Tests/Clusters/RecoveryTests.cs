@@ -91,6 +91,7 @@ public sealed class RecoveryTests
     [Theory]
     [InlineData("a", "c")]
     [InlineData("c", "a")]
+    [Long("It waits for real timeouts.")]
     public async Task The_report_names_the_silent_voters_and_its_advice_keeps_the_later_changes(string first, string second)
     {
         await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);

@@ -10,6 +10,7 @@ public sealed class PostgresCrowdTests
 {
     // Each server always has eight calls in flight. So the first twelve would keep all connections.
     [Fact]
+    [Long("It keeps both cores busy for long.")]
     public async Task Forty_busy_servers_join_and_commit_with_the_default_of_100_connections()
     {
         string folder = Path.Combine(Path.GetTempPath(), $"streamhouse-postgres-{Guid.NewGuid():N}");

@@ -116,6 +116,7 @@ public sealed class PostgresOwnerTests : IAsyncDisposable
     }
 
     [Fact]
+    [Long("It keeps both cores busy for long.")]
     public async Task Upgrade_with_pg_upgrade_is_a_move()
     {
         await WriteAndStopAsync(await PostgresServer.ScriptAsync("start", Primary));

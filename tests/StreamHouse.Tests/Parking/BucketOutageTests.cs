@@ -20,6 +20,7 @@ public sealed class BucketOutageTests
     [Theory]
     [InlineData(false, 503, "SlowDown")]
     [InlineData(true, 403, "AccessDenied")]
+    [Long("It keeps both cores busy for long.")]
     public async Task Quorum_topic_takes_many_tails_of_records_without_the_bucket(bool isFleet, int status, string code)
     {
         using S3Mock bucket = new();

@@ -48,6 +48,7 @@ public sealed class QuorumLifeTests
     }
 
     [Fact]
+    [Long("It waits for real timeouts.")]
     public async Task A_fleet_changes_the_factor_under_appends_and_replaces_an_absent_agent_unless_too_many_are_missing()
     {
         using S3Mock bucket = new();
