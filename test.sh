@@ -149,7 +149,7 @@ suite() {
   if [ "$1" = quick ]; then
     settings+=(STREAMHOUSE_TEST_QUICK=1 "PATH=$scratch/path")
   else
-    settings+=("STREAMHOUSE_TEST_ARTIFACTS=$PWD/artifacts")
+    settings+=("STREAMHOUSE_TEST_ARTIFACTS=$PWD/artifacts" "STREAMHOUSE_TEST_FAST_FOLDER=$fast_scratch")
   fi
   if [ "$1" = long ]; then
     # The long run keeps the defaults of the runtime, as a server in production does.

@@ -80,6 +80,5 @@ public sealed class PostgresServer : IAsyncDisposable
     }
 
     // Hundreds of databases have hundreds of files each. Deleting them from a disk takes minutes.
-    private static string FindRoom() =>
-        Directory.Exists("/dev/shm") && new DriveInfo("/dev/shm").AvailableFreeSpace > 10L << 30 ? "/dev/shm" : Path.GetTempPath();
+    private static string FindRoom() => Environment.GetEnvironmentVariable("STREAMHOUSE_TEST_FAST_FOLDER") ?? Path.GetTempPath();
 }
