@@ -53,7 +53,7 @@ link() {
 
 rm -f "$stamp"
 if [ $kind = quick ]; then
-  echo "Building the server and streamctl. The first build takes about 2 minutes on two cores." >&2
+  echo "Building the server and streamctl. The first build takes about 100 s on two cores." >&2
   compile build src/programs.slnf
   rm -rf artifacts/quick "${programs[@]}"
   mkdir artifacts/quick
