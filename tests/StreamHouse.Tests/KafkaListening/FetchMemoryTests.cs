@@ -114,7 +114,9 @@ public sealed class FetchMemoryTests
             SegmentCache = new() { BytesMax = CacheBytes, BlockBytes = 64 * 1024, ReadAheadBlocks = 0 },
         });
         TopicDescription topic = await rig.CreateTopicAsync();
-        for (int i = 0; i < 4; i++)
+
+        // More than a socket's buffers take. So a response that is too large stays in memory until its client reads.
+        for (int i = 0; i < 10; i++)
         {
             await rig.Engine.AppendAsync(topic, new string('x', 900_000));
         }
