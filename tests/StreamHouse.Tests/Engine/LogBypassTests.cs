@@ -175,12 +175,12 @@ public sealed class LogBypassTests : IAsyncLifetime
         var queue = (UploadQueue<PartitionWriter>)typeof(SegmentUploader).GetField("_queue", BindingFlags.NonPublic | BindingFlags.Instance)!
             .GetValue(_rig.Broker.Uploads.Local)!;
 
-        // An earlier batch still counts if it became ready while the last upload was sealed.
-        long before = queue.Bytes;
+        // An earlier batch still counts if it became ready while the last upload was sealed. With it, the next batch would begin an upload.
+        queue.Take();
 
         await PassAsync(_rig.Append(_topic, batch), TimeSpan.FromMilliseconds(5));
 
-        (queue.Bytes - before).ShouldBe(batch.Length);
+        queue.Bytes.ShouldBe(batch.Length);
     }
 
     private static async Task<AppendResult> AnswerAsync(Task<AppendResult> append)
