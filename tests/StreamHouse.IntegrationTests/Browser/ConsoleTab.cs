@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Deque.AxeCore.Commons;
-using Deque.AxeCore.Playwright;
 using Microsoft.Playwright;
 using StreamHouse.IntegrationTests.Guides;
 
@@ -105,10 +104,10 @@ public sealed class ConsoleTab
         // Only the colours differ in the dark.
         await UseThemeAsync(ColorScheme.Dark);
         await SaveAsync($"{name}-dark");
-        List<string> problems = [.. await RunAxeAsync("dark", new AxeRunOptions { RunOnly = new() { Type = "rule", Values = ["color-contrast"] } })];
+        List<string> problems = [.. await RunAxeAsync("dark", onlyRule: "color-contrast")];
         await UseThemeAsync(ColorScheme.Light);
         await SaveAsync($"{name}-light");
-        problems.AddRange(await RunAxeAsync("light", new AxeRunOptions()));
+        problems.AddRange(await RunAxeAsync("light"));
 
         await Page.SetViewportSizeAsync(360, Height);
         await SaveAsync($"{name}-narrow");
@@ -127,7 +126,7 @@ public sealed class ConsoleTab
         await InspectAsync(name);
         await Page.SetViewportSizeAsync(390, Height);
         await SaveAsync($"{name}-phone");
-        (await RunAxeAsync("phone", new AxeRunOptions())).ShouldBeEmpty();
+        (await RunAxeAsync("phone")).ShouldBeEmpty();
         (await needed.EvaluateAsync<double>("element => element.getBoundingClientRect().right")).ShouldBeInRange(1, 390 - 12);
         await Page.SetViewportSizeAsync(Width, Height);
     }
@@ -167,11 +166,20 @@ public sealed class ConsoleTab
 
     private Task<byte[]> ShootAsync(string name) => Page.ScreenshotAsync(new() { Path = Path.Combine(Pictures, $"{name}.png"), FullPage = true });
 
-    private async Task<IEnumerable<string>> RunAxeAsync(string theme, AxeRunOptions options)
+    // Deque's RunAxe opens another browser profile for each scan, and loads axe into both pages. That costs more than the scan.
+    private async Task<IEnumerable<string>> RunAxeAsync(string theme, string onlyRule = "")
     {
-        (options.ResultTypes, options.Iframes) = ([ResultType.Violations], false);
-        AxeResult result = await Page.RunAxe(options);
-        return result.Violations.SelectMany(rule => rule.Nodes.Take(3).Select(
-            node => $"{theme}, {rule.Id}: {rule.Help}. {node.Any.FirstOrDefault()?.Message} {node.Html}"));
+        const string Scan = """
+            async only => {
+                const options = { resultTypes: ['violations'], iframes: false, ...(only ? { runOnly: { type: 'rule', values: [only] } } : {}) };
+                return (await axe.run(document, options)).violations.flatMap(
+                    rule => rule.nodes.slice(0, 3).map(node => `${rule.id}: ${rule.help}. ${node.any[0]?.message ?? ''} ${node.html}`));
+            }
+            """;
+        if (await Page.EvaluateAsync<bool>("window.axe === undefined"))
+        {
+            await Page.EvaluateAsync(new BundledAxeScriptProvider().GetScript());
+        }
+        return (await Page.EvaluateAsync<string[]>(Scan, onlyRule)).Select(problem => $"{theme}, {problem}");
     }
 }
