@@ -52,7 +52,7 @@ public sealed class BucketServerTests(S3Server s3) : IClassFixture<S3Server>
     }
 
     [Fact]
-    public async Task Start_waits_while_the_store_answers_503_and_says_so()
+    public async Task Start_waits_while_the_store_answers_503_says_so_and_then_creates_the_missing_bucket()
     {
         await using FaultyProxy proxy = new(s3.Endpoint);
         proxy.Break(StoreFault.SlowDown);
@@ -66,6 +66,7 @@ public sealed class BucketServerTests(S3Server s3) : IClassFixture<S3Server>
         proxy.Heal();
 
         await server.WaitUntilReadyAsync();
+        server.Log.ShouldContain($"Created bucket {environment["STREAMHOUSE_BUCKET"]}");
     }
 
     [Fact]
@@ -80,17 +81,5 @@ public sealed class BucketServerTests(S3Server s3) : IClassFixture<S3Server>
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.ObjectStoreUnusable, server.Log);
         server.Log.ShouldContain("503");
-    }
-
-    [Fact]
-    public async Task A_missing_bucket_is_created_on_request()
-    {
-        Dictionary<string, string> environment = s3.Environment;
-        environment["STREAMHOUSE_BUCKET"] = $"created-{Guid.NewGuid():N}";
-
-        await using (ServerProcess server = await TestSite.Busy.StartProcessAsync(environment, args: ["--create-bucket"]))
-        {
-            server.Log.ShouldContain($"Created bucket {environment["STREAMHOUSE_BUCKET"]}");
-        }
     }
 }

@@ -13,6 +13,9 @@ namespace StreamHouse.IntegrationTests.Server;
 /// <summary>How the real process starts, refuses to start, and stops.</summary>
 public sealed partial class ServerLifetimeTests
 {
+    // A start waits for another process for the shorter of these times.
+    private static readonly TestSite Patient = TestSite.Quiet.With("StartTimeout=5m", "ShutdownTimeout=5m");
+
     [Fact]
     public async Task Start_on_an_empty_folder_is_ready_and_serves_health()
     {
@@ -79,7 +82,7 @@ public sealed partial class ServerLifetimeTests
     }
 
     [Fact]
-    public async Task Data_folder_in_use_is_refused_with_the_holders_pid()
+    public async Task Data_folder_in_use_is_refused_with_the_holders_pid_and_sigterm_ends_a_start_that_waits_for_it()
     {
         await using ServerProcess first = await TestSite.Quiet.StartProcessAsync();
 
@@ -88,15 +91,19 @@ public sealed partial class ServerLifetimeTests
         (await second.WaitForExitAsync()).ShouldBe(ExitCode.DataFolderInUse, second.Log);
         second.Log.ShouldContain($"(pid {first.Id})");
         File.Exists(Path.Combine(first.DataFolder, "endpoints.json")).ShouldBeTrue();
+
+        await using ServerProcess waiting = Patient.In(first.DataFolder).LaunchProcess();
+        await waiting.WaitForLogAsync("Cannot start yet");
+        (await waiting.StopAsync()).ShouldBe(ExitCode.Success, waiting.Log);
     }
 
     [Fact]
     public async Task Start_waits_for_the_folder_and_the_port_of_a_server_that_stops()
     {
-        await using ServerProcess first = await TestSite.Quiet.StartProcessAsync();
+        await using ServerProcess first = await Patient.With($"HttpPort={FreePorts.Next()}").StartProcessAsync();
         string[] ports = ["--grpc-port", "0", "--http-port", $"{first.Http.Port}", "--kafka-port", "0"];
-        await using ServerProcess sameFolder = TestSite.Quiet.In(first.DataFolder).LaunchProcess();
-        await using ServerProcess samePort = TestSite.Quiet.LaunchProcess(args: ports);
+        await using ServerProcess sameFolder = Patient.In(first.DataFolder).LaunchProcess();
+        await using ServerProcess samePort = Patient.LaunchProcess(args: ports);
         await sameFolder.WaitForLogAsync($"Cannot start yet: The data folder '{first.DataFolder}' is in use");
         await samePort.WaitForLogAsync("Cannot start yet: The HTTP address");
 
@@ -105,16 +112,6 @@ public sealed partial class ServerLifetimeTests
         await sameFolder.WaitUntilReadyAsync();
         await samePort.WaitUntilReadyAsync();
         (await sameFolder.StopAsync()).ShouldBe(ExitCode.Success, sameFolder.Log);
-    }
-
-    [Fact]
-    public async Task Sigterm_ends_a_start_that_waits()
-    {
-        await using ServerProcess first = await TestSite.Quiet.StartProcessAsync();
-        await using ServerProcess second = TestSite.Quiet.In(first.DataFolder).LaunchProcess();
-        await second.WaitForLogAsync("Cannot start yet");
-
-        (await second.StopAsync()).ShouldBe(ExitCode.Success, second.Log);
     }
 
     [Fact]
