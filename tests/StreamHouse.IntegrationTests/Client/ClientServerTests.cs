@@ -73,8 +73,8 @@ public sealed class ClientServerTests
     {
         const int Partitions = 3;
         string folder = Directory.CreateTempSubdirectory("streamhouse-client-").FullName;
-        ServerProcess server = await TestSite.Busy.In(folder).StartProcessAsync();
-        string port = server.Grpc.Port.ToString(System.Globalization.CultureInfo.InvariantCulture);
+        TestSite site = TestSite.Busy.In(folder).With($"GrpcPort={FreePorts.Next()}");
+        ServerProcess server = await site.StartProcessAsync();
         try
         {
             await using StreamHouseClient client = new(server.Grpc.ToString());
@@ -90,7 +90,7 @@ public sealed class ClientServerTests
                 await RealTime.PassAsync(500);
                 await server.KillAsync();
                 await server.DisposeAsync();
-                server = TestSite.Busy.In(folder).LaunchProcess(args: ["--grpc-port", port]);
+                server = site.LaunchProcess();
                 await server.WaitUntilReadyAsync();
             }
             await RealTime.PassAsync(500);

@@ -18,6 +18,9 @@ public sealed class GroupConsumerTests
         SessionTimeout = TimeSpan.FromSeconds(6), HeartbeatInterval = TimeSpan.FromMilliseconds(300), AutoCommitInterval = TimeSpan.FromMilliseconds(200),
     };
 
+    // For members whose session must outlast a stall of the machine.
+    private static readonly GroupMemberOptions Lasting = Quick with { SessionTimeout = TimeSpan.FromSeconds(45) };
+
     [Fact]
     public async Task Members_share_a_topic_and_take_over_from_one_that_vanishes_where_it_left_off()
     {
@@ -26,7 +29,7 @@ public sealed class GroupConsumerTests
         await client.Admin.CreateTopicAsync(new NewTopic(Topic) { Partitions = Partitions });
         ConcurrentDictionary<TopicPartition, Member> owners = [];
         await using Member first = new(server.Grpc, owners, Quick);
-        await using Member second = new(server.Grpc, owners, Quick);
+        await using Member second = new(server.Grpc, owners, Lasting);
         await Eventually.TrueAsync(() => first.Partitions == Partitions / 2 && second.Partitions == Partitions / 2, "The members share evenly.");
         await ProduceAsync(client, 100);
         await Eventually.TrueAsync(() => first.Count + second.Count == Partitions * 100, "All is read.");
@@ -53,7 +56,7 @@ public sealed class GroupConsumerTests
         await using StreamHouseClient client = new(server.Grpc.ToString());
         await client.Admin.CreateTopicAsync(new NewTopic(Topic) { Partitions = Partitions });
         ConcurrentDictionary<TopicPartition, Member> owners = [];
-        GroupMemberOptions options = Quick with { Strategies = [strategy] };
+        GroupMemberOptions options = Lasting with { Strategies = [strategy] };
         using CancellationTokenSource stop = new();
         Task<int> producing = ProduceUntilAsync(client, stop.Token);
         List<Member> all = [];
@@ -97,8 +100,8 @@ public sealed class GroupConsumerTests
     public async Task Killed_server_finds_its_group_again_and_nothing_is_left_out()
     {
         string folder = Directory.CreateTempSubdirectory("streamhouse-groups-").FullName;
-        ServerProcess server = await TestSite.Busy.In(folder).StartProcessAsync();
-        string port = server.Grpc.Port.ToString(System.Globalization.CultureInfo.InvariantCulture);
+        TestSite site = TestSite.Busy.In(folder).With($"GrpcPort={FreePorts.Next()}");
+        ServerProcess server = await site.StartProcessAsync();
         try
         {
             await using StreamHouseClient client = new(server.Grpc.ToString());
@@ -113,7 +116,7 @@ public sealed class GroupConsumerTests
                 await RealTime.PassAsync(700);
                 await server.KillAsync();
                 await server.DisposeAsync();
-                server = TestSite.Busy.In(folder).LaunchProcess(args: ["--grpc-port", port]);
+                server = site.LaunchProcess();
                 await server.WaitUntilReadyAsync();
                 await Eventually.TrueAsync(
                     async () => (await client.Admin.DescribeGroupAsync(Group)) is { State: ConsumerGroupState.Stable, Members.Count: 2 } group

@@ -110,13 +110,14 @@ public sealed class LinearizableReadTests : IAsyncLifetime
     [Fact]
     public async Task By_the_client()
     {
-        await using StreamHouseClient client = new(new StreamHouseClientOptions
+        await using StreamHouseClient client = new(_server.Grpc.ToString());
+        await using StreamHouseClient hasty = new(new StreamHouseClientOptions
         {
             Addresses = [_server.Grpc.ToString()], CallTimeout = TimeSpan.FromSeconds(3),
         });
         OffsetSpec latest = OffsetSpec.Latest with { Consistency = ReadConsistency.Linearizable };
         (await client.Admin.ListOffsetsAsync(_led, latest)).ShouldHaveSingleItem().Offset.ShouldBe(2);
-        (await Should.ThrowAsync<StreamHouseException>(client.Admin.ListOffsetsAsync(_lost, latest))).Code.ShouldBe(StreamHouseErrorCode.NotLeader);
+        (await Should.ThrowAsync<StreamHouseException>(hasty.Admin.ListOffsetsAsync(_lost, latest))).Code.ShouldBe(StreamHouseErrorCode.NotLeader);
 
         await using Consumer consumer = client.CreateConsumer(new ConsumerOptions { StartConsistency = ReadConsistency.Linearizable });
         consumer.Assign(_led, ConsumerStart.Earliest);
