@@ -37,6 +37,7 @@ internal sealed class Interleaving : IDisposable
     private readonly Party _second;
     private readonly string _dump;
     private readonly Dictionary<string, string> _clean;
+    private readonly Dictionary<Writer, Dictionary<string, string>> _locks = [];
     private Dictionary<string, string> _tables;
     private int _runs;
 
@@ -52,6 +53,10 @@ internal sealed class Interleaving : IDisposable
         _first = new Party(Open(database));
         _second = new Party(Open(database));
     }
+
+    /// <summary>Whether neither writes a table that the other uses. Then each runs as if alone, wherever the other stops.</summary>
+    public bool AreIndependent(Writer a, Writer b) => LocksOf(a) is { Count: > 0 } ours && LocksOf(b) is { Count: > 0 } theirs
+        && ours.Keys.Intersect(theirs.Keys).All(table => ours[table] == "AccessShareLock" && theirs[table] == "AccessShareLock");
 
     /// <summary>Runs one after the other.</summary>
     public Outcome RunInTurn(Writer first, Writer second)
@@ -73,19 +78,21 @@ internal sealed class Interleaving : IDisposable
             Task<string>? other = null;
             string a = _first.Run(first, stop, () =>
             {
+                isLast = _first.IsAtCommit;
                 other = Task.Factory.StartNew(
                     () => _second.Run(second), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
                 while (!other.Wait(TimeSpan.FromMilliseconds(1)))
                 {
                     if (Read($"SELECT 'waits', cardinality(pg_blocking_pids({_second.ProcessId}))::text")["waits"] != "0")
                     {
-                        isLast = _second.Statements == 1;
+                        isLast |= _second.Statements == 1;
                         break;
                     }
                 }
             });
             if (other is null)
             {
+                _tables = Read(_dump);
                 yield break;
             }
             yield return End(a, other.GetAwaiter().GetResult());
@@ -97,6 +104,23 @@ internal sealed class Interleaving : IDisposable
         _first.Dispose();
         _second.Dispose();
         _observer.Dispose();
+    }
+
+    // A transaction keeps a lock on each table that it has used. The result is empty for one that is refused.
+    private Dictionary<string, string> LocksOf(Writer writer)
+    {
+        if (!_locks.TryGetValue(writer, out Dictionary<string, string>? locks))
+        {
+            Restore();
+            _first.Run(writer, worked: () => locks = Read(
+                $"""
+                SELECT coalesce(relation::text, locktype), string_agg(DISTINCT mode, ' ') FROM pg_locks
+                 WHERE pid = {_first.ProcessId} AND locktype IN ('relation', 'advisory') GROUP BY 1
+                """));
+            _tables = Read(_dump);
+            _locks[writer] = locks ??= [];
+        }
+        return locks;
     }
 
     private Outcome End(string first, string second)
@@ -113,7 +137,7 @@ internal sealed class Interleaving : IDisposable
         }
         if (++_runs % RunsPerVacuum == 0)
         {
-            Run("VACUUM");
+            Run("VACUUM " + string.Join(", ", _clean.Keys));
         }
     }
 
@@ -156,10 +180,12 @@ internal sealed class Interleaving : IDisposable
         /// <summary>Number of statements that the last transaction has begun.</summary>
         public int Statements => _statements;
 
+        public bool IsAtCommit { get; private set; }
+
         /// <summary>Runs a transaction as the store does: again if it could not take effect.</summary>
-        public string Run(Writer writer, int? stopBefore = null, Action? stopped = null)
+        public string Run(Writer writer, int? stopBefore = null, Action? stopped = null, Action? worked = null)
         {
-            (_statements, _stopBefore, _stopped) = (0, stopBefore, stopped);
+            (_statements, _stopBefore, _stopped, IsAtCommit) = (0, stopBefore, stopped, false);
             for (int attempt = 1; ; attempt++)
             {
                 bool committing = false;
@@ -172,6 +198,8 @@ internal sealed class Interleaving : IDisposable
                         session =>
                         {
                             result = writer.Work(session);
+                            worked?.Invoke();
+                            IsAtCommit = true;
                             BeforeStatement();
                         },
                         ref committing);

@@ -13,7 +13,7 @@ namespace StreamHouse.Tests.Metadata;
 
 /// <summary>
 /// Runs each pair of write transactions against each other on PostgreSQL, stopped between any two statements. The responses and the tables must be
-/// those of running one after the other, in either order.
+/// those of running one after the other, in either order. Only the long tier runs the pairs that cannot affect each other.
 /// </summary>
 [Full]
 public sealed class InterleavingTests
@@ -166,6 +166,10 @@ public sealed class InterleavingTests
 
     private static void Compare(Interleaving interleaving, Writer a, Writer b, Action<string> report)
     {
+        if (!Tier.IsLong && interleaving.AreIndependent(a, b))
+        {
+            return;
+        }
         Outcome inTurn = interleaving.RunInTurn(a, b);
         Outcome reversed = a == b ? inTurn.Reversed : interleaving.RunInTurn(b, a).Reversed;
         Check(a, b, inTurn, reversed);
