@@ -68,7 +68,10 @@ internal sealed class TestCluster(int voters, TestSite site) : IAsyncDisposable
     {
         if (_servers.TryRemove(name, out Task<StreamHouseServer>? start) && await Record.ExceptionAsync(() => start) is null)
         {
-            await (await start).DisposeAsync();
+            StreamHouseServer server = await start;
+            await server.DisposeAsync();
+            // A stop that has timed out still uses the folder.
+            await Eventually.TrueAsync(() => !server.Completion.IsFaulted || _ended.IsCancellationRequested || IsFree(name));
         }
     }
 
@@ -77,13 +80,7 @@ internal sealed class TestCluster(int voters, TestSite site) : IAsyncDisposable
     {
         string[] names = [.. _servers.Keys];
         await Task.WhenAll(names.Select(StopAsync));
-        await Eventually.TrueAsync(() => names.Select(name => Site.PathOf(name)).Where(Directory.Exists).All(IsFree));
-
-        static bool IsFree(string folder)
-        {
-            using var held = FolderLock.TryTake(folder, Platform.Native);
-            return held is not null;
-        }
+        await Eventually.TrueAsync(() => names.All(IsFree));
     }
 
     /// <summary>Checks that a start fails with an exit code, and with a message that has all <paramref name="phrases"/>.</summary>
@@ -162,6 +159,13 @@ internal sealed class TestCluster(int voters, TestSite site) : IAsyncDisposable
         await Task.WhenAll(_servers.Keys.Select(StopAsync));
         _ended.Dispose();
         Site.Dispose();
+    }
+
+    private bool IsFree(string name)
+    {
+        bool exists = Directory.Exists(Site.PathOf(name));
+        using FolderLock? held = exists ? FolderLock.TryTake(Site.PathOf(name), Platform.Native) : null;
+        return !exists || held is not null;
     }
 
     private Task<StreamHouseServer> LaunchAsync(string name, string[] settings) =>

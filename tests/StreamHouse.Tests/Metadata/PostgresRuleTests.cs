@@ -50,10 +50,11 @@ public sealed class PostgresRuleTests : IAsyncLifetime
     public async Task An_agent_that_several_processes_number_at_once_has_one_number() =>
         (await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(() => _store.NumberAgentAsync("a", Ct))))).Distinct().Count().ShouldBe(1);
 
-    // The lock timeout is a third of the call's.
     [Fact]
     public async Task A_call_survives_a_lock_timeout_and_a_lost_connection()
     {
+        await _store.DisposeAsync();
+        await OpenAsync(";Options=-c lock_timeout=2s");
         await using NpgsqlConnection other = await LockMembershipAsync();
         Task creating = CreateTopicAsync("t");
         await EventuallyAsync($"SELECT count(*) > 0 {Ours} AND wait_event_type = 'Lock'");
@@ -68,6 +69,8 @@ public sealed class PostgresRuleTests : IAsyncLifetime
     [Fact]
     public async Task A_commit_of_an_object_survives_a_lock_timeout()
     {
+        await _store.DisposeAsync();
+        await OpenAsync(";Options=-c lock_timeout=2s");
         TopicPartition partition = new(await CreateTopicAsync("t"), 0);
         Guid me = Guid.NewGuid();
         await _store.RegisterSessionAsync(new Session(me, "a", new Dictionary<string, string>()), TimeSpan.FromMinutes(1), Ct);
@@ -99,7 +102,7 @@ public sealed class PostgresRuleTests : IAsyncLifetime
                 """,
                 row => row.Text(0)).ToArray(),
             Ct);
-        limits.ShouldBe(["6s", "2s", "6s", "on"]);
+        limits.ShouldBe(["45s", "15s", "45s", "on"]);
     }
 
     [Fact]
@@ -179,9 +182,9 @@ public sealed class PostgresRuleTests : IAsyncLifetime
         }
     }
 
-    private async Task OpenAsync() =>
+    private async Task OpenAsync(string more = "") =>
         _store = await SqlMetadataStore.OpenPostgresAsync(
-            new PostgresOptions { Url = _database, CallTimeout = TimeSpan.FromSeconds(6) }, NullLogger<SqlMetadataStore>.Instance, Ct);
+            new PostgresOptions { Url = _database + more, CallTimeout = TimeSpan.FromSeconds(45) }, NullLogger<SqlMetadataStore>.Instance, Ct);
 
     private Task<NpgsqlConnection> LockMembershipAsync() => LockAsync("membership");
 

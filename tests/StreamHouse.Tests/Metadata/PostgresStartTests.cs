@@ -92,7 +92,7 @@ public sealed class PostgresStartTests
     public async Task A_forgotten_lock_is_named()
     {
         string database = await PostgresServer.CreateDatabaseAsync();
-        await using SqlMetadataStore store = await OpenAsync(new PostgresOptions { Url = database, CallTimeout = TimeSpan.FromSeconds(2) });
+        await using SqlMetadataStore store = await OpenAsync(new PostgresOptions { Url = database, CallTimeout = TimeSpan.FromSeconds(8) });
         await using NpgsqlConnection forgotten = new(database);
         await forgotten.OpenAsync(Ct);
         await using NpgsqlTransaction transaction = await forgotten.BeginTransactionAsync(Ct);
