@@ -115,7 +115,7 @@ public class IdempotenceTests
 
     [Fact]
     [Full]
-    public async Task A_producer_that_was_idle_for_days_is_forgotten_without_a_restart()
+    public async Task A_producer_that_was_idle_for_a_day_is_forgotten_without_a_restart()
     {
         ManualTimeProvider clock = new();
         await using EngineRig rig = await EngineRig.StartAsync(clock: clock);
@@ -123,7 +123,7 @@ public class IdempotenceTests
         (await rig.Append(topic, EngineRig.Batch(["a"], producer: 5, sequence: 0)).WaitAsync(Eventually.Limit)).Error.ShouldBe(BrokerErrorCode.None);
         await rig.TierAsync(topic);
 
-        clock.Advance(TimeSpan.FromDays(2));
+        clock.Advance(TimeSpan.FromHours(25));
         await rig.AppendAsync(topic, "plain");
         await rig.TierAsync(topic);
 
@@ -140,7 +140,7 @@ public class IdempotenceTests
         (await rig.Append(topic, EngineRig.Batch(["a"], producer: 5, sequence: 0)).WaitAsync(Eventually.Limit)).Error.ShouldBe(BrokerErrorCode.None);
         await rig.TierAsync(topic);
 
-        clock.Advance(TimeSpan.FromDays(2));
+        clock.Advance(TimeSpan.FromHours(25));
         rig.Broker.FreeIdleMemory();
 
         (await rig.Append(topic, EngineRig.Batch(["b"], producer: 5, sequence: 7)).WaitAsync(Eventually.Limit)).Error.ShouldBe(BrokerErrorCode.None);

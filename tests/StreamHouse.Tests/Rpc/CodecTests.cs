@@ -83,7 +83,7 @@ public sealed class CodecTests
     public void Random_and_damaged_bytes_are_read_or_refused_without_losing_a_buffer()
     {
         int refused = 0;
-        for (int i = 0; i < 50_000; i++)
+        for (int i = 0; i < (Tier.IsLong ? 50_000 : 15_000); i++)
         {
             byte[] bytes = _random.ProduceStreamRequest().ToByteArray();
             switch (_random.Next(4))

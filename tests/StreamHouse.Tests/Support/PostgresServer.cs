@@ -16,7 +16,8 @@ public sealed class PostgresServer : IAsyncDisposable
     private readonly Lazy<Task<string>> _url;
     private int _databases;
 
-    public PostgresServer() => _url = new Lazy<Task<string>>(() => ScriptAsync("start", _folder));
+    // Autovacuum would visit the database of each finished test once a minute.
+    public PostgresServer() => _url = new Lazy<Task<string>>(() => ScriptAsync("start", _folder, "", "autovacuum=off"));
 
     /// <summary>Creates an empty database, or a copy of another one.</summary>
     /// <returns>Its connection string.</returns>
