@@ -12,7 +12,9 @@ while [ $# -gt 0 ]; do
   shift
 done
 [ ${#arguments[@]} -gt 0 ] || arguments=(--seeds 1)
-[[ " ${arguments[*]} " = *' --scenario '* ]] || arguments+=(--scenario single)
+[[ " ${arguments[*]} " = *' --scenario '* ]] || arguments+=(--scenario 'local transactions')
+# A simulation gains from optimizing early, unlike the servers of this suite.
+export DOTNET_TC_CallCountThreshold=0x200
 code=0
 repository/artifacts/simulation/StreamHouse.Simulation simulate "${arguments[@]}" || code=$?
 # With a rule broken on purpose, the simulation finds an error.
