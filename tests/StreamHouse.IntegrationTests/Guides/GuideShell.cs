@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.RegularExpressions;
 using StreamHouse.IntegrationTests.Cli;
@@ -21,20 +23,31 @@ internal sealed partial class GuideShell : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-guide-").FullName;
     private readonly int[] _ports = [.. DefaultPorts.Select(_ => FreePorts.Next())];
+    private Exception? _streamctlFault;
 
     private string Checkout => Path.Combine(_folder, "streamhouse");
 
     /// <summary>Runs a page.</summary>
     public async Task<GuideRun> RunAsync(IReadOnlyList<GuideBlock> blocks)
     {
+        await Tool.OutputAsync("cp", ["-R", Path.Combine(AppContext.BaseDirectory, "Guides", "checkout"), Checkout]);
         PrepareCheckout();
+        using TcpListener commands = new(IPAddress.Loopback, 0);
+        string offer = "";
+        if (blocks[0].Page == "docs/use/streamctl.md" && !Tier.IsLong)
+        {
+            // This page would start streamctl a hundred times.
+            commands.Start();
+            offer = $"export GUIDE_CLI_PORT={((IPEndPoint)commands.LocalEndpoint).Port}\n";
+            _ = ServeStreamctlAsync(commands);
+        }
         string script = Path.Combine(_folder, "page.sh");
-        await File.WriteAllTextAsync(script, Script(blocks));
+        await File.WriteAllTextAsync(script, offer + Script(blocks));
         ToolRun run = await Tool.RunAsync("bash", [script, _folder, .. _ports.Select(p => $"{p}")], "", Checkout, Patience);
         return new GuideRun(
             blocks.ToDictionary(b => b.Line, b => ReadIfExists($"{b.Line}.out")),
             ReadIfExists("failures").Split('\n', StringSplitOptions.RemoveEmptyEntries),
-            $"{run.Error}\n{ReadIfExists("server.log")}");
+            $"{run.Error}{_streamctlFault}\n{ReadIfExists("server.log")}");
     }
 
     public void Dispose()
@@ -77,23 +90,30 @@ internal sealed partial class GuideShell : IDisposable
 
     private void PrepareCheckout()
     {
-        Copy(Path.Combine(AppContext.BaseDirectory, "Guides", "checkout"), Checkout);
         File.CreateSymbolicLink(Path.Combine(Checkout, "repository"), GuidePages.Root);
         File.CreateSymbolicLink(Path.Combine(Checkout, "artifacts", "streamhouse"), ServerProcess.Executable);
         File.CreateSymbolicLink(Path.Combine(Checkout, "artifacts", "streamctl.real"), CliRun.Executable);
         File.CreateSymbolicLink(Path.Combine(Checkout, "node_modules"), Path.Combine(ClientProcess.Folder, "node_modules"));
     }
 
-    private static void Copy(string from, string to)
+    // Answers checkout/artifacts/streamctl with the exit code and the output, until the listener closes.
+    private async Task ServeStreamctlAsync(TcpListener commands)
     {
-        Directory.CreateDirectory(to);
-        foreach (string file in Directory.EnumerateFiles(from))
+        try
         {
-            File.Copy(file, Path.Combine(to, Path.GetFileName(file)), overwrite: true);
+            while (true)
+            {
+                using TcpClient caller = await commands.AcceptTcpClientAsync();
+                using StreamReader request = new(caller.GetStream());
+                string[] args = (await request.ReadLineAsync() ?? "").Split('\0')[..^1];
+                CliRun run = await CliRun.RunAsync(new Uri(WithPorts("http://127.0.0.1:50051")), args);
+                await request.BaseStream.WriteAsync(Encoding.UTF8.GetBytes($"{run.ExitCode}\n{(run.ExitCode == 0 ? run.Output : run.Error)}"));
+            }
         }
-        foreach (string folder in Directory.EnumerateDirectories(from))
+        catch (Exception e)
         {
-            Copy(folder, Path.Combine(to, Path.GetFileName(folder)));
+            _streamctlFault = e;
+            commands.Stop();
         }
     }
 
