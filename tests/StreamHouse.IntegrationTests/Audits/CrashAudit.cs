@@ -71,6 +71,9 @@ internal sealed class CrashAudit(int seed, IReadOnlyDictionary<string, string> e
                 }
                 else
                 {
+                    // On a slow machine, a new process would be killed before its first acknowledgement.
+                    long acknowledged = _ledger.Acknowledged;
+                    await Eventually.TrueAsync(() => _ledger.Acknowledged > acknowledged);
                     producers.Add(AuditProducer.RunAsync(
                         LastingProducers + round, Address, all, _ledger, seed, TimeSpan.FromMilliseconds(300), pauseMsMax, endOfRound.Token));
                     await RealTime.PassAsync(_random.Next(30, 900));
@@ -120,7 +123,11 @@ internal sealed class CrashAudit(int seed, IReadOnlyDictionary<string, string> e
             _ledger.Check(at, log, producer => producer < LastingProducers);
             // The follower may lag behind, so its records are a prefix of the log.
             List<AuditRecord> read = seen[at];
-            int known = Math.Min(read.Count, log.Count);
+            int known;
+            lock (read)
+            {
+                known = Math.Min(read.Count, log.Count);
+            }
             for (int offset = 0; offset < known; offset++)
             {
                 if (read[offset] != log[offset])

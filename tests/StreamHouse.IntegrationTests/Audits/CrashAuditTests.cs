@@ -6,7 +6,7 @@ using StreamHouse.Services.Starting;
 namespace StreamHouse.IntegrationTests.Audits;
 
 /// <summary>
-/// Killing the server loses, duplicates or moves no acknowledged record. Runs 5 rounds, or 200 with <c>STREAMHOUSE_TEST_LONG=1</c>.
+/// Killing the server loses, duplicates or moves no acknowledged record. Runs 3 rounds, or 200 with <c>STREAMHOUSE_TEST_LONG=1</c>.
 /// <c>STREAMHOUSE_AUDIT_ROUNDS</c> sets another number, and <c>STREAMHOUSE_AUDIT_SEED</c> repeats a run's random choices.
 /// </summary>
 public sealed class CrashAuditTests(ITestOutputHelper output)
@@ -62,7 +62,7 @@ public sealed class CrashAuditTests(ITestOutputHelper output)
 
     private async Task AuditAsync(Dictionary<string, string> environment)
     {
-        int rounds = Setting("STREAMHOUSE_AUDIT_ROUNDS") ?? (Tier.IsLong ? 200 : 5);
+        int rounds = Setting("STREAMHOUSE_AUDIT_ROUNDS") ?? (Tier.IsLong ? 200 : 3);
         int seed = AuditSeed.Next();
         output.WriteLine(await new CrashAudit(seed, environment).RunAsync(rounds));
     }

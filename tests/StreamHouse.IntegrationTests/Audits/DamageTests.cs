@@ -12,7 +12,7 @@ namespace StreamHouse.IntegrationTests.Audits;
 /// Starts the server on data folders with torn, corrupt, missing, outdated or foreign files. It refuses them by name or they are harmless, and no
 /// object is ever deleted.
 /// </summary>
-public sealed class DamageTests : IDisposable
+public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServer>, IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
 
@@ -21,7 +21,7 @@ public sealed class DamageTests : IDisposable
     [Fact]
     public async Task Byte_flipped_in_acknowledged_log_is_refused_with_file_and_position()
     {
-        await FillAsync(RecordDurability.Local);
+        await killed.CopyToAsync(_folder);
         string file = LogFiles().First(f => Find(f, "a-3") >= 0);
         long at = Find(file, "a-3");
         Flip(file, at);
@@ -38,7 +38,7 @@ public sealed class DamageTests : IDisposable
     [InlineData(false)]
     public async Task Log_file_missing_or_old_is_refused_by_name_until_it_is_back(bool isMissing)
     {
-        await FillAsync(RecordDurability.Local);
+        await killed.CopyToAsync(_folder);
         string file;
         byte[] old;
         await using (ServerProcess later = await TestSite.Quiet.In(_folder).StartProcessAsync())
@@ -70,7 +70,7 @@ public sealed class DamageTests : IDisposable
     [Fact]
     public async Task Torn_end_of_the_log_is_cut_off_and_all_acknowledged_is_there()
     {
-        await FillAsync(RecordDurability.Local);
+        await killed.CopyToAsync(_folder);
         string file = LogFiles().First(f => Find(f, "a-9") >= 0);
         // A half-written frame after all acknowledged records, as a crash leaves it.
         byte[] bytes = await File.ReadAllBytesAsync(file);
@@ -94,7 +94,7 @@ public sealed class DamageTests : IDisposable
     [InlineData(false)]
     public async Task Object_missing_or_damaged_fails_the_read_by_name_and_leaves_other_topics_alone(bool isMissing)
     {
-        await FillAsync(RecordDurability.Object, "a", "b");
+        await FillAsync("a", "b");
         string file = Segments().First(f => Find(f, "a-0") >= 0);
         if (isMissing)
         {
@@ -117,7 +117,7 @@ public sealed class DamageTests : IDisposable
     [Fact]
     public async Task Newest_object_missing_refuses_writes_there_by_name_and_others_go_on()
     {
-        await FillAsync(RecordDurability.Object, "bad", "good");
+        await FillAsync("bad", "good");
         await using (EmbeddedServer filled = await TestSite.Busy.In(_folder).StartEmbeddedAsync())
         {
             await Traffic.ProduceAsync(filled, "bad", "last", 1);
@@ -138,7 +138,7 @@ public sealed class DamageTests : IDisposable
     [Fact]
     public async Task Lost_metadata_is_refused_and_no_object_is_touched()
     {
-        await FillAsync(RecordDurability.Object);
+        await FillAsync();
         string[] before = Segments();
         foreach (string file in Directory.GetFiles(_folder, "metadata.db*"))
         {
@@ -156,7 +156,7 @@ public sealed class DamageTests : IDisposable
     [InlineData(false, "the metadata is older than the log")]
     public async Task Metadata_older_than_the_log_is_refused_by_name_and_works_again_with_its_own(bool hasMilestones, string evidence)
     {
-        await FillAsync(RecordDurability.Local);
+        await killed.CopyToAsync(_folder);
         Dictionary<string, byte[]> old = ReadMetadata();
         await using (EmbeddedServer later = await TestSite.Busy.In(_folder).StartEmbeddedAsync())
         {
@@ -186,7 +186,7 @@ public sealed class DamageTests : IDisposable
     [Fact]
     public async Task Metadata_older_than_the_objects_is_refused_by_name_and_accepted_only_when_told_to()
     {
-        await FillAsync(RecordDurability.Object);
+        await FillAsync();
         Dictionary<string, byte[]> old = ReadMetadata();
         await using (EmbeddedServer later = await TestSite.Busy.In(_folder).StartEmbeddedAsync())
         {
@@ -229,7 +229,7 @@ public sealed class DamageTests : IDisposable
     [Fact]
     public async Task Metadata_of_a_newer_version_is_refused_and_works_again_with_its_own()
     {
-        await FillAsync(RecordDurability.Object);
+        await FillAsync();
         SetVersion("INSERT INTO schema_version (version, applied_at) VALUES (1000, 0)");
         string refusal = await RefusedAsync();
         refusal.ShouldContain("1000");
@@ -243,7 +243,7 @@ public sealed class DamageTests : IDisposable
     [Fact]
     public async Task Node_log_of_another_cluster_is_refused()
     {
-        await FillAsync(RecordDurability.Local);
+        await killed.CopyToAsync(_folder);
         await using ServerProcess other = await TestSite.Busy.StartProcessAsync();
         await other.KillAsync();
         Directory.Delete(Path.Combine(_folder, "wal"), recursive: true);
@@ -256,7 +256,7 @@ public sealed class DamageTests : IDisposable
     [Fact]
     public async Task Objects_of_another_cluster_are_refused_and_stay()
     {
-        await FillAsync(RecordDurability.Object);
+        await FillAsync();
         string[] before = Segments();
         await using ServerProcess other = await TestSite.Busy.StartProcessAsync();
         await other.KillAsync();
@@ -280,21 +280,16 @@ public sealed class DamageTests : IDisposable
         Segments().ShouldBe(before);
     }
 
-    /// <summary>
-    /// Writes ten acknowledged records to each topic. For object topics the server stops cleanly, so that metadata.db is complete. Otherwise it is
-    /// killed.
-    /// </summary>
-    private async Task FillAsync(RecordDurability durability, params string[] topics)
+    /// <summary>Writes ten acknowledged records to each object topic. The server stops cleanly, so that metadata.db is complete.</summary>
+    private async Task FillAsync(params string[] topics)
     {
-        await using IRunningServer server = durability == RecordDurability.Object
-            ? await TestSite.Busy.In(_folder).StartEmbeddedAsync()
-            : await TestSite.Quiet.In(_folder).StartProcessAsync();
+        await using EmbeddedServer server = await TestSite.Busy.In(_folder).StartEmbeddedAsync();
         foreach (string topic in topics.DefaultIfEmpty("a"))
         {
-            await Traffic.CreateAsync(server, topic, durability);
+            await Traffic.CreateAsync(server, topic, RecordDurability.Object);
             await Traffic.ProduceAsync(server, topic, topic, 10);
         }
-        await (server is ServerProcess process ? process.KillAsync() : ((EmbeddedServer)server).StopAsync());
+        await server.StopAsync();
     }
 
     /// <summary>Returns the message with which a server refuses the folder.</summary>

@@ -22,7 +22,7 @@ public sealed class DescriptorTests
     public async Task Server_with_few_descriptors_survives_a_flood_of_connections_and_goes_on_writing(string port)
     {
         await using ServerProcess server = await TestSite.Busy
-            .With("LocalUploads:FlushInterval=200ms")
+            .With("LocalUploads:FlushInterval=200ms", "NodeLog:FileBytes=1060864")
             .StartProcessAsync(shell: $"ulimit -n {DescriptorsMax}");
         server.Log.ShouldContain($"The limit of open files is {DescriptorsMax}");
         await Traffic.CreateAsync(server, "a");
@@ -40,8 +40,8 @@ public sealed class DescriptorTests
             await Task.WhenAll(flood.Select(socket => socket.ConnectAsync(target)));
             if (port != "grpc")
             {
-                // New log files and objects are needed while the flood lasts.
-                await ProduceAsync(server, "during", 5_000);
+                // New log files and objects are needed while the flood lasts. Each record takes 4 KiB of the log.
+                await ProduceAsync(server, "during", Tier.IsLong ? 5_000 : 600);
             }
             TestContext.Current.TestOutputHelper!.WriteLine($"At most {peak.Max} descriptors");
             peak.Max.ShouldBeLessThan(DescriptorsMax - Spare, "refused connections use the descriptors that are reserved for files");

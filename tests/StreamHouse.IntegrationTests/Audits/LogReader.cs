@@ -73,6 +73,9 @@ internal static class LogReader
         {
             throw new InvalidDataException($"{record.Topic}/{record.Partition}: offset {record.Offset} came where {log.Count} was due.");
         }
-        log.Add(AuditRecord.Identify(record));
+        lock (log)
+        {
+            log.Add(AuditRecord.Identify(record));
+        }
     }
 }
