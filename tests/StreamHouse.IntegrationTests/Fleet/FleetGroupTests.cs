@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Objects;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Sites;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
@@ -18,9 +18,12 @@ public sealed class FleetGroupTests(S3Server s3) : IClassFixture<S3Server>
     [Fact]
     public async Task Members_that_start_at_different_servers_share_a_topic_and_read_everything()
     {
-        await using TestFleet fleet = await TestSite.Busy.StartFleetAsync(s3, 2);
-        await fleet.UntilSettledAsync();
-        StreamHouseClient[] clients = [.. fleet.Nodes.Select(n => new StreamHouseClient(n.Grpc))];
+        string database = await PostgresServer.CreateDatabaseAsync();
+        await using EmbeddedServer first = await TestSite.Busy.InFleet(s3, database, "node-1").StartEmbeddedAsync();
+        await using EmbeddedServer second = await TestSite.Busy.InFleet(s3, database, "node-2").StartEmbeddedAsync();
+        EmbeddedServer[] fleet = [first, second];
+        StreamHouseClient[] clients = [.. fleet.Select(server => new StreamHouseClient(server.Endpoints.Grpc))];
+        await Eventually.TrueAsync(async () => (await clients[0].Admin.DescribeClusterAsync()).Agents.Count(a => a.GroupShards > 0) == 2);
         await clients[0].Admin.CreateTopicAsync(new NewTopic(Topic) { Partitions = Partitions });
         Consumer[] members = [.. clients.Select(c => c.CreateConsumer(new ConsumerOptions { Group = Group }))];
         ConcurrentDictionary<(int Partition, long Offset), bool> read = [];
@@ -70,6 +73,6 @@ public sealed class FleetGroupTests(S3Server s3) : IClassFixture<S3Server>
         }
     }
 
-    private static Task UntilAsync(Func<bool> condition, TestFleet fleet, Func<string> failure) =>
-        Eventually.TrueAsync(condition, explain: () => $"{failure()}\n{fleet.Logs()}");
+    private static Task UntilAsync(Func<bool> condition, EmbeddedServer[] fleet, Func<string> failure) =>
+        Eventually.TrueAsync(condition, explain: () => $"{failure()}\n{fleet[0].Log}\n{fleet[1].Log}");
 }

@@ -1,7 +1,6 @@
 using Confluent.Kafka;
 using StreamHouse.IntegrationTests.Kafka.Transactions;
 using StreamHouse.IntegrationTests.Objects;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
@@ -18,7 +17,7 @@ public sealed class RestoreTests(S3Server s3) : IClassFixture<S3Server>, IDispos
     public async Task A_restored_dump_gets_the_later_records_back_hides_aborted_ones_and_leaves_no_transaction_open()
     {
         (string first, string restored) = (await PostgresServer.CreateDatabaseUrlAsync(), await PostgresServer.CreateDatabaseUrlAsync());
-        await using (ServerProcess server = await StartAsync(first, "node-1"))
+        await using (EmbeddedServer server = await StartAsync(first, "node-1"))
         {
             await new CommittedTopics(server.Kafka).CreateAsync("t");
             using IProducer<string, string> worker = Transactional(server, "worker");
@@ -39,9 +38,9 @@ public sealed class RestoreTests(S3Server s3) : IClassFixture<S3Server>, IDispos
 
         await RunAsync("pg_restore", "--no-owner", "--dbname", restored, "streamhouse.dump");
 
-        ServerProcess[] fleet = await Task.WhenAll(
+        EmbeddedServer[] fleet = await Task.WhenAll(
             StartAsync(restored, "node-1", "Broker:AcceptOldMetadata=true"), StartAsync(restored, "node-2", "Broker:AcceptOldMetadata=true"));
-        await using ServerProcess one = fleet[0], two = fleet[1];
+        await using EmbeddedServer one = fleet[0], two = fleet[1];
         using (IProducer<string, string> worker = Transactional(two, "worker"))
         {
             await BeginAsync(worker, "after");
@@ -62,7 +61,7 @@ public sealed class RestoreTests(S3Server s3) : IClassFixture<S3Server>, IDispos
         }
     }
 
-    private static IProducer<string, string> Transactional(ServerProcess server, string id)
+    private static IProducer<string, string> Transactional(EmbeddedServer server, string id)
     {
         IProducer<string, string> producer = new ProducerBuilder<string, string>(
             new ProducerConfig { BootstrapServers = server.Kafka, TransactionalId = id, TransactionTimeoutMs = 900_000 }).Build();
@@ -84,10 +83,7 @@ public sealed class RestoreTests(S3Server s3) : IClassFixture<S3Server>, IDispos
         await Tool.OutputAsync(program, arguments, _folder);
     }
 
-    private Task<ServerProcess> StartAsync(string database, string agent, params string[] settings)
-    {
-        string folder = Directory.CreateDirectory(Path.Combine(_folder, agent)).FullName;
-        string[] all = [.. settings, "Mode=Distributed", $"Cluster:AgentId={agent}", $"EndpointsFile={folder}/endpoints.json"];
-        return TestSite.Busy.In(folder).With(all).StartProcessAsync(new Dictionary<string, string>(s3.Environment) { ["DATABASE_URL"] = database });
-    }
+    // After a stop that is cut short, the restored fleet would wait four minutes for silence in the bucket.
+    private Task<EmbeddedServer> StartAsync(string database, string agent, params string[] settings) =>
+        TestSite.Busy.InFleet(s3, database, agent).With("ShutdownTimeout=1m").With(settings).StartEmbeddedAsync();
 }

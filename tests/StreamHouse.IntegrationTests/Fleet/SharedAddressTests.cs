@@ -27,10 +27,12 @@ public sealed class SharedAddressTests(S3Server s3) : IClassFixture<S3Server>, I
     {
         using Balancer balancer = new();
         string database = await PostgresServer.CreateDatabaseAsync();
-        await using ServerProcess agent = await StartAsync(database, "agent", "Role=Agent");
-        string shared = $"Kafka:AdvertisedListeners=internal://{balancer.Address}";
-        await using ServerProcess first = await StartAsync(database, "api-1", "Role=Api", shared);
-        await using ServerProcess second = await StartAsync(database, "api-2", "Role=Api", shared);
+        TestSite site = TestSite.Busy.With("Kafka:Leaders=Api");
+        await using EmbeddedServer agent = await site.InFleet(s3, database, "agent").With("Role=Agent").StartEmbeddedAsync();
+        TestSite api = site.With("Role=Api", $"Kafka:AdvertisedListeners=internal://{balancer.Address}");
+        await using ServerProcess first =
+            await api.InFleet(s3, database, "api-1").In(_folder).With($"EndpointsFile={_folder}/endpoints.json").StartProcessAsync();
+        await using EmbeddedServer second = await api.InFleet(s3, database, "api-2").StartEmbeddedAsync();
         balancer.Servers = [IPEndPoint.Parse(first.Kafka), IPEndPoint.Parse(second.Kafka)];
         using CancellationTokenSource stop = new();
         Task[] members = [];
@@ -55,15 +57,6 @@ public sealed class SharedAddressTests(S3Server s3) : IClassFixture<S3Server>, I
             await Task.WhenAll(members);
         }
         _errors.ShouldBeEmpty();
-    }
-
-    private async Task<ServerProcess> StartAsync(string database, string name, params string[] settings)
-    {
-        string folder = Directory.CreateDirectory(Path.Combine(_folder, name)).FullName;
-        string[] all = [.. settings, "Mode=Distributed", "Kafka:Leaders=Api", $"Cluster:AgentId={name}", $"EndpointsFile={folder}/endpoints.json"];
-        return await TestSite.Busy.In(folder)
-            .With(all)
-            .StartProcessAsync(new Dictionary<string, string>(s3.Environment) { ["DATABASE_URL"] = database });
     }
 
     // Each client reaches the next server.
@@ -117,7 +110,7 @@ public sealed class SharedAddressTests(S3Server s3) : IClassFixture<S3Server>, I
         consumer.Close();
     }
 
-    private Task UntilAsync(int recordsEach, params ServerProcess[] servers) => Eventually.TrueAsync(
+    private Task UntilAsync(int recordsEach, params IRunningServer[] servers) => Eventually.TrueAsync(
         () => _read.Count >= Partitions * recordsEach,
         explain: () => $"Only {_read.Count} records were read.\n{string.Join('\n', _errors)}\n{string.Join('\n', servers.Select(s => s.Log))}");
 

@@ -27,7 +27,7 @@ public sealed class RegistryRecoveryTests(S3Gateway gateway)
         await between.Schemas.DeleteSubjectAsync("s", permanent: true);
         await second.KillAsync();
 
-        await using ServerProcess third = await TestSite.Busy.In(first.DataFolder).StartProcessAsync();
+        await using EmbeddedServer third = await TestSite.Busy.In(first.DataFolder).StartEmbeddedAsync();
         await using StreamHouseClient after = new(third.Grpc.ToString());
         SchemaVersionInfo next = (await after.Schemas.RegisterAsync("s", Lost)).Schema;
         (next.Version, next.Id).ShouldBe((1, id + 1));

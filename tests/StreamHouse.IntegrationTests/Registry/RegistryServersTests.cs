@@ -132,7 +132,7 @@ public sealed class RegistryServersTests(S3Gateway gateway)
     [Fact]
     public async Task Registration_in_a_cluster_survives_a_kill_of_all_nodes_right_after_the_response_and_the_loss_of_the_one_that_answered()
     {
-        using ClusterSite site = TestSite.WithoutRetention.CreateClusterSite(voters: 3);
+        await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         using HttpClient http = new();
         await using ServerProcess a = Launch("a"), b = Launch("b"), c = Launch("c");
         await Task.WhenAll(a.WaitUntilReadyAsync(), b.WaitUntilReadyAsync(), c.WaitUntilReadyAsync());
@@ -140,12 +140,11 @@ public sealed class RegistryServersTests(S3Gateway gateway)
         int id = await RegisterAsync(http, a.Http, "s", 1);
         await Task.WhenAll(a.KillAsync(), b.KillAsync(), c.KillAsync());
 
-        await using ServerProcess nextB = Launch("b"), nextC = Launch("c");
-        await Task.WhenAll(nextB.WaitUntilReadyAsync(), nextC.WaitUntilReadyAsync());
-        (await http.GetStringAsync(new Uri(nextB.Http, $"/schemas/ids/{id}/schema"))).ShouldBe(SchemaOf(1));
-        (await RegisterAsync(http, nextC.Http, "t", 2)).ShouldBe(id + 1);
+        await cluster.StartAllAsync("b", "c");
+        (await http.GetStringAsync(new Uri(new Uri(cluster["b"].Endpoints.Http), $"/schemas/ids/{id}/schema"))).ShouldBe(SchemaOf(1));
+        (await RegisterAsync(http, new Uri(cluster["c"].Endpoints.Http), "t", 2)).ShouldBe(id + 1);
 
-        ServerProcess Launch(string name) => site.NodeOf(name).LaunchProcess();
+        ServerProcess Launch(string name) => cluster.Site.NodeOf(name).LaunchProcess();
     }
 
     private static string SchemaOf(int number) => $$"""{"type":"fixed","name":"F{{number}}","size":1}""";
