@@ -27,7 +27,7 @@ public sealed class SplitOrderTests(ITestOutputHelper output)
     public async Task Three_nodes_keep_the_order_of_crc32_keys(RecordDurability durability)
     {
         await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
-        cluster.Site.Shared.Add(FastHeartbeats);
+        cluster.Site.Shared.AddRange([FastHeartbeats, "Cluster:ReplicaTick=25ms", "Cluster:ReplicaPause=10s"]);
         await cluster.StartAllAsync(cluster.Site.Seeds);
         await using StreamHouseClient client = cluster.Connect("a");
 

@@ -15,7 +15,9 @@ public sealed class OperatedFleet(S3Gateway gateway) : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         await S3.InitializeAsync();
-        Fleet = await TestSite.Busy.StartFleetAsync(S3, nodes: 2, apiServers: 1);
+
+        // A stall must not end a session. This time also limits the wait for the move of a partition.
+        Fleet = await TestSite.Busy.With("Cluster:SessionTimeToLive=15s").StartFleetAsync(S3, nodes: 2, apiServers: 1);
         await using StreamHouseClient client = new(Fleet.Nodes[2].Grpc);
         await client.Admin.CreateTopicAsync(new NewTopic("orders") { Partitions = 4 });
     }

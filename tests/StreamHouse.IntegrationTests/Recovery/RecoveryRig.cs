@@ -8,7 +8,9 @@ namespace StreamHouse.IntegrationTests.Recovery;
 /// <summary>Servers in this process, a folder for backups, and streamctl with the variables of an operator.</summary>
 internal sealed class RecoveryRig(int voters = 1) : IAsyncDisposable
 {
-    public TestCluster Servers { get; } = TestSite.Quiet.With(BackgroundWork.Checkpoints).CreateCluster(voters);
+    // A busy machine must not cause an election during a backup.
+    public TestCluster Servers { get; } =
+        TestSite.Quiet.With(BackgroundWork.Checkpoints).With("Cluster:ReplicaTick=25ms", "Cluster:ReplicaPause=10s").CreateCluster(voters);
 
     public Dictionary<string, string> Variables { get; } = [];
 

@@ -154,7 +154,7 @@ public sealed class ReplicaApiTests(ReplicaCluster cluster) : IClassFixture<Repl
         AgentsOf(await cluster.RunAsync("partition reassign w/0 --cancel -o json")).ShouldBe(["a", "b", "c"]);
 
         await cluster.StopAsync("c");
-        await cluster.UntilAsync(lost, p => p.State == ReplicationState.Offline);
+        await cluster.UntilAsync(lost, p => p.State == ReplicationState.Offline && p.Replicas[1].Role == PartitionRole.Offline);
         (await cluster.RunAsync("partition recover lost/0 --dry-run")).Output.ShouldContain("would keep the records below offset 2");
         (await SendAsync("""POST /v1/cluster/replicas/lost/0/recover {"dryRun":true}"""))["missing"]!.ToJsonString().ShouldBe("""["c","d"]""");
         (await cluster.RunAsync("partition recover lost/0", 2)).Error.ShouldContain("Acknowledged records can be lost");

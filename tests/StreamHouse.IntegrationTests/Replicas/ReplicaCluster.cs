@@ -23,7 +23,7 @@ public sealed class ReplicaCluster : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         // A busy machine must not cause elections.
-        _site.Shared.AddRange(["Cluster:ReplicaTick=25ms", "Cluster:ReplicaPause=2s"]);
+        _site.Shared.AddRange(["Cluster:ReplicaTick=25ms", "Cluster:ReplicaPause=10s"]);
         await StartAsync("a", "b", "c", "d");
         Client = new(new StreamHouseClientOptions { Addresses = [this["a"].Grpc], CallTimeout = Eventually.Limit });
         await Eventually.TrueAsync(async () => (await Client.Replicas.GetPageAsync(new(), 0, 1)).Agents.Count == 4);

@@ -38,10 +38,10 @@ public sealed class SplitClientTests
 
         ((await first).Partition, (await first).Offset).ShouldBe((3, 0));
         (await Should.ThrowAsync<StreamHouseException>(placed)).Code.ShouldBe(StreamHouseErrorCode.KeyMoved);
-        (await rig.East.ReadAsync("t")).ShouldBe(["old", "committed", .. Enumerable.Range(0, 10).Select(n => $"{(2 * n) + 1}")]);
+        (await ReadCommittedAsync(0)).ShouldBe(["old", "committed", .. Enumerable.Range(0, 10).Select(n => $"{(2 * n) + 1}")]);
         (await Should.ThrowAsync<StreamHouseException>(TransactAsync)).IsRetriable.ShouldBeTrue();
         await TransactAsync();
-        (await rig.East.ReadAsync("t", 3)).ShouldBe([.. Enumerable.Range(0, 10).Select(n => $"{2 * n}"), "committed"]);
+        (await ReadCommittedAsync(3)).ShouldBe([.. Enumerable.Range(0, 10).Select(n => $"{2 * n}"), "committed"]);
 
         async Task TransactAsync()
         {
@@ -49,6 +49,10 @@ public sealed class SplitClientTests
             await transactional.EnqueueAsync("t", Moved, "committed"u8.ToArray());
             await transaction.CommitAsync(Ct);
         }
+
+        // A commit returns before its markers are written.
+        Task<string[]> ReadCommittedAsync(int partition) =>
+            Eventually.ValueAsync(() => rig.East.ReadAsync("t", partition), values => values.Contains("committed"));
     }
 
     [Fact]
