@@ -5,6 +5,7 @@
 import os
 import sys
 import time
+from concurrent import futures
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition, libversion
 
@@ -29,11 +30,17 @@ def until_answered(call, *arguments):
 
 
 def copy_until_abort(producer, source, target):
+    """Returns whether the producer can go on."""
     consumer = Consumer({
         **COMMON, "group.id": target, "group.instance.id": "only", "enable.auto.commit": False, "auto.offset.reset": "earliest",
         "isolation.level": "read_committed", "session.timeout.ms": 10000, "heartbeat.interval.ms": 500, "fetch.error.backoff.ms": 50,
     })
     messages = []
+    sender = futures.ThreadPoolExecutor(1)
+
+    def send_offsets(offsets):
+        # librdkafka ignores the time-out, and hangs if the group's coordinator has once left the metadata. See docs/use/transactions.md.
+        sender.submit(producer.send_offsets_to_transaction, offsets, consumer.consumer_group_metadata(), 10).result(15)
 
     def forget(*_):
         # The next owner of the partitions reads these records again.
@@ -50,7 +57,7 @@ def copy_until_abort(producer, source, target):
                 # After a session time-out, librdkafka can repeat a request with its old member id, and so fences itself.
                 print(f"replacing the consumer: {message.error()}", file=sys.stderr)
                 consumer.close()
-                return
+                return True
             message = consumer.poll(0) if len(messages) < 500 else None
         if not messages:
             continue
@@ -59,23 +66,27 @@ def copy_until_abort(producer, source, target):
             producer.begin_transaction()
             for m in messages:
                 producer.produce(target, m.value().upper(), m.key())
-            offsets = [TopicPartition(source, partition, end) for partition, end in ends.items()]
-            until_answered(producer.send_offsets_to_transaction, offsets, consumer.consumer_group_metadata(), 10)
+            until_answered(send_offsets, [TopicPartition(source, partition, end) for partition, end in ends.items()])
             time.sleep(0.05)  # Most kills should meet an open transaction.
             until_answered(producer.commit_transaction, 10)
         except KafkaException as e:
             print(f"aborting: {e}", file=sys.stderr)
             until_answered(producer.abort_transaction, 10)  # Raises after a fatal error.
             consumer.close()
-            return
+            return True
+        except futures.TimeoutError:
+            print("replacing the producer: send_offsets_to_transaction hangs", file=sys.stderr)
+            consumer.close()
+            return False
 
 
 def copy(command):
     try:
-        producer = Producer({**COMMON, "transactional.id": command["target"], "transaction.timeout.ms": 60000, "retry.backoff.ms": 20})
-        until_answered(producer.init_transactions, 10)
         while True:
-            copy_until_abort(producer, command["source"], command["target"])
+            producer = Producer({**COMMON, "transactional.id": command["target"], "transaction.timeout.ms": 60000, "retry.backoff.ms": 20})
+            until_answered(producer.init_transactions, 10)
+            while copy_until_abort(producer, command["source"], command["target"]):
+                pass
     except Exception as e:  # The test notices the end, and reports this.
         print(f"giving up: {e}", file=sys.stderr, flush=True)
         os._exit(1)
