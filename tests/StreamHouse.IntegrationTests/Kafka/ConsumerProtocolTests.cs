@@ -71,17 +71,18 @@ public sealed class ConsumerProtocolTests(S3Server s3) : IClassFixture<S3Server>
     public async Task A_live_group_moves_to_the_consumer_protocol_and_back(string assignor, AssignmentStrategy strategy)
     {
         await KafkaTools.RequireAsync();
-        await using KafkaServer server = await KafkaServer.StartAsync(isRecorded: false, Interval);
-        await using StreamHouseClient client = new(server.Process.Grpc.ToString());
+        await using EmbeddedServer server = await TestSite.Quiet.With(BackgroundWork.AllButRetention).With(Interval).StartEmbeddedAsync();
+        await using StreamHouseClient client = new(server.Grpc.ToString());
         await client.Admin.CreateTopicAsync(new NewTopic(Topic) { Partitions = Partitions });
-        await using Flood flood = await Flood.StartAsync(ClientProcess.StartConfluent(server.Bootstrap), _log, 0, Topic, Partitions, Flood.Never);
-        GroupMember old = await GroupMember.JoinAsync("2.0.2", ClientProcess.StartConfluent(server.Bootstrap), _group, Group, Topic, assignor);
+        await using Flood flood = await Flood.StartAsync(ClientProcess.StartConfluent(server.Kafka), _log, 0, Topic, Partitions, Flood.Never);
+        GroupMember old = await GroupMember.JoinAsync(
+            "2.0.2", ClientProcess.StartConfluent(server.Kafka), _group, Group, Topic, assignor, sessionMs: 30_000);
         _members.Add(old);
         await UntilSharedAsync();
 
-        GroupMember modern = await JoinAsync(server.Bootstrap, "2.16");
+        GroupMember modern = await JoinAsync(server.Kafka, "2.16");
         await UntilSharedAsync();
-        _members.Add(new DotnetGroupMember("dotnet", server.Process.Grpc, _group, Group, Topic, strategy));
+        _members.Add(new DotnetGroupMember("dotnet", server.Grpc, _group, Group, Topic, strategy));
         await UntilSharedAsync();
         (await client.Admin.DescribeGroupAsync(Group)).ServerAssigns.ShouldBeTrue();
         await UntilAllReadAgainAsync();

@@ -61,14 +61,16 @@ public sealed class CoordinatorDeathTests(S3Server s3) : IClassFixture<S3Server>
 
     private async Task RunAsync(string bootstrap, Func<Task> killCoordinatorAsync)
     {
-        await using Flood flood = await Flood.StartAsync(ClientProcess.StartConfluent(bootstrap), _log, 0, Topic, Partitions, Flood.Never);
         await using GroupMember confluent = await GroupMember.JoinAsync(
             "librdkafka 2.0", ClientProcess.StartConfluent(bootstrap), _group, Group, Topic, "range", sessionMs: SessionMs);
         await using GroupMember second = await GroupMember.JoinAsync(
             "librdkafka 2.16", ClientProcess.StartConfluent(bootstrap, "librdkafka-2.16"), _group, Group, Topic, "range", sessionMs: SessionMs);
         GroupMember[] members = [confluent, second];
-        await Eventually.TrueAsync(
-            () => members.All(m => m.Owned.Count == Partitions / members.Length && CountOf(m) > 0), explain: () => "The group does not settle.");
+        await Eventually.TrueAsync(() => members.All(m => m.Owned.Count == Partitions / members.Length));
+
+        // The load starts only now, because the join of the second member could make a commit of the first fail.
+        await using Flood flood = await Flood.StartAsync(ClientProcess.StartConfluent(bootstrap), _log, 0, Topic, Partitions, Flood.Never);
+        await Eventually.TrueAsync(() => members.All(m => CountOf(m) > 0));
         int before = _group.Ownerships.Count;
 
         for (int round = 0; round < Kills; round++)

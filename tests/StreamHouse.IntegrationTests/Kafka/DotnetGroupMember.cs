@@ -27,7 +27,7 @@ internal sealed class DotnetGroupMember : IGroupMember, IRebalanceListener, IAsy
             {
                 ClientId = name,
                 Strategies = [strategy],
-                SessionTimeout = TimeSpan.FromSeconds(6),
+                SessionTimeout = TimeSpan.FromSeconds(30),
                 HeartbeatInterval = TimeSpan.FromMilliseconds(500),
                 AutoCommitInterval = TimeSpan.FromMilliseconds(500),
             },

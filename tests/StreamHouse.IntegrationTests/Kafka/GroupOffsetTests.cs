@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json.Nodes;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Http;
+using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Kafka;
 
@@ -18,7 +19,7 @@ public sealed class GroupOffsetTests
     {
         await KafkaTools.RequireAsync();
         await using KafkaServer server = await KafkaServer.StartAsync(isRecorded: false);
-        await FillAsync(server);
+        await FillAsync(server.Process.Http);
         await using GroupMember member = await GroupMember.JoinAsync("member", ClientProcess.StartConfluent(server.Bootstrap), _group, Group, Topic, "range");
         await Eventually.TrueAsync(() => _group.Committed.GetValueOrDefault((Topic, 0)) == 5, explain: () => member.Trouble);
 
@@ -48,21 +49,22 @@ public sealed class GroupOffsetTests
     public async Task Kafkajs_resumes_a_group_whose_offset_has_left_the_log()
     {
         await KafkaTools.RequireAsync();
-        await using KafkaServer server = await KafkaServer.StartAsync(isRecorded: false);
-        await FillAsync(server);
-        using HttpCalls http = new(server.Process.Http);
+        await using EmbeddedServer server = await TestSite.Quiet.With(BackgroundWork.AllButRetention).StartEmbeddedAsync();
+        await FillAsync(server.Http);
+        using HttpCalls http = new(server.Http);
         (await CommitAsync(http, 1)).ShouldBe(HttpStatusCode.OK);
         (await http.SendAsync(HttpMethod.Delete, $"/v1/topics/{Topic}/partitions/0/records?before=3")).Status.ShouldBe(HttpStatusCode.OK);
 
-        await using GroupMember member = await GroupMember.JoinAsync("member", ClientProcess.StartKafkaJs(server.Bootstrap), _group, Group, Topic, "range");
+        await using GroupMember member = await GroupMember.JoinAsync(
+            "member", ClientProcess.StartKafkaJs(server.Kafka), _group, Group, Topic, "range");
 
         await Eventually.TrueAsync(() => _group.Committed.GetValueOrDefault((Topic, 0)) == 5, explain: () => member.Trouble);
         _group.Delivered.Select(d => d.Offset).ShouldBe([3, 4]);
     }
 
-    private static async Task FillAsync(KafkaServer server)
+    private static async Task FillAsync(Uri server)
     {
-        using HttpCalls http = new(server.Process.Http);
+        using HttpCalls http = new(server);
         await http.CreateTopicAsync(Topic);
         await http.ProduceAsync(Topic, """{"records":[{"value":"0"},{"value":"1"},{"value":"2"},{"value":"3"},{"value":"4"}]}""");
     }

@@ -183,12 +183,13 @@ public sealed class GroupTests
     /// <summary>Checks that no acknowledged commit is lost, and that none is ahead of the delivered records.</summary>
     private async Task CommitsAreKeptAsync(KafkaServer server, string group)
     {
-        _group.Committed.ShouldNotBeEmpty();
+        Dictionary<(string, int), long> acknowledged = _group.Committed.ToDictionary(); // Copied first, because the members still commit.
+        acknowledged.ShouldNotBeEmpty();
         using HttpApiClient http = new(server.Process.Http);
         foreach ((string topic, int partition, long offset) in await http.CommittedAsync(group))
         {
             // kcat does not report its commits.
-            offset.ShouldBeGreaterThanOrEqualTo(_group.Committed.GetValueOrDefault((topic, partition)), $"{topic}/{partition}");
+            offset.ShouldBeGreaterThanOrEqualTo(acknowledged.GetValueOrDefault((topic, partition)), $"{topic}/{partition}");
             offset.ShouldBeLessThanOrEqualTo(_group.Delivered.Where(d => d.Partition == partition).Max(d => d.Offset) + 1, $"{topic}/{partition}");
         }
     }

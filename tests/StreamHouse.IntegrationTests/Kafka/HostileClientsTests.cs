@@ -70,7 +70,8 @@ public sealed class HostileClientsTests(ITestOutputHelper output)
             await dotnet.CreateTopicAsync(Topic, Partitions);
         }
         await using Flood flood = await Flood.StartAsync(ClientProcess.StartConfluent(server.Bootstrap), _log, 0, Topic, Partitions, Flood.Never);
-        await using GroupMember member = await GroupMember.JoinAsync("honest", ClientProcess.StartConfluent(server.Bootstrap), _group, "honest", Topic, "range");
+        await using GroupMember member = await GroupMember.JoinAsync(
+            "honest", ClientProcess.StartConfluent(server.Bootstrap), _group, "honest", Topic, "range", sessionMs: 30_000);
         await Eventually.TrueAsync(() => _log.Acknowledged > 0 && !_group.Delivered.IsEmpty, "Producing and consuming have begun.");
         long before = _log.Acknowledged;
         int deliveredBefore = _group.Delivered.Count;

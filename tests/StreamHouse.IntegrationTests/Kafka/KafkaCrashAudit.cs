@@ -149,8 +149,9 @@ internal sealed class KafkaCrashAudit(S3Server s3, int seed)
             }
         }
         using HttpApiClient http = new(server.Process.Http);
+        Dictionary<(string, int), long> acknowledged = _group.Committed.ToDictionary(); // Copied first, because the members still commit.
         var stored = (await http.CommittedAsync(Group)).ToDictionary(c => (c.Topic, c.Partition), c => c.Offset);
-        foreach (((string Topic, int Partition) partition, long committed) in _group.Committed)
+        foreach (((string Topic, int Partition) partition, long committed) in acknowledged)
         {
             long offset = stored.GetValueOrDefault(partition, -1);
             int end = logs[new AuditPartition(partition.Topic, partition.Partition)].Count;

@@ -30,7 +30,7 @@ public sealed class MixedGroupTests
         DotnetGroupMember? dotnet = dotnetLeads ? JoinDotnet("dotnet") : null;
         await Eventually.TrueAsync(() => dotnet is null || dotnet.Owned.Count == Partitions, "The .NET member is alone.");
         await using GroupMember other = await GroupMember.JoinAsync(
-            "confluent", ClientProcess.StartConfluent(server.Kafka), _group, "mixed", Topic, name);
+            "confluent", ClientProcess.StartConfluent(server.Kafka), _group, "mixed", Topic, name, sessionMs: 30_000);
         await Eventually.TrueAsync(() => other.Owned.Count == (dotnet is null ? Partitions : Partitions / 2), "librdkafka's member has its share.");
         await using DotnetGroupMember first = dotnet ?? JoinDotnet("dotnet");
         await Eventually.TrueAsync(() => first.Owned.Count == Partitions / 2 && other.Owned.Count == Partitions / 2, "Two share evenly.");

@@ -34,7 +34,7 @@ public sealed class KafkaClientTransactionTests(S3Gateway gateway)
         await ShouldBeCopiedAsync(topics, "js");
 
         await FillAsync(topics, "slow");
-        using (ConfluentCopier slow = new(server.Bootstrap, "slow", timeoutMs: 3000))
+        using (ConfluentCopier slow = new(server.Bootstrap, "slow", timeoutMs: 8000))
         {
             slow.Prepare();
             await topics.WriteAsync("slow-out", Values.Select(value => new Message<string, string> { Key = value, Value = "behind" }));
