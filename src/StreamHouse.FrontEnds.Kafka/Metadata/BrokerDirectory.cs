@@ -1,5 +1,6 @@
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.FrontEnds.Kafka.Clients;
+using StreamHouse.Services.Listening;
 
 namespace StreamHouse.FrontEnds.Kafka.Metadata;
 
@@ -7,7 +8,7 @@ namespace StreamHouse.FrontEnds.Kafka.Metadata;
 /// The brokers that a Kafka client sees. A unified server is the only broker, at the address that the client has connected to. In a cluster, each process is
 /// a broker, at the address that it advertises for the client's listener.
 /// </summary>
-internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options)
+internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options, ServerIdentity? identity = null)
 {
     /// <summary>Lists the brokers for a client, by their numbers.</summary>
     /// <param name="client">The client.</param>
@@ -16,7 +17,18 @@ internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options)
     public async ValueTask<BrokerList> ListAsync(KafkaClient client, bool isFresh = false, string clientZone = "")
     {
         KafkaBroker self = new(options.NodeId, client.AdvertisedHost, client.AdvertisedPort);
-        return await cluster.ReadAsync(isFresh) is { } view ? List(view, self, client.Listener, clientZone) : new BrokerList(null, self, [self]);
+
+        // The join can end while the view is read, so this comes first.
+        bool isJoining = identity is { IsJoiningApiServer: true };
+        if (await cluster.ReadAsync(isFresh) is not { } view)
+        {
+            return new BrokerList(null, self, [self]);
+        }
+        BrokerList brokers = List(view, self, client.Listener, clientZone);
+
+        // The agents would vanish from the list a moment later. librdkafka hangs in a transaction whose group coordinator has vanished.
+        return isJoining && options.Leaders == KafkaLeaders.Api && brokers.Forwarders is null
+            ? new BrokerList(view, self, [self]) { Forwarders = [self], Listener = client.Listener } : brokers;
     }
 
     /// <summary>Whether this is a cold server.</summary>
