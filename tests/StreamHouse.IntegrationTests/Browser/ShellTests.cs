@@ -26,6 +26,10 @@ public sealed class ShellTests(ConsoleFixture fixture) : BrowserTest(fixture)
         await Expect(tab.Page).ToHaveTitleAsync("No such page · StreamHouse");
         await tab.InspectAsync("not-found");
 
+        // A planted fault shows that the inspection sees the page.
+        await tab.Page.EvaluateAsync("() => document.querySelector('h1').after(document.createElement('img'))");
+        (await Assert.ThrowsAsync<ShouldAssertException>(() => tab.InspectAsync("planted"))).Message.ShouldContain("image-alt");
+
         ConsoleTab other = await OpenAsync(profile, "/audit/nothing");
         await tab.Button("Log out admin").PressAsync("Enter");
         await Expect(tab.Heading).ToHaveTextAsync("Log in");
