@@ -81,16 +81,27 @@ public static partial class DataReader
     {
         using IProducer<string?, string?> producer = server.Producer();
         using IConsumer<string?, string?> consumer = server.Consumer("reader");
+        List<Task<DeliveryResult<string?, string?>>> appends = [];
         foreach ((string topic, int partitions) in (await ListTopicsAsync(server)).Where(topic => topic.Name is not ("mirror" or "counters")))
         {
             // After a split, a key belongs to one partition.
             Message<string?, string?> message = new() { Key = topic == "split" ? null : "new", Value = "new" };
             for (int partition = 0; partition < partitions; partition++)
             {
-                long offset = (await producer.ProduceAsync(new TopicPartition(topic, partition), message)).Offset;
-                await Wait.UntilAsync(
-                    $"{topic}/{partition} shows the new record",
-                    () => Task.FromResult(consumer.ReadAll(topic, partition).Exists(r => r.Offset == offset)));
+                appends.Add(producer.ProduceAsync(new TopicPartition(topic, partition), message));
+            }
+        }
+
+        // Each assignment takes the consumer up to a second, so it reads all partitions together.
+        HashSet<TopicPartitionOffset> unread = [.. (await Task.WhenAll(appends)).Select(append => append.TopicPartitionOffset)];
+        consumer.Assign(unread.Select(append => new TopicPartitionOffset(append.TopicPartition, Offset.Beginning)));
+        while (unread.Count > 0)
+        {
+            ConsumeResult<string?, string?> record =
+                consumer.Consume(Command.Patience) ?? throw new TimeoutException($"Waited in vain for {string.Join(", ", unread)}.");
+            if (!record.IsPartitionEOF)
+            {
+                unread.Remove(record.TopicPartitionOffset);
             }
         }
     }
