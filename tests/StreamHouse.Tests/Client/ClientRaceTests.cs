@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Client;
 using StreamHouse.Client.Transport;
 using StreamHouse.Records;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Client;
 
@@ -110,13 +111,13 @@ public sealed class ClientRaceTests : IAsyncDisposable
     [Fact]
     public void Record_that_slips_in_while_the_producer_is_disposed_of_gets_an_outcome() => _time.Run(() =>
     {
-        InterruptedClock clock = new(_time);
+        PausingClock clock = new(_time);
         Producer producer = NewProducer(new ProducerOptions(), clock);
         _time.Await(SendAsync(producer, "first"));
         _cluster.IsDown = true;
 
         // The send has passed its check of the producer, and takes its timestamp.
-        clock.OnNextReading = () => producer.DisposeAsync().AsTask().IsCompletedSuccessfully.ShouldBeTrue();
+        clock.OnNextRead = () => producer.DisposeAsync().AsTask().IsCompletedSuccessfully.ShouldBeTrue();
         Task late = SendAsync(producer, "late");
 
         Should.Throw<StreamHouseException>(() => _time.Await(late, secondsMax: 1)).Code.ShouldBe(StreamHouseErrorCode.ShuttingDown);
@@ -234,25 +235,5 @@ public sealed class ClientRaceTests : IAsyncDisposable
             _cluster.Partition(Topic, partition).Append(batch);
         }
         _cluster.Wake();
-    }
-
-    private sealed class InterruptedClock(VirtualTime time) : TimeProvider
-    {
-        public Action? OnNextReading { get; set; }
-
-        public override long TimestampFrequency => time.TimestampFrequency;
-
-        public override long GetTimestamp() => time.GetTimestamp();
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            time.CreateTimer(callback, state, dueTime, period);
-
-        public override DateTimeOffset GetUtcNow()
-        {
-            Action? interruption = OnNextReading;
-            OnNextReading = null;
-            interruption?.Invoke();
-            return time.GetUtcNow();
-        }
     }
 }

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Client;
 using StreamHouse.Client.Consumers;
 using StreamHouse.Records;
+using static StreamHouse.Tests.Client.ConsumerReads;
 
 namespace StreamHouse.Tests.Client;
 
@@ -510,20 +511,6 @@ public sealed class ConsumerTests : IAsyncDisposable
     }
 
     private List<ConsumedRecord> Read(Consumer consumer, int count) => _time.Await(ReadAsync(consumer, count));
-
-    private static async Task<List<ConsumedRecord>> ReadAsync(Consumer consumer, int count, CancellationToken ct = default)
-    {
-        List<ConsumedRecord> read = [];
-        await foreach (ConsumedRecord record in consumer.WithCancellation(ct))
-        {
-            read.Add(record);
-            if (read.Count == count)
-            {
-                break;
-            }
-        }
-        return read;
-    }
 
     private static async Task<List<ConsumedRecord>> ReadUntilAsync(Consumer consumer)
     {

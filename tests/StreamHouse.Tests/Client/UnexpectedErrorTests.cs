@@ -80,12 +80,5 @@ public sealed class UnexpectedErrorTests
         });
     }
 
-    private static async Task<ConsumedRecord> NextAsync(Consumer consumer)
-    {
-        await foreach (ConsumedRecord record in consumer)
-        {
-            return record;
-        }
-        throw new InvalidOperationException("The consumer ended.");
-    }
+    private static async Task<ConsumedRecord> NextAsync(Consumer consumer) => (await ConsumerReads.ReadAsync(consumer, 1)).Single();
 }

@@ -29,6 +29,7 @@ public sealed class ReplacedSessionTests : IAsyncLifetime
         _rig.Log.Clear();
         _rig.Metadata.AfterTake = () =>
         {
+            // The engine reads the time while it opens a partition.
             _clock.OnNextRead = () =>
             {
                 _ = ReplaceSessionAsync(before);
@@ -79,29 +80,5 @@ public sealed class ReplacedSessionTests : IAsyncLifetime
         await _rig.Store.CloseSessionAsync(incarnation, Ct);
         _rig.Time.Advance(SharedRig.Membership.RenewInterval);
         await Eventually.TrueAsync(() => Incarnation != incarnation);
-    }
-
-    /// <summary>A clock that runs an action inside the next read of the time. The engine reads the time while it opens a partition.</summary>
-    private sealed class PausingClock(TimeProvider time) : TimeProvider
-    {
-        private Action? _onNextRead;
-
-        public Action? OnNextRead
-        {
-            set => _onNextRead = value;
-        }
-
-        public override long TimestampFrequency => time.TimestampFrequency;
-
-        public override long GetTimestamp() => time.GetTimestamp();
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            time.CreateTimer(callback, state, dueTime, period);
-
-        public override DateTimeOffset GetUtcNow()
-        {
-            Interlocked.Exchange(ref _onNextRead, null)?.Invoke();
-            return time.GetUtcNow();
-        }
     }
 }

@@ -8,16 +8,13 @@ using StreamHouse.Tests.Objects;
 namespace StreamHouse.Tests.Metadata;
 
 /// <summary>The check of the stores upgrades no schema, so it meets the tables of older versions.</summary>
-public sealed class CheckBeforeUpgradeTests : IDisposable
+public sealed class CheckBeforeUpgradeTests
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-check-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     [Fact]
     public async Task A_SQLite_file_that_names_no_owner_yet_passes()
     {
-        SqliteOptions options = new() { Path = Path.Combine(_folder, "metadata.db") };
+        using TemporaryMetadataFile file = new();
+        SqliteOptions options = file.Options;
         MemoryObjectStore objects = new();
         await using (SqlMetadataStore store = await SqlMetadataStore.OpenSqliteAsync(options, TimeProvider.System, Ct))
         {

@@ -340,17 +340,6 @@ public sealed class RoutedTransportTests : IAsyncDisposable
 
     private List<int> Read(Consumer consumer, int count) => _time.Await(ReadAsync(consumer, count), secondsMax: 60);
 
-    private static async Task<List<int>> ReadAsync(Consumer consumer, int count)
-    {
-        List<int> partitions = [];
-        await foreach (ConsumedRecord record in consumer)
-        {
-            partitions.Add(record.Partition);
-            if (partitions.Count == count)
-            {
-                break;
-            }
-        }
-        return partitions;
-    }
+    private static async Task<List<int>> ReadAsync(Consumer consumer, int count) =>
+        (await ConsumerReads.ReadAsync(consumer, count)).ConvertAll(record => record.Partition);
 }

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Client;
 using StreamHouse.Client.Routing;
 using StreamHouse.Client.Transport;
+using static StreamHouse.Tests.Client.ConsumerReads;
 
 namespace StreamHouse.Tests.Client.Routing;
 
@@ -244,16 +245,5 @@ public sealed class SpreadTests : IAsyncDisposable
         Consumer consumer = new(transport, admin, new ConsumerOptions(), _time, new Random(1), NullLogger.Instance);
         consumer.Assign(Topic, ConsumerStart.Earliest);
         return consumer;
-    }
-
-    private static async Task ReadAsync(Consumer consumer, int count)
-    {
-        await foreach (ConsumedRecord _ in consumer)
-        {
-            if (--count == 0)
-            {
-                break;
-            }
-        }
     }
 }

@@ -10,8 +10,6 @@ public sealed class EventLoopTests : IAsyncDisposable
     private readonly EventLoop _loop = new();
     private bool _ended;
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
-
     public async ValueTask DisposeAsync()
     {
         await EventLoop.LeaveAsync();
@@ -51,8 +49,8 @@ public sealed class EventLoopTests : IAsyncDisposable
         inside.SetResult();
         outside.SetResult();
 
-        (await cameBack.WaitAsync(Eventually.Limit, Token)).ShouldBeTrue();
-        (await stayedAway.WaitAsync(Eventually.Limit, Token)).ShouldBeFalse();
+        (await cameBack.WaitAsync(Eventually.Limit, Ct)).ShouldBeTrue();
+        (await stayedAway.WaitAsync(Eventually.Limit, Ct)).ShouldBeFalse();
     }
 
     [Fact]
@@ -88,7 +86,7 @@ public sealed class EventLoopTests : IAsyncDisposable
 
         ended.SetResult();
 
-        (await after.WaitAsync(Eventually.Limit, Token)).ShouldBeTrue();
+        (await after.WaitAsync(Eventually.Limit, Ct)).ShouldBeTrue();
     }
 
     [Fact]
@@ -135,7 +133,7 @@ public sealed class EventLoopTests : IAsyncDisposable
         }))];
         Array.ForEach(posters, p => p.Start());
 
-        await done.Task.WaitAsync(Eventually.Limit, Token);
+        await done.Task.WaitAsync(Eventually.Limit, Ct);
         wrong.ShouldBe(0);
     }
 
@@ -147,7 +145,7 @@ public sealed class EventLoopTests : IAsyncDisposable
         {
             // Call this first, because it makes the timer belong to the loop.
             EventLoop.Stay();
-            await Task.Delay(TimeSpan.FromMilliseconds(30), LoopClock.Instance, Token);
+            await Task.Delay(TimeSpan.FromMilliseconds(30), LoopClock.Instance, Ct);
             return EventLoop.IsCurrent;
         });
 
@@ -210,9 +208,9 @@ public sealed class EventLoopTests : IAsyncDisposable
         inside.SetResult();
         idle.Change(TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan).ShouldBeTrue();
 
-        (await cameBack.WaitAsync(Eventually.Limit, Token)).ShouldBeFalse();
+        (await cameBack.WaitAsync(Eventually.Limit, Ct)).ShouldBeFalse();
         await Eventually.TrueAsync(() => hasFiredOnPool);
-        (await set.Task.WaitAsync(Eventually.Limit, Token)).ShouldBeFalse();
+        (await set.Task.WaitAsync(Eventually.Limit, Ct)).ShouldBeFalse();
     }
 
     private static async Task<bool> IsOnLoopAfterAsync(Task task, bool stays = false)
@@ -227,7 +225,7 @@ public sealed class EventLoopTests : IAsyncDisposable
 
     private async Task<T> OnLoopAsync<T>(Func<Task<T>> act)
     {
-        T result = await (await BeginOnLoopAsync(act)).WaitAsync(Eventually.Limit, Token);
+        T result = await (await BeginOnLoopAsync(act)).WaitAsync(Eventually.Limit, Ct);
         // The rest of the test must not block the loop.
         await EventLoop.LeaveAsync();
         return result;

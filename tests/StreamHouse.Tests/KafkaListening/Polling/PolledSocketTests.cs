@@ -16,8 +16,6 @@ public sealed class PolledSocketTests : IAsyncDisposable
         _listening.Listen();
     }
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
-
     public async ValueTask DisposeAsync()
     {
         await EventLoop.LeaveAsync();
@@ -86,14 +84,14 @@ public sealed class PolledSocketTests : IAsyncDisposable
         {
             for (int at = 0; at < there.Length;)
             {
-                at += await client.SendAsync(there.AsMemory(at, Math.Min(777_777, there.Length - at)), Token);
+                at += await client.SendAsync(there.AsMemory(at, Math.Min(777_777, there.Length - at)), Ct);
             }
             client.Shutdown(SocketShutdown.Send);
-        }, Token);
+        }, Ct);
         byte[] got = new byte[back.Length];
         for (int at = 0; at < got.Length;)
         {
-            int bytes = await client.ReceiveAsync(got.AsMemory(at, Math.Min(100_000, got.Length - at)), Token);
+            int bytes = await client.ReceiveAsync(got.AsMemory(at, Math.Min(100_000, got.Length - at)), Ct);
             bytes.ShouldBeGreaterThan(0);
             at += bytes;
         }
@@ -121,7 +119,7 @@ public sealed class PolledSocketTests : IAsyncDisposable
         byte[] buffer = new byte[1 << 20];
         for (int read = 0; read < filled;)
         {
-            read += await client.ReceiveAsync(buffer, Token);
+            read += await client.ReceiveAsync(buffer, Ct);
         }
         await Soon(room.AsTask());
     }
@@ -261,14 +259,14 @@ public sealed class PolledSocketTests : IAsyncDisposable
 
     private static async Task Soon(Task task)
     {
-        await task.WaitAsync(Eventually.Limit, Token);
+        await task.WaitAsync(Eventually.Limit, Ct);
         // The rest of the test must not block the loop.
         await EventLoop.LeaveAsync();
     }
 
     private static async Task<T> Soon<T>(Task<T> task)
     {
-        T result = await task.WaitAsync(Eventually.Limit, Token);
+        T result = await task.WaitAsync(Eventually.Limit, Ct);
         await EventLoop.LeaveAsync();
         return result;
     }
@@ -286,8 +284,8 @@ public sealed class PolledSocketTests : IAsyncDisposable
     private async Task<(Socket Client, PolledSocket Server)> ConnectAsync()
     {
         Socket client = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 16 << 10 };
-        await client.ConnectAsync(_listening.LocalEndPoint!, Token);
-        Socket accepted = await _listening.AcceptAsync(Token);
+        await client.ConnectAsync(_listening.LocalEndPoint!, Ct);
+        Socket accepted = await _listening.AcceptAsync(Ct);
         accepted.SendBufferSize = 200 << 10;
         await _loop.EnterAsync();
         PolledSocket server = new(accepted, _loop);
