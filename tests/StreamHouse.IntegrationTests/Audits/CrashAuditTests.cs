@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
 
@@ -62,11 +61,8 @@ public sealed class CrashAuditTests(ITestOutputHelper output)
 
     private async Task AuditAsync(Dictionary<string, string> environment)
     {
-        int rounds = Setting("STREAMHOUSE_AUDIT_ROUNDS") ?? (Tier.IsLong ? 200 : 3);
+        int rounds = AuditSeed.GivenRounds ?? (Tier.IsLong ? 200 : 3);
         int seed = AuditSeed.Next();
         output.WriteLine(await new CrashAudit(seed, environment).RunAsync(rounds));
     }
-
-    private static int? Setting(string name) =>
-        int.TryParse(Environment.GetEnvironmentVariable(name), CultureInfo.InvariantCulture, out int value) ? value : null;
 }

@@ -12,21 +12,17 @@ namespace StreamHouse.IntegrationTests.Audits;
 /// Starts the server on data folders with torn, corrupt, missing, outdated or foreign files. It refuses them by name or they are harmless, and no
 /// object is ever deleted.
 /// </summary>
-public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServer>, IDisposable
+public sealed class DamageTests(KilledServer killed) : FolderTest, IClassFixture<KilledServer>
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     [Fact]
     public async Task Byte_flipped_in_acknowledged_log_is_refused_with_file_and_position()
     {
-        await killed.CopyToAsync(_folder);
+        await killed.CopyToAsync(Folder);
         string file = LogFiles().First(f => Find(f, "a-3") >= 0);
         long at = Find(file, "a-3");
         Flip(file, at);
 
-        await using ServerProcess server = TestSite.Busy.In(_folder).LaunchProcess();
+        await using ServerProcess server = TestSite.Busy.In(Folder).LaunchProcess();
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.DataRefused, server.Log);
         server.Log.ShouldContain(Path.GetFileName(file));
@@ -38,10 +34,10 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
     [InlineData(false)]
     public async Task Log_file_missing_or_old_is_refused_by_name_until_it_is_back(bool isMissing)
     {
-        await killed.CopyToAsync(_folder);
+        await killed.CopyToAsync(Folder);
         string file;
         byte[] old;
-        await using (ServerProcess later = await TestSite.Quiet.In(_folder).StartProcessAsync())
+        await using (ServerProcess later = await TestSite.Quiet.In(Folder).StartProcessAsync())
         {
             await Traffic.ProduceAsync(later, "a", "later", 5);
             file = LogFiles().First(f => Find(f, "later-4") >= 0);
@@ -63,14 +59,14 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
         refusal.ShouldContain(Path.GetFileName(file));
 
         await File.WriteAllBytesAsync(file, own);
-        await using EmbeddedServer again = await TestSite.Busy.In(_folder).StartEmbeddedAsync();
+        await using EmbeddedServer again = await TestSite.Busy.In(Folder).StartEmbeddedAsync();
         (await Traffic.ReadAsync(again, "a")).ShouldBe([.. Traffic.Values("a", 10), .. Traffic.Values("later", 5), .. Traffic.Values("last", 5)]);
     }
 
     [Fact]
     public async Task Torn_end_of_the_log_is_cut_off_and_all_acknowledged_is_there()
     {
-        await killed.CopyToAsync(_folder);
+        await killed.CopyToAsync(Folder);
         string file = LogFiles().First(f => Find(f, "a-9") >= 0);
         // A half-written frame after all acknowledged records, as a crash leaves it.
         byte[] bytes = await File.ReadAllBytesAsync(file);
@@ -82,7 +78,7 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
             log.Write(new byte[500]);
         }
 
-        await using EmbeddedServer server = await TestSite.Busy.In(_folder).StartEmbeddedAsync();
+        await using EmbeddedServer server = await TestSite.Busy.In(Folder).StartEmbeddedAsync();
 
         (await Traffic.ReadAsync(server, "a")).ShouldBe(Traffic.Values("a", 10));
         await Traffic.ProduceAsync(server, "a", "more", 1);
@@ -105,7 +101,7 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
             Flip(file, Find(file, "a-0"));
         }
 
-        await using EmbeddedServer server = await TestSite.Busy.In(_folder).StartEmbeddedAsync();
+        await using EmbeddedServer server = await TestSite.Busy.In(Folder).StartEmbeddedAsync();
 
         StreamHouseException error = await Should.ThrowAsync<StreamHouseException>(Traffic.ReadAsync(server, "a"));
         error.Code.ShouldBe(StreamHouseErrorCode.DataDamaged);
@@ -118,7 +114,7 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
     public async Task Newest_object_missing_refuses_writes_there_by_name_and_others_go_on()
     {
         await FillAsync("bad", "good");
-        await using (EmbeddedServer filled = await TestSite.Busy.In(_folder).StartEmbeddedAsync())
+        await using (EmbeddedServer filled = await TestSite.Busy.In(Folder).StartEmbeddedAsync())
         {
             await Traffic.ProduceAsync(filled, "bad", "last", 1);
             await filled.StopAsync();
@@ -126,7 +122,7 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
         string newest = Segments().Single(f => Find(f, "last-0") >= 0);
         File.Delete(newest);
 
-        await using EmbeddedServer server = await TestSite.Busy.In(_folder).StartEmbeddedAsync();
+        await using EmbeddedServer server = await TestSite.Busy.In(Folder).StartEmbeddedAsync();
 
         StreamHouseException error = await Should.ThrowAsync<StreamHouseException>(Traffic.ProduceAsync(server, "bad", "more", 1));
         error.Code.ShouldBe(StreamHouseErrorCode.DataDamaged);
@@ -140,7 +136,7 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
     {
         await FillAsync();
         string[] before = Segments();
-        foreach (string file in Directory.GetFiles(_folder, "metadata.db*"))
+        foreach (string file in Directory.GetFiles(Folder, "metadata.db*"))
         {
             File.Delete(file);
         }
@@ -156,9 +152,9 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
     [InlineData(false, "the metadata is older than the log")]
     public async Task Metadata_older_than_the_log_is_refused_by_name_and_works_again_with_its_own(bool hasMilestones, string evidence)
     {
-        await killed.CopyToAsync(_folder);
+        await killed.CopyToAsync(Folder);
         Dictionary<string, byte[]> old = ReadMetadata();
-        await using (EmbeddedServer later = await TestSite.Busy.In(_folder).StartEmbeddedAsync())
+        await using (EmbeddedServer later = await TestSite.Busy.In(Folder).StartEmbeddedAsync())
         {
             await Traffic.ProduceAsync(later, "a", "later", 5);
             await later.StopAsync();
@@ -168,7 +164,7 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
         WriteMetadata(old);
         if (!hasMilestones)
         {
-            Directory.Delete(Directory.GetDirectories(_folder, "history", SearchOption.AllDirectories).Single(), recursive: true);
+            Directory.Delete(Directory.GetDirectories(Folder, "history", SearchOption.AllDirectories).Single(), recursive: true);
         }
 
         string refusal = await RefusedAsync();
@@ -177,7 +173,7 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
         Segments().ShouldBe(before);
 
         WriteMetadata(own);
-        await using EmbeddedServer again = await TestSite.Busy.In(_folder).StartEmbeddedAsync();
+        await using EmbeddedServer again = await TestSite.Busy.In(Folder).StartEmbeddedAsync();
         (await Traffic.ReadAsync(again, "a")).ShouldBe([.. Traffic.Values("a", 10), .. Traffic.Values("later", 5)]);
         await Traffic.ProduceAsync(again, "a", "more", 1);
         (await Traffic.ReadAsync(again, "a")).Count.ShouldBe(16);
@@ -188,7 +184,7 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
     {
         await FillAsync();
         Dictionary<string, byte[]> old = ReadMetadata();
-        await using (EmbeddedServer later = await TestSite.Busy.In(_folder).StartEmbeddedAsync())
+        await using (EmbeddedServer later = await TestSite.Busy.In(Folder).StartEmbeddedAsync())
         {
             await Traffic.ProduceAsync(later, "a", "later", 5);
             await later.StopAsync();
@@ -206,14 +202,14 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
         Segments().ShouldBe(before);
 
         WriteMetadata(own);
-        await using (EmbeddedServer again = await TestSite.Busy.In(_folder).StartEmbeddedAsync())
+        await using (EmbeddedServer again = await TestSite.Busy.In(Folder).StartEmbeddedAsync())
         {
             (await Traffic.ReadAsync(again, "a")).ShouldBe([.. Traffic.Values("a", 10), .. Traffic.Values("later", 5)]);
             await again.StopAsync();
         }
 
         WriteMetadata(old);
-        await using (EmbeddedServer accepting = await TestSite.Busy.In(_folder).With("Broker:AcceptOldMetadata=true").StartEmbeddedAsync())
+        await using (EmbeddedServer accepting = await TestSite.Busy.In(Folder).With("Broker:AcceptOldMetadata=true").StartEmbeddedAsync())
         {
             (await Traffic.ReadAsync(accepting, "a")).ShouldBe([.. Traffic.Values("a", 10), .. Traffic.Values("later", 5)]);
             await Traffic.ProduceAsync(accepting, "a", "more", 1);
@@ -221,7 +217,7 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
         }
 
         // This process's data is the newest from here on.
-        await using EmbeddedServer last = await TestSite.Busy.In(_folder).StartEmbeddedAsync();
+        await using EmbeddedServer last = await TestSite.Busy.In(Folder).StartEmbeddedAsync();
         (await Traffic.ReadAsync(last, "a")).ShouldBe([.. Traffic.Values("a", 10), .. Traffic.Values("later", 5), .. Traffic.Values("more", 1)]);
         before.ShouldBeSubsetOf(Segments());
     }
@@ -236,18 +232,18 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
 
         SetVersion("DELETE FROM schema_version WHERE version = 1000");
 
-        await using EmbeddedServer again = await TestSite.Busy.In(_folder).StartEmbeddedAsync();
+        await using EmbeddedServer again = await TestSite.Busy.In(Folder).StartEmbeddedAsync();
         (await Traffic.ReadAsync(again, "a")).ShouldBe(Traffic.Values("a", 10));
     }
 
     [Fact]
     public async Task Node_log_of_another_cluster_is_refused()
     {
-        await killed.CopyToAsync(_folder);
+        await killed.CopyToAsync(Folder);
         await using ServerProcess other = await TestSite.Busy.StartProcessAsync();
         await other.KillAsync();
-        Directory.Delete(Path.Combine(_folder, "wal"), recursive: true);
-        Directory.Move(Path.Combine(other.DataFolder, "wal"), Path.Combine(_folder, "wal"));
+        Directory.Delete(Path.Combine(Folder, "wal"), recursive: true);
+        Directory.Move(Path.Combine(other.DataFolder, "wal"), Path.Combine(Folder, "wal"));
 
         string refusal = await RefusedAsync();
         refusal.ShouldContain("cluster");
@@ -263,7 +259,7 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
         foreach (string name in new[] { "metadata.db", "metadata.db-wal", "metadata.db-shm", "wal" })
         {
             string from = Path.Combine(other.DataFolder, name);
-            string to = Path.Combine(_folder, name);
+            string to = Path.Combine(Folder, name);
             if (Directory.Exists(from))
             {
                 Directory.Delete(to, recursive: true);
@@ -283,7 +279,7 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
     /// <summary>Writes ten acknowledged records to each object topic. The server stops cleanly, so that metadata.db is complete.</summary>
     private async Task FillAsync(params string[] topics)
     {
-        await using EmbeddedServer server = await TestSite.Busy.In(_folder).StartEmbeddedAsync();
+        await using EmbeddedServer server = await TestSite.Busy.In(Folder).StartEmbeddedAsync();
         foreach (string topic in topics.DefaultIfEmpty("a"))
         {
             await Traffic.CreateAsync(server, topic, RecordDurability.Object);
@@ -297,7 +293,7 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
     {
         StreamHouseServerException refusal = await Should.ThrowAsync<StreamHouseServerException>(async () =>
         {
-            await using EmbeddedServer server = await TestSite.Busy.In(_folder).StartEmbeddedAsync();
+            await using EmbeddedServer server = await TestSite.Busy.In(Folder).StartEmbeddedAsync();
         });
         refusal.ExitCode.ShouldBe(ExitCode.DataRefused, refusal.Message);
         return refusal.Message;
@@ -307,18 +303,18 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
     {
         // Initialize before this process opens any database. Otherwise two SQLite libraries would be loaded.
         SqliteNative.EnsureInitialized();
-        using SqliteConnection connection = new($"Data Source={Path.Combine(_folder, "metadata.db")};Pooling=False");
+        using SqliteConnection connection = new($"Data Source={Path.Combine(Folder, "metadata.db")};Pooling=False");
         connection.Open();
         using SqliteCommand command = connection.CreateCommand();
         command.CommandText = sql;
         command.ExecuteNonQuery();
     }
 
-    private Dictionary<string, byte[]> ReadMetadata() => Directory.GetFiles(_folder, "metadata.db*").ToDictionary(f => f, File.ReadAllBytes);
+    private Dictionary<string, byte[]> ReadMetadata() => Directory.GetFiles(Folder, "metadata.db*").ToDictionary(f => f, File.ReadAllBytes);
 
     private void WriteMetadata(Dictionary<string, byte[]> files)
     {
-        foreach (string file in Directory.GetFiles(_folder, "metadata.db*"))
+        foreach (string file in Directory.GetFiles(Folder, "metadata.db*"))
         {
             File.Delete(file);
         }
@@ -328,10 +324,10 @@ public sealed class DamageTests(KilledServer killed) : IClassFixture<KilledServe
         }
     }
 
-    private string[] LogFiles() => [.. Directory.GetFiles(Path.Combine(_folder, "wal")).Order(StringComparer.Ordinal)];
+    private string[] LogFiles() => [.. Directory.GetFiles(Path.Combine(Folder, "wal")).Order(StringComparer.Ordinal)];
 
     private string[] Segments() =>
-        [.. Directory.GetFiles(Path.Combine(_folder, "objects"), "*.seg", SearchOption.AllDirectories).Order(StringComparer.Ordinal)];
+        [.. Directory.GetFiles(Path.Combine(Folder, "objects"), "*.seg", SearchOption.AllDirectories).Order(StringComparer.Ordinal)];
 
     private static long Find(string file, string text) => File.ReadAllBytes(file).AsSpan().IndexOf(System.Text.Encoding.UTF8.GetBytes(text));
 

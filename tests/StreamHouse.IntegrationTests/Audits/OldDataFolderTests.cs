@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
+using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Sites;
 
@@ -11,12 +12,8 @@ namespace StreamHouse.IntegrationTests.Audits;
 /// Data folders of earlier versions, each killed with SIGKILL, must start and serve every record. When a format changes, add a folder that the
 /// version before the change has written.
 /// </summary>
-public sealed class OldDataFolderTests : IDisposable
+public sealed class OldDataFolderTests : FolderTest
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     /// <summary>
     /// Version 0.1.0 before its node log had a ledger. Topic <c>local</c> has 100 records in objects and 100 in the node log. Topic <c>object</c> has
     /// 200 in objects. Group <c>readers</c> has committed an offset.
@@ -28,7 +25,7 @@ public sealed class OldDataFolderTests : IDisposable
 
         for (int start = 0; start < 2; start++)
         {
-            await using EmbeddedServer server = await TestSite.Quiet.With(BackgroundWork.AllButRetention).In(_folder).StartEmbeddedAsync();
+            await using EmbeddedServer server = await TestSite.Quiet.With(BackgroundWork.AllButRetention).In(Folder).StartEmbeddedAsync();
             (await Traffic.ReadAsync(server, "local")).Where(v => v != "more-0").ShouldBe([.. Traffic.Values("first", 100), .. Traffic.Values("second", 100)]);
             (await CountAsync(server, "object")).ShouldBe(200);
             await using StreamHouseClient client = new(server.Grpc.ToString());
@@ -50,7 +47,7 @@ public sealed class OldDataFolderTests : IDisposable
 
         for (int start = 0; start < 3; start++)
         {
-            await using EmbeddedServer server = await TestSite.Quiet.With(BackgroundWork.AllButRetention).In(_folder).StartEmbeddedAsync();
+            await using EmbeddedServer server = await TestSite.Quiet.With(BackgroundWork.AllButRetention).In(Folder).StartEmbeddedAsync();
             (await Traffic.ReadAsync(server, "many")).ShouldBe(expected);
             await Traffic.ProduceAsync(server, "many", $"new{start}", 1);
             expected.Add($"new{start}-0");
@@ -69,6 +66,6 @@ public sealed class OldDataFolderTests : IDisposable
     {
         await using FileStream file = File.OpenRead(Path.Combine(AppContext.BaseDirectory, "Audits", name));
         await using GZipStream unzipped = new(file, CompressionMode.Decompress);
-        await TarFile.ExtractToDirectoryAsync(unzipped, _folder, overwriteFiles: true);
+        await TarFile.ExtractToDirectoryAsync(unzipped, Folder, overwriteFiles: true);
     }
 }

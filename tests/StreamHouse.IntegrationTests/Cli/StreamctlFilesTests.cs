@@ -7,16 +7,12 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.IntegrationTests.Cli;
 
 /// <summary>Runs streamctl on the files of a real server: intact, torn and corrupt.</summary>
-public sealed class StreamctlFilesTests : IDisposable
+public sealed class StreamctlFilesTests : FolderTest
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     [Fact]
     public async Task Object_is_dumped_by_its_key_and_by_an_offset()
     {
-        await using EmbeddedServer server = await TestSite.Quiet.In(_folder).StartEmbeddedAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.In(Folder).StartEmbeddedAsync();
         await CliRun.RunAsync(server.Grpc, "topic", "create", "t", "--durability", "object", "-p", "2");
         await CliRun.RunAsync(server.Grpc, "produce", "t", "--partition", "1", "one", "two");
         JsonElement segment = (await CliRun.RunAsync(server.Grpc, "segment", "list", "t", "--partition", "1", "-o", "json")).Json[0];
@@ -40,7 +36,7 @@ public sealed class StreamctlFilesTests : IDisposable
     [Fact]
     public async Task Segment_is_dumped_whole_and_its_damage_found()
     {
-        await using (EmbeddedServer server = await TestSite.Quiet.In(_folder).StartEmbeddedAsync())
+        await using (EmbeddedServer server = await TestSite.Quiet.In(Folder).StartEmbeddedAsync())
         {
             await CliRun.RunAsync(server.Grpc, "topic", "create", "t", "--durability", "object", "-p", "2");
             // One call writes one batch, and so one object.
@@ -52,7 +48,7 @@ public sealed class StreamctlFilesTests : IDisposable
             listed[0].GetProperty("partition").GetInt32().ShouldBe(1);
             await server.StopAsync();
         }
-        string file = Directory.EnumerateFiles(_folder, "*.seg", SearchOption.AllDirectories).ShouldHaveSingleItem();
+        string file = Directory.EnumerateFiles(Folder, "*.seg", SearchOption.AllDirectories).ShouldHaveSingleItem();
 
         CliRun whole = await CliRun.RunAsync(null, "segment", "dump", file, "-o", "json");
         CliRun plain = await CliRun.RunAsync(null, "segment", "dump", file);
@@ -68,7 +64,7 @@ public sealed class StreamctlFilesTests : IDisposable
 
         byte[] bytes = await File.ReadAllBytesAsync(file, TestContext.Current.CancellationToken);
         bytes[slice.GetProperty("position").GetInt32() + 70] ^= 1;
-        string damaged = Path.Combine(_folder, "damaged.seg");
+        string damaged = Path.Combine(Folder, "damaged.seg");
         await File.WriteAllBytesAsync(damaged, bytes, TestContext.Current.CancellationToken);
         CliRun found = await CliRun.RunAsync(null, "segment", "dump", damaged, "-o", "json");
 
@@ -85,7 +81,7 @@ public sealed class StreamctlFilesTests : IDisposable
     [Fact]
     public async Task Node_log_is_verified_intact_torn_and_corrupt()
     {
-        await using (ServerProcess server = await TestSite.Quiet.In(_folder).StartProcessAsync())
+        await using (ServerProcess server = await TestSite.Quiet.In(Folder).StartProcessAsync())
         {
             await CliRun.RunAsync(server.Grpc, "topic", "create", "t");
             for (int i = 0; i < 3; i++)
@@ -95,7 +91,7 @@ public sealed class StreamctlFilesTests : IDisposable
             await server.KillAsync();
         }
 
-        CliRun intact = await CliRun.RunAsync(null, "wal", "verify", _folder, "-o", "json");
+        CliRun intact = await CliRun.RunAsync(null, "wal", "verify", Folder, "-o", "json");
         intact.ExitCode.ShouldBe(ExitCode.Success, intact.Error);
         intact.Json.GetProperty("verdict").GetString().ShouldBe("intact");
         intact.Json.GetProperty("records").GetInt32().ShouldBe(3);
@@ -107,37 +103,37 @@ public sealed class StreamctlFilesTests : IDisposable
         JsonElement lastFrame = frames.Single(f => f.GetProperty("position").GetInt64() == last.GetProperty("position").GetInt64());
 
         await WriteAsync(frames[1], 20, flip: true);
-        CliRun corrupt = await CliRun.RunAsync(null, "wal", "verify", _folder, "-o", "json");
+        CliRun corrupt = await CliRun.RunAsync(null, "wal", "verify", Folder, "-o", "json");
         corrupt.ExitCode.ShouldBe(ExitCode.Damaged);
         corrupt.Json.GetProperty("verdict").GetString().ShouldBe("corrupt");
         corrupt.Error.ShouldContain("Do not start a server with it");
         await WriteAsync(frames[1], 20, flip: true);
 
         // After a power failure the last frame is half written, with nothing after it, and the ledger does not say how far the log was synced.
-        await using (FileStream ledger = File.Open(Path.Combine(_folder, "wal", "ledger"), FileMode.Open))
+        await using (FileStream ledger = File.Open(Path.Combine(Folder, "wal", "ledger"), FileMode.Open))
         {
             ledger.SetLength(2 * 4096);
         }
         await WriteAsync(lastFrame, 100, flip: true);
         await WriteAsync(lastFrame, lastFrame.GetProperty("bytes").GetInt32(), flip: false);
-        CliRun torn = await CliRun.RunAsync(null, "wal", "verify", _folder, "-o", "json");
+        CliRun torn = await CliRun.RunAsync(null, "wal", "verify", Folder, "-o", "json");
         torn.ExitCode.ShouldBe(ExitCode.Success, torn.Error);
         torn.Json.GetProperty("verdict").GetString().ShouldBe("torn");
         torn.Json.GetProperty("records").GetInt32().ShouldBe(2);
 
-        (await CliRun.RunAsync(null, "wal", "verify", Path.Combine(_folder, "nowhere"))).ExitCode.ShouldBe(ExitCode.NotFound);
-        string other = Directory.CreateDirectory(Path.Combine(_folder, "other")).FullName;
+        (await CliRun.RunAsync(null, "wal", "verify", Path.Combine(Folder, "nowhere"))).ExitCode.ShouldBe(ExitCode.NotFound);
+        string other = Directory.CreateDirectory(Path.Combine(Folder, "other")).FullName;
         await File.WriteAllTextAsync(Path.Combine(other, "app.log"), "not a node log");
         (await CliRun.RunAsync(null, "wal", "verify", other)).ExitCode.ShouldBe(ExitCode.NotFound);
     }
 
     private async Task<JsonElement[]> DumpAsync() =>
-        [.. (await CliRun.RunAsync(null, "wal", "dump", _folder, "-o", "json")).Lines.Select(line => JsonDocument.Parse(line).RootElement)];
+        [.. (await CliRun.RunAsync(null, "wal", "dump", Folder, "-o", "json")).Lines.Select(line => JsonDocument.Parse(line).RootElement)];
 
     /// <summary>Flips a bit in a frame, or clears everything after a position.</summary>
     private async Task WriteAsync(JsonElement frame, int at, bool flip)
     {
-        await using FileStream file = File.Open(Path.Combine(_folder, "wal", frame.GetProperty("file").GetString()!), FileMode.Open);
+        await using FileStream file = File.Open(Path.Combine(Folder, "wal", frame.GetProperty("file").GetString()!), FileMode.Open);
         long position = frame.GetProperty("fileOffset").GetInt64() + at;
         file.Position = position;
         byte[] bytes = flip ? [(byte)(file.ReadByte() ^ 1)] : new byte[1 << 20];

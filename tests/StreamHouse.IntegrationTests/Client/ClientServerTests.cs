@@ -72,8 +72,8 @@ public sealed class ClientServerTests
     public async Task Kills_under_load_lose_and_repeat_nothing_for_producer_and_consumer()
     {
         const int Partitions = 3;
-        string folder = Directory.CreateTempSubdirectory("streamhouse-client-").FullName;
-        TestSite site = TestSite.Busy.In(folder).With($"GrpcPort={FreePorts.Next()}");
+        using TempFolder folder = new();
+        TestSite site = TestSite.Busy.In(folder.Path).With($"GrpcPort={FreePorts.Next()}");
         ServerProcess server = await site.StartProcessAsync();
         try
         {
@@ -90,8 +90,7 @@ public sealed class ClientServerTests
                 await RealTime.PassAsync(500);
                 await server.KillAsync();
                 await server.DisposeAsync();
-                server = site.LaunchProcess();
-                await server.WaitUntilReadyAsync();
+                server = await site.StartProcessAsync();
             }
             await RealTime.PassAsync(500);
             stop.Cancel();
@@ -108,7 +107,6 @@ public sealed class ClientServerTests
         finally
         {
             await server.DisposeAsync();
-            Directory.Delete(folder, recursive: true);
         }
     }
 

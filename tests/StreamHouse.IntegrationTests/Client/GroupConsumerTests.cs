@@ -99,8 +99,8 @@ public sealed class GroupConsumerTests
     [Fact]
     public async Task Killed_server_finds_its_group_again_and_nothing_is_left_out()
     {
-        string folder = Directory.CreateTempSubdirectory("streamhouse-groups-").FullName;
-        TestSite site = TestSite.Busy.In(folder).With($"GrpcPort={FreePorts.Next()}");
+        using TempFolder folder = new();
+        TestSite site = TestSite.Busy.In(folder.Path).With($"GrpcPort={FreePorts.Next()}");
         ServerProcess server = await site.StartProcessAsync();
         try
         {
@@ -116,8 +116,7 @@ public sealed class GroupConsumerTests
                 await RealTime.PassAsync(700);
                 await server.KillAsync();
                 await server.DisposeAsync();
-                server = site.LaunchProcess();
-                await server.WaitUntilReadyAsync();
+                server = await site.StartProcessAsync();
                 await Eventually.TrueAsync(
                     async () => (await client.Admin.DescribeGroupAsync(Group)) is { State: ConsumerGroupState.Stable, Members.Count: 2 } group
                         && group.Members.All(member => member.Assigned.Count == Partitions / 2),
@@ -132,7 +131,6 @@ public sealed class GroupConsumerTests
         finally
         {
             await server.DisposeAsync();
-            Directory.Delete(folder, recursive: true);
         }
     }
 

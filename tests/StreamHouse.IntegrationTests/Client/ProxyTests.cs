@@ -17,8 +17,8 @@ public sealed class ProxyTests
         RequiredTools.Require(HaProxy);
         await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         int port = FreePorts.Next();
-        string settings = Path.GetTempFileName();
-        await File.WriteAllTextAsync(settings, $"""
+        using TempFile settings = new();
+        await File.WriteAllTextAsync(settings.Path, $"""
             defaults
               mode http
               timeout connect 5s
@@ -31,7 +31,7 @@ public sealed class ProxyTests
               server one 127.0.0.1:{server.Grpc.Port} proto h2
 
             """);
-        using Process proxy = Process.Start(HaProxy, ["-db", "-f", settings]);
+        using Process proxy = Process.Start(HaProxy, ["-db", "-f", settings.Path]);
         try
         {
             await using StreamHouseClient client = new($"http://127.0.0.1:{port}");
@@ -64,7 +64,6 @@ public sealed class ProxyTests
         {
             proxy.Kill();
             await proxy.WaitForExitAsync(CancellationToken.None);
-            File.Delete(settings);
         }
     }
 }

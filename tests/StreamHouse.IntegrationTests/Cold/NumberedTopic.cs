@@ -3,6 +3,7 @@ using System.Globalization;
 using Confluent.Kafka;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Http;
+using StreamHouse.IntegrationTests.Support;
 
 namespace StreamHouse.IntegrationTests.Cold;
 
@@ -65,21 +66,11 @@ internal sealed class NumberedReader : IAsyncDisposable
             BootstrapServers = bootstrap, GroupId = "unused", ClientRack = rack, EnableAutoCommit = false, AutoOffsetReset = AutoOffsetReset.Error,
             ReconnectBackoffMaxMs = 500,
         };
-        ConcurrentQueue<Error> errors = [];
-        using IConsumer<byte[], byte[]> consumer = new ConsumerBuilder<byte[], byte[]>(config)
-            .SetErrorHandler((_, error) => errors.Enqueue(error)).SetLogHandler((_, _) => { }).Build();
+        ConcurrentQueue<string> errors = [];
+        using IConsumer<byte[], byte[]> consumer = new ConsumerBuilder<byte[], byte[]>(config).BuildNoting(errors);
         consumer.Assign(Enumerable.Range(0, NumberedTopic.Partitions).Select(p => new TopicPartitionOffset(NumberedTopic.Name, p, 0)));
-        while (!_stop.IsCancellationRequested)
-        {
-            if (consumer.Consume(TimeSpan.FromMilliseconds(100)) is { } record)
-            {
-                Check(record.Partition.Value, record.Offset.Value, record.Message.Value);
-            }
-        }
-        consumer.Close();
-
-        // librdkafka reports each closed connection.
-        errors.ShouldAllBe(e => e.Code == ErrorCode.Local_Transport || e.Code == ErrorCode.Local_AllBrokersDown);
+        consumer.Follow(record => Check(record.Partition.Value, record.Offset.Value, record.Message.Value), _stop.Token);
+        errors.ShouldBeEmpty();
     }
 
     private async Task ReadAsync(string address)

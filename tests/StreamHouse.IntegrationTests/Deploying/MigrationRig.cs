@@ -25,8 +25,6 @@ internal sealed class MigrationRig(Site site) : IAsyncDisposable
 
     public S3ObjectStore Bucket { get; } = new(site.Bucket.Options, TimeProvider.System, NullLogger<S3ObjectStore>.Instance);
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
-
     public static async Task<MigrationRig> CreateAsync(S3Gateway gateway, string original)
     {
         MigrationRig rig = new(await Site.CreateAsync(gateway));
@@ -56,7 +54,7 @@ internal sealed class MigrationRig(Site site) : IAsyncDisposable
     {
         using UnifiedSource source = UnifiedSource.Open(Data, null);
         MigrationRequest options = new(new ReadOnlyLogFolder(Path.Combine(Data, "wal")), site.Database, site.Bucket.Options);
-        await Should.ThrowAsync<EndOfStreamException>(FleetMigration.RunAsync(source, options, _ => throw new EndOfStreamException(), Token));
+        await Should.ThrowAsync<EndOfStreamException>(FleetMigration.RunAsync(source, options, _ => throw new EndOfStreamException(), Ct));
     }
 
     public Task<object?> QueryAsync(string sql) => PostgresServer.QueryAsync(site.Database, sql);
@@ -73,10 +71,10 @@ internal sealed class MigrationRig(Site site) : IAsyncDisposable
     });
 
     public Task<SqlMetadataStore> OpenFleetAsync() => SqlMetadataStore.OpenPostgresAsync(
-        new PostgresOptions { Url = site.Database, CallTimeout = TimeSpan.FromMinutes(1) }, NullLogger<SqlMetadataStore>.Instance, Token);
+        new PostgresOptions { Url = site.Database, CallTimeout = TimeSpan.FromMinutes(1) }, NullLogger<SqlMetadataStore>.Instance, Ct);
 
     public Task<SqlMetadataStore> OpenSourceAsync() =>
-        SqlMetadataStore.OpenSqliteAsync(new SqliteOptions { Path = Path.Combine(Data, "metadata.db") }, TimeProvider.System, Token);
+        SqlMetadataStore.OpenSqliteAsync(new SqliteOptions { Path = Path.Combine(Data, "metadata.db") }, TimeProvider.System, Ct);
 
     /// <summary>Checks which databases a server can open.</summary>
     public async Task ShouldBeOpenAsync(bool source, bool fleet) =>
@@ -102,5 +100,5 @@ internal sealed class MigrationRig(Site site) : IAsyncDisposable
     }
 
     private Task<CliRun> RunAsync(string[] options) =>
-        CliRun.RunWithAsync(name => Variables.GetValueOrDefault(name), [], ["cluster", "migrate", Data, .. options], Token);
+        CliRun.RunWithAsync(name => Variables.GetValueOrDefault(name), [], ["cluster", "migrate", Data, .. options], Ct);
 }

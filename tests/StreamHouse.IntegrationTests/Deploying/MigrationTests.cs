@@ -19,8 +19,6 @@ namespace StreamHouse.IntegrationTests.Deploying;
 /// <summary><c>streamctl cluster migrate</c> and docs/operate/migration.md, with a real PostgreSQL and a real S3 server.</summary>
 public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFixture<OldServer>
 {
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_server_moves_by_the_guide_goes_back_and_moves_for_good()
     {
@@ -70,7 +68,7 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
         (Number("topics"), Number("localTopics"), Number("groups"), Number("objectsFound")).ShouldBe((2, 1, 1, 0));
         (await File.ReadAllBytesAsync(Path.Combine(rig.Data, "metadata.db"))).SequenceEqual(before).ShouldBeTrue();
         (await rig.QueryAsync("SELECT count(*) FROM pg_stat_user_tables")).ShouldBe(0L);
-        (await rig.Bucket.ListAsync("", null, 1, Token)).ShouldBeEmpty();
+        (await rig.Bucket.ListAsync("", null, 1, Ct)).ShouldBeEmpty();
 
         string[] topics = await TopicsAsync(rig.OpenSourceAsync());
         CliRun run = await rig.MigrateAsync();
@@ -85,7 +83,7 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
         static async Task<string[]> TopicsAsync(Task<SqlMetadataStore> opening)
         {
             await using SqlMetadataStore store = await opening;
-            return [.. (await store.ListTopicsAsync(Token)).Select(t => $"{t.Id} {t.Name} {string.Join(',', t.Config.Overrides)}")];
+            return [.. (await store.ListTopicsAsync(Ct)).Select(t => $"{t.Id} {t.Name} {string.Join(',', t.Config.Overrides)}")];
         }
     }
 
@@ -99,7 +97,7 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
         await rig.MigrateAsync();
 
         await using SqlMetadataStore fleet = await rig.OpenFleetAsync();
-        (await fleet.ReadUsageAsync("", 24, Token)).Topics.Max(t => t.Usage.Puts).ShouldBe(0d);
+        (await fleet.ReadUsageAsync("", 24, Ct)).Topics.Max(t => t.Usage.Puts).ShouldBe(0d);
     }
 
     [Fact]
@@ -168,11 +166,11 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
         await AddTriggerAsync(rig, "NEW.position = NEW.position + 1");
         (await rig.RefusedAsync("The copy of the table segments")).ShouldBe(ExitCode.Damaged);
 
-        string key = (await rig.Bucket.ListAsync("", null, 100, Token)).First(o => o.Key.EndsWith(".seg", StringComparison.Ordinal)).Key;
+        string key = (await rig.Bucket.ListAsync("", null, 100, Ct)).First(o => o.Key.EndsWith(".seg", StringComparison.Ordinal)).Key;
         byte[] bytes = await File.ReadAllBytesAsync(Path.Combine(rig.Data, "objects", key));
         bytes[100] ^= 1;
-        await rig.Bucket.DeleteAsync(key, Token);
-        await rig.Bucket.PutAsync(key, [bytes], Token);
+        await rig.Bucket.DeleteAsync(key, Ct);
+        await rig.Bucket.PutAsync(key, [bytes], Ct);
         await rig.RefusedAsync($"The copy of '{key}'");
 
         await rig.MigrateAsync("--undo");
@@ -209,7 +207,7 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
     public async Task A_target_that_is_in_use_or_mistyped_is_refused()
     {
         await using MigrationRig first = await MigrationRig.CreateAsync(gateway, old.Drained);
-        await first.Bucket.PutAsync($"{Guid.NewGuid():D}/cluster.json", [new byte[1]], Token);
+        await first.Bucket.PutAsync($"{Guid.NewGuid():D}/cluster.json", [new byte[1]], Ct);
         await first.RefusedAsync("it holds cluster");
         await first.MigrateAsync("--allow-other-clusters");
 
@@ -227,7 +225,7 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
         }
         await using (SqlMetadataStore early = await backup.OpenFleetAsync())
         {
-            await early.GetOrCreateClusterAsync(Guid.NewGuid(), Token);
+            await early.GetOrCreateClusterAsync(Guid.NewGuid(), Ct);
         }
         await backup.RefusedAsync("it holds a cluster");
         await backup.ShouldBeOpenAsync(source: true, fleet: true);
@@ -277,10 +275,10 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
         await rig.RefusedAsync("Complete the undo");
         await rig.MigrateAsync("--undo");
 
-        (await Should.ThrowAsync<BrokerException>(paused.AllocateProducerIdsAsync(1, Token))).Message.ShouldContain("closed_by_migration");
+        (await Should.ThrowAsync<BrokerException>(paused.AllocateProducerIdsAsync(1, Ct))).Message.ShouldContain("closed_by_migration");
         (await rig.MigrateAsync("--undo")).Output.ShouldContain("has not moved");
         await using SqlMetadataStore source = await rig.OpenSourceAsync();
-        (await source.ListLeasesAsync(Token)).ShouldAllBe(lease => lease.Epoch == 77 && lease.LogStartOffset == lease.EndOffset);
+        (await source.ListLeasesAsync(Ct)).ShouldAllBe(lease => lease.Epoch == 77 && lease.LogStartOffset == lease.EndOffset);
     }
 
     [Fact]
@@ -306,7 +304,7 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
         await fleet.StopAsync();
         await rig.MigrateAsync("--undo", "--from-database", before.Site.Database);
         await using SqlMetadataStore reopened = await before.OpenFleetAsync();
-        await reopened.CheckAsync(Token);
+        await reopened.CheckAsync(Ct);
     }
 
     private static Task<object?> AddTriggerAsync(MigrationRig rig, string statement) => rig.QueryAsync(

@@ -96,20 +96,6 @@ public sealed class AppendByReferenceTests(S3Server s3, ITestOutputHelper output
             BootstrapServers = server.Kafka, GroupId = "none", EnableAutoCommit = false, EnablePartitionEof = true, CheckCrcs = true,
         };
         using IConsumer<int, byte[]> consumer = new ConsumerBuilder<int, byte[]>(config).SetLogHandler((_, _) => { }).Build();
-        consumer.Assign(Enumerable.Range(0, Partitions).Select(p => new TopicPartitionOffset(Topic, p, 0)));
-        List<(int Key, TopicPartitionOffset At)> all = [];
-        for (HashSet<int> ended = []; ended.Count < Partitions;)
-        {
-            ConsumeResult<int, byte[]> read = consumer.Consume(Eventually.Limit).ShouldNotBeNull();
-            if (read.IsPartitionEOF)
-            {
-                ended.Add(read.Partition);
-            }
-            else
-            {
-                all.Add((read.Message.Key, read.TopicPartitionOffset));
-            }
-        }
-        return [.. all.OrderBy(r => r.Key)];
+        return [.. consumer.ReadToEnd(Topic, Partitions, start: 0).OrderBy(r => r.Message.Key).Select(r => (r.Message.Key, r.TopicPartitionOffset))];
     }
 }

@@ -11,17 +11,13 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>Servers of a fleet with certificates. Their clients need none.</summary>
-public sealed class PeerTlsTests(S3Server s3) : IClassFixture<S3Server>, IDisposable
+public sealed class PeerTlsTests(S3Server s3) : FolderTest, IClassFixture<S3Server>
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-peers-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     [Fact]
     [Long("It starts a fleet of its own.")]
     public async Task Api_server_needs_a_certificate_to_forward_records_and_both_sides_say_so()
     {
-        using TestAuthority authority = new(_folder, "authority");
+        using TestAuthority authority = new(Folder, "authority");
         string database = await PostgresServer.CreateDatabaseAsync();
         await using ServerProcess agent = await StartAsync(database, "agent", authority);
         await using ServerProcess api = await StartAsync(database, "api", authority, "Role=Api");
@@ -48,7 +44,7 @@ public sealed class PeerTlsTests(S3Server s3) : IClassFixture<S3Server>, IDispos
     [Fact]
     public async Task Expired_certificate_ends_the_start()
     {
-        using TestAuthority authority = new(_folder, "authority");
+        using TestAuthority authority = new(Folder, "authority");
         (string certificate, string key) = authority.Issue("old", TimeSpan.FromDays(-2), TimeSpan.FromDays(-1));
         await using ServerProcess server = TestSite.Busy
             .LaunchProcess(
@@ -61,7 +57,7 @@ public sealed class PeerTlsTests(S3Server s3) : IClassFixture<S3Server>, IDispos
 
     private async Task<ServerProcess> StartAsync(string database, string name, TestAuthority? authority, params string[] settings)
     {
-        string folder = Directory.CreateDirectory(Path.Combine(_folder, $"{name}-data")).FullName;
+        string folder = Directory.CreateDirectory(Path.Combine(Folder, $"{name}-data")).FullName;
         (string certificate, string key) = authority?.Issue(name) ?? ("", "");
         return await TestSite.Busy.In(folder)
             .With(settings.Append($"EndpointsFile={folder}/endpoints.json"))

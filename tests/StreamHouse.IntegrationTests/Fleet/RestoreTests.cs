@@ -1,18 +1,15 @@
 using Confluent.Kafka;
 using StreamHouse.IntegrationTests.Kafka.Transactions;
 using StreamHouse.IntegrationTests.Objects;
+using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>Restores a fleet's database by the steps of docs/operate/backup.md.</summary>
-public sealed class RestoreTests(S3Server s3) : IClassFixture<S3Server>, IDisposable
+public sealed class RestoreTests(S3Server s3) : FolderTest, IClassFixture<S3Server>
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-restore-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     [Fact]
     public async Task A_restored_dump_gets_the_later_records_back_hides_aborted_ones_and_leaves_no_transaction_open()
     {
@@ -80,7 +77,7 @@ public sealed class RestoreTests(S3Server s3) : IClassFixture<S3Server>, IDispos
 
     private async Task RunAsync(string program, params string[] arguments)
     {
-        await Tool.OutputAsync(program, arguments, _folder);
+        await Tool.OutputAsync(program, arguments, Folder);
     }
 
     // After a stop that is cut short, the restored fleet would wait four minutes for silence in the bucket.

@@ -11,16 +11,13 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.IntegrationTests.Fleet;
 
 /// <summary>API servers behind one load balancer advertise its address to Kafka clients.</summary>
-public sealed class SharedAddressTests(S3Server s3) : IClassFixture<S3Server>, IDisposable
+public sealed class SharedAddressTests(S3Server s3) : FolderTest, IClassFixture<S3Server>
 {
     private const string Topic = "orders";
     private const int Partitions = 4;
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-shared-").FullName;
     private readonly ConcurrentDictionary<(int Partition, long Offset), bool> _read = [];
     private readonly ConcurrentQueue<string> _errors = [];
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
     public async Task Clients_that_know_only_the_load_balancer_produce_and_share_a_topic_over_the_death_of_a_server()
@@ -31,7 +28,7 @@ public sealed class SharedAddressTests(S3Server s3) : IClassFixture<S3Server>, I
         await using EmbeddedServer agent = await site.InFleet(s3, database, "agent").With("Role=Agent").StartEmbeddedAsync();
         TestSite api = site.With("Role=Api", $"Kafka:AdvertisedListeners=internal://{balancer.Address}");
         await using ServerProcess first =
-            await api.InFleet(s3, database, "api-1").In(_folder).With($"EndpointsFile={_folder}/endpoints.json").StartProcessAsync();
+            await api.InFleet(s3, database, "api-1").In(Folder).With($"EndpointsFile={Folder}/endpoints.json").StartProcessAsync();
         await using EmbeddedServer second = await api.InFleet(s3, database, "api-2").StartEmbeddedAsync();
         balancer.Servers = [IPEndPoint.Parse(first.Kafka), IPEndPoint.Parse(second.Kafka)];
         using CancellationTokenSource stop = new();
@@ -89,25 +86,9 @@ public sealed class SharedAddressTests(S3Server s3) : IClassFixture<S3Server>, I
         {
             BootstrapServers = balancer.Address, GroupId = "billing", AutoOffsetReset = AutoOffsetReset.Earliest, ReconnectBackoffMaxMs = 500,
         };
-        using IConsumer<byte[], byte[]> consumer = new ConsumerBuilder<byte[], byte[]>(config)
-            .SetErrorHandler((_, error) =>
-            {
-                if (error.Code is not (ErrorCode.Local_Transport or ErrorCode.Local_AllBrokersDown))
-                {
-                    _errors.Enqueue(error.ToString());
-                }
-            })
-            .SetLogHandler((_, _) => { })
-            .Build();
+        using IConsumer<byte[], byte[]> consumer = new ConsumerBuilder<byte[], byte[]>(config).BuildNoting(_errors);
         consumer.Subscribe(Topic);
-        while (!ct.IsCancellationRequested)
-        {
-            if (consumer.Consume(TimeSpan.FromMilliseconds(100)) is { } record)
-            {
-                _read[(record.Partition.Value, record.Offset.Value)] = true;
-            }
-        }
-        consumer.Close();
+        consumer.Follow(record => _read[(record.Partition.Value, record.Offset.Value)] = true, ct);
     }
 
     private Task UntilAsync(int recordsEach, params IRunningServer[] servers) => Eventually.TrueAsync(

@@ -31,12 +31,8 @@ public sealed class ZoneReadTests(S3Gateway gateway)
             await client.Admin.CreateTopicAsync(new NewTopic(Topic) { Partitions = Partitions });
         }
         await fleet.UntilSettledAsync();
-        using CancellationTokenSource stop = new();
-        Task reading = Task.Factory.StartNew(() => Read(fleet.Bootstrap, stop.Token), TaskCreationOptions.LongRunning);
-        try
+        await WhileReadingAsync(fleet, async () =>
         {
-            await ProduceAsync(fleet, 50);
-            await UntilAsync(fleet, () => _read.Count == Partitions * 50, "all records are read");
             await UntilAsync(
                 fleet, () => Servers("broker").Count(s => s == fleet.Nodes[1].Kafka || s == fleet.Nodes[2].Kafka) == Partitions,
                 "all reads stay in the zone");
@@ -48,14 +44,7 @@ public sealed class ZoneReadTests(S3Gateway gateway)
             await fleet.Nodes[1].KillAsync();
             await ProduceAsync(fleet, 50);
             await UntilAsync(fleet, () => _read.Count == Partitions * 150, "the consumer reads from the leader if its zone has no server");
-        }
-        finally
-        {
-            await stop.CancelAsync();
-            await reading;
-        }
-        _read.Values.ShouldAllBe(times => times == 1, "no record is read twice");
-        _errors.ShouldBeEmpty();
+        });
     }
 
     [Theory]
@@ -72,12 +61,8 @@ public sealed class ZoneReadTests(S3Gateway gateway)
             await client.Admin.CreateTopicAsync(new NewTopic(Topic) { Partitions = Partitions }, TestContext.Current.CancellationToken);
         }
         await fleet.UntilSettledAsync();
-        using CancellationTokenSource stop = new();
-        Task reading = Task.Factory.StartNew(() => Read(fleet.Bootstrap, stop.Token), TaskCreationOptions.LongRunning);
-        try
+        await WhileReadingAsync(fleet, async () =>
         {
-            await ProduceAsync(fleet, 50);
-            await UntilAsync(fleet, () => _read.Count == Partitions * 50, "all records are read");
             await UntilAsync(fleet, () => Servers("broker").Count(s => s == fleet.Nodes[1].Kafka) == Partitions, "all reads stay in the zone");
 
             if (isBucket)
@@ -90,6 +75,19 @@ public sealed class ZoneReadTests(S3Gateway gateway)
             }
             await ProduceAsync(fleet, 50);
             await UntilAsync(fleet, () => _read.Count == Partitions * 100, "the consumer reads in the other zone");
+        });
+    }
+
+    // Runs the steps once a consumer has read the first 50 records of each partition.
+    private async Task WhileReadingAsync(TestFleet fleet, Func<Task> steps)
+    {
+        using CancellationTokenSource stop = new();
+        Task reading = Task.Factory.StartNew(() => Read(fleet.Bootstrap, stop.Token), TaskCreationOptions.LongRunning);
+        try
+        {
+            await ProduceAsync(fleet, 50);
+            await UntilAsync(fleet, () => _read.Count == Partitions * 50, "all records are read");
+            await steps();
         }
         finally
         {
@@ -119,24 +117,9 @@ public sealed class ZoneReadTests(S3Gateway gateway)
         };
         using IConsumer<byte[], byte[]> consumer = new ConsumerBuilder<byte[], byte[]>(config)
             .SetStatisticsHandler((_, json) => _statistics = JsonNode.Parse(json))
-            .SetErrorHandler((_, error) =>
-            {
-                if (error.Code is not (ErrorCode.Local_Transport or ErrorCode.Local_AllBrokersDown))
-                {
-                    _errors.Enqueue(error.ToString());
-                }
-            })
-            .SetLogHandler((_, _) => { })
-            .Build();
+            .BuildNoting(_errors);
         consumer.Assign(Enumerable.Range(0, Partitions).Select(p => new TopicPartitionOffset(Topic, p, 0)));
-        while (!ct.IsCancellationRequested)
-        {
-            if (consumer.Consume(TimeSpan.FromMilliseconds(100)) is { } record)
-            {
-                _read.AddOrUpdate((record.Partition.Value, record.Offset.Value), 1, (_, times) => times + 1);
-            }
-        }
-        consumer.Close();
+        consumer.Follow(record => _read.AddOrUpdate((record.Partition.Value, record.Offset.Value), 1, (_, times) => times + 1), ct);
     }
 
     private static async Task ProduceAsync(TestFleet fleet, int recordsEach)

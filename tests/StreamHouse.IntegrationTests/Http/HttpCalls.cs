@@ -15,8 +15,6 @@ internal sealed class HttpCalls(Uri server) : IDisposable
         BaseAddress = server, Timeout = Eventually.Limit,
     };
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
-
     public async Task<(HttpStatusCode Status, JsonNode? Answer)> SendAsync(
         HttpMethod method, string path, string? body = null, string type = "application/json")
     {
@@ -26,12 +24,12 @@ internal sealed class HttpCalls(Uri server) : IDisposable
             request.Content = new ByteArrayContent(Encoding.UTF8.GetBytes(body));
             request.Content.Headers.ContentType = MediaTypeHeaderValue.Parse(type);
         }
-        using HttpResponseMessage response = await _client.SendAsync(request, Token);
-        string text = await response.Content.ReadAsStringAsync(Token);
+        using HttpResponseMessage response = await _client.SendAsync(request, Ct);
+        string text = await response.Content.ReadAsStringAsync(Ct);
         return (response.StatusCode, text.Length == 0 ? null : JsonNode.Parse(text));
     }
 
-    public Task<string> TextAsync(string path) => _client.GetStringAsync(path, Token);
+    public Task<string> TextAsync(string path) => _client.GetStringAsync(path, Ct);
 
     public async Task CreateTopicAsync(string name, int partitions = 1, string durability = "local")
     {
@@ -81,7 +79,7 @@ internal sealed class HttpCalls(Uri server) : IDisposable
     /// <summary>Reads the next events that carry records.</summary>
     public async IAsyncEnumerable<(string Id, string Data)> FollowAsync(string path, string? lastId, int count, [EnumeratorCancellation] CancellationToken ct = default)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct, Token);
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct, Ct);
         patience.CancelAfter(Eventually.Limit);
         using HttpRequestMessage request = new(HttpMethod.Get, path);
         if (lastId is not null)

@@ -11,8 +11,6 @@ namespace StreamHouse.IntegrationTests.Http;
 /// <summary>The HTTP API of the real server, for behaviour that needs a real engine.</summary>
 public sealed class HttpServerTests
 {
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData("local", "all", 200, "local")]
     [InlineData("object", "all", 200, "object")]
@@ -85,7 +83,7 @@ public sealed class HttpServerTests
 
         await http.ProduceAsync("t", """{"records":[{"value":"new"}]}""");
 
-        Values(await waiting.WaitAsync(TimeSpan.FromSeconds(10), Token)).ShouldBe(["new"]);
+        Values(await waiting.WaitAsync(TimeSpan.FromSeconds(10), Ct)).ShouldBe(["new"]);
     }
 
     [Fact]
@@ -173,7 +171,7 @@ public sealed class HttpServerTests
         (await http.ReadinessAsync(HttpStatusCode.OK)).ShouldBe(HttpStatusCode.OK);
 
         Directory.Move(objects, objects + ".away");
-        await File.WriteAllTextAsync(objects, "in the way", Token);
+        await File.WriteAllTextAsync(objects, "in the way", Ct);
 
         (await http.ReadinessAsync(HttpStatusCode.ServiceUnavailable)).ShouldBe(HttpStatusCode.ServiceUnavailable);
         await http.CreateTopicAsync("local");

@@ -59,15 +59,8 @@ internal sealed class DotnetClient(string address) : IInteropClient, IAsyncDispo
     /// <summary>Reads the values of all records in a topic, by partition and offset.</summary>
     public async Task<Dictionary<int, List<string>>> ReadAllAsync(string topic)
     {
-        Dictionary<int, List<string>> logs = [];
-        long missing = 0;
         await using Consumer consumer = _client.CreateConsumer();
-        foreach (OffsetInfo end in await _client.Admin.ListOffsetsAsync(topic, OffsetSpec.Latest))
-        {
-            logs.Add(end.Partition, []);
-            missing += end.Offset;
-        }
-        consumer.Assign(topic, ConsumerStart.Earliest);
+        (Dictionary<int, List<string>> logs, long missing) = await AssignAllAsync<string>(consumer, topic);
         using CancellationTokenSource patience = new(TimeSpan.FromMinutes(10));
         if (missing > 0)
         {
@@ -87,15 +80,8 @@ internal sealed class DotnetClient(string address) : IInteropClient, IAsyncDispo
     /// <summary>Reads the producer identity of every record in a topic, by partition and offset.</summary>
     public async Task<Dictionary<int, List<AuditIdentity>>> ReadProducersAsync(string topic)
     {
-        Dictionary<int, List<AuditIdentity>> logs = [];
-        long missing = 0;
         await using Consumer consumer = _client.CreateConsumer();
-        foreach (OffsetInfo end in await _client.Admin.ListOffsetsAsync(topic, OffsetSpec.Latest))
-        {
-            logs.Add(end.Partition, []);
-            missing += end.Offset;
-        }
-        consumer.Assign(topic, ConsumerStart.Earliest);
+        (Dictionary<int, List<AuditIdentity>> logs, long missing) = await AssignAllAsync<AuditIdentity>(consumer, topic);
         using CancellationTokenSource patience = new(TimeSpan.FromMinutes(10));
         if (missing > 0)
         {
@@ -161,6 +147,14 @@ internal sealed class DotnetClient(string address) : IInteropClient, IAsyncDispo
             codecs.Add(batch.Codec.ToString().ToLowerInvariant());
         }
         return codecs;
+    }
+
+    // Returns an empty list for each partition, and the number of records to read.
+    private async Task<(Dictionary<int, List<T>> Logs, long Records)> AssignAllAsync<T>(Consumer consumer, string topic)
+    {
+        OffsetInfo[] ends = [.. await _client.Admin.ListOffsetsAsync(topic, OffsetSpec.Latest)];
+        consumer.Assign(topic, ConsumerStart.Earliest);
+        return (ends.ToDictionary(end => end.Partition, _ => new List<T>()), ends.Sum(end => end.Offset));
     }
 
     private Consumer Assigned(IReadOnlyDictionary<string, int> topics)

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using StreamHouse.IntegrationTests.Http;
+using static StreamHouse.IntegrationTests.Kafka.InteropRecord;
 
 namespace StreamHouse.IntegrationTests.Kafka;
 
@@ -74,8 +75,4 @@ internal sealed class HttpApiClient(Uri server) : IInteropClient, IDisposable
             null);
         return new ReadRecord((long)record["offset"]!, (long)record["timestamp"]!, read.Describe());
     }
-
-    private static string? ToBase64(byte[]? bytes) => bytes is null ? null : Convert.ToBase64String(bytes);
-
-    private static byte[]? FromBase64(JsonNode? text) => text is null ? null : Convert.FromBase64String((string)text!);
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 
 namespace StreamHouse.IntegrationTests.Kafka;
 
@@ -24,6 +25,10 @@ internal sealed record InteropRecord(byte[]? Key, byte[]? Value, IReadOnlyList<(
         { Length: <= 300 } => $"[{Convert.ToHexString(bytes)}]",
         _ => $"[{bytes.Length} bytes, {Convert.ToHexString(System.Security.Cryptography.SHA256.HashData(bytes))}]",
     };
+
+    public static string? ToBase64(byte[]? bytes) => bytes is null ? null : Convert.ToBase64String(bytes);
+
+    public static byte[]? FromBase64(JsonNode? text) => text is null ? null : Convert.FromBase64String((string)text!);
 
     private static List<InteropRecord> MakeSamples()
     {

@@ -1,4 +1,3 @@
-using System.Globalization;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.IntegrationTests.Support;
 
@@ -15,11 +14,8 @@ public sealed class KafkaCrashAuditTests(S3Server s3, ITestOutputHelper output) 
     public async Task Killed_server_keeps_all_that_Kafka_clients_were_told()
     {
         await KafkaTools.RequireAsync();
-        int rounds = Setting("STREAMHOUSE_AUDIT_ROUNDS")
+        int rounds = AuditSeed.GivenRounds
             ?? (Tier.IsLong ? 200 : Enum.GetValues<StoreFault>().Length);
         output.WriteLine(await new KafkaCrashAudit(s3, AuditSeed.Next()).RunAsync(rounds));
     }
-
-    private static int? Setting(string name) =>
-        int.TryParse(Environment.GetEnvironmentVariable(name), CultureInfo.InvariantCulture, out int value) ? value : null;
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using static StreamHouse.IntegrationTests.Kafka.InteropRecord;
 
 namespace StreamHouse.IntegrationTests.Kafka;
 
@@ -58,8 +59,4 @@ internal sealed class ScriptedClient(string name, ClientProcess process, Func<In
             null);
         return new ReadRecord((long)record["o"]!, (long)record["t"]!, read.Describe());
     }
-
-    private static string? ToBase64(byte[]? bytes) => bytes is null ? null : Convert.ToBase64String(bytes);
-
-    private static byte[]? FromBase64(JsonNode? text) => text is null ? null : Convert.FromBase64String((string)text!);
 }

@@ -8,15 +8,13 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.IntegrationTests.Kafka;
 
 /// <summary>TLS as in production: a certificate authority, a certificate issued by it, a real server, and real clients that verify it.</summary>
-public sealed class TlsProcessTests : IDisposable
+public sealed class TlsProcessTests : FolderTest
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-tls-").FullName;
+    private string Authority => Path.Combine(Folder, "ca.pem");
 
-    private string Authority => Path.Combine(_folder, "ca.pem");
+    private string Certificate => Path.Combine(Folder, "server.pem");
 
-    private string Certificate => Path.Combine(_folder, "server.pem");
-
-    private string Key => Path.Combine(_folder, "server.key");
+    private string Key => Path.Combine(Folder, "server.key");
 
     [Fact]
     public async Task Real_clients_produce_and_consume_over_TLS_and_trust_only_the_authority_they_know()
@@ -36,9 +34,10 @@ public sealed class TlsProcessTests : IDisposable
         ToolRun read = await Tool.RunAsync("kcat", [.. trusting, "-C", "-t", "secret", "-p", "0", "-o", "beginning", "-e", "-q"], "");
         read.Output.ShouldBe("by kcat\nby confluent-kafka\n", read.Error);
 
-        Issue(Path.Combine(_folder, "other.pem"), Path.Combine(_folder, "unused.pem"), Path.Combine(_folder, "unused.key"));
+        Issue(Path.Combine(Folder, "other.pem"), Path.Combine(Folder, "unused.pem"), Path.Combine(Folder, "unused.key"));
         ToolRun stranger = await Tool.RunAsync(
-            "kcat", ["-b", server.Kafka, "-X", "security.protocol=ssl", "-X", $"ssl.ca.location={Path.Combine(_folder, "other.pem")}", "-L", "-m", "5"], "");
+            "kcat",
+            ["-b", server.Kafka, "-X", "security.protocol=ssl", "-X", $"ssl.ca.location={Path.Combine(Folder, "other.pem")}", "-L", "-m", "5"], "");
         stranger.ExitCode.ShouldNotBe(0, "this client knows another authority");
         ToolRun clear = await Tool.RunAsync("kcat", ["-b", server.Kafka, "-L", "-m", "5"], "");
         clear.ExitCode.ShouldNotBe(0, "this client speaks clear text");
@@ -82,20 +81,20 @@ public sealed class TlsProcessTests : IDisposable
         switch (what)
         {
             case "missing certificate":
-                certificate = Path.Combine(_folder, named);
+                certificate = Path.Combine(Folder, named);
                 break;
             case "missing key":
-                key = Path.Combine(_folder, named);
+                key = Path.Combine(Folder, named);
                 break;
             case "no certificate in the file":
                 certificate = Key;
                 break;
             case "key of another certificate":
-                key = Path.Combine(_folder, named);
-                Issue(Path.Combine(_folder, "other-ca.pem"), Path.Combine(_folder, "other.pem"), key);
+                key = Path.Combine(Folder, named);
+                Issue(Path.Combine(Folder, "other-ca.pem"), Path.Combine(Folder, "other.pem"), key);
                 break;
             default:
-                key = Path.Combine(_folder, named);
+                key = Path.Combine(Folder, named);
                 using (ECDsa locked = ECDsa.Create())
                 {
                     locked.ImportFromPem(await File.ReadAllTextAsync(Key, TestContext.Current.CancellationToken));
@@ -112,8 +111,6 @@ public sealed class TlsProcessTests : IDisposable
         server.Log.Contains("has a password", StringComparison.Ordinal).ShouldBe(what == "key has a password", server.Log);
         server.Log.ShouldNotContain("   at ", Case.Sensitive, "an operator is told what to do, not where the program was");
     }
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     /// <summary>Writes a certificate authority, and a certificate issued by it for the loopback address.</summary>
     private static void Issue(string authorityPath, string certificatePath, string keyPath)

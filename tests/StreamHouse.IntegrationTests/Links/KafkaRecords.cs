@@ -1,4 +1,5 @@
 using Confluent.Kafka;
+using StreamHouse.IntegrationTests.Support;
 
 namespace StreamHouse.IntegrationTests.Links;
 
@@ -40,15 +41,7 @@ internal static class KafkaRecords
                 FetchWaitMaxMs = 20,
                 IsolationLevel = isCommitted ? IsolationLevel.ReadCommitted : IsolationLevel.ReadUncommitted,
             }).SetLogHandler(static (_, _) => { }).Build();
-            consumer.Assign(Enumerable.Range(0, partitions).Select(p => new TopicPartitionOffset(topic, p, Offset.Beginning)));
-            List<ConsumeResult<string, string?>> read = [];
-            for (HashSet<int> ended = []; ended.Count < partitions;)
-            {
-                ConsumeResult<string, string?> next = consumer.Consume(Eventually.Limit).ShouldNotBeNull();
-                read.AddRange(next.IsPartitionEOF ? [] : [next]);
-                _ = next.IsPartitionEOF && ended.Add(next.Partition.Value);
-            }
-            return read.OrderBy(r => r.Partition.Value).Select(Describe).ToArray();
+            return consumer.ReadToEnd(topic, partitions, Offset.Beginning).OrderBy(r => r.Partition.Value).Select(Describe).ToArray();
         },
         CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 

@@ -4,6 +4,7 @@ using StreamHouse.Broker.Links;
 using StreamHouse.Client;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Mirrors;
+using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Links;
 using StreamHouse.Links.Settings;
 using StreamHouse.Tests.Support;
@@ -11,12 +12,10 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.IntegrationTests.Links;
 
 /// <summary>A link's client, with a StreamHouse server as its source.</summary>
-public sealed class ServerLinkTests : IDisposable
+public sealed class ServerLinkTests : FolderTest
 {
     private static readonly RemotePartition[] Partitions = [new("orders", 0), new("orders", 1)];
     private static readonly SourceOptions Admin = new() { User = "admin", Password = LinkSite.Password };
-
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-link-").FullName;
 
     [Fact]
     public async Task A_link_reads_topics_offsets_and_records()
@@ -88,7 +87,7 @@ public sealed class ServerLinkTests : IDisposable
         await using LinkSite source = await LinkSite.StartAsync(LinkSite.Logins);
         await source.Client.Security.AddUserAsync("a=b,c", LinkSite.Password);
         await source.Client.Security.AddAclsAsync([new("User:bob", AccessOperation.Read, AccessResource.Topic, "or") { IsPrefix = true }]);
-        string file = Path.Combine(_folder, "password");
+        string file = Path.Combine(Folder, "password");
         await File.WriteAllTextAsync(file, LinkSite.Password + "\n", Ct);
 
         foreach (string mechanism in new[] { "PLAIN", "SCRAM-SHA-256", "scram-sha-512" })
@@ -123,7 +122,7 @@ public sealed class ServerLinkTests : IDisposable
     [Fact]
     public async Task A_link_checks_the_certificate_of_its_source_and_shows_its_own()
     {
-        using TestAuthority authority = new(_folder, "authority") { Address = IPAddress.Loopback }, other = new(_folder, "other");
+        using TestAuthority authority = new(Folder, "authority") { Address = IPAddress.Loopback }, other = new(Folder, "other");
         ((string certificate, string key), (string own, string ownKey)) = (authority.Issue("server"), authority.Issue("link"));
         await using LinkSite source = await LinkSite.StartAsync(
             $"Kafka:TlsCertificatePath={certificate}", $"Kafka:TlsKeyPath={key}", $"Kafka:TlsAuthorityPath={authority.Path}");
@@ -138,8 +137,6 @@ public sealed class ServerLinkTests : IDisposable
         await FailsAsync(source.Link(new() { TlsAuthorityPath = authority.Path }), "may need a certificate from the link");
         await FailsAsync(source.Link(), "TLS");
     }
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private static async Task FailsAsync(KafkaLink link, string expected)
     {

@@ -1,4 +1,5 @@
 using StreamHouse.IntegrationTests.Http;
+using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Metrics;
 using StreamHouse.Tests.Sites;
 
@@ -6,14 +7,12 @@ namespace StreamHouse.IntegrationTests.Monitoring;
 
 /// <summary>A real Prometheus scrapes a server with a hot partition.</summary>
 [Long("It waits for Prometheus's real intervals.")]
-public sealed class LoadAlertTests : IDisposable
+public sealed class LoadAlertTests : FolderTest
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-hot-").FullName;
-
     [Fact]
     public async Task A_hot_partition_fires_until_its_producer_stops()
     {
-        await using EmbeddedServer server = await TestSite.Busy.In(_folder)
+        await using EmbeddedServer server = await TestSite.Busy.In(Folder)
             .With("Balance:ReportInterval=2s", "Balance:HotBytesPerSecond=1", "Balance:HotAfter=0s")
             .StartEmbeddedAsync();
         await using PrometheusServer prometheus = new([server.Http]);
@@ -28,6 +27,4 @@ public sealed class LoadAlertTests : IDisposable
 
         Task ProduceAsync() => http.ProduceAsync("orders", """{"records":[{"key":"k","value":"a"}]}""");
     }
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 }

@@ -17,10 +17,8 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.IntegrationTests.Objects;
 
 /// <summary>The real programs with their objects in a container of Azurite.</summary>
-public sealed class AzureServerTests(Azurite azurite, ITestOutputHelper output) : IDisposable
+public sealed class AzureServerTests(Azurite azurite, ITestOutputHelper output) : FolderTest
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
-
     [Fact]
     [Long("It starts many processes, and a shorter crash audit runs in CI.")]
     public async Task A_killed_server_keeps_everything_acknowledged()
@@ -43,7 +41,7 @@ public sealed class AzureServerTests(Azurite azurite, ITestOutputHelper output) 
     [Long("It starts a fleet of its own.")]
     public async Task A_server_moves_into_a_fleet_on_Azure()
     {
-        string data = Path.Combine(_folder, "data");
+        string data = Path.Combine(Folder, "data");
         await using (ServerProcess old = await TestSite.Busy.In(data).StartProcessAsync())
         {
             await Traffic.CreateAsync(old, "orders", RecordDurability.Object);
@@ -58,8 +56,8 @@ public sealed class AzureServerTests(Azurite azurite, ITestOutputHelper output) 
         CliRun moved = await MigrateAsync(stores);
         moved.ExitCode.ShouldBe(0, moved.Error);
 
-        await using ServerProcess fleet = await TestSite.Busy.In(_folder)
-            .With($"EndpointsFile={_folder}/endpoints.json")
+        await using ServerProcess fleet = await TestSite.Busy.In(Folder)
+            .With($"EndpointsFile={Folder}/endpoints.json")
             .StartProcessAsync(new Dictionary<string, string>(stores) { ["STREAMHOUSE_MODE"] = "Distributed", ["AGENT_ID"] = "node-1" });
         await Traffic.ProduceAsync(fleet, "orders", "new", 2);
         (await Traffic.ReadAsync(fleet, "orders")).ShouldBe([.. Traffic.Values("old", 3), .. Traffic.Values("new", 2)]);
@@ -83,7 +81,7 @@ public sealed class AzureServerTests(Azurite azurite, ITestOutputHelper output) 
             context.Response.StatusCode = isKnown ? 200 : 400;
             return context.Response.WriteAsync(isKnown ? TokenResponse() : """{"statusCode":400,"message":"No such identity"}""");
         });
-        using TestAuthority authority = new(_folder, "authority") { Address = IPAddress.Loopback };
+        using TestAuthority authority = new(Folder, "authority") { Address = IPAddress.Loopback };
         await using Azurite secured = new() { Tls = authority.Issue("azurite") };
         AzureStoreOptions container = await secured.NextContainerAsync();
 
@@ -107,8 +105,6 @@ public sealed class AzureServerTests(Azurite azurite, ITestOutputHelper output) 
         (await refused.WaitForExitAsync()).ShouldBe(ExitCode.ObjectStoreUnusable, refused.Log);
         refused.Log.ShouldContain("No such identity", customMessage: refused.Log);
     }
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     // Azurite checks the issuer, the audience and the times of a token, but not its signature.
     private static string TokenResponse()

@@ -8,19 +8,15 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.IntegrationTests.Security;
 
 /// <summary>How a real server starts with and without logins.</summary>
-public sealed class ProtectedStartTests : IDisposable
+public sealed class ProtectedStartTests : FolderTest
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-protected-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     // The server ends before it opens a port, so nothing listens beyond loopback.
     [Theory]
     [InlineData("Bind=0.0.0.0", "gRPC at 0.0.0.0")]
     [InlineData("Kafka:Listeners=outside://0.0.0.0:0", "Kafka at 0.0.0.0")]
     public async Task Listener_beyond_loopback_without_logins_ends_the_start(string setting, string named)
     {
-        await using ServerProcess server = TestSite.Quiet.In(_folder).With(setting).LaunchProcess();
+        await using ServerProcess server = TestSite.Quiet.In(Folder).With(setting).LaunchProcess();
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.InvalidConfiguration, server.Log);
 
@@ -38,14 +34,14 @@ public sealed class ProtectedStartTests : IDisposable
         string second = await RunAsync(null, "--reset-admin");
 
         second.ShouldNotBe(first);
-        Directory.GetFiles(_folder, "*", SearchOption.AllDirectories)
+        Directory.GetFiles(Folder, "*", SearchOption.AllDirectories)
             .Where(file => File.ReadAllBytes(file).AsSpan().IndexOf(Encoding.ASCII.GetBytes(second)) >= 0).ShouldBeEmpty();
     }
 
     // Logs in with the given password, or with the printed one. Then it kills the server, and returns the printed password.
     private async Task<string> RunAsync(string? password, params string[] args)
     {
-        await using ServerProcess server = await TestSite.Quiet.In(_folder).StartProcessAsync(args: args);
+        await using ServerProcess server = await TestSite.Quiet.In(Folder).StartProcessAsync(args: args);
         if (password is null)
         {
             await server.WaitForLogAsync("not shown again");

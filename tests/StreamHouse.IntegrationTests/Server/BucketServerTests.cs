@@ -10,8 +10,6 @@ namespace StreamHouse.IntegrationTests.Server;
 /// <summary>The real process with its objects in a bucket of a real S3 server.</summary>
 public sealed class BucketServerTests(S3Server s3) : IClassFixture<S3Server>
 {
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Records_go_to_the_bucket_and_are_read_from_there_after_a_kill()
     {
@@ -32,7 +30,7 @@ public sealed class BucketServerTests(S3Server s3) : IClassFixture<S3Server>
         using GrpcChannel again = GrpcChannel.ForAddress(next.Grpc);
         (await again.FetchAsync(topic, 0, 0)).ShouldBe([(0L, "a"), (1L, "b")]);
         using HttpClient http = new() { BaseAddress = next.Http };
-        (await http.GetStringAsync("/health/ready", Token)).ShouldContain("ready");
+        (await http.GetStringAsync("/health/ready", Ct)).ShouldContain("ready");
         next.Log.ShouldNotContain("TESTSECRET");
     }
 

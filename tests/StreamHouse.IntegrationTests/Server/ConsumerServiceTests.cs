@@ -11,8 +11,6 @@ public sealed class ConsumerServiceTests(SharedServer server) : IClassFixture<Sh
 {
     private readonly GrpcChannel _channel = server.Channel;
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Fetch_that_waits_is_answered_by_the_next_append()
     {
@@ -25,7 +23,7 @@ public sealed class ConsumerServiceTests(SharedServer server) : IClassFixture<Sh
 
         await _channel.ProduceAsync(topic, 0, "late");
 
-        (await waiting.WaitAsync(TimeSpan.FromSeconds(30), Token)).ShouldBe([(0L, "late")]);
+        (await waiting.WaitAsync(TimeSpan.FromSeconds(30), Ct)).ShouldBe([(0L, "late")]);
     }
 
     [Fact]
@@ -108,7 +106,7 @@ public sealed class ConsumerServiceTests(SharedServer server) : IClassFixture<Sh
     {
         string topic = await _channel.CreateTopicAsync();
         using var stream = Subscribe(new SubscribeRequest { Topic = topic, HeartbeatMs = 50, Start = At(StartPosition.Types.Kind.Latest) });
-        (await stream.ResponseStream.MoveNext(Token)).ShouldBeTrue();
+        (await stream.ResponseStream.MoveNext(Ct)).ShouldBeTrue();
         stream.ResponseStream.Current.Heartbeat.ShouldBeTrue();
 
         await _channel.UnaryAsync(AdminService.AlterTopic, new AlterTopicRequest { Topic = topic, Partitions = 2 });
@@ -131,7 +129,7 @@ public sealed class ConsumerServiceTests(SharedServer server) : IClassFixture<Sh
 
         while (error is null || records.Count == 0)
         {
-            (await stream.ResponseStream.MoveNext(Token)).ShouldBeTrue();
+            (await stream.ResponseStream.MoveNext(Ct)).ShouldBeTrue();
             SubscribeResponse delivery = stream.ResponseStream.Current;
             error ??= delivery.Error;
             records.AddRange(GrpcCalls.RecordsOf(delivery.Batches.Span).Select(r => r.Value));
@@ -154,7 +152,7 @@ public sealed class ConsumerServiceTests(SharedServer server) : IClassFixture<Sh
 
         (await ReadAsync(stream, 1)).ShouldBe(["0/0=a0"]);
 
-        (await stream.ResponseStream.MoveNext(Token)).ShouldBeTrue();
+        (await stream.ResponseStream.MoveNext(Ct)).ShouldBeTrue();
         stream.ResponseStream.Current.Error!.Partition.ShouldBe(1);
     }
 
@@ -165,14 +163,14 @@ public sealed class ConsumerServiceTests(SharedServer server) : IClassFixture<Sh
         using var stream = Subscribe(new SubscribeRequest { Topic = topic });
         Task<RpcException> end = Should.ThrowAsync<RpcException>(async () =>
         {
-            while (await stream.ResponseStream.MoveNext(Token))
+            while (await stream.ResponseStream.MoveNext(Ct))
             {
             }
         });
 
         await _channel.UnaryAsync(AdminService.DeleteTopic, new DeleteTopicRequest { Topic = topic });
 
-        (await end.WaitAsync(Eventually.Limit, Token)).Detail()!.Code.ShouldBe(ErrorCode.UnknownTopic);
+        (await end.WaitAsync(Eventually.Limit, Ct)).Detail()!.Code.ShouldBe(ErrorCode.UnknownTopic);
     }
 
     private static StartPosition At(StartPosition.Types.Kind kind) => new() { Kind = kind };
@@ -182,7 +180,7 @@ public sealed class ConsumerServiceTests(SharedServer server) : IClassFixture<Sh
         List<string> records = [];
         while (records.Count < count)
         {
-            (await stream.ResponseStream.MoveNext(Token)).ShouldBeTrue();
+            (await stream.ResponseStream.MoveNext(Ct)).ShouldBeTrue();
             SubscribeResponse delivery = stream.ResponseStream.Current;
             delivery.Error.ShouldBeNull();
             List<(long Offset, string Value)> read = GrpcCalls.RecordsOf(delivery.Batches.Span);
@@ -196,5 +194,5 @@ public sealed class ConsumerServiceTests(SharedServer server) : IClassFixture<Sh
     }
 
     private AsyncServerStreamingCall<SubscribeResponse> Subscribe(SubscribeRequest request) =>
-        new ConsumerService.ConsumerServiceClient(_channel).Subscribe(request, cancellationToken: Token);
+        new ConsumerService.ConsumerServiceClient(_channel).Subscribe(request, cancellationToken: Ct);
 }

@@ -5,18 +5,14 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.IntegrationTests.Server;
 
 /// <summary>The program starts in a folder that has an <c>appsettings.json</c>.</summary>
-public sealed class DefaultSettingsFileTests : IDisposable
+public sealed class DefaultSettingsFileTests : FolderTest
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     [Fact]
     public async Task File_of_a_web_project_is_left_out_with_a_warning()
     {
         Write("""{ "Logging": { "LogLevel": { "Default": "Information" } }, "AllowedHosts": "*" }""");
 
-        await using ServerProcess server = await TestSite.Busy.StartProcessAsync(shell: $"cd '{_folder}'");
+        await using ServerProcess server = await TestSite.Busy.StartProcessAsync(shell: $"cd '{Folder}'");
 
         server.Log.ShouldContain("appsettings.json: it has the settings of another .NET program");
     }
@@ -29,11 +25,11 @@ public sealed class DefaultSettingsFileTests : IDisposable
         Write(json);
 
         await using ServerProcess server =
-            TestSite.Busy.LaunchProcess(shell: $"cd '{_folder}'");
+            TestSite.Busy.LaunchProcess(shell: $"cd '{Folder}'");
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.InvalidConfiguration, server.Log);
         server.Log.ShouldContain($"{key}: there is no such setting");
     }
 
-    private void Write(string json) => File.WriteAllText(Path.Combine(_folder, "appsettings.json"), json);
+    private void Write(string json) => File.WriteAllText(Path.Combine(Folder, "appsettings.json"), json);
 }

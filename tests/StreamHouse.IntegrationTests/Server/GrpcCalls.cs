@@ -12,13 +12,11 @@ internal static class GrpcCalls
     /// <summary>The time of all records. Retention would delete older ones.</summary>
     private static readonly long Began = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
-
     /// <summary>Calls a unary method.</summary>
     public static async Task<TResponse> UnaryAsync<TRequest, TResponse>(this GrpcChannel channel, Method<TRequest, TResponse> method, TRequest request)
         where TRequest : class
         where TResponse : class =>
-        await channel.CreateCallInvoker().AsyncUnaryCall(method, null, new CallOptions(cancellationToken: Token), request);
+        await channel.CreateCallInvoker().AsyncUnaryCall(method, null, new CallOptions(cancellationToken: Ct), request);
 
     public static async Task<string> CreateTopicAsync(this GrpcChannel channel, int partitions = 1, TopicDurability durability = TopicDurability.Default)
     {

@@ -29,8 +29,6 @@ public sealed class LinearizableReadTests : IAsyncLifetime
     private string _led = null!;
     private string _lost = null!;
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _server = await TestSite.Busy.StartEmbeddedAsync();
@@ -121,7 +119,7 @@ public sealed class LinearizableReadTests : IAsyncLifetime
 
         await using Consumer consumer = client.CreateConsumer(new ConsumerOptions { StartConsistency = ReadConsistency.Linearizable });
         consumer.Assign(_led, ConsumerStart.Earliest);
-        await foreach (ConsumedRecord record in consumer.WithCancellation(Token))
+        await foreach (ConsumedRecord record in consumer.WithCancellation(Ct))
         {
             record.Offset.ShouldBe(0);
             break;
@@ -131,9 +129,9 @@ public sealed class LinearizableReadTests : IAsyncLifetime
     private async Task TakeLeaseAsync(string topic)
     {
         await using SqlMetadataStore metadata = await SqlMetadataStore.OpenSqliteAsync(
-            new SqliteOptions { Path = Path.Combine(_server.DataFolder, "metadata.db") }, TimeProvider.System, Token);
-        Topics.TopicId id = (await metadata.ListTopicsAsync(Token)).Single(t => t.Name == topic).Id;
-        (await metadata.TakeFromHolderAsync(new Topics.TopicPartition(id, 0), Guid.NewGuid(), Token)).ShouldNotBeNull();
+            new SqliteOptions { Path = Path.Combine(_server.DataFolder, "metadata.db") }, TimeProvider.System, Ct);
+        Topics.TopicId id = (await metadata.ListTopicsAsync(Ct)).Single(t => t.Name == topic).Id;
+        (await metadata.TakeFromHolderAsync(new Topics.TopicPartition(id, 0), Guid.NewGuid(), Ct)).ShouldNotBeNull();
     }
 
     private Task<RpcException> RefusalAsync<TRequest, TResponse>(Method<TRequest, TResponse> method, TRequest request)

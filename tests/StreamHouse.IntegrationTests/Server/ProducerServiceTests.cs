@@ -13,8 +13,6 @@ public sealed class ProducerServiceTests(SharedServer server) : IClassFixture<Sh
 {
     private readonly GrpcChannel _channel = server.Channel;
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Loose_records_come_back_with_keys_headers_and_nulls()
     {
@@ -91,12 +89,12 @@ public sealed class ProducerServiceTests(SharedServer server) : IClassFixture<Sh
         long nextFast = 0;
         for (int i = 0; i < Count; i++)
         {
-            (await stream.ResponseStream.MoveNext(Token)).ShouldBeTrue();
+            (await stream.ResponseStream.MoveNext(Ct)).ShouldBeTrue();
             stream.ResponseStream.Current.Correlation.ShouldBe((ulong)i + 1);
             stream.ResponseStream.Current.Error.ShouldBeNull();
             stream.ResponseStream.Current.Response.BaseOffset.ShouldBe(i % 10 == 0 ? nextSlow++ : nextFast++);
         }
-        (await stream.ResponseStream.MoveNext(Token)).ShouldBeFalse();
+        (await stream.ResponseStream.MoveNext(Ct)).ShouldBeFalse();
         (await _channel.FetchAsync(fast, 0, 0)).Select(r => r.Value).ShouldBe(Enumerable.Range(0, Count).Where(i => i % 10 != 0).Select(i => $"v{i}"));
     }
 
@@ -117,7 +115,7 @@ public sealed class ProducerServiceTests(SharedServer server) : IClassFixture<Sh
         await stream.RequestStream.CompleteAsync();
 
         List<ProduceStreamResponse> replies = [];
-        while (await stream.ResponseStream.MoveNext(Token))
+        while (await stream.ResponseStream.MoveNext(Ct))
         {
             replies.Add(stream.ResponseStream.Current);
         }
@@ -133,13 +131,13 @@ public sealed class ProducerServiceTests(SharedServer server) : IClassFixture<Sh
     {
         string topic = await _channel.CreateTopicAsync();
         Method<byte[], ProduceStreamResponse> method = ProducerService.ProduceStream.WithRequests(Marshallers.Create(static b => b, static b => b));
-        using var stream = _channel.CreateCallInvoker().AsyncDuplexStreamingCall(method, null, new CallOptions(cancellationToken: Token));
+        using var stream = _channel.CreateCallInvoker().AsyncDuplexStreamingCall(method, null, new CallOptions(cancellationToken: Ct));
         await stream.RequestStream.WriteAsync(GrpcCalls.StreamedOf(1, topic, 0, GrpcCalls.BatchOf("a")).ToByteArray());
         await stream.RequestStream.WriteAsync([0xFF, 0xFF, 0xFF, 0xFF]);
 
-        (await stream.ResponseStream.MoveNext(Token)).ShouldBeTrue();
+        (await stream.ResponseStream.MoveNext(Ct)).ShouldBeTrue();
         stream.ResponseStream.Current.Correlation.ShouldBe(1UL);
-        RpcException end = await Should.ThrowAsync<RpcException>(async () => await stream.ResponseStream.MoveNext(Token));
+        RpcException end = await Should.ThrowAsync<RpcException>(async () => await stream.ResponseStream.MoveNext(Ct));
 
         end.StatusCode.ShouldBe(StatusCode.InvalidArgument);
     }
@@ -229,5 +227,5 @@ public sealed class ProducerServiceTests(SharedServer server) : IClassFixture<Sh
     }
 
     private AsyncDuplexStreamingCall<ProduceStreamRequest, ProduceStreamResponse> ProduceStream() =>
-        new ProducerService.ProducerServiceClient(_channel).ProduceStream(cancellationToken: Token);
+        new ProducerService.ProducerServiceClient(_channel).ProduceStream(cancellationToken: Ct);
 }

@@ -15,8 +15,6 @@ public sealed class ShutdownTests
 {
     private const int Terminate = 15;
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Produces_in_flight_at_a_stop_are_answered_and_what_was_acknowledged_is_kept()
     {
@@ -35,7 +33,7 @@ public sealed class ShutdownTests
             (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
 
             Stopwatch.GetElapsedTime(began).ShouldBeLessInLongRun(TimeSpan.FromSeconds(10));
-            await Task.WhenAll(producers).WaitAsync(Eventually.Limit, Token);
+            await Task.WhenAll(producers).WaitAsync(Eventually.Limit, Ct);
         }
         refusals.ShouldAllBe(code => code == ErrorCode.ShuttingDown || code == ErrorCode.None);
 
@@ -61,7 +59,7 @@ public sealed class ShutdownTests
         using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
         string topic = await channel.CreateTopicAsync();
         ulong answered = 0;
-        using var stream = new ProducerService.ProducerServiceClient(channel).ProduceStream(cancellationToken: Token);
+        using var stream = new ProducerService.ProducerServiceClient(channel).ProduceStream(cancellationToken: Ct);
         Task writer = Task.Run(async () =>
         {
             try
@@ -80,7 +78,7 @@ public sealed class ShutdownTests
         RpcException? end = null;
         try
         {
-            while (await stream.ResponseStream.MoveNext(Token))
+            while (await stream.ResponseStream.MoveNext(Ct))
             {
                 stream.ResponseStream.Current.Correlation.ShouldBe(++answered);
                 if (answered == 100)
@@ -95,7 +93,7 @@ public sealed class ShutdownTests
         }
 
         (await server.WaitForExitAsync()).ShouldBe(ExitCode.Success, server.Log);
-        await writer.WaitAsync(Eventually.Limit, Token);
+        await writer.WaitAsync(Eventually.Limit, Ct);
         answered.ShouldBeGreaterThanOrEqualTo(100UL);
         (end is null || IsStop(end)).ShouldBeTrue($"{end?.Status}");
     }
@@ -124,12 +122,12 @@ public sealed class ShutdownTests
     {
         await using ServerProcess server = await TestSite.Busy.With("ShutdownTimeout=5m").StartProcessAsync();
         using System.Net.Sockets.TcpClient client = new();
-        await client.ConnectAsync(server.Http.Host, server.Http.Port, Token);
+        await client.ConnectAsync(server.Http.Host, server.Http.Port, Ct);
         // A request without its body delays the shutdown. The status 100 shows that the server waits for the body.
         await client.GetStream().WriteAsync(
             "POST /v1/topics HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 10\r\nExpect: 100-continue\r\n\r\n"u8.ToArray());
         using StreamReader response = new(client.GetStream());
-        (await response.ReadLineAsync(Token)).ShouldBe("HTTP/1.1 100 Continue");
+        (await response.ReadLineAsync(Ct)).ShouldBe("HTTP/1.1 100 Continue");
         server.Signal(Terminate);
         await Eventually.TrueAsync(() => server.Log.Contains("SIGTERM", StringComparison.Ordinal));
         long began = Stopwatch.GetTimestamp();

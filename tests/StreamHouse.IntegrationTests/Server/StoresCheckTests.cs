@@ -13,18 +13,14 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.IntegrationTests.Server;
 
 /// <summary><c>streamhouse --check</c> names what fails and what to do, and changes nothing.</summary>
-public sealed class StoresCheckTests(S3Server s3) : IClassFixture<S3Server>, IDisposable
+public sealed class StoresCheckTests(S3Server s3) : FolderTest, IClassFixture<S3Server>
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-check-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     [Fact]
     public async Task A_data_folder_stays_as_it_is_and_its_faults_are_named()
     {
-        string data = Path.Combine(_folder, "data");
+        string data = Path.Combine(Folder, "data");
         await Tool.OutputAsync(ServerProcess.Executable, ["--check", "--data-dir", data]);
-        Directory.EnumerateFileSystemEntries(_folder).ShouldBeEmpty();
+        Directory.EnumerateFileSystemEntries(Folder).ShouldBeEmpty();
 
         await using (ServerProcess server = await TestSite.Busy.In(data).StartProcessAsync(new Dictionary<string, string>()))
         {
@@ -60,7 +56,7 @@ public sealed class StoresCheckTests(S3Server s3) : IClassFixture<S3Server>, IDi
         (await PostgresServer.QueryAsync(database, "SELECT count(*) FROM pg_stat_user_tables")).ShouldBe(0L);
         (await ListAsync()).ShouldBeEmpty();
 
-        await using (ServerProcess server = await TestSite.Busy.In(_folder).With($"EndpointsFile={_folder}/endpoints.json").StartProcessAsync(fleet))
+        await using (ServerProcess server = await TestSite.Busy.In(Folder).With($"EndpointsFile={Folder}/endpoints.json").StartProcessAsync(fleet))
         {
             await FillAsync(server);
             await server.StopAsync();
@@ -94,9 +90,9 @@ public sealed class StoresCheckTests(S3Server s3) : IClassFixture<S3Server>, IDi
     {
         Dictionary<string, string> environment = new(s3.Environment) { ["STREAMHOUSE_BUCKET"] = $"{s3.Bucket}-later" };
 
-        (await CheckAsync(environment, "--data-dir", _folder, "--create-bucket")).ShouldHave(ExitCode.Success, "The first start creates it");
+        (await CheckAsync(environment, "--data-dir", Folder, "--create-bucket")).ShouldHave(ExitCode.Success, "The first start creates it");
 
-        (await CheckAsync(environment, "--data-dir", _folder)).ShouldHave(ExitCode.ObjectStoreUnusable, "FAILS    exists");
+        (await CheckAsync(environment, "--data-dir", Folder)).ShouldHave(ExitCode.ObjectStoreUnusable, "FAILS    exists");
     }
 
     private static async Task FillAsync(ServerProcess server)

@@ -9,8 +9,6 @@ namespace StreamHouse.IntegrationTests.Server;
 /// <summary>Topics as programs made for Kafka define them, created through one interface and described by another.</summary>
 public sealed class TopicDefinitionTests(SharedServer server) : IClassFixture<SharedServer>
 {
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
-
     [Theory]
     [MemberData(nameof(WellKnownDefinitions.All), MemberType = typeof(WellKnownDefinitions))]
     public async Task Definition_is_created_and_given_back_by_every_interface(string program, string settings)
@@ -19,7 +17,7 @@ public sealed class TopicDefinitionTests(SharedServer server) : IClassFixture<Sh
         (string byHttp, string byStreamctl) = ($"http-{Guid.NewGuid():n}", $"streamctl-{Guid.NewGuid():n}");
         using HttpClient http = new() { BaseAddress = server.Server.Http };
 
-        using HttpResponseMessage created = await http.PostAsJsonAsync("/v1/topics", new { name = byHttp, config = wanted }, Token);
+        using HttpResponseMessage created = await http.PostAsJsonAsync("/v1/topics", new { name = byHttp, config = wanted }, Ct);
         CliRun run = await CliRun.RunAsync(
             server.Server.Grpc, ["topic", "create", byStreamctl, .. wanted.SelectMany(s => new[] { "--config", $"{s.Key}={s.Value}" })]);
 
@@ -27,7 +25,7 @@ public sealed class TopicDefinitionTests(SharedServer server) : IClassFixture<Sh
         run.ExitCode.ShouldBe(ExitCode.Success, program + run.Error);
         foreach (string topic in new[] { byHttp, byStreamctl })
         {
-            JsonElement fromHttp = await http.GetFromJsonAsync<JsonElement>($"/v1/topics/{topic}", Token);
+            JsonElement fromHttp = await http.GetFromJsonAsync<JsonElement>($"/v1/topics/{topic}", Ct);
             JsonElement fromStreamctl = (await CliRun.RunAsync(server.Server.Grpc, "topic", "describe", topic, "-o", "json")).Json;
             Settings(fromHttp, "configOverrides").ShouldBe(wanted, ignoreOrder: true);
             Settings(fromStreamctl, "config").ShouldBe(wanted, ignoreOrder: true);
@@ -43,13 +41,13 @@ public sealed class TopicDefinitionTests(SharedServer server) : IClassFixture<Sh
 
         CliRun byStreamctl = await CliRun.RunAsync(server.Server.Grpc, "produce", topic, "no key");
         using HttpResponseMessage byHttp = await http.PostAsJsonAsync(
-            $"/v1/topics/{topic}/records", new { records = new[] { new { value = "no key" } } }, Token);
+            $"/v1/topics/{topic}/records", new { records = new[] { new { value = "no key" } } }, Ct);
         CliRun keyed = await CliRun.RunAsync(server.Server.Grpc, "produce", topic, "--key", "k", "value");
 
         byStreamctl.ExitCode.ShouldNotBe(ExitCode.Success);
         byStreamctl.Error.ShouldContain("cleanup.policy=compact");
         ((int)byHttp.StatusCode).ShouldBe(400);
-        (await byHttp.Content.ReadAsStringAsync(Token)).ShouldContain("cleanup.policy=compact");
+        (await byHttp.Content.ReadAsStringAsync(Ct)).ShouldContain("cleanup.policy=compact");
         keyed.ExitCode.ShouldBe(ExitCode.Success, keyed.Error);
     }
 

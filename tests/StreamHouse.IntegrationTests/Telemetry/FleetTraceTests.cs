@@ -10,17 +10,13 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.IntegrationTests.Telemetry;
 
 [Long("It starts a fleet of its own.")]
-public sealed class FleetTraceTests(S3Server s3) : IClassFixture<S3Server>, IDisposable
+public sealed class FleetTraceTests(S3Server s3) : FolderTest, IClassFixture<S3Server>
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-traces-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     [Fact]
     public async Task Trace_follows_a_record_across_the_hop_of_a_fleet_with_mutual_TLS_everywhere()
     {
-        using TestAuthority fleet = new(_folder, "fleet");
-        using TestAuthority clients = new(_folder, "clients") { Address = IPAddress.Loopback };
+        using TestAuthority fleet = new(Folder, "fleet");
+        using TestAuthority clients = new(Folder, "clients") { Address = IPAddress.Loopback };
         (string certificate, string key) = clients.Issue("any");
         string[] tls = [$"TlsCertificatePath={certificate}", $"TlsKeyPath={key}", $"TlsAuthorityPath={clients.Path}"];
         await using OtlpReceiver collector = new(isGrpc: true);
@@ -53,7 +49,7 @@ public sealed class FleetTraceTests(S3Server s3) : IClassFixture<S3Server>, IDis
 
     private Task<ServerProcess> StartAsync(Dictionary<string, string> environment, string name, TestAuthority fleet, string[] more)
     {
-        string folder = Directory.CreateDirectory(Path.Combine(_folder, name)).FullName;
+        string folder = Directory.CreateDirectory(Path.Combine(Folder, name)).FullName;
         (string certificate, string key) = fleet.Issue(name);
         string[] settings =
         [

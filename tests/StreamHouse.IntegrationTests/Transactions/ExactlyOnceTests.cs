@@ -26,8 +26,8 @@ public sealed class ExactlyOnceTests(S3Server s3) : IClassFixture<S3Server>
     public async Task Each_input_is_copied_once_while_a_unified_server_and_the_workers_are_killed()
     {
         await KafkaTools.RequireAsync();
-        DirectoryInfo folder = Directory.CreateTempSubdirectory("streamhouse-once-");
-        TestSite site = TestSite.Busy.In(folder.FullName).With($"GrpcPort={FreePorts.Next()}", $"KafkaPort={FreePorts.Next()}", ShortSessions);
+        using TempFolder folder = new();
+        TestSite site = TestSite.Busy.In(folder.Path).With($"GrpcPort={FreePorts.Next()}", $"KafkaPort={FreePorts.Next()}", ShortSessions);
         ServerProcess server = site.LaunchProcess();
         try
         {
@@ -44,7 +44,6 @@ public sealed class ExactlyOnceTests(S3Server s3) : IClassFixture<S3Server>
         finally
         {
             await server.DisposeAsync();
-            folder.Delete(recursive: true);
         }
     }
 

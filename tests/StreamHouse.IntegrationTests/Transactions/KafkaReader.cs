@@ -1,4 +1,5 @@
 using Confluent.Kafka;
+using StreamHouse.IntegrationTests.Support;
 
 namespace StreamHouse.IntegrationTests.Transactions;
 
@@ -14,21 +15,6 @@ internal static class KafkaReader
             FetchWaitMaxMs = 10,
         };
         using IConsumer<Ignore, string> consumer = new ConsumerBuilder<Ignore, string>(config).Build();
-        consumer.Assign(Enumerable.Range(0, partitions).Select(p => new TopicPartitionOffset(topic, p, Offset.Beginning)));
-        List<string> values = [];
-        HashSet<int> ended = [];
-        while (ended.Count < partitions)
-        {
-            ConsumeResult<Ignore, string> read = consumer.Consume(TimeSpan.FromMinutes(1)).ShouldNotBeNull($"{topic} has no end.");
-            if (read.IsPartitionEOF)
-            {
-                ended.Add(read.Partition.Value);
-            }
-            else
-            {
-                values.Add(read.Message.Value);
-            }
-        }
-        return values;
+        return [.. consumer.ReadToEnd(topic, partitions, Offset.Beginning).Select(r => r.Message.Value)];
     }
 }

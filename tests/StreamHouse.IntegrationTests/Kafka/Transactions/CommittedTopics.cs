@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
+using StreamHouse.IntegrationTests.Support;
 
 namespace StreamHouse.IntegrationTests.Kafka.Transactions;
 
@@ -29,22 +30,7 @@ internal sealed class CommittedTopics(string bootstrap)
             BootstrapServers = bootstrap, GroupId = "audit", EnableAutoCommit = false, EnablePartitionEof = true, IsolationLevel = isolation,
             FetchWaitMaxMs = 20,
         }).Build();
-        consumer.Assign(Enumerable.Range(0, Partitions).Select(p => new TopicPartitionOffset(topic, p, Offset.Beginning)));
-        List<Message<string, string>> read = [];
-        HashSet<int> ended = [];
-        while (ended.Count < Partitions)
-        {
-            ConsumeResult<string, string> next = consumer.Consume(Eventually.Limit) ?? throw new TimeoutException($"{topic} does not end.");
-            if (next.IsPartitionEOF)
-            {
-                ended.Add(next.Partition);
-            }
-            else
-            {
-                read.Add(next.Message);
-            }
-        }
-        return read;
+        return [.. consumer.ReadToEnd(topic, Partitions, Offset.Beginning).Select(r => r.Message)];
     }
 
     /// <summary>Reads the committed records until there are enough.</summary>
