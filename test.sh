@@ -235,8 +235,8 @@ if [ $# -gt 0 ]; then
   suite_jobs+=($!)
 elif [ "$tier" != quick ]; then
   [ "$tier" = long ] || tier=full-only
-  start_suites "$tier" StreamHouse.Simulation
-  start_suites "$tier" StreamHouse.Tests "${small[@]}" StreamHouse.Aspire.Tests StreamHouse.Races StreamHouse.IntegrationTests
+  start_suites "$tier" "${small[@]}" StreamHouse.Aspire.Tests StreamHouse.Simulation
+  start_suites "$tier" StreamHouse.Tests StreamHouse.Races StreamHouse.IntegrationTests
 fi
 finish_suites
 

@@ -23,6 +23,7 @@ public sealed class ExactlyOnceTests(S3Server s3) : IClassFixture<S3Server>
     private static readonly int Rounds = Tier.IsLong ? 100 : 3;
 
     [Fact]
+    [Long("the same workers run against a fleet in the full tier.")]
     public async Task Each_input_is_copied_once_while_a_unified_server_and_the_workers_are_killed()
     {
         await KafkaTools.RequireAsync();
