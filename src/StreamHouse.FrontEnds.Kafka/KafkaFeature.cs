@@ -44,7 +44,7 @@ internal static class KafkaFeature
         return KafkaFrontEnd.Create(
             parts.Get<IBroker>(), parts.Get<AccessControl>(), parts.Get<FrontEndMetrics>(), parts.Get<BackgroundLoops>(), parts.Get<TimeProvider>(),
             options, endpoints, parts.Get<ILoggerFactory>(), parts.Get<FetchMemory>(), parts.Settings.Get<ServerOptions>().Platform,
-            parts.Find<INodeAdmin>(), parts.Get<ServerIdentity>());
+            parts.Find<INodeAdmin>(), parts.Get<ServerIdentity>().Joining);
     }
 
     private sealed class Ports(KafkaListener listener) : IListener

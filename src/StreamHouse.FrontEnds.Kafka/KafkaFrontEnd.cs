@@ -20,7 +20,6 @@ using StreamHouse.FrontEnds.Kafka.Topics;
 using StreamHouse.FrontEnds.Kafka.Transactions;
 using StreamHouse.Kafka;
 using StreamHouse.Services.Budgets;
-using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Security;
 
@@ -34,12 +33,12 @@ internal static class KafkaFrontEnd
     public static KafkaListener Create(
         IBroker broker, AccessControl access, FrontEndMetrics metrics, BackgroundLoops loops, TimeProvider clock, KafkaOptions options,
         IReadOnlyList<KafkaEndpoint> endpoints, ILoggerFactory logs, FetchMemory? fetchMemory = null, Platform platform = Platform.Native,
-        INodeAdmin? nodes = null, ServerIdentity? identity = null)
+        INodeAdmin? nodes = null, Task? joining = null)
     {
         ILogger log = logs.CreateLogger("StreamHouse.Kafka");
         KafkaMetrics kafkaMetrics = new(metrics, clock);
         KafkaHandlers handlers = new(kafkaMetrics, log);
-        BrokerDirectory directory = new(broker.Cluster, options, identity);
+        BrokerDirectory directory = new(broker.Cluster, options, joining);
         handlers.Add(ApiKey.Produce, new ProduceApi(broker, directory, metrics, kafkaMetrics, clock));
         fetchMemory ??= new FetchMemory(options.FetchesBytesMax, clock);
         handlers.Add(ApiKey.Fetch, new FetchApi(broker, directory, fetchMemory, metrics, kafkaMetrics, clock, options));

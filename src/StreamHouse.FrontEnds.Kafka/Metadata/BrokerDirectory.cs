@@ -1,6 +1,5 @@
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.FrontEnds.Kafka.Clients;
-using StreamHouse.Services.Listening;
 
 namespace StreamHouse.FrontEnds.Kafka.Metadata;
 
@@ -8,7 +7,7 @@ namespace StreamHouse.FrontEnds.Kafka.Metadata;
 /// The brokers that a Kafka client sees. A unified server is the only broker, at the address that the client has connected to. In a cluster, each process is
 /// a broker, at the address that it advertises for the client's listener.
 /// </summary>
-internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options, ServerIdentity? identity = null)
+internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options, Task? joining = null)
 {
     /// <summary>Lists the brokers for a client, by their numbers.</summary>
     /// <param name="client">The client.</param>
@@ -16,19 +15,13 @@ internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options, Se
     /// <param name="clientZone">The zone that the client has named, or empty.</param>
     public async ValueTask<BrokerList> ListAsync(KafkaClient client, bool isFresh = false, string clientZone = "")
     {
-        KafkaBroker self = new(options.NodeId, client.AdvertisedHost, client.AdvertisedPort);
-
-        // The join can end while the view is read, so this comes first.
-        bool isJoining = identity is { IsJoiningApiServer: true };
-        if (await cluster.ReadAsync(isFresh) is not { } view)
+        if (options.Leaders == KafkaLeaders.Api && joining is not null)
         {
-            return new BrokerList(null, self, [self]);
+            // Until it has joined, the only API server would list the agents. librdkafka hangs in a transaction when they vanish again.
+            await joining;
         }
-        BrokerList brokers = List(view, self, client.Listener, clientZone);
-
-        // The agents would vanish from the list a moment later. librdkafka hangs in a transaction whose group coordinator has vanished.
-        return isJoining && options.Leaders == KafkaLeaders.Api && brokers.Forwarders is null
-            ? new BrokerList(view, self, [self]) { Forwarders = [self], Listener = client.Listener } : brokers;
+        KafkaBroker self = new(options.NodeId, client.AdvertisedHost, client.AdvertisedPort);
+        return await cluster.ReadAsync(isFresh) is { } view ? List(view, self, client.Listener, clientZone) : new BrokerList(null, self, [self]);
     }
 
     /// <summary>Whether this is a cold server.</summary>

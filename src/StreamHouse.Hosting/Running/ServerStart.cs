@@ -242,12 +242,21 @@ internal sealed class ServerStart(Surroundings host)
     private async Task<IReadOnlyList<BoundListener>> ListenAsync(
         Engine engine, DataFolder? folder, Listeners listeners, PeerTls? peerTls, CancellationToken ct)
     {
-        ServerIdentity identity = new(folder?.Path)
+        TaskCompletionSource joining = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        ServerIdentity identity = new(folder?.Path) { Warnings = host.Settings.Warnings, NodeId = engine.Broker.NodeId, Joining = joining.Task };
+        try
         {
-            Warnings = host.Settings.Warnings,
-            NodeId = engine.Broker.NodeId,
-            IsJoiningApiServer = host.Options.IsApiServer && host.Options.Role != ServerRole.Cold,
-        };
+            await ListenAndJoinAsync(engine, identity, listeners, peerTls, ct);
+            return identity.Listeners;
+        }
+        finally
+        {
+            joining.SetResult();
+        }
+    }
+
+    private async Task ListenAndJoinAsync(Engine engine, ServerIdentity identity, Listeners listeners, PeerTls? peerTls, CancellationToken ct)
+    {
         ConnectionLimits connections = FitConnections();
         identity.Listeners = await listeners.StartAsync(
             PartsOf(engine).Add(identity).Add(_quorum?.Port?.EnginePort).Add(peerTls).Add(peerTls is null ? connections : connections.WithPeers()));
@@ -257,9 +266,7 @@ internal sealed class ServerStart(Surroundings host)
             ReplicaMetrics.Observe(engine.Metrics.Meter, () => ReplicaBrowser.ListLed(engine.Broker), host.Settings.Get<MetricsOptions>().SeriesMax);
             IReadOnlyDictionary<string, string> addresses = AdvertisedAddresses.Of(host.Options, identity.Listeners, listeners.Ports);
             await _patience.RunAsync(() => engine.JoinAsync(addresses, ct), ct);
-            identity.IsJoiningApiServer = false;
         }
-        return identity.Listeners;
     }
 
     private ServerParts PartsOf(Engine engine) => new ServerParts(host.Settings)

@@ -7,7 +7,6 @@ namespace StreamHouse.Services.Listening;
 internal sealed class ServerIdentity(string? dataFolder)
 {
     private readonly long _started = Stopwatch.GetTimestamp();
-    private volatile bool _isJoiningApiServer;
 
     /// <summary>The product's version.</summary>
     public static string Version { get; } =
@@ -19,12 +18,8 @@ internal sealed class ServerIdentity(string? dataFolder)
     /// <summary>The broker id that the metadata has assigned. Null for a server that runs alone.</summary>
     public int? NodeId { get; init; }
 
-    /// <summary>Whether this is an API server that already listens, but that its cluster does not list yet.</summary>
-    public bool IsJoiningApiServer
-    {
-        get => _isJoiningApiServer;
-        set => _isJoiningApiServer = value;
-    }
+    /// <summary>Ends when the server has joined its cluster, or has failed to. Its ports are open before that.</summary>
+    public Task Joining { get; init; } = Task.CompletedTask;
 
     /// <summary>Settings that look like mistakes.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];

@@ -10,7 +10,6 @@ using StreamHouse.FrontEnds.Kafka.Cluster;
 using StreamHouse.FrontEnds.Kafka.Dispatch;
 using StreamHouse.FrontEnds.Kafka.Metadata;
 using StreamHouse.Kafka.Messages;
-using StreamHouse.Services.Listening;
 using StreamHouse.Services.Routing;
 using StreamHouse.Tests.Security;
 
@@ -88,18 +87,6 @@ public sealed class BrokerDirectoryTests
         BrokerList brokers = await ListAsync([Agent(1, "a"), Agent(2, "b")], asked: 9, KafkaLeaders.Agents);
 
         (brokers.Self.Id, brokers.Brokers.Count).ShouldBe((9, 3));
-    }
-
-    [Fact]
-    public async Task First_api_server_names_no_agents_while_it_joins()
-    {
-        BrokerList brokers = await ListAsync([Agent(1, "a"), Agent(2, "b")], asked: 9, KafkaLeaders.Api, joins: true);
-
-        brokers.Brokers.ShouldHaveSingleItem().Id.ShouldBe(9);
-        Leaders(brokers).ShouldAllBe(l => l.Id == 9 && l.Epoch == -1);
-        brokers.FindCoordinator(new TopicPartition(Topic, 0)).ShouldBe(brokers.Self);
-        Leaders(await ListAsync([Agent(1, "a"), Agent(2, "b"), Api(3, "a")], 9, KafkaLeaders.Api, joins: true)).ShouldAllBe(l => l.Id == 3);
-        Leaders(await ListAsync([Agent(1, "a"), Agent(2, "b")], 9, KafkaLeaders.Agents, joins: true)).ShouldAllBe(l => l.Id <= 2);
     }
 
     [Fact]
@@ -262,7 +249,7 @@ public sealed class BrokerDirectoryTests
         return api with { Session = api.Session with { IsCold = true } };
     }
 
-    private static async Task<BrokerList> ListAsync(ClusterNode[] nodes, int asked, KafkaLeaders leaders, string clientId = "", bool joins = false)
+    private static async Task<BrokerList> ListAsync(ClusterNode[] nodes, int asked, KafkaLeaders leaders, string clientId = "")
     {
         AgentGroupScope scope = new(Array.Find(nodes, n => n.NodeId == asked)?.Session.AgentGroup ?? "");
 
@@ -272,8 +259,7 @@ public sealed class BrokerDirectoryTests
             Nodes = scope.Filter(new ClusterChanges(1, false) { Nodes = nodes }, ClusterView.Unknown).Nodes,
             Leases = [.. Enumerable.Range(0, Partitions).Select(p => new Lease(new TopicPartition(Topic, p), p, 7, nodes[p % 2].Incarnation, null, 0, 0, false))],
         });
-        ServerIdentity identity = new(null) { IsJoiningApiServer = joins };
-        BrokerDirectory directory = new(new FixedCluster(view), new KafkaOptions { NodeId = asked, Leaders = leaders }, identity);
+        BrokerDirectory directory = new(new FixedCluster(view), new KafkaOptions { NodeId = asked, Leaders = leaders });
         using KafkaClient client = NewClient();
         return await directory.ListAsync(client, clientZone: ClientZone.InClientId(clientId).ToString());
     }
