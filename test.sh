@@ -194,11 +194,11 @@ prepare_programs() {
     { [ "$tier" != long ] || step "previous release" eng/previous-version.sh; }
 }
 
-# A new project tests/StreamHouse.*.Tests is found by itself.
+# A new project tests/StreamHouse.*.Tests is found by itself. Raft's full tests compile, so they must not run beside real clusters.
 small=()
 for project in tests/StreamHouse.*.Tests/*.csproj; do
   name=$(basename "$project" .csproj)
-  [ "$name" = StreamHouse.Aspire.Tests ] || small+=("$name")
+  [[ $name = StreamHouse.Aspire.Tests || $name = StreamHouse.Raft.Tests ]] || small+=("$name")
 done
 
 if [ "$tier" = quick ]; then
@@ -218,7 +218,7 @@ make_bare_path
 
 if [ $# = 0 ] && [[ $tier = quick || $tier = full ]]; then
   start_suites quick StreamHouse.Tests StreamHouse.IntegrationTests
-  start_suites quick "${small[@]}" StreamHouse.Simulation
+  start_suites quick StreamHouse.Raft.Tests "${small[@]}" StreamHouse.Simulation
 fi
 if [ "$tier" != quick ]; then
   start prepare_programs
@@ -236,7 +236,7 @@ if [ $# -gt 0 ]; then
 elif [ "$tier" != quick ]; then
   [ "$tier" = long ] || tier=full-only
   start_suites "$tier" "${small[@]}" StreamHouse.Aspire.Tests StreamHouse.Simulation
-  start_suites "$tier" StreamHouse.Tests StreamHouse.Races StreamHouse.IntegrationTests
+  start_suites "$tier" StreamHouse.Tests StreamHouse.Raft.Tests StreamHouse.Races StreamHouse.IntegrationTests
 fi
 finish_suites
 
