@@ -36,7 +36,7 @@ internal sealed record CliRun(int ExitCode, byte[] OutputBytes, string Error)
                 Output = output,
                 Error = error,
                 Environment = environment,
-                CallTimeout = Eventually.Limit,
+                CallTimeout = Tier.IsLong ? null : Eventually.Limit,
             },
             ct);
         return new CliRun(exitCode, output.ToArray(), error.ToString());

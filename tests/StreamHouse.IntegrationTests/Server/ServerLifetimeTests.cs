@@ -13,7 +13,7 @@ namespace StreamHouse.IntegrationTests.Server;
 /// <summary>How the real process starts, refuses to start, and stops.</summary>
 public sealed partial class ServerLifetimeTests
 {
-    // A start waits for another process for the shorter of these times.
+    // The shorter timeout limits how long a start waits for another process.
     private static readonly TestSite Patient = TestSite.Quiet.With("StartTimeout=5m", "ShutdownTimeout=5m");
 
     [Fact]

@@ -6,7 +6,7 @@ namespace StreamHouse.IntegrationTests.Support;
 /// <summary>Reads records with Confluent.Kafka.</summary>
 internal static class ConfluentReads
 {
-    /// <summary>Builds a consumer that notes its errors, except closed connections, each of which librdkafka reports.</summary>
+    /// <summary>Builds a consumer that records its errors. It ignores closed connections.</summary>
     public static IConsumer<TKey, TValue> BuildNoting<TKey, TValue>(this ConsumerBuilder<TKey, TValue> builder, ConcurrentQueue<string> errors) =>
         builder.SetErrorHandler((_, error) =>
         {

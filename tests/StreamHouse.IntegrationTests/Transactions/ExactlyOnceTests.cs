@@ -12,7 +12,7 @@ using StreamHouse.Tests.Sites;
 namespace StreamHouse.IntegrationTests.Transactions;
 
 /// <summary>
-/// Real programs consume, transform and produce while they and the servers are killed; see <see cref="ExactlyOnceRun"/>. Each setup runs 3 rounds,
+/// Real programs consume, transform and produce while they and the servers are killed; see <see cref="ExactlyOnceRun"/>. A run has 3 rounds,
 /// or 100 with <c>STREAMHOUSE_TEST_LONG=1</c>.
 /// </summary>
 public sealed class ExactlyOnceTests(S3Server s3) : IClassFixture<S3Server>
@@ -23,7 +23,7 @@ public sealed class ExactlyOnceTests(S3Server s3) : IClassFixture<S3Server>
     private static readonly int Rounds = Tier.IsLong ? 100 : 3;
 
     [Fact]
-    [Long("the same workers run against a fleet in the full tier.")]
+    [Long("The same workers run against a fleet in the full tier.")]
     public async Task Each_input_is_copied_once_while_a_unified_server_and_the_workers_are_killed()
     {
         await KafkaTools.RequireAsync();

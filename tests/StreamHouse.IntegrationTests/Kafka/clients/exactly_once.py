@@ -30,7 +30,7 @@ def until_answered(call, *arguments):
 
 
 def copy_until_abort(producer, source, target):
-    """Returns whether the producer can go on."""
+    """Returns whether the producer is still usable."""
     consumer = Consumer({
         **COMMON, "group.id": target, "group.instance.id": "only", "enable.auto.commit": False, "auto.offset.reset": "earliest",
         "isolation.level": "read_committed", "session.timeout.ms": 10000, "heartbeat.interval.ms": 500, "fetch.error.backoff.ms": 50,
@@ -39,7 +39,7 @@ def copy_until_abort(producer, source, target):
     sender = futures.ThreadPoolExecutor(1)
 
     def send_offsets(offsets):
-        # librdkafka ignores the time-out, and hangs if the group's coordinator has once left the metadata. See docs/use/transactions.md.
+        # librdkafka ignores the time-out, and hangs if the group's coordinator has ever left the metadata. See docs/use/transactions.md.
         sender.submit(producer.send_offsets_to_transaction, offsets, consumer.consumer_group_metadata(), 10).result(15)
 
     def forget(*_):
