@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Components.Forms;
+using Microsoft.AspNetCore.Components.Server.Circuits;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.AspNetCore.Hosting;
@@ -108,6 +109,7 @@ public sealed class ConsoleSite : IAsyncDisposable
             // Browsers run the timers of a background tab only once a minute.
             hub.ClientTimeoutInterval = TimeSpan.FromSeconds(150);
         });
+        services.AddScoped<CircuitHandler, OrderedMessages>();
         services.AddMudServices(mud =>
         {
             mud.SnackbarConfiguration.PositionClass = Defaults.Classes.Position.BottomRight;

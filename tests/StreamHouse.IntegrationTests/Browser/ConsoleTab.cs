@@ -66,7 +66,7 @@ public sealed class ConsoleTab
     /// <summary>The outcome of an action.</summary>
     public ILocator Snackbar(string text) => Page.Locator(".mud-snackbar", new() { HasText = text });
 
-    /// <summary>Opens a page and waits for its data. On a busy machine, an event during the first load can get lost.</summary>
+    /// <summary>Opens a page and waits for its data.</summary>
     public async Task GoToAsync(string path)
     {
         await Page.GotoAsync(path);
