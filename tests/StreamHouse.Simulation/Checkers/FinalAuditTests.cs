@@ -4,9 +4,9 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Actors;
 using StreamHouse.Simulation.Kernel;
+using StreamHouse.Simulation.Mutations;
 using StreamHouse.Simulation.Scenarios;
 using StreamHouse.Simulation.World;
-using StreamHouse.Simulation.World.Nodes;
 
 namespace StreamHouse.Simulation.Checkers;
 
@@ -135,19 +135,9 @@ public sealed class FinalAuditTests
 
     private static async Task FailsAsync(Func<Task> act, string why) => (await Thrown.ByAsync<InvariantException>(act)).Message.ShouldContain(why);
 
-    private static void Run(Func<SimWorld, LocalBroker, TopicDescription, Task> test)
+    private static void Run(Func<SimWorld, LocalBroker, TopicDescription, Task> test) => BrokenNode.Run(EngineBreak.None, async (_, world, node) =>
     {
-        SimKernel kernel = new(1);
-        kernel.Run(async () =>
-        {
-            await using SimWorld world = await SimWorld.CreateAsync(kernel);
-            SimNode node = world.AddNode(EngineOptions.Small);
-            node.Start();
-            while (node.Broker is null)
-            {
-                await kernel.DelayAsync(TimeSpan.FromMilliseconds(10));
-            }
-            await test(world, node.Broker, await node.Broker.TopicAdmin.CreateAsync("t", 1, Durability.Object, TopicConfig.Default, CancellationToken.None));
-        });
-    }
+        LocalBroker broker = node.Broker!;
+        await test(world, broker, await broker.TopicAdmin.CreateAsync("t", 1, Durability.Object, TopicConfig.Default, CancellationToken.None));
+    });
 }

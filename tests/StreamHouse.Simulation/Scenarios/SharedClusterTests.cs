@@ -5,6 +5,7 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Actors;
 using StreamHouse.Simulation.Kernel;
+using StreamHouse.Simulation.Mutations;
 using StreamHouse.Simulation.World;
 using StreamHouse.Simulation.World.Metadata;
 using StreamHouse.Simulation.World.Nodes;
@@ -129,11 +130,7 @@ public sealed class SharedClusterTests
             for (int i = 0; i < 2; i++)
             {
                 SimNode node = world.AddNode(EngineOptions.Small, name => Agent with { AgentId = name });
-                node.Start();
-                while (node.Broker is null)
-                {
-                    await kernel.DelayAsync(TimeSpan.FromMilliseconds(10));
-                }
+                await BrokenNode.StartAsync(kernel, node);
             }
             TopicDescription topic = await world.Nodes[0].Broker!.TopicAdmin.CreateAsync("t", 1, null, EngineOptions.Topic, CancellationToken.None);
             await kernel.DelayAsync(Agent.ScanInterval * 3);

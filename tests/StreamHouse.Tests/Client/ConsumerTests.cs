@@ -40,8 +40,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         Append(1, 2, 2, 2);
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer();
-            consumer.Assign(Topic, ConsumerStart.Earliest);
+            Consumer consumer = NewConsumer(ConsumerStart.Earliest);
 
             Read(consumer, 4).Select(record => record.Offset).ShouldBe([0L, 1, 2, 3]);
         });
@@ -53,8 +52,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         Append(0, 2, 2, 2);
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer();
-            consumer.Assign(Topic, ConsumerStart.Earliest);
+            Consumer consumer = NewConsumer(ConsumerStart.Earliest);
             Read(consumer, 2);
             _time.Settle();
             using CancellationTokenSource cancel = new();
@@ -74,8 +72,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         Append(0, 1);
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer(new ConsumerOptions { DecompressedBytesMax = 1000 });
-            consumer.Assign(Topic, ConsumerStart.Earliest);
+            Consumer consumer = NewConsumer(ConsumerStart.Earliest, new ConsumerOptions { DecompressedBytesMax = 1000 });
             Should.Throw<StreamHouseException>(() => Read(consumer, 1));
 
             Task<List<ConsumedRecord>> more = ReadAsync(consumer, 1);
@@ -92,8 +89,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         _cluster.Partition(Topic, 0).Start = 8;
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer(new ConsumerOptions { OffsetReset = OffsetReset.Latest });
-            consumer.Assign(Topic, ConsumerStart.At(3));
+            Consumer consumer = NewConsumer(ConsumerStart.At(3), new ConsumerOptions { OffsetReset = OffsetReset.Latest });
             _time.Advance(TimeSpan.FromSeconds(1));
             consumer.Position(Topic, 0).ShouldBe(20);
 
@@ -110,8 +106,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         Append(0, 3, 4);
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer();
-            consumer.Assign(Topic, ConsumerStart.Earliest);
+            Consumer consumer = NewConsumer(ConsumerStart.Earliest);
             List<ConsumedRecord> read = Read(consumer, 7);
             read.Select(record => record.Offset).ShouldBe(Enumerable.Range(0, 7).Select(i => (long)i));
             read.Select(Text).ShouldBe(Enumerable.Range(0, 7).Select(i => $"0-{i}"));
@@ -134,8 +129,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         Append(0, 3);
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer(new ConsumerOptions { StartConsistency = consistency });
-            consumer.Assign(Topic, ConsumerStart.Latest);
+            Consumer consumer = NewConsumer(ConsumerStart.Latest, new ConsumerOptions { StartConsistency = consistency });
             Task<List<ConsumedRecord>> read = ReadAsync(consumer, 1);
             _time.Settle();
             Append(0, 1);
@@ -150,8 +144,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         _cluster.IsOld = true;
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer(new ConsumerOptions { StartConsistency = ReadConsistency.Linearizable });
-            consumer.Assign(Topic, ConsumerStart.Latest);
+            Consumer consumer = NewConsumer(ConsumerStart.Latest, new ConsumerOptions { StartConsistency = ReadConsistency.Linearizable });
             Task<List<ConsumedRecord>> read = ReadAsync(consumer, 1);
             _time.Settle();
             read.Exception!.InnerException.ShouldBeOfType<StreamHouseException>().Message.ShouldContain("too old");
@@ -184,8 +177,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         Append(0, 10);
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer();
-            consumer.Assign(Topic, ConsumerStart.At(4));
+            Consumer consumer = NewConsumer(ConsumerStart.At(4));
             Read(consumer, 6).Select(record => record.Offset).ShouldBe([4L, 5, 6, 7, 8, 9]);
         });
     }
@@ -196,8 +188,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         Append(0, 3, 3, 3);
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer();
-            consumer.Assign(Topic, ConsumerStart.Earliest);
+            Consumer consumer = NewConsumer(ConsumerStart.Earliest);
             List<long> offsets = [.. Read(consumer, 4).Select(record => record.Offset)];
             for (int round = 0; round < 20; round++)
             {
@@ -218,8 +209,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         Append(0, 5);
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer();
-            consumer.Assign(Topic, ConsumerStart.Latest);
+            Consumer consumer = NewConsumer(ConsumerStart.Latest);
             _time.Settle();
             _cluster.BreakSubscriptions();
             Append(0, 2);
@@ -237,8 +227,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         Append(0, 2);
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer();
-            consumer.Assign(Topic, ConsumerStart.At(time));
+            Consumer consumer = NewConsumer(ConsumerStart.At(time));
             Read(consumer, 1)[0].Offset.ShouldBe(2);
 
             consumer.Assign(Topic, ConsumerStart.At(time + TimeSpan.FromHours(1)));
@@ -254,8 +243,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         Append(0, 5, 5, 5);
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer();
-            consumer.Assign(Topic, ConsumerStart.Earliest);
+            Consumer consumer = NewConsumer(ConsumerStart.Earliest);
             Read(consumer, 2);
 
             consumer.Seek(Topic, 0, ConsumerStart.At(12));
@@ -273,8 +261,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         Append(1, 5);
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer();
-            consumer.Assign(Topic, ConsumerStart.Earliest);
+            Consumer consumer = NewConsumer(ConsumerStart.Earliest);
             _time.Settle();
             consumer.Pause(Topic, [0]);
             Read(consumer, 5).ShouldAllBe(record => record.Partition == 1);
@@ -296,8 +283,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         Append(1, 1);
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer();
-            consumer.Assign(Topic, ConsumerStart.Earliest);
+            Consumer consumer = NewConsumer(ConsumerStart.Earliest);
             Read(consumer, 3).Select(record => (record.Partition, record.Offset)).ShouldBe([(0, 0), (0, 1), (0, 2)]);
             _time.Advance(TimeSpan.FromSeconds(10));
             _cluster.SubscribeRequests.Count.ShouldBeInRange(5, 10, "the error is retried with a backoff");
@@ -313,8 +299,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         Append(0, [.. Enumerable.Repeat(1, 200)]);
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer(new ConsumerOptions { PrefetchBytesMax = 500 });
-            consumer.Assign(Topic, ConsumerStart.Earliest);
+            Consumer consumer = NewConsumer(ConsumerStart.Earliest, new ConsumerOptions { PrefetchBytesMax = 500 });
             _time.Settle();
             consumer.PrefetchedBytes.ShouldBeInRange(500, 600);
 
@@ -333,8 +318,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         _cluster.Partition(Topic, 0).Start = 8;
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer(new ConsumerOptions { OffsetReset = reset });
-            consumer.Assign(Topic, ConsumerStart.At(3));
+            Consumer consumer = NewConsumer(ConsumerStart.At(3), new ConsumerOptions { OffsetReset = reset });
             Task<List<ConsumedRecord>> read = ReadAsync(consumer, 1);
             _time.Advance(TimeSpan.FromSeconds(1));
             Append(0, 1);
@@ -350,8 +334,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         _cluster.Partition(Topic, 0).Start = 5;
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer(new ConsumerOptions { OffsetReset = OffsetReset.Fail });
-            consumer.Assign(Topic, ConsumerStart.At(3));
+            Consumer consumer = NewConsumer(ConsumerStart.At(3), new ConsumerOptions { OffsetReset = OffsetReset.Fail });
             Should.Throw<StreamHouseException>(() => Read(consumer, 1)).Code.ShouldBe(StreamHouseErrorCode.OffsetOutOfRange);
 
             consumer.Seek(Topic, 0, ConsumerStart.At(6));
@@ -366,8 +349,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         _cluster.Partition(Topic, 0).Batches[1].Bytes[^1] ^= 1;
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer();
-            consumer.Assign(Topic, ConsumerStart.Earliest);
+            Consumer consumer = NewConsumer(ConsumerStart.Earliest);
             Read(consumer, 2).Count.ShouldBe(2);
 
             StreamHouseException error = Should.Throw<StreamHouseException>(() => Read(consumer, 1));
@@ -382,8 +364,7 @@ public sealed class ConsumerTests : IAsyncDisposable
     {
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer();
-            consumer.Assign("later", ConsumerStart.Earliest);
+            Consumer consumer = NewConsumer(ConsumerStart.Earliest, topic: "later");
             Should.Throw<StreamHouseException>(() => Read(consumer, 1)).Code.ShouldBe(StreamHouseErrorCode.UnknownTopic);
 
             _cluster.Topics["later"] = 1;
@@ -399,8 +380,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         Append(0, 4, 4);
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer();
-            consumer.Assign(Topic, ConsumerStart.Earliest);
+            Consumer consumer = NewConsumer(ConsumerStart.Earliest);
             Read(consumer, 2);
 
             List<long> offsets = [];
@@ -417,15 +397,13 @@ public sealed class ConsumerTests : IAsyncDisposable
         _time.Run(() =>
         {
             ConsumerOptions options = new() { Group = "billing" };
-            Consumer first = NewConsumer(options);
-            first.Assign(Topic, ConsumerStart.Committed);
+            Consumer first = NewConsumer(ConsumerStart.Committed, options);
             Read(first, 4);
             _time.Await(first.CommitAsync());
             _cluster.Committed[("billing", Topic, 0)].ShouldBe(4);
             _time.Await(first.DisposeAsync().AsTask());
 
-            Consumer second = NewConsumer(options);
-            second.Assign(Topic, ConsumerStart.Committed);
+            Consumer second = NewConsumer(ConsumerStart.Committed, options);
             Read(second, 1)[0].Offset.ShouldBe(4);
         });
     }
@@ -435,8 +413,7 @@ public sealed class ConsumerTests : IAsyncDisposable
     {
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer(new ConsumerOptions { MetadataAgeMax = TimeSpan.FromSeconds(1) });
-            consumer.Assign(Topic, ConsumerStart.Latest);
+            Consumer consumer = NewConsumer(ConsumerStart.Latest, new ConsumerOptions { MetadataAgeMax = TimeSpan.FromSeconds(1) });
             _time.Settle();
             _cluster.Topics[Topic] = 2;
             Append(1, 2);
@@ -452,8 +429,7 @@ public sealed class ConsumerTests : IAsyncDisposable
     {
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer(new ConsumerOptions { MetadataAgeMax = TimeSpan.FromSeconds(1) });
-            consumer.Assign(Topic, ConsumerStart.Earliest);
+            Consumer consumer = NewConsumer(ConsumerStart.Earliest, new ConsumerOptions { MetadataAgeMax = TimeSpan.FromSeconds(1) });
             _time.Settle();
             _cluster.CallError = new StreamHouseException(StreamHouseErrorCode.StorageFailed, "PostgreSQL does not respond.", isRetriable: true);
             for (int i = 0; i < 20; i++)
@@ -471,8 +447,7 @@ public sealed class ConsumerTests : IAsyncDisposable
         Append(0, 1);
         _time.Run(() =>
         {
-            Consumer consumer = NewConsumer();
-            consumer.Assign(Topic, ConsumerStart.Earliest);
+            Consumer consumer = NewConsumer(ConsumerStart.Earliest);
             using CancellationTokenSource cancel = new();
             Task<List<ConsumedRecord>> read = ReadAsync(consumer, 2, cancel.Token);
             _time.Settle();
@@ -486,10 +461,12 @@ public sealed class ConsumerTests : IAsyncDisposable
         });
     }
 
-    private Consumer NewConsumer(ConsumerOptions? options = null)
+    private Consumer NewConsumer(ConsumerStart start, ConsumerOptions? options = null, string topic = Topic)
     {
         Admin admin = new(new RetryingCaller(_cluster, new RetryOptions(), TimeSpan.FromSeconds(15), _time, new Random(1)));
-        return new Consumer(_cluster, admin, options ?? new ConsumerOptions(), _time, new Random(1), NullLogger.Instance);
+        Consumer consumer = new(_cluster, admin, options ?? new ConsumerOptions(), _time, new Random(1), NullLogger.Instance);
+        consumer.Assign(topic, start);
+        return consumer;
     }
 
     private void Append(int partition, params int[] counts) => AppendTo(Topic, partition, counts);

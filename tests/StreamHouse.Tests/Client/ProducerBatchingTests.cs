@@ -9,19 +9,16 @@ public sealed class ProducerBatchingTests
     public void First_record_is_sent_at_once_and_later_ones_gather_until_its_answer()
     {
         ProducerRig rig = new();
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             Task<RecordMetadata>[] sends = [rig.Send("a"), rig.Send("b"), rig.Send("c")];
 
             rig.Cluster.Held.Count.ShouldBe(1);
             rig.Cluster.Held[0].Values.ShouldBe(["a"]);
-            rig.Cluster.Held[0].Accept();
-            rig.Time.Settle();
+            rig.AcceptOldest();
             rig.Cluster.Held.Count.ShouldBe(1);
             rig.Cluster.Held[0].Values.ShouldBe(["b", "c"]);
-            rig.Cluster.Held[0].Accept();
-            rig.Time.Settle();
+            rig.AcceptOldest();
 
             sends.Select(send => send.Result.Offset).ShouldBe([1L, 2L, 3L]);
             sends[2].Result.Durability.ShouldBe(RecordDurability.Local);
@@ -32,9 +29,8 @@ public sealed class ProducerBatchingTests
     public void Gathering_ends_when_the_batch_is_full()
     {
         ProducerRig rig = new(new ProducerOptions { BatchRecordsMax = 3 });
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             foreach (int i in Enumerable.Range(0, 8))
             {
                 _ = rig.Send($"{i}");
@@ -49,9 +45,8 @@ public sealed class ProducerBatchingTests
     public void Gathering_ends_when_the_bytes_are_full()
     {
         ProducerRig rig = new(new ProducerOptions { BatchBytesMax = 1000 });
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             string value = new('x', 300);
             for (int i = 0; i < 8; i++)
             {
@@ -67,9 +62,8 @@ public sealed class ProducerBatchingTests
     public void Record_above_the_batch_limit_makes_a_batch_of_its_own()
     {
         ProducerRig rig = new(new ProducerOptions { BatchBytesMax = 1000 });
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             _ = rig.Send("first");
             _ = rig.Send("small");
             _ = rig.Send(new string('x', 5000));
@@ -84,9 +78,8 @@ public sealed class ProducerBatchingTests
     public void Gathering_ends_after_the_linger()
     {
         ProducerRig rig = new(new ProducerOptions { Linger = TimeSpan.FromMilliseconds(100) });
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             _ = rig.Send("a");
             rig.Time.Advance(TimeSpan.FromMilliseconds(50));
             _ = rig.Send("b");
@@ -104,9 +97,8 @@ public sealed class ProducerBatchingTests
     public async Task A_linger_with_less_than_a_millisecond_left_waits_instead_of_going_round()
     {
         ProducerRig rig = new(new ProducerOptions { Linger = TimeSpan.FromMicroseconds(500) });
-        Task run = Task.Run(() => rig.Time.Run(() =>
+        Task run = Task.Run(() => rig.RunWarm(() =>
         {
-            rig.Warm();
             _ = rig.Send("a");
             _ = rig.Send("b");
             rig.Cluster.Held.Count.ShouldBe(1);
@@ -123,9 +115,8 @@ public sealed class ProducerBatchingTests
     public void Batches_in_flight_are_bounded_and_those_behind_go_on_gathering()
     {
         ProducerRig rig = new(new ProducerOptions { BatchRecordsMax = 2, InFlightPerPartitionMax = 2 });
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             foreach (int i in Enumerable.Range(0, 9))
             {
                 _ = rig.Send($"{i}");
@@ -133,8 +124,7 @@ public sealed class ProducerBatchingTests
             rig.Time.Advance(TimeSpan.FromSeconds(1));
             rig.Cluster.Held.Count.ShouldBe(2);
 
-            rig.Cluster.Held[0].Accept();
-            rig.Time.Settle();
+            rig.AcceptOldest();
 
             rig.Cluster.Held.Count.ShouldBe(2);
             rig.Cluster.Held[1].Values.ShouldBe(["3", "4"]);
@@ -145,20 +135,17 @@ public sealed class ProducerBatchingTests
     public void Flush_sends_without_lingering_and_waits_for_every_answer()
     {
         ProducerRig rig = new();
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             _ = rig.Send("a");
             _ = rig.Send("b");
 
             Task flush = rig.Producer.FlushAsync();
 
             rig.Cluster.Held.Count.ShouldBe(2);
-            rig.Cluster.Held[0].Accept();
-            rig.Time.Settle();
+            rig.AcceptOldest();
             flush.IsCompleted.ShouldBeFalse();
-            rig.Cluster.Held[0].Accept();
-            rig.Time.Settle();
+            rig.AcceptOldest();
             flush.IsCompletedSuccessfully.ShouldBeTrue();
         });
     }
@@ -209,9 +196,8 @@ public sealed class ProducerBatchingTests
     public void Batches_are_compressed_as_asked()
     {
         ProducerRig rig = new(new ProducerOptions { Compression = CompressionCodec.Gzip });
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             _ = rig.Send(new string('x', 5000));
 
             rig.Cluster.Held[0].Codec.ShouldBe(CompressionCodec.Gzip);
@@ -236,9 +222,8 @@ public sealed class ProducerBatchingTests
     public void Keyless_records_stay_with_a_partition_until_its_batch_is_closed()
     {
         ProducerRig rig = new(new ProducerOptions { BatchRecordsMax = 10 }, partitions: 4);
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             foreach (int i in Enumerable.Range(0, 400))
             {
                 _ = rig.Send($"{i}");

@@ -8,9 +8,8 @@ public sealed class ProducerBufferTests
     public void Flush_waits_for_earlier_records_even_if_the_last_one_is_withdrawn()
     {
         ProducerRig rig = new(new ProducerOptions { BufferBytesMax = 100 });
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             _ = rig.Send(new string('a', 80));
             _ = rig.Send(new string('b', 80));
             using CancellationTokenSource cancel = new();
@@ -19,8 +18,7 @@ public sealed class ProducerBufferTests
             Task flush = rig.Producer.FlushAsync();
             rig.Time.Settle();
 
-            rig.Cluster.Held[0].Accept();
-            rig.Time.Settle();
+            rig.AcceptOldest();
             flush.IsCompleted.ShouldBeFalse();
             rig.Cluster.Held[0].Accept();
             rig.Time.Await(flush);
@@ -32,17 +30,15 @@ public sealed class ProducerBufferTests
     public void Senders_wait_while_the_buffer_is_full_and_go_on_in_order()
     {
         ProducerRig rig = new(new ProducerOptions { BufferBytesMax = 1000, BatchRecordsMax = 2 });
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             string value = new('x', 184); // 200 with framing
             byte[] bytes = System.Text.Encoding.UTF8.GetBytes(value);
             List<Task> taken = [.. Enumerable.Range(0, 8).Select(_ => rig.Producer.EnqueueAsync(ProducerRig.Topic, default, bytes).AsTask())];
             taken.Count(task => task.IsCompleted).ShouldBe(5);
             rig.Producer.BufferedBytes.ShouldBe(1000);
 
-            rig.Cluster.Held[0].Accept();
-            rig.Time.Settle();
+            rig.AcceptOldest();
             taken.Count(task => task.IsCompleted).ShouldBe(6);
             rig.Producer.BufferedBytes.ShouldBe(1000);
 
@@ -58,9 +54,8 @@ public sealed class ProducerBufferTests
     public void Record_that_never_fits_the_buffer_fails_at_once()
     {
         ProducerRig rig = new(new ProducerOptions { BufferBytesMax = 1000 });
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             Task<RecordMetadata> send = rig.Send(new string('x', 2000));
             rig.Time.Settle();
 
@@ -74,9 +69,8 @@ public sealed class ProducerBufferTests
     public void Cancelled_while_waiting_for_room_the_record_is_withdrawn()
     {
         ProducerRig rig = new(new ProducerOptions { BufferBytesMax = 100 });
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             Task<RecordMetadata> first = rig.Send(new string('a', 80));
             using CancellationTokenSource cancel = new();
             Task<RecordMetadata> withdrawn = rig.Send(new string('b', 80), ct: cancel.Token);
@@ -99,17 +93,15 @@ public sealed class ProducerBufferTests
     public void Cancelled_while_in_flight_only_the_wait_ends()
     {
         ProducerRig rig = new();
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             using CancellationTokenSource cancel = new();
             Task<RecordMetadata> send = rig.Send("a", ct: cancel.Token);
             cancel.Cancel();
             rig.Time.Settle();
             send.IsCanceled.ShouldBeTrue();
 
-            rig.Cluster.Held[0].Accept();
-            rig.Time.Settle();
+            rig.AcceptOldest();
             rig.Cluster.Partition(ProducerRig.Topic, 0).Values.ShouldBe(["warm", "a"]);
             rig.Producer.BufferedBytes.ShouldBe(0);
         });
@@ -120,9 +112,8 @@ public sealed class ProducerBufferTests
     {
         List<BatchDelivery> deliveries = [];
         ProducerRig rig = new(new ProducerOptions { BatchRecordsMax = 2, OnDelivery = deliveries.Add });
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             deliveries.Clear();
             for (int i = 0; i < 5; i++)
             {
@@ -144,9 +135,8 @@ public sealed class ProducerBufferTests
     public void Flush_reports_every_record_that_failed()
     {
         ProducerRig rig = new(new ProducerOptions { BatchRecordsMax = 2 }, partitions: 3);
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             for (int i = 0; i < 5; i++)
             {
                 rig.Producer.EnqueueAsync(ProducerRig.Topic, default, "v"u8, partition: i % 3).AsTask().IsCompletedSuccessfully.ShouldBeTrue();
@@ -185,9 +175,8 @@ public sealed class ProducerBufferTests
     public void Null_and_empty_keys_and_values_are_kept_apart()
     {
         ProducerRig rig = new();
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             _ = rig.Producer.SendAsync(ProducerRig.Topic, default, default).AsTask();
             _ = rig.Producer.SendAsync(ProducerRig.Topic, ""u8, ""u8, [new("h", null), new("h", new byte[] { 1 })]).AsTask();
             rig.Time.Advance(TimeSpan.FromMilliseconds(100));

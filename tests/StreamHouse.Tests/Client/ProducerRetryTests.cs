@@ -9,9 +9,8 @@ public sealed class ProducerRetryTests
     public void Lost_batch_is_sent_again_with_the_same_bytes_and_sequence()
     {
         ProducerRig rig = new();
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             Task<RecordMetadata> send = rig.Send("a");
             HeldBatch first = rig.Cluster.Held[0];
             first.Lose();
@@ -30,17 +29,15 @@ public sealed class ProducerRetryTests
     public void Duplicate_after_a_lost_answer_has_the_original_offset()
     {
         ProducerRig rig = new();
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             Task<RecordMetadata> send = rig.Send("a");
             rig.Cluster.Held[0].AcceptAndLoseAnswer();
 
             // Another producer writes in between.
             rig.Cluster.Partition(ProducerRig.Topic, 0).Append(OtherBatch());
             rig.Time.Advance(TimeSpan.FromMilliseconds(130));
-            rig.Cluster.Held[0].Accept();
-            rig.Time.Settle();
+            rig.AcceptOldest();
 
             send.Result.Offset.ShouldBe(1);
             rig.Cluster.Partition(ProducerRig.Topic, 0).Values.ShouldBe(["warm", "a", "other"]);
@@ -60,8 +57,7 @@ public sealed class ProducerRetryTests
             rig.Time.Advance(TimeSpan.FromSeconds(1));
 
             rig.Cluster.Held.ShouldHaveSingleItem().BaseSequence.ShouldBe(0);
-            rig.Cluster.Held[0].Accept();
-            rig.Time.Settle();
+            rig.AcceptOldest();
             rig.Cluster.Held.Count.ShouldBe(3);
             rig.Cluster.Holds = false;
             rig.AcceptHeld();
@@ -75,9 +71,8 @@ public sealed class ProducerRetryTests
     public void Batches_in_flight_keep_their_order_when_the_first_one_is_lost()
     {
         ProducerRig rig = new(new ProducerOptions { BatchRecordsMax = 2 });
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             Task<RecordMetadata>[] sends = [.. Enumerable.Range(0, 7).Select(i => rig.Send($"{i}"))];
             rig.Cluster.Held.Count.ShouldBe(4);
             rig.Cluster.Held[0].Lose();
@@ -123,9 +118,8 @@ public sealed class ProducerRetryTests
     public void Records_of_a_long_outage_fail_each_after_its_own_delivery_timeout()
     {
         ProducerRig rig = new(new ProducerOptions { DeliveryTimeout = TimeSpan.FromSeconds(10) });
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             rig.Cluster.Holds = false;
             rig.Cluster.IsDown = true;
             List<Task<RecordMetadata>> sends = [];
@@ -148,9 +142,8 @@ public sealed class ProducerRetryTests
     public void Server_that_stays_away_fails_records_after_the_delivery_timeout()
     {
         ProducerRig rig = new(new ProducerOptions { DeliveryTimeout = TimeSpan.FromSeconds(10) });
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             DateTimeOffset begin = rig.Time.Now;
             Task<RecordMetadata> first = rig.Send("a");
             Task<RecordMetadata> behind = rig.Send("b");
@@ -220,9 +213,8 @@ public sealed class ProducerRetryTests
     public void Refused_batch_fails_alone_and_those_behind_it_are_delivered()
     {
         ProducerRig rig = new(new ProducerOptions { BatchRecordsMax = 1 });
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             Task<RecordMetadata> refused = rig.Send("too large");
             Task<RecordMetadata> second = rig.Send("b");
             Task<RecordMetadata> third = rig.Send("c");
@@ -242,9 +234,8 @@ public sealed class ProducerRetryTests
     public void Batch_that_may_be_in_the_log_is_not_written_under_a_new_producer_id()
     {
         ProducerRig rig = new(new ProducerOptions { BatchRecordsMax = 1 });
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             Task<RecordMetadata> refused = rig.Send("a");
             Task<RecordMetadata> unknown = rig.Send("b");
             rig.Cluster.Held[0].Refuse(StreamHouseErrorCode.InvalidRecord);
@@ -264,9 +255,8 @@ public sealed class ProducerRetryTests
     public void Gap_that_the_server_sees_in_the_first_batch_is_told_and_not_papered_over()
     {
         ProducerRig rig = new();
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             Task<RecordMetadata> send = rig.Send("a");
             rig.Cluster.Held[0].Refuse(StreamHouseErrorCode.OutOfOrderSequence);
             rig.Time.Advance(TimeSpan.FromSeconds(1));
@@ -280,9 +270,8 @@ public sealed class ProducerRetryTests
     public void Deleted_topic_fails_its_records_and_may_come_back()
     {
         ProducerRig rig = new();
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             Task<RecordMetadata> send = rig.Send("a");
             rig.Cluster.Topics.Clear();
             rig.Cluster.Held[0].Refuse(StreamHouseErrorCode.UnknownTopic);
@@ -299,9 +288,8 @@ public sealed class ProducerRetryTests
     public void Topic_that_the_server_denies_for_a_moment_is_tried_again()
     {
         ProducerRig rig = new();
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             Task<RecordMetadata> send = rig.Send("a");
             rig.Cluster.Held[0].Refuse(StreamHouseErrorCode.UnknownTopic);
             rig.Cluster.Holds = false;
@@ -328,9 +316,8 @@ public sealed class ProducerRetryTests
     public void Without_idempotence_batches_carry_no_producer_id()
     {
         ProducerRig rig = new(new ProducerOptions { Idempotent = false });
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             _ = rig.Send("a");
 
             rig.Cluster.Held[0].ProducerId.ShouldBe(-1);

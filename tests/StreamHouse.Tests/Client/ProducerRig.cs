@@ -36,12 +36,23 @@ internal sealed class ProducerRig
         Cluster.Holds = true;
     }
 
+    public void RunWarm(Action test) => Time.Run(() =>
+    {
+        Warm();
+        test();
+    });
+
+    public void AcceptOldest()
+    {
+        Cluster.Held[0].Accept();
+        Time.Settle();
+    }
+
     public void AcceptHeld()
     {
         while (Cluster.Held.Count > 0)
         {
-            Cluster.Held[0].Accept();
-            Time.Settle();
+            AcceptOldest();
         }
     }
 }

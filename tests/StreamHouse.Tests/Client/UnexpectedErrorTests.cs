@@ -28,9 +28,8 @@ public sealed class UnexpectedErrorTests
     public void Producer_sends_a_batch_again_whose_outcome_is_unknown()
     {
         ProducerRig rig = new();
-        rig.Time.Run(() =>
+        rig.RunWarm(() =>
         {
-            rig.Warm();
             rig.Cluster.Holds = false;
             rig.Cluster.Bug = Bug;
 

@@ -27,8 +27,7 @@ public class AppendTests
     public void Nothing_is_acknowledged_or_shown_before_it_is_synced() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         rig.Log.Close();
 
         Task<AppendResult> answer = rig.Append(topic, EngineRig.Batch(["b"]));
@@ -82,8 +81,7 @@ public class AppendTests
     public async Task A_failed_log_refuses_what_waits_and_reports_that_the_process_must_end()
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         rig.Log.WriteFailure = new IOException("sync failed, says the test");
 
         AppendResult result = await rig.Append(topic, EngineRig.Batch(["b"])).WaitAsync(Eventually.Limit);
@@ -101,8 +99,7 @@ public class AppendTests
     {
         ManualTimeProvider clock = new();
         await using EngineRig rig = await EngineRig.StartAsync(clock: clock);
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         rig.Log.WriteFailure = new IOException("sync failed, says the test");
         await rig.Append(topic, EngineRig.Batch(["b"])).WaitAsync(Eventually.Limit);
 

@@ -122,6 +122,13 @@ internal sealed class EngineRig : IAsyncDisposable
             name, partitions, durability, TopicConfig.Parse(config.Select(c => KeyValuePair.Create(c.Item1, c.Item2))),
             CancellationToken.None);
 
+    public async Task<TopicDescription> CreateTopicWithRecordAsync(string value)
+    {
+        TopicDescription topic = await CreateTopicAsync();
+        await AppendAsync(topic, value);
+        return topic;
+    }
+
     public Task<AppendResult> Append(TopicDescription topic, byte[] batch, int partition = 0, Acks acks = Acks.All)
     {
         return Broker.AppendBatch(new TopicPartition(topic.Id, partition), batch, acks);

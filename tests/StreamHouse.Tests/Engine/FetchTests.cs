@@ -86,8 +86,7 @@ public class FetchTests
     public async Task A_read_that_waits_for_more_holds_nothing_of_what_there_is()
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         CountingBudget budget = new();
         FetchRequest request = new([new FetchPartition(new TopicPartition(topic.Id, 0), 0, 1 << 20)],
             5000, 1 << 20, TimeSpan.FromMinutes(5)) { Budget = budget };
@@ -109,8 +108,7 @@ public class FetchTests
     public async Task A_read_without_room_tells_the_marks_and_has_no_bytes()
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         foreach (bool tiered in new[] { false, true })
         {
             if (tiered)
@@ -207,8 +205,7 @@ public class FetchTests
     public async Task Offsets_outside_the_log_and_wrong_epochs_are_told_apart()
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         TopicPartition partition = new(topic.Id, 0);
         int epoch = (int)rig.Status(topic).LeaderEpoch;
 
@@ -282,8 +279,7 @@ public class FetchTests
     public void A_read_from_objects_answers_with_a_high_watermark_above_what_it_read() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         await rig.TierAsync(topic);
         await rig.CrashAsync();
         rig.Metadata.BeforeList = async () =>
@@ -305,8 +301,7 @@ public class FetchTests
     public void A_read_from_objects_of_a_topic_that_is_deleted_meanwhile_stays_below_its_high_watermark() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         await rig.TierAsync(topic);
         await rig.CrashAsync();
         rig.Metadata.BeforeList = async () =>
@@ -328,8 +323,7 @@ public class FetchTests
     public async Task Records_whose_deletion_was_not_answered_are_out_of_range_and_not_damaged()
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         await rig.TierAsync(topic);
         await rig.AppendAsync(topic, "b");
         await rig.TierAsync(topic);

@@ -52,8 +52,7 @@ public class LifecycleTests
     public async Task A_stop_ends_in_order_while_the_metadata_does_not_answer()
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
 
         rig.Metadata.Unavailable = true;
         await rig.Broker.StopAsync(CancellationToken.None).WaitAsync(Eventually.Limit);

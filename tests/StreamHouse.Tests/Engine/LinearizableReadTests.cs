@@ -135,8 +135,7 @@ public class LinearizableReadTests
     public async Task Metadata_that_does_not_answer_in_time_makes_a_retriable_error_and_nothing_stale()
     {
         await using EngineRig rig = await EngineRig.StartAsync(Impatient);
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         TaskCompletionSource never = new();
         rig.Metadata.BeforeLeaseRead = () => never.Task;
 
@@ -236,8 +235,7 @@ public class LinearizableReadTests
     public async Task Reads_of_the_default_level_do_not_ask_the_metadata()
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         rig.Metadata.Unavailable = true;
 
         (await rig.ReadAllAsync(topic)).ShouldBe(["0:a"]);

@@ -19,8 +19,7 @@ public class LostMetadataTests
     public async Task Batches_of_a_group_without_rows_refuse_the_start_and_stay()
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         long group = (await rig.Store.ListLeasesAsync(Ct)).ShouldHaveSingleItem().GroupId;
         await ExecuteAsync(rig, "CREATE TABLE kept AS SELECT * FROM partition_leases");
         await ExecuteAsync(rig, "UPDATE topics SET deleted_at = 1");
@@ -140,8 +139,7 @@ public class LostMetadataTests
     public async Task Record_of_an_epoch_never_given_out_refuses_the_start()
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         await ExecuteAsync(rig, "UPDATE partition_leases SET epoch = epoch - 1");
 
         BrokerException refused = await Should.ThrowAsync<BrokerException>(rig.RestartAsync);

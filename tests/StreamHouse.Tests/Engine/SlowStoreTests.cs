@@ -56,8 +56,7 @@ public class SlowStoreTests
     {
         ManualTimeProvider clock = new();
         await using EngineRig rig = await EngineRig.StartAsync(clock: clock);
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         rig.Objects.BeforePut = (progress, ct) =>
         {
             for (int minute = 0; minute < 10; minute++)
@@ -78,8 +77,7 @@ public class SlowStoreTests
     public async Task A_put_that_fails_during_a_stop_is_not_an_unforeseen_fault()
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         TaskCompletionSource begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
         rig.Objects.BeforePut = async (_, ct) =>
         {

@@ -63,8 +63,7 @@ public sealed class UnansweredChangeTests
     public async Task Partitions_whose_addition_was_not_answered_are_served_and_the_others_go_on(string lost)
     {
         await using EngineRig rig = await EngineRig.StartAsync(clock: _clock);
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         rig.Metadata.LosesReplyOf = lost;
         await Should.ThrowAsync<BrokerException>(() => rig.Broker.TopicAdmin.AddPartitionsAsync(topic.Id, 3, CancellationToken.None));
 

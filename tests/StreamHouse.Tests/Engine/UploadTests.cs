@@ -46,8 +46,7 @@ public class UploadTests
     public async Task An_unknown_commit_is_resolved_by_the_same_commit_and_never_made_twice(bool happened)
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         rig.Metadata.LostReplies = (3, happened);
 
         await rig.TierAsync(topic);
@@ -67,8 +66,7 @@ public class UploadTests
     public async Task An_error_of_the_store_that_is_not_about_the_connection_leaves_the_commit_to_be_tried_again(BrokerErrorCode code)
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         int failures = 2;
         rig.Metadata.BeforeCommit = _ => failures-- > 0 ? throw new BrokerException(code, "says the test") : Task.CompletedTask;
 
@@ -82,8 +80,7 @@ public class UploadTests
     public async Task An_error_that_nobody_foresaw_ends_the_process_instead_of_uploading_in_silence()
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         rig.Metadata.BeforeCommit = _ => throw new InvalidCastException("says the test");
 
         rig.Broker.Uploads.Flush();
@@ -98,8 +95,7 @@ public class UploadTests
     public async Task A_commit_that_breaks_a_rule_of_the_tables_ends_the_process_instead_of_being_tried_for_ever()
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "a");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         rig.Metadata.BeforeCommit = _ => throw new BrokerException(BrokerErrorCode.Internal, "a constraint, says the test");
 
         rig.Broker.Uploads.Flush();
@@ -354,8 +350,7 @@ public class UploadTests
     public async Task A_deleted_topic_refuses_what_waits_and_its_name_starts_afresh()
     {
         await using EngineRig rig = await EngineRig.StartAsync();
-        TopicDescription topic = await rig.CreateTopicAsync();
-        await rig.AppendAsync(topic, "old");
+        TopicDescription topic = await rig.CreateTopicWithRecordAsync("old");
         Task<FetchResult> waiting = rig.FetchAsync(topic, 1, wait: TimeSpan.FromMinutes(5));
         rig.Log.Close();
         Task<AppendResult> pending = rig.Append(topic, EngineRig.Batch(["late"]));

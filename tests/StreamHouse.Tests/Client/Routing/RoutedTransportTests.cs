@@ -107,7 +107,6 @@ public sealed class RoutedTransportTests : IAsyncDisposable
     public void Client_leaves_a_server_that_has_lost_the_metadata_store() => _time.Run(() =>
     {
         Consumer consumer = NewConsumer();
-        consumer.Assign(Topic, ConsumerStart.Earliest);
         Producer producer = NewProducer();
         Send(producer, 0, 1, 2);
         Read(consumer, 3).Order().ShouldBe([0, 1, 2]);
@@ -126,7 +125,6 @@ public sealed class RoutedTransportTests : IAsyncDisposable
         _fleet.Lead("a", Topic, 0, 1, 2);
         _transport = NewTransport(["a", "b"]);
         Consumer consumer = NewConsumer();
-        consumer.Assign(Topic, ConsumerStart.Earliest);
         Send(NewProducer(), 0, 1, 2);
         Read(consumer, 3).Order().ShouldBe([0, 1, 2]);
 
@@ -145,7 +143,6 @@ public sealed class RoutedTransportTests : IAsyncDisposable
         Producer producer = NewProducer();
         Send(producer, 0, 1, 2);
         Consumer consumer = NewConsumer();
-        consumer.Assign(Topic, ConsumerStart.Earliest);
         Read(consumer, 3).Order().ShouldBe([0, 1, 2]);
 
         _fleet.Lead("a", Topic, 1, 2);
@@ -163,7 +160,6 @@ public sealed class RoutedTransportTests : IAsyncDisposable
     {
         Send(NewProducer(), 0, 1, 2);
         Consumer consumer = NewConsumer();
-        consumer.Assign(Topic, ConsumerStart.Earliest);
         Read(consumer, 3).Order().ShouldBe([0, 1, 2]);
 
         _fleet.Silence("b");
@@ -186,7 +182,6 @@ public sealed class RoutedTransportTests : IAsyncDisposable
         Producer producer = NewProducer();
         Send(producer, 0, 1, 2);
         Consumer consumer = NewConsumer();
-        consumer.Assign(Topic, ConsumerStart.Earliest);
         Read(consumer, 3);
         _fleet.Kill("b");
         _time.Advance(TimeSpan.FromSeconds(30));
@@ -203,7 +198,6 @@ public sealed class RoutedTransportTests : IAsyncDisposable
     {
         Send(NewProducer(), 0, 1, 2);
         Consumer consumer = NewConsumer();
-        consumer.Assign(Topic, ConsumerStart.Earliest);
         Read(consumer, 3);
         _fleet.Silence("a");
         _fleet.Lead("c", Topic, 0);
@@ -295,7 +289,6 @@ public sealed class RoutedTransportTests : IAsyncDisposable
     {
         Producer producer = NewProducer();
         Consumer consumer = NewConsumer();
-        consumer.Assign(Topic, ConsumerStart.Earliest);
         Send(producer, 1);
         Task<List<int>> read = ReadAsync(consumer, 2);
         _time.Settle();
@@ -323,7 +316,12 @@ public sealed class RoutedTransportTests : IAsyncDisposable
     private Producer NewProducer(ProducerOptions? options = null) =>
         new(_transport, new ServerState("fleet", NullLogger.Instance, _time), options ?? new ProducerOptions(), _time, new Random(1), NullLogger.Instance);
 
-    private Consumer NewConsumer() => new(_transport, NewAdmin(), new ConsumerOptions(), _time, new Random(1), NullLogger.Instance);
+    private Consumer NewConsumer()
+    {
+        Consumer consumer = new(_transport, NewAdmin(), new ConsumerOptions(), _time, new Random(1), NullLogger.Instance);
+        consumer.Assign(Topic, ConsumerStart.Earliest);
+        return consumer;
+    }
 
     private Admin NewAdmin() => new(new RetryingCaller(_transport, new RetryOptions(), TimeSpan.FromSeconds(30), _time, new Random(1)));
 
