@@ -400,6 +400,8 @@ public class UploadTests
         Task<List<string>> reader = ReadUntilAsync(rig, topic, Batches * 2);
         for (int i = 0; i < Batches; i += 25)
         {
+            // 300 batches fill an object. Without this wait, one slow upload could outlast all appends.
+            await Eventually.TrueAsync(() => rig.Objects.Puts >= i / 300);
             Task<AppendResult>[] answers = [.. Enumerable.Range(i, 25)
                 .Select(n => rig.Append(topic, EngineRig.Batch([$"{n}a".PadRight(400), $"{n}b"])))];
             foreach (AppendResult result in await Task.WhenAll(answers).WaitAsync(Eventually.Limit))
