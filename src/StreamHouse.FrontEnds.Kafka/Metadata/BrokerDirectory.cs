@@ -9,6 +9,8 @@ namespace StreamHouse.FrontEnds.Kafka.Metadata;
 /// </summary>
 internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options, Task? joining = null)
 {
+    private volatile ClusterNode? _lastOwnNode;
+
     /// <summary>Lists the brokers for a client, by their numbers.</summary>
     /// <param name="client">The client.</param>
     /// <param name="isFresh">See <see cref="ICluster.ReadAsync"/>.</param>
@@ -66,7 +68,7 @@ internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options, Ta
     {
         if (options.Leaders == KafkaLeaders.Api)
         {
-            List<KafkaBroker> all = Find(view.Nodes.Where(IsForwarder), listener, out KafkaBroker? me);
+            List<KafkaBroker> all = Find(ListForwarders(view), listener, out KafkaBroker? me);
 
             // Clients must know the cold servers to follow a redirect, but use them for nothing else.
             List<KafkaBroker> servers = all.FindAll(static s => !s.IsCold);
@@ -87,6 +89,21 @@ internal sealed class BrokerDirectory(ICluster cluster, KafkaOptions options, Ta
             brokers.Add(self);
         }
         return new BrokerList(view, known ?? self, brokers) { HasSteppedAside = hasSteppedAside, Listener = listener };
+    }
+
+    // A stall can end the session of the only API server. It stays listed until it has a new one, or the agents would appear for that moment.
+    private List<ClusterNode> ListForwarders(IClusterView view)
+    {
+        List<ClusterNode> forwarders = [.. view.Nodes.Where(IsForwarder)];
+        if (FindOwnNode(view) is { } own)
+        {
+            _lastOwnNode = own;
+        }
+        else if (_lastOwnNode is { } last && IsForwarder(last) && !cluster.HasSteppedAside && forwarders.TrueForAll(static n => n.Session.IsCold))
+        {
+            forwarders.Add(last);
+        }
+        return forwarders;
     }
 
     private ClusterNode? FindOwnNode(IClusterView view)

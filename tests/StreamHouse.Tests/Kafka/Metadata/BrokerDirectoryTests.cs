@@ -81,6 +81,22 @@ public sealed class BrokerDirectoryTests
         }
     }
 
+    [Theory]
+    [InlineData(false, 3)]
+    [InlineData(true, 1)]
+    public async Task Only_api_server_names_no_agent_between_two_sessions_unless_it_has_stepped_aside(bool hasSteppedAside, int expected)
+    {
+        FixedCluster cluster = new(ClusterView.Unknown.Apply(new ClusterChanges(1, false) { Nodes = [Agent(1, "a"), Api(3, "a")] }));
+        BrokerDirectory directory = new(cluster, new KafkaOptions { NodeId = 3, Leaders = KafkaLeaders.Api });
+        using KafkaClient client = NewClient();
+        await directory.ListAsync(client);
+
+        cluster.View = ClusterView.Unknown.Apply(new ClusterChanges(2, false) { Nodes = [Agent(1, "a")] });
+        cluster.HasSteppedAside = hasSteppedAside;
+
+        (await directory.ListAsync(client)).Brokers.Select(b => b.Id).ShouldBe([expected]);
+    }
+
     [Fact]
     public async Task Server_that_has_not_joined_yet_names_itself_too()
     {
@@ -287,7 +303,9 @@ public sealed class BrokerDirectoryTests
 
     private sealed class FixedCluster(IClusterView view) : ICluster
     {
-        public IClusterView? View => view;
+        public IClusterView? View { get; set; } = view;
+
+        public bool HasSteppedAside { get; set; }
 
         public IClusterAdmin Admin => throw new NotSupportedException();
 
@@ -296,7 +314,7 @@ public sealed class BrokerDirectoryTests
         public Task ChangeGroupSettingsAsync(string group, IReadOnlyDictionary<string, string?> changes, CancellationToken ct) =>
             throw new NotSupportedException();
 
-        public Task<IClusterView?> ReadAsync(bool isFresh = false) => Task.FromResult<IClusterView?>(view);
+        public Task<IClusterView?> ReadAsync(bool isFresh = false) => Task.FromResult(View);
 
         public Task ChangeSettingsAsync(IEnumerable<KeyValuePair<string, string?>> changes, CancellationToken ct) => throw new NotSupportedException();
     }
