@@ -75,21 +75,23 @@ public sealed class PostgresStartTests
         (await RefusedAsync($"{database};Search Path=nowhere")).ShouldContain("correct search_path");
     }
 
+    // Both calls last until their timeout, and name the cause only if the server has refused them by then. So they share one long wait.
     [Fact]
-    public async Task A_read_only_database_is_named()
+    public Task A_read_only_database_and_a_forgotten_lock_are_named() => Task.WhenAll(ShouldNameReadOnlyAsync(), ShouldNameLockAsync());
+
+    private static async Task ShouldNameReadOnlyAsync()
     {
         string database = await PostgresServer.CreateDatabaseAsync();
         await PostgresServer.QueryAsync(
             database, $"ALTER DATABASE {DatabaseUrl.Parse(database).Database} SET default_transaction_read_only = on");
 
         MetadataUnavailableException error = await Should.ThrowAsync<MetadataUnavailableException>(
-            () => OpenAsync(new PostgresOptions { Url = database, CallTimeout = TimeSpan.FromSeconds(1) }));
+            () => OpenAsync(new PostgresOptions { Url = database, CallTimeout = TimeSpan.FromSeconds(8) }));
 
         error.Message.ShouldContain("is read-only");
     }
 
-    [Fact]
-    public async Task A_forgotten_lock_is_named()
+    private static async Task ShouldNameLockAsync()
     {
         string database = await PostgresServer.CreateDatabaseAsync();
         await using SqlMetadataStore store = await OpenAsync(new PostgresOptions { Url = database, CallTimeout = TimeSpan.FromSeconds(8) });
