@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using StreamHouse.Cli;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
@@ -34,7 +35,9 @@ public sealed class ReplicaApiTests(ReplicaCluster cluster) : IClassFixture<Repl
         await cluster.UntilAsync(new("f", 1), p => p.State == ReplicationState.Active && p.Replicas.Count(r => r is { IsInSync: true, Lag: 0 }) == 3);
 
         (await cluster.RunAsync("topic describe f -o json")).Json.GetProperty("replicationFactor").GetInt32().ShouldBe(3);
-        (await cluster.RunAsync("partition replicas f/1")).Output.ShouldMatch(@"f/1 +active +(\w) +zone-\1 +leader +yes +0");
+        // The lags are unknown if the leader takes two seconds to report them.
+        (await Eventually.ValueAsync(() => cluster.RunAsync("partition replicas f/1"), run => Regex.IsMatch(run.Output, @"leader +\w+ +\d")))
+            .Output.ShouldMatch(@"f/1 +active +(\w) +zone-\1 +leader +yes +0");
         JsonNode page = await SendAsync("GET /v1/cluster/replicas?topic=f&skip=1");
         ((int)page["total"]!, (int)page["partitions"]!.AsArray().Single()!["partition"]!).ShouldBe((2, 1));
         ((int)(await SendAsync("""PUT /v1/cluster/replicas/f {"replicationFactor":1}"""))["replicationFactor"]!).ShouldBe(1);
@@ -135,7 +138,8 @@ public sealed class ReplicaApiTests(ReplicaCluster cluster) : IClassFixture<Repl
         {
             (await api.TextAsync($"/v1/topics/{topic}/partitions/0/records?wait={wait}")).ShouldContain($"\"consistency\":\"{level}\"");
         }
-        (await api.TextAsync("/v1/cluster/replicas?topic=r")).ShouldContain("\"lag\":0");
+        (await Eventually.ValueAsync(() => api.TextAsync("/v1/cluster/replicas?topic=r"), text => Regex.IsMatch(text, "\"lag\":[0-9]")))
+            .ShouldContain("\"lag\":0");
     }
 
     [Fact]

@@ -96,9 +96,12 @@ public sealed class LinearizableReadTests : IAsyncLifetime
         offsets.Json[0].GetProperty("latest").GetInt32().ShouldBe(2, offsets.Error);
         (await CliRun.RunAsync(_server.Grpc, "consume", _led, "--linearizable", "-o", "raw")).Lines.ShouldBe(["a", "b"]);
 
-        foreach (string command in (string[])["offsets", "consume"])
+        // The commands retry until their timeout, and the first refusal must arrive before it.
+        await Task.WhenAll(ShouldRefuseAsync("offsets"), ShouldRefuseAsync("consume"));
+
+        async Task ShouldRefuseAsync(string command)
         {
-            CliRun refused = await CliRun.RunAsync(_server.Grpc, command, _lost, "--linearizable", "--timeout", "3s");
+            CliRun refused = await CliRun.RunAsync(_server.Grpc, command, _lost, "--linearizable", "--timeout", "6s");
             refused.ExitCode.ShouldBe(ExitCode.Failure);
             refused.Error.ShouldContain("leads this partition");
             (await CliRun.RunAsync(_server.Grpc, command, _lost)).ExitCode.ShouldBe(ExitCode.Success);
@@ -111,7 +114,10 @@ public sealed class LinearizableReadTests : IAsyncLifetime
         await using StreamHouseClient client = new(_server.Grpc.ToString());
         await using StreamHouseClient hasty = new(new StreamHouseClientOptions
         {
-            Addresses = [_server.Grpc.ToString()], CallTimeout = TimeSpan.FromSeconds(3),
+            Addresses = [_server.Grpc.ToString()], CallTimeout = Eventually.Limit,
+
+            // No retry fits into the timeout, so the first refusal ends the call.
+            Retry = new() { BackoffInitial = Eventually.Limit, BackoffMax = Eventually.Limit, JitterRatio = 0 },
         });
         OffsetSpec latest = OffsetSpec.Latest with { Consistency = ReadConsistency.Linearizable };
         (await client.Admin.ListOffsetsAsync(_led, latest)).ShouldHaveSingleItem().Offset.ShouldBe(2);
