@@ -175,9 +175,6 @@ public sealed class LogBypassTests : IAsyncLifetime
         var queue = (UploadQueue<PartitionWriter>)typeof(SegmentUploader).GetField("_queue", BindingFlags.NonPublic | BindingFlags.Instance)!
             .GetValue(_rig.Broker.Uploads.Local)!;
 
-        // An earlier batch still counts if it became ready while the last upload was sealed. With it, the next batch would begin an upload.
-        queue.Take();
-
         await PassAsync(_rig.Append(_topic, batch), TimeSpan.FromMilliseconds(5));
 
         queue.Bytes.ShouldBe(batch.Length);
@@ -205,6 +202,9 @@ public sealed class LogBypassTests : IAsyncLifetime
         await Eventually.TrueAsync(() => _rig.Broker.Engine.Core.NodeLog.PromisedBytes == 0);
         Task<AppendResult> logged = _rig.Append(_topic, EngineRig.Batch([new string('c', BypassBytes)]));
         Task<AppendResult> bypassed = _rig.Append(_topic, EngineRig.Batch([new string('d', BypassBytes)]), acks: acks);
+
+        // If the log wrote c before the second upload has sealed it, c could count again. The next batch would then begin an upload.
+        await Eventually.TrueAsync(() => !isFolder || _rig.Broker.Uploads.InFlight == 2);
         if (opensLog)
         {
             _rig.Log.Open();
