@@ -37,8 +37,8 @@ public sealed class TimeLimitTests : IAsyncLifetime
         await _access.Rules.ChangeAsync(
             (_, changes) => changes.Put(User.WithPassword("admin", "admin-secret") with { IsSuper = true }), CancellationToken.None);
         _listener = KafkaFrontEnd.Create(
-            _engine.Broker, _access, new FrontEndMetrics(_engine.Metrics.Meter), TestAccess.Loops(), _clock, new KafkaOptions(),
-            [ListenerRig.Loopback("internal")], _log);
+            _engine.Broker, _access, new FrontEndMetrics(_engine.Metrics.Meter), TestAccess.Loops(), _clock,
+            new KafkaOptions { TransferTimeout = TimeSpan.MaxValue }, [ListenerRig.Loopback("internal")], _log);
         _endpoint = _listener.Start()[0].Endpoint;
     }
 

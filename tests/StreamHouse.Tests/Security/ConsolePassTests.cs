@@ -34,6 +34,7 @@ public sealed class ConsolePassTests
 
         (await Should.ThrowAsync<StreamHouseException>(refused)).Code.ShouldBe(StreamHouseErrorCode.TopicNotAuthorized);
         (near.MayAny(AccessOperation.Create, AccessResource.Topic), far.MayAny(AccessOperation.Create, AccessResource.Topic)).ShouldBe((true, false));
+        await Eventually.TrueAsync(() => rig.Audit.Any(e => e.GetProperty("resource").GetString() == "near"));
         rig.Audit.Single(e => e.GetProperty("resource").GetString() == "near").GetProperty("address").GetString().ShouldBe("10.9.8.7");
     }
 

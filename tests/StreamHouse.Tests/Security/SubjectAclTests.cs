@@ -75,6 +75,7 @@ public sealed class SubjectAclTests : IAsyncLifetime
         (await security.ListAclsAsync(Ct)).ShouldBe(rules);
         alice.May(Right.WriteSubject, "a/b <ü> open").ShouldBeTrue();
         alice.May(Right.ReadSubject, "a/b <ü> secret").ShouldBeFalse();
+        await Eventually.TrueAsync(() => _rig.Audit.Count(line => line.GetProperty("action").GetString() == "add_acl") >= 3);
         _rig.Audit.Count(line => line.GetProperty("action").GetString() == "add_acl").ShouldBe(3);
         (await security.RemoveAclsAsync(rules, Ct)).ShouldBe(rules, ignoreOrder: true);
         alice.MayAny(Right.ReadSubject).ShouldBeFalse();
