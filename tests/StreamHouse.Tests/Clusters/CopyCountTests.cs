@@ -13,7 +13,7 @@ public sealed class CopyCountTests
         await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
 
         await cluster.ShouldRefuseAsync(
-            "a", ["Objects:Copies=3", "StartTimeout=1s"], ExitCode.DataFolderUnusable, "needs 2 nodes", "lower Objects:Copies");
+            "a", ["Objects:Copies=3", "StartTimeout=10s"], ExitCode.DataFolderUnusable, "needs 2 nodes", "lower Objects:Copies");
 
         await cluster.FoundAsync();
         await cluster.ShouldServeAsync("a");

@@ -86,6 +86,7 @@ public sealed class GroupShardTests : IAsyncLifetime
                 throw new MetadataUnavailableException("It reads nothing new.");
             }
         };
+        await old.Broker.Cluster.ReadAsync(isFresh: true); // A read that began before the fault could see the end of the session.
         await _rig.Store.CloseSessionAsync(old.Broker.Server.Incarnation, Ct);
         ClusterProcess next = await _rig.AddAsync("new");
         await Eventually.TrueAsync(async () => await next.TryDescribeAsync(Group) == BrokerErrorCode.None);
@@ -137,6 +138,7 @@ public sealed class GroupShardTests : IAsyncLifetime
         await Eventually.TrueAsync(async () => await first.TryDescribeAsync(Group) == BrokerErrorCode.None);
         TopicPartition partition = await CreateTopicAsync(first);
         MemberIdentity member = await first.JoinAsync(Group);
+        first.Metadata.Unavailable = true; // Otherwise it could hand over the shard before the fault is set.
         ClusterProcess second = await _rig.AddAsync("b");
         bool isAway = true;
         second.Metadata.OnCall = call =>

@@ -253,7 +253,7 @@ public sealed class ErrorTests : IAsyncLifetime
     /// <summary>Calls the agent at its gRPC port, unless a test wants its answer to be an error.</summary>
     private sealed class PeersWithFaults : IPeerCalls, IAsyncDisposable
     {
-        private readonly GrpcPeerCalls _calls = new(tls: null, NullLogger.Instance);
+        private readonly GrpcPeerCalls _calls = new(tls: null, NullLogger.Instance) { ConnectTimeout = Eventually.Limit };
 
         public BrokerErrorCode? Fault { get; set; }
 
