@@ -98,6 +98,6 @@ public sealed class TransactionCompactionTests : IAsyncLifetime
     private async Task EndAsync(bool commits)
     {
         await _rig.Broker.Transactions.EndAsync(Id, _producer, commits, bumpsEpoch: false, default);
-        await Eventually.TrueAsync(async () => await _rig.Store.ReadStableOffsetAsync(Partition, default) == _rig.Status(_topic).LogEndOffset);
+        await Eventually.TrueAsync(async () => await _rig.Store.ReadStableOffsetAsync(Partition, default) == _rig.Status(_topic).HighWatermark);
     }
 }

@@ -83,7 +83,7 @@ public sealed class GroupBrowsingTests(InspectionRig rig) : IClassFixture<Inspec
 
         await Groups.ApplyResetAsync(reset);
         (await CommittedAsync("undone")).ShouldBe([1, 1, 1]);
-        rig.Server.Audit.ShouldContain(line => line.GetRawText().Contains("undo.b:0 from 6 to 1"));
+        await Eventually.TrueAsync(() => rig.Server.Audit.Any(line => line.GetRawText().Contains("undo.b:0 from 6 to 1")));
         await Groups.UndoResetAsync(reset);
         (await CommittedAsync("undone")).ShouldBe([4, 6], "A partition that had no offset has none again.");
 

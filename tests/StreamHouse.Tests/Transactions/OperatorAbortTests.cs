@@ -169,6 +169,8 @@ public sealed class OperatorAbortTests : IAsyncLifetime
 
     private async Task<(long LastStableOffset, int Aborted)> ReadAsync(int partition)
     {
+        // A request waits only three seconds for its markers.
+        await Eventually.TrueAsync(() => _rig.Engine.Status(_topic, partition) is var status && status.LastStableOffset == status.LogEndOffset);
         using FetchResult read = await _rig.Broker.Partitions.FetchAsync(
             new([new(new(_topic.Id, partition), 0, 1 << 20)], 1, 1 << 20, TimeSpan.Zero) { Isolation = IsolationLevel.ReadCommitted }, Ct);
         return (read.Partitions[0].LastStableOffset, read.Partitions[0].Aborted.Count);
