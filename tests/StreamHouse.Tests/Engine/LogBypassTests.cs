@@ -155,8 +155,8 @@ public sealed class LogBypassTests : IAsyncLifetime
 
         try
         {
-            // The clock stands still now, ten times the limit after the append.
-            await Eventually.TrueAsync(() => stuck.IsCompleted);
+            // The bypass may have set its timer only now. These steps never add up to the limit of an upload.
+            await PassAsync(stuck, TimeSpan.FromMilliseconds(1));
         }
         finally
         {

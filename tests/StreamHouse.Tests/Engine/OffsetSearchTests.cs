@@ -92,7 +92,7 @@ public class OffsetSearchTests
     [InlineData(Acks.None)]
     public async Task The_end_is_told_once_records_that_were_answered_early_are_visible(Acks acks)
     {
-        await using EngineRig rig = await EngineRig.StartAsync();
+        await using EngineRig rig = await EngineRig.StartAsync(clock: new ManualTimeProvider());
         TopicDescription topic = await rig.CreateTopicAsync();
         rig.Log.Close();
         (await rig.Append(topic, EngineRig.Batch(["a"]), acks: acks)).Error.ShouldBe(BrokerErrorCode.None);

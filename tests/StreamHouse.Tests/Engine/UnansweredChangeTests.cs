@@ -49,7 +49,7 @@ public sealed class UnansweredChangeTests
         rig.Metadata.LosesReplyOf = nameof(ITopicStore.DeleteTopicAsync);
         await Should.ThrowAsync<BrokerException>(() => rig.Broker.TopicAdmin.DeleteAsync(topic.Id, CancellationToken.None));
 
-        await AdvanceUntilAsync(() => rig.Broker.Topics.Find("t") is null);
+        await AdvanceUntilAsync(() => rig.Broker.Topics.Find("t") is null && rig.Broker.Engine.Led.Find(new(topic.Id, 0)) is null);
 
         (await rig.Append(topic, EngineRig.Batch(["a"]))).Error.ShouldBe(BrokerErrorCode.UnknownTopic);
         TopicDescription next = await rig.CreateTopicAsync();
