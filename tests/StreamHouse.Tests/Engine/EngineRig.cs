@@ -84,7 +84,9 @@ internal sealed class EngineRig : IAsyncDisposable
 
         // Longer than any wait of a test, so that the timer cannot stand in for an upload that something else has to begin.
         LocalUploads = UploadOptions.ForLocal with { FlushInterval = TimeSpan.FromMinutes(30), RetryDelayMax = TimeSpan.FromMilliseconds(20) },
-        ObjectUploads = UploadOptions.ForObject with { RetryDelayMax = TimeSpan.FromMilliseconds(20) },
+
+        // A slow PUT is not sent again, because tests count objects. The simulation tests second copies.
+        ObjectUploads = UploadOptions.ForObject with { RetryDelayMax = TimeSpan.FromMilliseconds(20), StallTimeMin = TimeSpan.Zero },
     };
 
     public static async Task<EngineRig> StartAsync(BrokerOptions? options = null, TimeProvider? clock = null, ILoggerFactory? loggers = null)

@@ -15,7 +15,6 @@ public class LifecycleTests
     private static readonly BrokerOptions Fast = EngineRig.Options with
     {
         Lifecycle = new LifecycleOptions { RetentionInterval = TimeSpan.FromMilliseconds(20), CollectInterval = TimeSpan.FromMilliseconds(20) },
-        ObjectUploads = EngineRig.Options.ObjectUploads with { StallTimeMin = TimeSpan.Zero }, // A second copy would count as an object.
     };
 
     [Theory]

@@ -17,9 +17,6 @@ internal static class MergeRig
     {
         Merging = new MergeOptions { Interval = TimeSpan.FromDays(1), ObjectsMin = 2, ObjectsMax = 500, MergedSlicesMax = 3 },
         Tail = EngineRig.Options.Tail with { RetainedBytesMax = 0, ProducersAlwaysStored = 0 },
-
-        // A slow PUT must not be sent again, because the tests count objects.
-        ObjectUploads = EngineRig.Options.ObjectUploads with { StallTimeMin = TimeSpan.Zero },
     };
 
     public static Task<bool> MergeAsync(this EngineRig rig) => rig.Broker.Merger!.RunOnceAsync(CancellationToken.None);
