@@ -1,7 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using System.Text;
 using System.Text.RegularExpressions;
 using StreamHouse.IntegrationTests.Cli;
@@ -19,11 +17,13 @@ internal sealed partial class GuideShell : IDisposable
 {
     private static readonly int[] DefaultPorts = [9092, 8080, 50051, 19092, 4317];
 
+    /// <summary>Other pages may use streamctl and a server in this process, except in the long tier.</summary>
+    private static readonly string[] PagesOfRealPrograms = ["README.md", "docs/operate/tls.md", "docs/use/http-api.md"];
+
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(8);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-guide-").FullName;
     private readonly int[] _ports = [.. DefaultPorts.Select(_ => FreePorts.Next())];
-    private Exception? _streamctlFault;
 
     private string Checkout => Path.Combine(_folder, "streamhouse");
 
@@ -32,22 +32,18 @@ internal sealed partial class GuideShell : IDisposable
     {
         await Tool.OutputAsync("cp", ["-R", Path.Combine(AppContext.BaseDirectory, "Guides", "checkout"), Checkout]);
         PrepareCheckout();
-        using TcpListener commands = new(IPAddress.Loopback, 0);
-        string offer = "";
-        if (blocks[0].Page == "docs/use/streamctl.md" && !Tier.IsLong)
-        {
-            // This page would start streamctl a hundred times.
-            commands.Start();
-            offer = $"export GUIDE_CLI_PORT={((IPEndPoint)commands.LocalEndpoint).Port}\n";
-            _ = ServeStreamctlAsync(commands);
-        }
+        string commands = string.Concat(blocks.Select(b => b.Text));
+        bool usesPrograms = Tier.IsLong || PagesOfRealPrograms.Contains(blocks[0].Page);
+        bool needsServer = UseOfServer().IsMatch(commands) && !StartOfServer().IsMatch(blocks[0].Text);
+        await using EmbeddedServer? server = needsServer && !usesPrograms && !StartOfServer().IsMatch(commands) ? await StartEmbeddedAsync() : null;
+        using GuideStreamctl? streamctl = usesPrograms ? null : new();
         string script = Path.Combine(_folder, "page.sh");
-        await File.WriteAllTextAsync(script, offer + Script(blocks));
+        await File.WriteAllTextAsync(script, $"export GUIDE_CLI_PORT={streamctl?.Port}\n{Script(blocks, startsServer: needsServer && server is null)}");
         ToolRun run = await Tool.RunAsync("bash", [script, _folder, .. _ports.Select(p => $"{p}")], "", Checkout, Patience);
         return new GuideRun(
             blocks.ToDictionary(b => b.Line, b => ReadIfExists($"{b.Line}.out")),
             ReadIfExists("failures").Split('\n', StringSplitOptions.RemoveEmptyEntries),
-            $"{run.Error}{_streamctlFault}\n{ReadIfExists("server.log")}");
+            $"{run.Error}{streamctl?.Fault}\n{server?.Log}{ReadIfExists("server.log")}");
     }
 
     public void Dispose()
@@ -62,10 +58,10 @@ internal sealed partial class GuideShell : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private string Script(IReadOnlyList<GuideBlock> blocks)
+    private string Script(IReadOnlyList<GuideBlock> blocks, bool startsServer)
     {
         StringBuilder script = new(". ./prelude.sh\n");
-        if (!blocks[0].Text.Split('\n').Any(line => line.StartsWith("./run.sh", StringComparison.Ordinal)))
+        if (startsServer)
         {
             script.Append("./run.sh\n");
         }
@@ -96,30 +92,20 @@ internal sealed partial class GuideShell : IDisposable
         File.CreateSymbolicLink(Path.Combine(Checkout, "node_modules"), Path.Combine(ClientProcess.Folder, "node_modules"));
     }
 
-    // Answers checkout/artifacts/streamctl with the exit code and the output, until the listener closes.
-    private async Task ServeStreamctlAsync(TcpListener commands)
-    {
-        try
-        {
-            while (true)
-            {
-                using TcpClient caller = await commands.AcceptTcpClientAsync();
-                using StreamReader request = new(caller.GetStream());
-                string[] args = (await request.ReadLineAsync() ?? "").Split('\0')[..^1];
-                CliRun run = await CliRun.RunAsync(new Uri(WithPorts("http://127.0.0.1:50051")), args);
-                await request.BaseStream.WriteAsync(Encoding.UTF8.GetBytes($"{run.ExitCode}\n{(run.ExitCode == 0 ? run.Output : run.Error)}"));
-            }
-        }
-        catch (Exception e)
-        {
-            _streamctlFault = e;
-            commands.Stop();
-        }
-    }
+    // It has the settings of checkout/run.sh.
+    private Task<EmbeddedServer> StartEmbeddedAsync() => TestSite.Busy
+        .With($"KafkaPort={_ports[0]}", $"HttpPort={_ports[1]}", $"GrpcPort={_ports[2]}", "Lifecycle:RetentionInterval=100ms")
+        .StartEmbeddedAsync();
 
     private string ReadIfExists(string name) =>
         Path.Combine(_folder, name) is var path && File.Exists(path) ? File.ReadAllText(path) : "";
 
     [GeneratedRegex(@"^(\./run\.sh[^#\n]*?) &(?=\s|$)", RegexOptions.Multiline)]
     private static partial Regex RunInBackground();
+
+    [GeneratedRegex(@"^\./run\.sh", RegexOptions.Multiline)]
+    private static partial Regex StartOfServer();
+
+    [GeneratedRegex(@"\b(streamctl|9092|8080|50051)\b")]
+    private static partial Regex UseOfServer();
 }

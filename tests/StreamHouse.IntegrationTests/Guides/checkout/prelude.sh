@@ -10,7 +10,7 @@ set -o pipefail
 exec </dev/null
 # Exit code 141 means that the next command of a pipeline, such as head, has read enough.
 trap 'code=$?; [ $code = 141 ] || echo "$line: exit code $code: $BASH_COMMAND" >>"$GUIDE_FOLDER/failures"' ERR
-trap 'kill "$(cat "$GUIDE_FOLDER/server.pid")"' EXIT
+trap '[ ! -f "$GUIDE_FOLDER/server.pid" ] || kill "$(cat "$GUIDE_FOLDER/server.pid")"' EXIT
 
 # begin LINE: sends the output of the next block to a file of its own.
 begin() { line=$1; exec >"$GUIDE_FOLDER/$1.out"; }

@@ -14,5 +14,5 @@ artifacts/streamhouse --kafka-port "$GUIDE_KAFKA_PORT" --http-port "$GUIDE_HTTP_
 echo $! >"$pid_file"
 until grep -qs "\"pid\": $!," data/endpoints.json; do
   kill -0 $! || { wait $!; exit; }
-  sleep 0.05
+  sleep 0.2
 done

@@ -13,6 +13,10 @@ while [ $# -gt 0 ]; do
 done
 [ ${#arguments[@]} -gt 0 ] || arguments=(--seeds 1)
 [[ " ${arguments[*]} " = *' --scenario '* ]] || arguments+=(--scenario 'local transactions')
+# Several examples become the same run, and a run is deterministic.
+run="${STREAMHOUSE_SIM_SEED:-} ${arguments[*]}"
+! grep -qsxF -- "$run" simulations.txt || exit 0
+echo "$run" >>simulations.txt
 # A simulation gains from optimizing early, unlike the servers of this suite.
 export DOTNET_TC_CallCountThreshold=0x200
 code=0
