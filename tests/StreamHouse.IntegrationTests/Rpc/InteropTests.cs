@@ -1,4 +1,6 @@
+using StreamHouse.IntegrationTests.Guides;
 using StreamHouse.IntegrationTests.Server;
+using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
@@ -30,26 +32,13 @@ public sealed class InteropTests
     public async Task Nodes_client_uses_a_real_server()
     {
         RequiredTools.Require("node", "npm");
-        string modules = await InstallNodeModulesAsync();
+        string modules = await PackageInstaller.InstallAsync(Path.Combine(GuidePages.Root, "tests/StreamHouse.IntegrationTests/Rpc/clients"));
         using TempFile batch = new();
         await File.WriteAllBytesAsync(batch.Path, GrpcCalls.BatchOf("a", "b", "c"));
         await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         string output = await Tool.OutputAsync(
             "node", [Path.Combine(Here, "Rpc", "server.cjs"), $"{server.Grpc.Port}", Protos, modules, batch.Path], Here);
         Held(output).ShouldBe(14);
-    }
-
-    private static async Task<string> InstallNodeModulesAsync()
-    {
-        string modules = Path.Combine(Here, "node");
-        if (!Directory.Exists(Path.Combine(modules, "node_modules", "@grpc", "proto-loader")))
-        {
-            Directory.CreateDirectory(modules);
-            await File.WriteAllTextAsync(Path.Combine(modules, "package.json"), """{ "private": true }""");
-            await Tool.OutputAsync(
-                "npm", ["install", "--no-audit", "--no-fund", "--no-package-lock", "@grpc/grpc-js@1.14.7", "@grpc/proto-loader@0.8.1"], modules);
-        }
-        return modules;
     }
 
     private static int Held(string output) => output.Split('\n').Count(line => line.StartsWith("held:", StringComparison.Ordinal));
