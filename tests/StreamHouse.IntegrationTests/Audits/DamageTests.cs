@@ -29,10 +29,8 @@ public sealed class DamageTests(KilledServer killed) : FolderTest, IClassFixture
         server.Log.ShouldContain($"{at / 4096 * 4096}");
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Log_file_missing_or_old_is_refused_by_name_until_it_is_back(bool isMissing)
+    [Fact]
+    public async Task Log_file_missing_or_old_is_refused_by_name_until_it_is_back()
     {
         await killed.CopyToAsync(Folder);
         string file;
@@ -46,17 +44,11 @@ public sealed class DamageTests(KilledServer killed) : FolderTest, IClassFixture
             await later.KillAsync();
         }
         byte[] own = await File.ReadAllBytesAsync(file);
-        if (isMissing)
-        {
-            File.Delete(file);
-        }
-        else
-        {
-            await File.WriteAllBytesAsync(file, old);
-        }
 
-        string refusal = await RefusedAsync();
-        refusal.ShouldContain(Path.GetFileName(file));
+        File.Delete(file);
+        (await RefusedAsync()).ShouldContain(Path.GetFileName(file));
+        await File.WriteAllBytesAsync(file, old);
+        (await RefusedAsync()).ShouldContain(Path.GetFileName(file));
 
         await File.WriteAllBytesAsync(file, own);
         await using EmbeddedServer again = await TestSite.Busy.In(Folder).StartEmbeddedAsync();
@@ -240,10 +232,11 @@ public sealed class DamageTests(KilledServer killed) : FolderTest, IClassFixture
     public async Task Node_log_of_another_cluster_is_refused()
     {
         await killed.CopyToAsync(Folder);
-        await using ServerProcess other = await TestSite.Busy.StartProcessAsync();
-        await other.KillAsync();
+        await using EmbeddedServer other = await TestSite.Busy.StartEmbeddedAsync();
+        await other.StopAsync();
         Directory.Delete(Path.Combine(Folder, "wal"), recursive: true);
         Directory.Move(Path.Combine(other.DataFolder, "wal"), Path.Combine(Folder, "wal"));
+        LogFiles().ShouldNotBeEmpty();
 
         string refusal = await RefusedAsync();
         refusal.ShouldContain("cluster");
@@ -254,8 +247,8 @@ public sealed class DamageTests(KilledServer killed) : FolderTest, IClassFixture
     {
         await FillAsync();
         string[] before = Segments();
-        await using ServerProcess other = await TestSite.Busy.StartProcessAsync();
-        await other.KillAsync();
+        await using EmbeddedServer other = await TestSite.Busy.StartEmbeddedAsync();
+        await other.StopAsync();
         foreach (string name in new[] { "metadata.db", "metadata.db-wal", "metadata.db-shm", "wal" })
         {
             string from = Path.Combine(other.DataFolder, name);

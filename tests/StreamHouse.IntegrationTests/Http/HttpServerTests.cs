@@ -44,7 +44,7 @@ public sealed class HttpServerTests
     }
 
     [Fact]
-    public async Task Records_are_found_by_offset_and_time_before_and_after_a_kill()
+    public async Task Records_are_found_by_offset_and_time_before_and_after_a_kill_and_group_offsets_survive_it()
     {
         using TempFolder folder = new();
         await using (ServerProcess server = await TestSite.Quiet.In(folder.Path).StartProcessAsync())
@@ -53,11 +53,18 @@ public sealed class HttpServerTests
             await http.CreateTopicAsync("t");
             await http.ProduceAsync("t", """{"records":[{"value":"a","timestamp":1000},{"value":"b","timestamp":2000},{"value":"c","timestamp":3000}]}""");
             await CheckAsync(http);
+            await http.CreateTopicAsync("u", partitions: 2);
+            (HttpStatusCode committed, _) = await http.SendAsync(
+                HttpMethod.Put, "/v1/groups/g/offsets", """{"offsets":[{"topic":"u","partition":1,"offset":42,"metadata":"note"}]}""");
+            committed.ShouldBe(HttpStatusCode.OK);
             await server.KillAsync();
         }
         await using EmbeddedServer next = await TestSite.Quiet.In(folder.Path).StartEmbeddedAsync();
         using HttpCalls again = new(next.Http);
         await CheckAsync(again);
+        (_, JsonNode? offsets) = await again.SendAsync(HttpMethod.Get, "/v1/groups/g/offsets?topic=u");
+        JsonNode offset = offsets!["offsets"]!.AsArray().ShouldHaveSingleItem()!;
+        ((int)offset["partition"]!, (long)offset["offset"]!, (string?)offset["metadata"]).ShouldBe((1, 42L, "note"));
 
         static async Task CheckAsync(HttpCalls http)
         {
@@ -94,7 +101,9 @@ public sealed class HttpServerTests
         List<string> seen = [];
         for (int round = 0; round < 3; round++)
         {
-            await using ServerProcess server = await TestSite.Quiet.In(folder.Path).StartProcessAsync();
+            // The disposal of a process kills it. The last round needs no kill.
+            TestSite site = TestSite.Quiet.In(folder.Path);
+            await using IRunningServer server = round < 2 ? await site.StartProcessAsync() : await site.StartEmbeddedAsync();
             using HttpCalls http = new(server.Http);
             if (round == 0)
             {
@@ -110,29 +119,8 @@ public sealed class HttpServerTests
                 lastId = id;
                 seen.Add((string)JsonNode.Parse(data)!["value"]!);
             }
-            await server.KillAsync();
         }
         seen.Order().ShouldBe(from round in Enumerable.Range(0, 3) from i in Enumerable.Range(0, 4) select $"{round}.{i}");
-    }
-
-    [Fact]
-    public async Task Group_offsets_are_there_after_a_kill()
-    {
-        using TempFolder folder = new();
-        await using (ServerProcess server = await TestSite.Quiet.In(folder.Path).StartProcessAsync())
-        {
-            using HttpCalls http = new(server.Http);
-            await http.CreateTopicAsync("t", partitions: 2);
-            (HttpStatusCode status, _) = await http.SendAsync(
-                HttpMethod.Put, "/v1/groups/g/offsets", """{"offsets":[{"topic":"t","partition":1,"offset":42,"metadata":"note"}]}""");
-            status.ShouldBe(HttpStatusCode.OK);
-            await server.KillAsync();
-        }
-        await using EmbeddedServer next = await TestSite.Quiet.In(folder.Path).StartEmbeddedAsync();
-        using HttpCalls again = new(next.Http);
-        (_, JsonNode? offsets) = await again.SendAsync(HttpMethod.Get, "/v1/groups/g/offsets?topic=t");
-        JsonNode offset = offsets!["offsets"]!.AsArray().ShouldHaveSingleItem()!;
-        ((int)offset["partition"]!, (long)offset["offset"]!, (string?)offset["metadata"]).ShouldBe((1, 42L, "note"));
     }
 
     [Fact]
@@ -189,7 +177,7 @@ public sealed class HttpServerTests
     }
 
     [Fact]
-    public async Task Metrics_tell_of_real_traffic_and_please_promtool()
+    public async Task Process_serves_the_OpenAPI_document_and_metrics_of_real_traffic_that_please_promtool()
     {
         using TempFolder folder = new();
         string first;
@@ -202,6 +190,7 @@ public sealed class HttpServerTests
             await http.ProduceAsync("object", """{"records":[{"value":"a"},{"value":"b"}]}""");
             (await http.ReadAsync("/v1/topics/local/partitions/0/records?offset=1")).Count.ShouldBe(2);
             first = await http.TextAsync("/metrics");
+            await ShouldServeOpenApiAsync(http);
             (await server.StopAsync()).ShouldBe(0, server.Log);
         }
         await using EmbeddedServer next = await TestSite.Quiet.In(folder.Path).StartEmbeddedAsync();
@@ -242,11 +231,8 @@ public sealed class HttpServerTests
         (await PromTool.CheckAsync(second)).ShouldBeEmpty();
     }
 
-    [Fact]
-    public async Task OpenAPI_document_is_served_by_the_process()
+    private static async Task ShouldServeOpenApiAsync(HttpCalls http)
     {
-        await using ServerProcess server = await TestSite.Quiet.StartProcessAsync();
-        using HttpCalls http = new(server.Http);
         (HttpStatusCode status, JsonNode? document) = await http.SendAsync(HttpMethod.Get, "/openapi/v1.json");
         status.ShouldBe(HttpStatusCode.OK);
         foreach (string path in new[] { "/v1/topics", "/v1/topics/{topic}/records", "/v1/topics/{topic}/events", "/health/ready", "/metrics" })

@@ -30,6 +30,10 @@ public sealed class S3Server(S3Gateway gateway) : IAsyncLifetime
         ["AWS_ALLOW_HTTP"] = "true",
     };
 
+    /// <summary>The settings that make an embedded server use the bucket.</summary>
+    public IEnumerable<string> Settings =>
+        [$"S3:Bucket={Bucket}", $"S3:EndpointUrl={Endpoint}", "S3:AccessKeyId=TESTKEY", "S3:SecretAccessKey=TESTSECRET", "S3:AllowHttp=true"];
+
     public async ValueTask InitializeAsync()
     {
         Endpoint = await gateway.Endpoint;

@@ -23,10 +23,11 @@ public sealed class BucketServerTests(S3Server s3) : IClassFixture<S3Server>
             GetStatusResponse status = await channel.UnaryAsync(AdminService.GetStatus, new GetStatusRequest());
             status.ObjectStore.ShouldContain(s3.Bucket);
             await server.KillAsync();
+            server.Log.ShouldNotContain("TESTSECRET");
         }
         Directory.Exists(Path.Combine(folder.Path, "objects")).ShouldBeFalse();
 
-        await using ServerProcess next = await TestSite.Busy.In(folder.Path).StartProcessAsync(s3.Environment);
+        await using EmbeddedServer next = await TestSite.Busy.In(folder.Path).With(s3.Settings).StartEmbeddedAsync();
         using GrpcChannel again = GrpcChannel.ForAddress(next.Grpc);
         (await again.FetchAsync(topic, 0, 0)).ShouldBe([(0L, "a"), (1L, "b")]);
         using HttpClient http = new() { BaseAddress = next.Http };

@@ -15,38 +15,33 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.IntegrationTests.Server;
 
 /// <summary>A real server with mutual TLS on all listeners. The commands of docs/operate/tls.md add kcat and curl as clients.</summary>
-public sealed class MutualTlsTests : IAsyncLifetime
+public sealed class MutualTlsTests : FolderTest
 {
     private const int HangUp = 1;
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-mtls-").FullName;
-    private ServerProcess _server = null!;
+    private IRunningServer _server = null!;
 
-    private TlsFiles ClientFiles => new($"{_folder}/client.pem", $"{_folder}/client.key", $"{_folder}/ca.pem");
+    public MutualTlsTests() => IssueAll(days: 1);
 
-    public async ValueTask InitializeAsync()
-    {
-        IssueAll(days: 1);
-        string[] settings = [$"TlsCertificatePath={_folder}/server.pem", $"TlsKeyPath={_folder}/server.key", $"TlsAuthorityPath={_folder}/ca.pem"];
-        _server = await TestSite.Quiet.With(settings).StartProcessAsync();
-    }
+    private TlsFiles ClientFiles => new($"{Folder}/client.pem", $"{Folder}/client.key", $"{Folder}/ca.pem");
 
-    public async ValueTask DisposeAsync()
-    {
-        await _server.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
-    }
+    private TestSite Site =>
+        TestSite.Quiet.With($"TlsCertificatePath={Folder}/server.pem", $"TlsKeyPath={Folder}/server.key", $"TlsAuthorityPath={Folder}/ca.pem");
 
     [Fact]
     public async Task Only_clients_of_the_authority_get_in_and_the_others_learn_why()
     {
-        using TestAuthority stranger = new(_folder, "stranger");
+        await using EmbeddedServer server = await Site.StartEmbeddedAsync();
+        _server = server;
+        using TestAuthority stranger = new(Folder, "stranger");
         (string certificate, string key) = stranger.Issue("x");
         (await FindAnsweringAsync(ClientFiles)).ShouldBe(["Kafka", "Grpc", "Http"]);
         (await FindAnsweringAsync(ClientFiles with { Certificate = "", Key = "" })).ShouldBeEmpty();
-        await _server.WaitForLogAsync("as a client of Kafka: it has shown no certificate");
-        await _server.WaitForLogAsync("as a client of Grpc: it has shown no certificate");
-        await _server.WaitForLogAsync("as a client of Http: it has shown no certificate");
+        foreach (string listener in (string[])["Kafka", "Grpc", "Http"])
+        {
+            string line = $"as a client of {listener}: it has shown no certificate";
+            await Eventually.TrueAsync(() => server.Log.Contains(line, StringComparison.Ordinal), line, () => server.Log);
+        }
         (await FindAnsweringAsync(ClientFiles with { Certificate = certificate, Key = key })).ShouldBeEmpty();
 
         string[] all = ["status", "--tls-ca", ClientFiles.Authority, "--tls-cert", ClientFiles.Certificate, "--tls-key", ClientFiles.Key];
@@ -71,25 +66,27 @@ public sealed class MutualTlsTests : IAsyncLifetime
     [Fact]
     public async Task New_authority_and_certificates_work_after_SIGHUP_and_open_connections_stay()
     {
+        await using ServerProcess server = await Site.StartProcessAsync();
+        _server = server;
         using HttpClient connected = new(new SocketsHttpHandler { ConnectCallback = ConnectOnce(ClientFiles.Read()) });
         await ShouldReportExpiryAsync(connected);
         await using StreamHouseClient createdBefore = new(Configure(new StreamHouseClientOptions()));
-        TlsFiles old = ClientFiles with { Certificate = $"{_folder}/old.pem", Key = $"{_folder}/old.key" };
+        TlsFiles old = ClientFiles with { Certificate = $"{Folder}/old.pem", Key = $"{Folder}/old.key" };
         File.Copy(ClientFiles.Certificate, old.Certificate);
         File.Copy(ClientFiles.Key, old.Key);
 
         IssueAll(days: 30);
-        _server.Signal(HangUp);
-        await _server.WaitForLogAsync("after SIGHUP");
+        server.Signal(HangUp);
+        await server.WaitForLogAsync("after SIGHUP");
 
         (await FindAnsweringAsync(old)).ShouldBeEmpty();
         await Eventually.TrueAsync(async () => (await createdBefore.Admin.GetStatusAsync()).IsReady, "The server is ready");
         await ShouldReportExpiryAsync(connected);
-        File.Delete($"{_folder}/server.key");
-        _server.Signal(HangUp);
-        await _server.WaitForLogAsync("for Http cannot be used, so the old one stays in use");
+        File.Delete($"{Folder}/server.key");
+        server.Signal(HangUp);
+        await server.WaitForLogAsync("for Http cannot be used, so the old one stays in use");
         (await FindAnsweringAsync(ClientFiles)).ShouldBe(["Kafka", "Grpc", "Http"]);
-        (await _server.StopAsync()).ShouldBe(ExitCode.Success, _server.Log);
+        (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
     }
 
     // These credentials are useless after the renewal, so later requests succeed only on the first connection.
@@ -105,7 +102,7 @@ public sealed class MutualTlsTests : IAsyncLifetime
 
     private async Task ShouldReportExpiryAsync(HttpClient http)
     {
-        using X509Certificate2 certificate = X509CertificateLoader.LoadCertificateFromFile($"{_folder}/server.pem");
+        using X509Certificate2 certificate = X509CertificateLoader.LoadCertificateFromFile($"{Folder}/server.pem");
         long expiry = new DateTimeOffset(certificate.NotAfter).ToUnixTimeSeconds();
         string metrics = await http.GetStringAsync(new Uri(_server.Http, "/metrics"));
         foreach (string listener in (string[])["kafka-internal", "grpc", "http"])
@@ -151,7 +148,7 @@ public sealed class MutualTlsTests : IAsyncLifetime
 
     private void IssueAll(int days)
     {
-        using TestAuthority authority = new(_folder, "ca") { Address = IPAddress.Loopback };
+        using TestAuthority authority = new(Folder, "ca") { Address = IPAddress.Loopback };
         authority.Issue("server", validUntil: TimeSpan.FromDays(days));
         authority.Issue("client");
     }

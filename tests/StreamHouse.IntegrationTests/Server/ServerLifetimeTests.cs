@@ -17,9 +17,9 @@ public sealed partial class ServerLifetimeTests
     private static readonly TestSite Patient = TestSite.Quiet.With("StartTimeout=5m", "ShutdownTimeout=5m");
 
     [Fact]
-    public async Task Start_on_an_empty_folder_is_ready_and_serves_health()
+    public async Task Start_on_an_empty_folder_serves_health_and_names_its_ports_in_a_file_until_it_stops()
     {
-        await using ServerProcess server = await TestSite.Quiet.StartProcessAsync();
+        await using ServerProcess server = await Patient.StartProcessAsync();
 
         using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
         HealthCheckResponse health = await new Health.HealthClient(channel).CheckAsync(new HealthCheckRequest(), cancellationToken: TestContext.Current.CancellationToken);
@@ -27,6 +27,16 @@ public sealed partial class ServerLifetimeTests
         health.Status.ShouldBe(HealthCheckResponse.Types.ServingStatus.Serving);
         server.Log.ShouldContain($"gRPC listens on {server.Grpc.GetLeftPart(UriPartial.Authority)} (this machine only");
         ReadyLine().IsMatch(server.Log).ShouldBeTrue(server.Log);
+        string path = Path.Combine(server.DataFolder, "endpoints.json");
+        JsonElement.Parse(await File.ReadAllTextAsync(path)).GetProperty("pid").GetInt32().ShouldBe(server.Id);
+        using (TcpClient client = new())
+        {
+            await client.ConnectAsync(IPAddress.Loopback, server.Http.Port);
+        }
+
+        (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
+
+        File.Exists(path).ShouldBeFalse();
     }
 
     [Fact]
@@ -41,26 +51,6 @@ public sealed partial class ServerLifetimeTests
             entry.RootElement.GetProperty("level").GetString().ShouldBeOneOf("Information", "Warning");
             entry.RootElement.GetProperty("message").GetString().ShouldNotBeNullOrEmpty();
         }
-    }
-
-    [Fact]
-    public async Task Endpoints_file_names_the_ports_and_goes_when_the_server_stops()
-    {
-        using TempFolder folder = new();
-        string path = Path.Combine(folder.Path, "endpoints.json");
-        await using ServerProcess server = await TestSite.Quiet.In(folder.Path).StartProcessAsync();
-        using (var endpoints = JsonDocument.Parse(await File.ReadAllTextAsync(path)))
-        {
-            endpoints.RootElement.GetProperty("pid").GetInt32().ShouldBe(server.Id);
-        }
-        using (TcpClient client = new())
-        {
-            await client.ConnectAsync(IPAddress.Loopback, server.Http.Port);
-        }
-
-        (await server.StopAsync()).ShouldBe(ExitCode.Success, server.Log);
-
-        File.Exists(path).ShouldBeFalse();
     }
 
     [Theory]
@@ -84,12 +74,12 @@ public sealed partial class ServerLifetimeTests
     [Fact]
     public async Task Data_folder_in_use_is_refused_with_the_holders_pid_and_sigterm_ends_a_start_that_waits_for_it()
     {
-        await using ServerProcess first = await TestSite.Quiet.StartProcessAsync();
+        await using EmbeddedServer first = await TestSite.Quiet.StartEmbeddedAsync();
 
         await using ServerProcess second = TestSite.Quiet.In(first.DataFolder).With("StartTimeout=0s").LaunchProcess();
 
         (await second.WaitForExitAsync()).ShouldBe(ExitCode.DataFolderInUse, second.Log);
-        second.Log.ShouldContain($"(pid {first.Id})");
+        second.Log.ShouldContain($"(pid {Environment.ProcessId})");
         File.Exists(Path.Combine(first.DataFolder, "endpoints.json")).ShouldBeTrue();
 
         await using ServerProcess waiting = Patient.In(first.DataFolder).LaunchProcess();
@@ -100,14 +90,14 @@ public sealed partial class ServerLifetimeTests
     [Fact]
     public async Task Start_waits_for_the_folder_and_the_port_of_a_server_that_stops()
     {
-        await using ServerProcess first = await Patient.With($"HttpPort={FreePorts.Next()}").StartProcessAsync();
+        await using EmbeddedServer first = await Patient.With($"HttpPort={FreePorts.Next()}").StartEmbeddedAsync();
         string[] ports = ["--grpc-port", "0", "--http-port", $"{first.Http.Port}", "--kafka-port", "0"];
         await using ServerProcess sameFolder = Patient.In(first.DataFolder).LaunchProcess();
         await using ServerProcess samePort = Patient.LaunchProcess(args: ports);
         await sameFolder.WaitForLogAsync($"Cannot start yet: The data folder '{first.DataFolder}' is in use");
         await samePort.WaitForLogAsync("Cannot start yet: The HTTP address");
 
-        (await first.StopAsync()).ShouldBe(ExitCode.Success, first.Log);
+        await first.StopAsync();
 
         await sameFolder.WaitUntilReadyAsync();
         await samePort.WaitUntilReadyAsync();
@@ -123,9 +113,9 @@ public sealed partial class ServerLifetimeTests
             await first.KillAsync();
         }
 
-        await using ServerProcess second = await TestSite.Quiet.In(folder.Path).StartProcessAsync();
+        await using EmbeddedServer second = await TestSite.Quiet.In(folder.Path).StartEmbeddedAsync();
 
-        (await second.StopAsync()).ShouldBe(ExitCode.Success, second.Log);
+        await second.StopAsync();
     }
 
     [Fact]

@@ -56,7 +56,8 @@ public sealed class StoresCheckTests(S3Server s3) : FolderTest, IClassFixture<S3
         (await PostgresServer.QueryAsync(database, "SELECT count(*) FROM pg_stat_user_tables")).ShouldBe(0L);
         (await ListAsync()).ShouldBeEmpty();
 
-        await using (ServerProcess server = await TestSite.Busy.In(Folder).With($"EndpointsFile={Folder}/endpoints.json").StartProcessAsync(fleet))
+        TestSite site = TestSite.Busy.In(Folder).With(s3.Settings).With("Mode=Distributed", "Cluster:AgentId=a", $"Postgres:Url={database}");
+        await using (EmbeddedServer server = await site.StartEmbeddedAsync())
         {
             await FillAsync(server);
             await server.StopAsync();
@@ -95,7 +96,7 @@ public sealed class StoresCheckTests(S3Server s3) : FolderTest, IClassFixture<S3
         (await CheckAsync(environment, "--data-dir", Folder)).ShouldHave(ExitCode.ObjectStoreUnusable, "FAILS    exists");
     }
 
-    private static async Task FillAsync(ServerProcess server)
+    private static async Task FillAsync(IRunningServer server)
     {
         foreach (string command in (string[])["topic create t --partitions 1 --durability object", "produce t record"])
         {

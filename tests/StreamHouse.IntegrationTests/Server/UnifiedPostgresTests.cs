@@ -40,18 +40,18 @@ public sealed class UnifiedPostgresTests : IAsyncLifetime
         }
         File.Exists(Path.Combine(_folder, "metadata.db")).ShouldBeFalse();
 
-        await using ServerProcess next = await TestSite.Busy.In(_folder).StartProcessAsync(_environment);
+        await using EmbeddedServer next = await TestSite.Busy.In(_folder).With($"Postgres:Url={_environment["DATABASE_URL"]}").StartEmbeddedAsync();
         next.Log.ShouldNotContain("may still run");
         using GrpcChannel again = GrpcChannel.ForAddress(next.Grpc);
         (await again.FetchAsync(local, 0, 0)).ShouldBe([(0L, "a"), (1L, "b")]);
         (await again.FetchAsync(remote, 0, 0)).ShouldBe([(0L, "c")]);
-        (await next.StopAsync()).ShouldBe(ExitCode.Success);
+        await next.StopAsync();
     }
 
     [Fact]
     public async Task A_folder_with_metadata_of_its_own_is_refused()
     {
-        await using (ServerProcess server = await TestSite.Busy.In(_folder).StartProcessAsync())
+        await using (EmbeddedServer server = await TestSite.Busy.In(_folder).StartEmbeddedAsync())
         {
             await server.StopAsync();
         }
