@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 
 namespace StreamHouse.Testing.Tests;
@@ -21,11 +20,7 @@ public sealed class SideBySideTests
         used.Select(u => u.Port).ShouldBeUnique();
         used.Where(u => Directory.Exists(u.Folder)).ShouldBeEmpty();
         used.Count(u => u.Folder is not null).ShouldBe(25);
-        foreach (Used server in used)
-        {
-            using TcpClient probe = new();
-            await Should.ThrowAsync<SocketException>(() => probe.ConnectAsync("127.0.0.1", server.Port));
-        }
+        OwnListeners().Intersect(used.Select(u => u.Port)).ShouldBeEmpty();
         await CollectAsync(used);
         await Eventually.TrueAsync(() => CountDescriptors() <= descriptors);
         await Eventually.TrueAsync(() => CountOwnThreads() <= threads);
@@ -41,6 +36,7 @@ public sealed class SideBySideTests
             await Clients.SendAsync(server.GrpcAddress, "t", $"{i}");
             (await Clients.ReadAsync(server.HttpAddress, "t")).ShouldBe([$"{i}"]);
         }));
+        await Eventually.TrueAsync(() => OwnListeners().IsSupersetOf(servers.Select(server => new Uri(server.HttpAddress).Port)));
         await Task.WhenAll(servers.Select(server => server.DisposeAsync().AsTask()));
         return [.. servers.Select(server => new Used(new Uri(server.HttpAddress).Port, server.DataFolder, new WeakReference(server.Clock)))];
     }
@@ -52,6 +48,17 @@ public sealed class SideBySideTests
         GC.WaitForPendingFinalizers();
         return !servers.Any(server => server.Clock.IsAlive);
     });
+
+    // The ports on which this process listens. A connection would not show that, because another process can take a free port at any time.
+    private static HashSet<int> OwnListeners()
+    {
+        HashSet<string?> own = [.. Entries("/proc/self/fd").Select(entry => new FileInfo(entry).LinkTarget)];
+        return
+        [
+            .. File.ReadLines("/proc/net/tcp").Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+                .Where(row => row[3] == "0A" && own.Contains($"socket:[{row[9]}]")).Select(row => Convert.ToInt32(row[1][^4..], 16)),
+        ];
+    }
 
     // Sockets, event queues and files in temporary folders. The runtime opens assemblies at any time.
     private static int CountDescriptors() => Entries("/proc/self/fd")
