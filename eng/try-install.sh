@@ -23,6 +23,11 @@ make_work finish
 export PACKAGES="$work/our packages" DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en MSBUILDDISABLENODEREUSE=1
 # The SDK's commands are short. Compiling their code a second time would take longer than it saves.
 export DOTNET_TC_CallCountThreshold=0x2710 DOTNET_TieredPGO=0 DOTNET_gcServer=0 DOTNET_gcConcurrent=0
+if [ -z "$mode" ]; then
+  # The page needs no workloads, no certificate for development and no audit of other makers' packages.
+  export MSBuildEnableWorkloadResolver=false DOTNET_SKIP_WORKLOAD_INTEGRITY_CHECK=true DOTNET_CLI_WORKLOAD_UPDATE_NOTIFY_DISABLE=true
+  export DOTNET_GENERATE_ASPNET_CERTIFICATE=false NuGetAudit=false NUGET_XMLDOC_MODE=skip DOTNET_GCgen0size=0x4000000
+fi
 version=$(sed -n 's:.*<Version>\(.*\)</Version>.*:\1:p' "$root/Directory.Build.props")
 
 # block HEADING [NUMBER [PAGE]]: prints a fenced block from a section of the page.

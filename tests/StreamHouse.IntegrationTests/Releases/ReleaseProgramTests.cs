@@ -64,6 +64,6 @@ public sealed class ReleaseProgramTests
     private static async Task DotnetAsync(params string[] args)
     {
         await Tool.OutputAsync(
-            "dotnet", [.. args, "--nologo", "-v", "q", "-m:1", "-nodeReuse:false"], patience: TimeSpan.FromMinutes(5));
+            Path.Combine(GuidePages.Root, "eng/dotnet.sh"), [.. args, "-v", "q", "-m:1", "-nodeReuse:false"], patience: TimeSpan.FromMinutes(5));
     }
 }
