@@ -6,6 +6,7 @@ import os
 import random
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from clients import PARTITIONS, PATIENCE, Group, settings_of
 from drivers import Driver, describe_availability
@@ -27,14 +28,21 @@ drivers = [
 all_calls = [calls for driver in drivers for calls in driver.calls]
 
 
+def together(work, items):
+    """Works on several items at once, because the load costs processor time for as long as the script waits."""
+    with ThreadPoolExecutor(4) as pool:
+        return list(pool.map(work, items))
+
+
 def move_away(victim):
     """Starts to move two of the victim's replicas of each quorum topic. Returns the paths of their partitions."""
     paths = []
-    for topic in [calls.topic for driver in drivers if driver.durability == "quorum" for calls in driver.calls]:
-        held = [p for p in nodes.list_replicas(topic) if any(replica["agent"] == victim.name for replica in p["replicas"])]
+    topics = [calls.topic for driver in drivers if driver.durability == "quorum" for calls in driver.calls]
+    for topic, partitions in zip(topics, together(nodes.list_replicas, topics), strict=True):
+        held = [p for p in partitions if any(replica["agent"] == victim.name for replica in p["replicas"])]
         paths += [f"/v1/cluster/replicas/{topic}/{p['partition']}" for p in random.sample(held, min(2, len(held)))]
-    for path in paths:
-        change(f"{path}/move", "PUT", {"agents": random.sample([m.name for m in nodes if m is not victim], 3)})
+    moves = {path: {"agents": random.sample([m.name for m in nodes if m is not victim], 3)} for path in paths}
+    together(lambda path: change(f"{path}/move", "PUT", moves[path]), paths)
     return paths
 
 
@@ -101,9 +109,8 @@ nodes.grow(3)
 nodes.grow(1)
 hosts = [m.address for m in nodes]
 settings = settings_of(hosts, PASSWORD)
+together(lambda driver: [nodes.create_topic(calls.topic, PARTITIONS, driver.durability) for calls in driver.calls], drivers)
 for driver in drivers:
-    for calls in driver.calls:
-        nodes.create_topic(calls.topic, PARTITIONS, driver.durability)
     driver.start(hosts, folder)
 group = Group(settings, drivers[0].records.topic)
 group.start()
@@ -117,7 +124,6 @@ for driver in drivers:
 nodes.until("end of the writing", lambda: all(calls.has_ended for calls in all_calls))
 nodes.until("end of the group's reading", lambda: group.seen >= drivers[0].records.done.keys())
 group.finish()
-for driver in drivers:
-    print(driver.audit(settings), flush=True)
+print(*together(lambda driver: driver.audit(settings), drivers), sep="\n", flush=True)
 print(f"{rounds} rounds: nothing is lost, doubled, or aborted but read, and {group.audit()} hold")
 print(f"availability: {describe_availability(all_calls)}")
