@@ -179,6 +179,9 @@ public sealed class ConsumerProtocolTests(S3Server s3) : IClassFixture<S3Server>
 
     private async Task FinishAsync(Flood flood)
     {
+        // A rebalance can refuse a commit, and only the next record of its partition causes another.
+        int before = _group.Delivered.Count;
+        await UntilAsync(() => _group.Delivered.Skip(before).DistinctBy(d => d.Partition).Count() == Partitions, "All partitions are read again.");
         await flood.StopAsync();
         await UntilAsync(() => _group.Delivered.DistinctBy(d => (d.Partition, d.Offset)).Count() >= _log.Acknowledged, "All records arrive.");
         if (_members.TrueForAll(m => m is GroupMember))
