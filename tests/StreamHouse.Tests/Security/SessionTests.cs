@@ -13,6 +13,7 @@ using StreamHouse.Services.Security.Rights;
 using StreamHouse.Tests.Client;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.KafkaListening;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Security;
 
@@ -204,7 +205,8 @@ public sealed class SessionTests : IAsyncLifetime
         await client.ShakeHandsAsync("OAUTHBEARER");
         string message = $"n,,\u0001auth=Bearer{new string(' ', 32_000)}\u0001{string.Concat(Enumerable.Repeat("a\u0001", 16_000))}";
 
-        (await client.AuthenticateAsync(message).WaitAsync(TimeSpan.FromSeconds(5), Ct)).ErrorCode.ShouldBe(KafkaErrorCode.SaslAuthenticationFailed);
+        (await client.AuthenticateAsync(message).WaitAsync(TimeSpan.FromSeconds(5), PacedClock.Instance, Ct)).ErrorCode
+            .ShouldBe(KafkaErrorCode.SaslAuthenticationFailed);
     }
 
     [Fact]
