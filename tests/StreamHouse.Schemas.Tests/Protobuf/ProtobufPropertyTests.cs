@@ -48,8 +48,8 @@ public sealed class ProtobufPropertyTests
 
                     // Of two fields in one oneof, a real reader would lose one.
                     JsonObject seen = JsonNode.Parse(reader.Find(type.Name!)!.ToJson(payload))!.AsObject();
-                    read.Where(f => f.Message == i % 2 && f.Shape is "a" or "b" && seen.ContainsKey($"f{f.Number}")).CountBy(f => f.Shape)
-                        .ShouldAllBe(oneof => oneof.Value == 1);
+                    read.Where(f => f.Message == i % 2 && f.Shape is "a" or "b" && seen.ContainsKey($"f{f.Number}")).Select(f => f.Shape)
+                        .ShouldBeUnique();
                 }
             }
             compatible += isCompatible && writer.Identity != reader.Identity ? 1 : 0;

@@ -15,7 +15,9 @@ public sealed class UnreadableValueTests
     [MemberData(nameof(Commands))]
     public async Task Options_say_what_they_do_not_understand(string path)
     {
-        RootCommand root = Streamctl.Build(TerminalTo(TextWriter.Null));
+        using StringWriter error = new();
+        Terminal terminal = TerminalTo(error);
+        RootCommand root = Streamctl.Build(terminal);
         Command command = LeavesOf(root, "").Single(leaf => leaf.Path == path).Command;
         string[] line = [.. path.Split(' '), .. command.Arguments.Where(argument => argument.Arity.MinimumNumberOfValues > 0).Select(_ => "x")];
         List<string> tried = [];
@@ -39,6 +41,19 @@ public sealed class UnreadableValueTests
             }
         }
         tried.ShouldContain("--timeout");
+
+        async Task FailsAsync(string[] args, params string[] expected)
+        {
+            error.GetStringBuilder().Clear();
+            int exitCode = await Streamctl.RunAsync(root, args, terminal, CancellationToken.None);
+
+            (string given, string message) = (string.Join(' ', args), error.ToString());
+            exitCode.ShouldBe(ExitCode.Usage, $"{given}: {message}");
+            expected.Any(part => message.Contains(part, StringComparison.Ordinal)).ShouldBeTrue($"{given}: {message}");
+            message.ShouldContain("--help'", customMessage: given);
+            message.ShouldNotContain("System.", customMessage: given);
+            message.ShouldNotContain("cannot be read", customMessage: given);
+        }
     }
 
     [Fact]
@@ -87,19 +102,6 @@ public sealed class UnreadableValueTests
         exitCode.ShouldBe(ExitCode.Usage);
         error.ToString().ShouldContain("cannot be read");
         error.ToString().ShouldContain("abc");
-    }
-
-    private static async Task FailsAsync(string[] args, params string[] expected)
-    {
-        using StringWriter error = new();
-        int exitCode = await Streamctl.RunAsync(args, TerminalTo(error), CancellationToken.None);
-
-        string line = string.Join(' ', args);
-        exitCode.ShouldBe(ExitCode.Usage, $"{line}: {error}");
-        expected.ShouldContain(part => error.ToString().Contains(part, StringComparison.Ordinal), $"{line}: {error}");
-        error.ToString().ShouldContain("--help'", customMessage: line);
-        error.ToString().ShouldNotContain("System.", customMessage: line);
-        error.ToString().ShouldNotContain("cannot be read", customMessage: line);
     }
 
     private static async Task<string> ErrorOfAsync(string line)

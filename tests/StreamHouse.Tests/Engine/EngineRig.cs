@@ -80,7 +80,9 @@ internal sealed class EngineRig : IAsyncDisposable
     {
         // The records of Batch are old, so retention would delete them in a test that a busy machine has delayed.
         Lifecycle = new LifecycleOptions { RetentionInterval = TimeSpan.FromDays(1) },
-        NodeLog = new NodeLogOptions { FileBytes = 1 << 20 },
+
+        // No frame is larger than its file, so a larger buffer would only slow down each start.
+        NodeLog = new NodeLogOptions { FileBytes = 1 << 20, FrameBytesMax = 1 << 20 },
 
         // Longer than any wait of a test, so that the timer cannot stand in for an upload that something else has to begin.
         LocalUploads = UploadOptions.ForLocal with { FlushInterval = TimeSpan.FromMinutes(30), RetryDelayMax = TimeSpan.FromMilliseconds(20) },

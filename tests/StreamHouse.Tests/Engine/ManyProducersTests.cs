@@ -88,7 +88,7 @@ public class ManyProducersTests
                 appends.Add(rig.Append(topic, EngineRig.Batch(["a"], producer, sequence: 0), partition));
             }
             AppendResult[] results = await Task.WhenAll(appends).WaitAsync(Eventually.Limit);
-            results.ShouldAllBe(r => r.Error == BrokerErrorCode.None);
+            results.Where(r => r.Error != BrokerErrorCode.None).ShouldBeEmpty();
             last = results[^1].BaseOffset;
         }
 

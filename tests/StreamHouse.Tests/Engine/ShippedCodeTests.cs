@@ -49,7 +49,7 @@ public sealed partial class ShippedCodeTests
         string[] bugs = [.. lists.SelectMany(file => EnumMember()
             .Matches(File.ReadAllText(Repository.PathOf($"tests/StreamHouse.Simulation/Mutations/{file}"))).Select(m => m.Groups[1].Value))];
         bugs.Length.ShouldBeGreaterThan(80);
-        return new Regex($@"\b([A-Z]\w*(?<!Line|Word|Page)Break|_break|BrokenBy|Mutant\w*|{string.Join('|', bugs)})\b");
+        return new Regex($@"\b([A-Z]\w*(?<!Line|Word|Page)Break|_break|BrokenBy|Mutant\w*|{string.Join('|', bugs)})\b", RegexOptions.Compiled);
     }
 
     private static List<string> NamesIn(string assembly)

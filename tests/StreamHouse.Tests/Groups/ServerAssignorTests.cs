@@ -50,7 +50,7 @@ public sealed class ServerAssignorTests
                 owners.Except(subscribers).ShouldBeEmpty();
                 owners.SelectMany(m => m.Target).Where(p => p.Topic == topic.Id).Select(p => p.Partition).Order()
                     .ShouldBe(Enumerable.Range(0, subscribers.Count > 0 ? topic.Partitions : 0));
-                owners.ShouldAllBe(owner => owner.Target.Length <= subscribers.Min(m => m.Target.Length) + 1);
+                owners.Where(owner => owner.Target.Length > subscribers.Min(m => m.Target.Length) + 1).ShouldBeEmpty();
             }
             Assign().ShouldBe(0);
         }

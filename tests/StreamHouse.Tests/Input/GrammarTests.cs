@@ -115,8 +115,8 @@ public sealed class GrammarTests
             (Times.ParseMs(Times.Format(n), Now), Times.ParseMs(RecordText.Time(n), Now)).ShouldBe((n, n));
             foreach (string name in (string[])["retention.ms", "retention.bytes", "segment.ms", "producer_byte_rate"])
             {
-                new[] { $"{n}", $"{n * 1000}", "-1", $"{long.MaxValue}" }.ShouldAllBe(
-                    v => SettingUnits.ToStored(name, SettingUnits.ToTyped(name, v)) == v);
+                string[] values = [$"{n}", $"{n * 1000}", "-1", $"{long.MaxValue}"];
+                values.Select(v => SettingUnits.ToStored(name, SettingUnits.ToTyped(name, v))).ShouldBe(values);
             }
         }
     }

@@ -27,7 +27,7 @@ internal static class MergeRig
         for (int i = 0; i < records; i++)
         {
             AppendResult[] results = await Task.WhenAll(Enumerable.Range(0, topic.Partitions).Select(p => rig.Append(topic, EngineRig.Batch([value]), p)));
-            results.ShouldAllBe(r => r.Error == BrokerErrorCode.None);
+            results.Where(r => r.Error != BrokerErrorCode.None).ShouldBeEmpty();
         }
     }
 

@@ -19,6 +19,9 @@ public sealed class DatabaseUrlTests(DatabaseUrlTests.Server server) : IClassFix
           FROM pg_stat_ssl WHERE pid = pg_backend_pid()
         """;
 
+    // The psql on Debian's path is a Perl script, which starts much more slowly.
+    private static string Psql => Directory.GetDirectories("/usr/lib/postgresql").Select(version => $"{version}/bin/psql").Where(File.Exists).Max()!;
+
     // The user "secure" needs TLS, "holder" a certificate, and "guarded" a password. The certificate names 127.0.0.1, not localhost.
     [Theory]
     [InlineData("", "streamhouse postgres TLSv1.3")]
@@ -118,7 +121,7 @@ public sealed class DatabaseUrlTests(DatabaseUrlTests.Server server) : IClassFix
         RequiredTools.Require("psql");
         url = server.Fill(url);
         environment.TryAdd("HOME", server.Fill("{dir}"));
-        ProcessStartInfo start = new("psql", ["-XAtw", "-c", Describe, url]) { RedirectStandardOutput = true, RedirectStandardError = true };
+        ProcessStartInfo start = new(Psql, ["-XAtw", "-c", Describe, url]) { RedirectStandardOutput = true, RedirectStandardError = true };
         foreach ((string name, string value) in environment)
         {
             start.Environment[name] = value;

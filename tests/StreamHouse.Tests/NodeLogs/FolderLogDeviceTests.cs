@@ -59,7 +59,11 @@ public abstract class FolderLogDeviceContract(Platform platform) : IDisposable
             NodeLogRecovery recovery = await OpenAsync(device, groups);
             for (int group = 0; group < Threads; group++)
             {
-                recovery.Groups[group].Select(b => b.Batch.Span.ToArray()).ShouldBe(sent[group]);
+                recovery.Groups[group].Count.ShouldBe(PerThread);
+                for (int i = 0; i < PerThread; i++)
+                {
+                    recovery.Groups[group][i].Batch.Span.ToArray().ShouldBe(sent[group][i], $"batch {i} of group {group}");
+                }
             }
             await recovery.Log.DisposeAsync();
         }

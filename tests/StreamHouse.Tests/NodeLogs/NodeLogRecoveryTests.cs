@@ -1,5 +1,6 @@
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Buffers;
 
 namespace StreamHouse.Tests.NodeLogs;
 
@@ -22,14 +23,16 @@ public class NodeLogRecoveryTests
         int used = 40 + 41 + 3000;
         length.ShouldBe(Block);
 
+        // A scan writes nothing, so each round only adds a byte.
+        BufferPool pool = new(4 << 20);
         for (int kept = 0; kept <= length; kept++)
         {
-            MemoryLogDevice device = before.Copy();
-            after.AsSpan((int)position, kept).CopyTo(device.Files[name].AsSpan((int)position));
-            using var scan = new ScanResult(device);
+            after.AsSpan((int)position, kept).CopyTo(before.Files[name].AsSpan((int)position));
+            using var scan = new ScanResult(before, pool);
             scan.Verdict.ShouldNotBe(NodeLogVerdict.Corrupt);
             scan.Batches.Count.ShouldBe(kept < used ? 1 : 2, $"{kept} bytes of the last frame were written");
         }
+        before.Journal.ShouldBeEmpty();
         rig.Reopen().ShouldHaveRecovered(a, b);
     }
 

@@ -8,10 +8,10 @@ internal sealed class ScanResult : IDisposable
 {
     private readonly LogScanner _scanner;
 
-    public ScanResult(MemoryLogDevice device)
+    public ScanResult(MemoryLogDevice device, BufferPool? pool = null)
     {
         LogFileSet set = device.Run(LogFileSet.OpenAsync(device, CancellationToken.None));
-        _scanner = new LogScanner(set, new BufferPool(0));
+        _scanner = new LogScanner(set, pool ?? new BufferPool(0));
         while (device.Run(_scanner.NextAsync(CancellationToken.None).AsTask()))
         {
             ReadOnlySpan<byte> body = _scanner.Body.Span;

@@ -97,7 +97,7 @@ public sealed class SegmentDamageTests
         int refused = 0;
         for (int round = 0; round < 1000; round++)
         {
-            byte[] bytes = [.. whole];
+            byte[] bytes = (byte[])whole.Clone();
             for (int i = random.Next(1, 4); i > 0; i--)
             {
                 int at = random.Next(3) == 0 ? bytes.Length - 1 - random.Next(SegmentLayout.FooterBytes) : random.Next(tail, bytes.Length);
