@@ -14,6 +14,8 @@ internal sealed class Flood : IAsyncDisposable
     /// <summary>The pause after each burst of records. Only the long run has the processor time for the full load.</summary>
     private static readonly int PauseMs = Tier.IsLong ? 30 : 90;
 
+    private static readonly int BurstRecords = Tier.IsLong ? 50 : 20;
+
     private readonly ClientProcess _process;
     private readonly AuditLedger _ledger;
     private readonly int _number;
@@ -53,6 +55,7 @@ internal sealed class Flood : IAsyncDisposable
             ["linger"] = number % 3 * 5,
             ["timeout"] = (long)timeout.TotalMilliseconds,
             ["pause"] = PauseMs,
+            ["burst"] = BurstRecords,
         });
         return flood;
     }

@@ -18,6 +18,7 @@ public sealed class HostileClientsTests(ITestOutputHelper output)
     private const int Partitions = 4;
     private const int Attackers = 8;
     private const int AttacksOfEach = 300;
+    private const int RandomBytesMax = 10_000;
     private const long MemoryBytesMax = 400L << 20;
 
     private readonly GroupLedger _group = new();
@@ -188,7 +189,8 @@ public sealed class HostileClientsTests(ITestOutputHelper output)
 
     private static byte[] Produce(Random random, int bytes, byte magic = 2)
     {
-        byte[] batch = Bytes(random, bytes);
+        byte[] batch = new byte[bytes];
+        random.NextBytes(batch.AsSpan(0, Math.Min(bytes, RandomBytesMax)));
         BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(8), bytes - 12);
         batch[16] = magic;
         return Frame(

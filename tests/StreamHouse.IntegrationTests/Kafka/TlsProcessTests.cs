@@ -50,10 +50,10 @@ public sealed class TlsProcessTests : FolderTest
         await KafkaTools.RequireAsync();
         Issue(Authority, Certificate, Key);
         File.AppendAllText(Certificate, File.ReadAllText(Key));
-        await using ServerProcess server = await TestSite.Quiet
+        await using EmbeddedServer server = await TestSite.Quiet
             .With("Kafka:Listeners=secure://127.0.0.1:0", "Kafka:TlsListeners=secure", $"Kafka:TlsCertificatePath={Certificate}")
-            .StartProcessAsync();
-        string secure = server.KafkaListeners["secure"];
+            .StartEmbeddedAsync();
+        string secure = server.Endpoints.KafkaListeners["secure"];
 
         (await Tool.RunAsync("kcat", ["-b", server.Kafka, "-P", "-t", "t", "-p", "0"], "in the clear\n")).ExitCode.ShouldBe(0);
         ToolRun read = await Tool.RunAsync(

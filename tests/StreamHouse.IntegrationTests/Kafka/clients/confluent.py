@@ -139,9 +139,9 @@ def flood(command):
         except BufferError:
             producer.poll(0.05)
         producer.poll(0)
-        if at % 50 == 0:
+        if at % command["burst"] == 0:
             time.sleep(command["pause"] / 1000)
-        if len(acked) >= 200:
+        if len(acked) >= 4 * command["burst"]:
             event("acked", records=acked[:])
             acked.clear()
     left = producer.flush(120)

@@ -5,7 +5,7 @@
     join     {"op": "join", "group", "topics", "assignor", "session"}  ->  events until "leave":
              {"event": "assigned" | "revoked", "partitions": [[topic, partition]], "at": nanoseconds of the machine's monotonic clock}
              {"event": "records", "records": [[topic, partition, offset, value]]}, and {"event": "committed", "offsets": [[topic, partition, next]]}
-    flood    {"op": "flood", "topic", "partitions", "producer", "codec", "linger", "timeout", "pause"}  ->  events until a line comes:
+    flood    {"op": "flood", "topic", "partitions", "producer", "codec", "linger", "timeout", "burst", "pause"}  ->  events until a line comes:
              {"event": "acked", "records": [[partition, sequence, offset]]}, {"event": "refused", "code", "isFatal", "why"}, at last "stopped"
 
 Keys, values and header values are base64, or null. A failure is {"error": text}.
