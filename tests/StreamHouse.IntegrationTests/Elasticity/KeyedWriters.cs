@@ -13,7 +13,7 @@ internal sealed class KeyedWriters(string topic) : IAsyncDisposable
 {
     private const int Keys = 24;
 
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(40);
+    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(80);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _running = [];
