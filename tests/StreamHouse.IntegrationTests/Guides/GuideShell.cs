@@ -38,7 +38,7 @@ internal sealed partial class GuideShell : IDisposable
         await using EmbeddedServer? server = needsServer && !usesPrograms && !StartOfServer().IsMatch(commands) ? await StartEmbeddedAsync() : null;
         using GuideStreamctl? streamctl = usesPrograms ? null : new();
         string script = Path.Combine(_folder, "page.sh");
-        await File.WriteAllTextAsync(script, $"export GUIDE_CLI_PORT={streamctl?.Port}\n{Script(blocks, startsServer: needsServer && server is null)}");
+        await File.WriteAllTextAsync(script, $"export GUIDE_CLI_PORT={streamctl?.Port}\n{Script(blocks, needsServer && server is null)}");
         ToolRun run = await Tool.RunAsync("bash", [script, _folder, .. _ports.Select(p => $"{p}")], "", Checkout, Patience);
         return new GuideRun(
             blocks.ToDictionary(b => b.Line, b => ReadIfExists($"{b.Line}.out")),
