@@ -10,12 +10,15 @@ namespace StreamHouse.FrontEnds.Grpc.Health;
 internal sealed class HealthService(ReadinessProbe probe, IHostApplicationLifetime lifetime, TimeProvider clock) : HealthServiceImpl
 {
     /// <summary>The services with a status. The empty name stands for the whole server.</summary>
+    /// <remarks>The descriptors have these names too. But they are built by reflection on all messages, which would delay the first call.</remarks>
     private static readonly string[] Names =
     [
-        "", AdminService.Descriptor.FullName, ClusterService.Descriptor.FullName, ConsumerService.Descriptor.FullName,
-        ReplicaService.Descriptor.FullName, RecoveryService.Descriptor.FullName, MirrorService.Descriptor.FullName,
-        GroupService.Descriptor.FullName, ProducerService.Descriptor.FullName, SecurityService.Descriptor.FullName,
-        ElasticityService.Descriptor.FullName,
+        "",
+        .. new[]
+        {
+            nameof(AdminService), nameof(ClusterService), nameof(ConsumerService), nameof(ReplicaService), nameof(RecoveryService),
+            nameof(MirrorService), nameof(GroupService), nameof(ProducerService), nameof(SecurityService), nameof(ElasticityService),
+        }.Select(name => $"streamhouse.v1.{name}"),
     ];
 
     private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(1);

@@ -37,7 +37,13 @@ public sealed class GrpcApiTests
         using AsyncServerStreamingCall<HealthCheckResponse> watch =
             health.Watch(new HealthCheckRequest { Service = "streamhouse.v1.ProducerService" }, cancellationToken: Ct);
 
-        foreach (string service in new[] { "", "streamhouse.v1.AdminService", "streamhouse.v1.ConsumerService" })
+        string[] services =
+        [
+            "", AdminService.Descriptor.FullName, ClusterService.Descriptor.FullName, ConsumerService.Descriptor.FullName,
+            ReplicaService.Descriptor.FullName, RecoveryService.Descriptor.FullName, MirrorService.Descriptor.FullName,
+            GroupService.Descriptor.FullName, SecurityService.Descriptor.FullName, ElasticityService.Descriptor.FullName,
+        ];
+        foreach (string service in services)
         {
             (await health.CheckAsync(new HealthCheckRequest { Service = service }, cancellationToken: Ct)).Status.ShouldBe(Status.Serving);
         }
