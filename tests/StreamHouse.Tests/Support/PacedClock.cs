@@ -8,9 +8,13 @@ internal class PacedClock : TimeProvider
 {
     // A longer gap between two beats counts as this much.
     private static readonly TimeSpan GapMax = TimeSpan.FromMilliseconds(20);
+
+    // Each reading moves the clock by this much even during a stall, so that no measured step has the duration zero.
+    private static readonly long StepMin = System.TimestampFrequency / 500_000;
     private static readonly Lock BeatGate = new();
     private static long _beatAt = System.GetTimestamp();
     private static long _lost;
+    private static long _latest;
 
     static PacedClock() => _ = BeatAsync();
 
@@ -21,7 +25,7 @@ internal class PacedClock : TimeProvider
         lock (BeatGate)
         {
             long now = System.GetTimestamp();
-            return now - _lost - Overdue(now);
+            return _latest = Math.Min(now, Math.Max(now - _lost - Overdue(now), _latest + StepMin));
         }
     }
 
