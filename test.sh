@@ -13,7 +13,8 @@ refuse() { printf 'test.sh: %s\n%s\n' "$1" "$usage" >&2; exit 2; }
 
 tier=quick
 [ "${STREAMHOUSE_TEST_LONG:-}" != 1 ] || tier=long
-unset STREAMHOUSE_TEST_LONG STREAMHOUSE_TEST_QUICK STREAMHOUSE_TEST_ARTIFACTS
+builds_all=${STREAMHOUSE_TEST_BUILD_ALL:-}
+unset STREAMHOUSE_TEST_BUILD_ALL STREAMHOUSE_TEST_LONG STREAMHOUSE_TEST_QUICK STREAMHOUSE_TEST_ARTIFACTS
 case ${1:-} in
   --quick | --full | --full-only | --long) tier=${1#--}; shift ;;
   -h | --help) echo "$usage"; exit 0 ;;
@@ -135,7 +136,7 @@ suite() {
   case $1:${2#StreamHouse.} in
     quick:Simulation) calls=0x40 ;;
     # It has a clock of its own, and takes the processor time that the other suites leave.
-    *:Simulation) program=(nice -n 19 "artifacts/simulation/$2") calls=0x200 ;;
+    *:Simulation) program=(chrt --idle 0 "artifacts/simulation/$2") calls=0x200 ;;
     # These tests often wait, so several share a core. Their hundreds of servers live too briefly to optimize much.
     *:IntegrationTests) options+=(-maxThreads 2x) calls=0x2710 ;;
     # Thousands of test cases stay in memory, which makes each collection costly.
@@ -189,7 +190,7 @@ finish_suites() {
 # Compiles all that the full tests would otherwise compile beside the real clock.
 prepare_programs() {
   step programs ./build.sh &&
-    step simulation ./simulate.sh --scenario single --seeds 1 &&
+    step simulation ./simulate.sh --scenario 'slow line' --seeds 1 &&
     step "mutated engine" artifacts/simulation/StreamHouse.Simulation -method '*.A_batch_costs_a_few_checks*' &&
     { [ "$tier" != long ] || step "previous release" eng/previous-version.sh; }
 }
@@ -206,13 +207,14 @@ if [ "$tier" = quick ]; then
     grep -qF "/$name.csproj" tests/quick.slnf || refuse "tests/quick.slnf lacks $name. Add it, or use --full."
   done
 else
+  builds_all=1
   start step tools eng/test-tools.sh
   tools=$!
 fi
-if [ "$tier" = quick ] && [ -z "${STREAMHOUSE_TEST_ANALYZE:-}" ]; then
-  run build tests/quick.slnf false || abort
-else
+if [ -n "$builds_all" ]; then
   run build StreamHouse.slnx true || abort
+else
+  run build tests/quick.slnf false || abort
 fi
 make_bare_path
 
@@ -220,11 +222,13 @@ if [ $# = 0 ] && [[ $tier = quick || $tier = full ]]; then
   start_suites quick StreamHouse.Tests StreamHouse.IntegrationTests
   start_suites quick StreamHouse.Raft.Tests "${small[@]}" StreamHouse.Simulation
 fi
-if [ "$tier" != quick ]; then
+if [ -n "$builds_all" ]; then
   start prepare_programs
   programs=$!
-  wait "$tools" || abort
-  [ $# -gt 0 ] || run step lint eng/lint.sh || abort
+  if [ "$tier" != quick ]; then
+    wait "$tools" || abort
+    [ $# -gt 0 ] || run step lint eng/lint.sh || abort
+  fi
   wait $programs || abort
 fi
 finish_suites

@@ -31,12 +31,15 @@ failed=()
 # check NAME COUNT COMMAND...: runs a linter if it has files. Without any, most of them would take the whole folder.
 check() { [ "$2" = 0 ] || "${@:3}" || failed+=("$1"); }
 tools=eng/lint/node_modules/.bin
-check "dotnet format (eng/lint.sh --fix mends it)" ${#csharp[@]} dotnet format whitespace --folder "${verify[@]}" --include "${csharp[@]}"
+# It takes as long as all others together, so it runs beside them.
+[ ${#csharp[@]} = 0 ] || eng/dotnet.sh format whitespace --folder "${verify[@]}" --include "${csharp[@]}" &
+format=$!
 check ShellCheck ${#shell[@]} shellcheck --external-sources "${shell[@]}"
 check Ruff ${#python[@]} node eng/lint/ruff.cjs "${python[@]}"
 # The scripts run with Debian's Python, which has their modules.
 check Pyright ${#typed[@]} $tools/pyright --warnings --pythonpath /usr/bin/python3 "${typed[@]}"
 check ESLint ${#javascript[@]} $tools/eslint --max-warnings 0 --config eng/lint/eslint.config.cjs "${javascript[@]}"
+check "dotnet format (eng/lint.sh --fix mends it)" 1 wait $format
 
 [ ${#failed[@]} = 0 ] || { printf 'Failed: %s\n' "${failed[@]}" >&2; exit 1; }
 echo "Linted ${#csharp[@]} C#, ${#shell[@]} shell, ${#python[@]} Python and ${#javascript[@]} JavaScript files."

@@ -29,7 +29,7 @@ public sealed class MutationTests
     [Fact]
     public void A_forward_after_the_fence_is_caught() => AssertCaught(DeliberateBreak.Find(nameof(Mutation.SkipTheFence))! with
     {
-        Rule = "store a forwarded batch after the fence", Scenario = new ApiServers().Name, Seed = 1, SeedsMax = 10,
+        Rule = "store a forwarded batch after the fence", Scenario = new ApiServers().Name, Seed = 2, SeedsMax = 10,
     });
 
     [Fact]

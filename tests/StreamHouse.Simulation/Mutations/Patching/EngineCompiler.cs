@@ -94,11 +94,12 @@ internal static class EngineCompiler
             ]);
             ProcessStartInfo start = new(Path.GetFullPath(Path.Combine(runtime, "..", "..", "..", "dotnet")))
             {
-                ArgumentList = { "exec", BuildPath("Compiler"), "-noconfig", "@arguments" },
+                // The compiler's server is still warm after a build, and then needs less than half the time.
+                ArgumentList = { "exec", BuildPath("Compiler"), "-shared", "-noconfig", "@arguments" },
                 WorkingDirectory = work.FullName,
                 RedirectStandardOutput = true,
 
-                // One short run: collect seldom and on one thread, and do not optimize the compiler's own code again.
+                // If it starts the server: collect seldom and on one thread, and do not optimize the compiler's own code again.
                 Environment =
                 {
                     ["DOTNET_gcServer"] = "0", ["DOTNET_GCgen0size"] = "0x10000000", ["DOTNET_TieredPGO"] = "0",
