@@ -15,8 +15,12 @@ public sealed class ConsoleFixture : IAsyncLifetime
     /// <summary>Chromium without a browser's own windows, which take more processor time than the pages.</summary>
     public const string Chromium = "/usr/bin/chromium-headless-shell";
 
-    /// <summary>A topic with three partitions, which gets a few JSON records with keys ten times a second.</summary>
+    /// <summary>A topic with three partitions, which gets 20 JSON records with keys twice a second.</summary>
     public const string BusyTopic = "shop.orders";
+
+    // The tabs of a profile share one renderer and its bytecode. A page ends before the optimizing compilers pay off.
+    private static readonly string[] Flags =
+        ["--disable-gpu", "--process-per-site", "--js-flags=--no-maglev --no-turbofan --no-flush-bytecode --min-semi-space-size=32"];
 
     private readonly Dictionary<string, IBrowserContext> _contexts = [];
     private readonly CancellationTokenSource _stop = new();
@@ -37,6 +41,10 @@ public sealed class ConsoleFixture : IAsyncLifetime
             return;
         }
         await Task.WhenAll(StartBrowserAsync(), StartServerAsync());
+
+        // This tab keeps the renderer of the most used profile alive, with the scripts that it has compiled.
+        IBrowserContext profile = await ProfileAsync(Server.Http, "admin");
+        await (await profile.NewPageAsync()).GotoAsync("/health/ready");
     }
 
     /// <summary>Adds a user with the password NAME-secret, and allows it the given operations. A name that ends in * is a prefix.</summary>
@@ -108,7 +116,7 @@ public sealed class ConsoleFixture : IAsyncLifetime
     {
         Assertions.SetDefaultExpectTimeout(ConsoleTab.PatienceMs);
         _playwright = await Playwright.CreateAsync();
-        _browser = await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = Chromium, Args = ["--disable-gpu"], Timeout = 180_000 });
+        _browser = await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = Chromium, Args = Flags, Timeout = 180_000 });
     }
 
     private async Task StartServerAsync()
@@ -122,9 +130,9 @@ public sealed class ConsoleFixture : IAsyncLifetime
     {
         string[] cities = ["Lisbon", "Osaka", "Nairobi", "Quito", "Tallinn"];
         await using Producer producer = Admin.CreateProducer();
-        for (int order = 1; ; await RealTime.PassAsync(100, ct))
+        for (int order = 1; ; await RealTime.PassAsync(500, ct))
         {
-            for (int end = order + 2 + (order % 4); order < end; order++)
+            for (int end = order + 20; order < end; order++)
             {
                 string value =
                     $$"""{"order":{{order}},"city":"{{cities[order % cities.Length]}}","items":{{1 + (order % 4)}},"cents":{{order * 37 % 9000}}}""";
