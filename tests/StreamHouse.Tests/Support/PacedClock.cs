@@ -9,12 +9,13 @@ internal class PacedClock : TimeProvider
     // A longer gap between two beats counts as this much.
     private static readonly TimeSpan GapMax = TimeSpan.FromMilliseconds(20);
 
-    // Each reading moves the clock by this much even during a stall, so that no measured step has the duration zero.
-    private static readonly long StepMin = System.TimestampFrequency / 500_000;
+    // During a stall, each reading moves the clock by up to this much, so that no measured step has the duration zero.
+    private static readonly long StallStep = System.TimestampFrequency / 500_000;
     private static readonly Lock BeatGate = new();
     private static long _beatAt = System.GetTimestamp();
     private static long _lost;
     private static long _latest;
+    private static long _readAt;
 
     static PacedClock() => _ = BeatAsync();
 
@@ -25,7 +26,9 @@ internal class PacedClock : TimeProvider
         lock (BeatGate)
         {
             long now = System.GetTimestamp();
-            return _latest = Math.Min(now, Math.Max(now - _lost - Overdue(now), _latest + StepMin));
+            _latest = Math.Max(now - _lost - Overdue(now), _latest + Math.Min(StallStep, now - _readAt));
+            _readAt = now;
+            return _latest;
         }
     }
 
