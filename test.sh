@@ -87,7 +87,7 @@ step() {
   if "${@:2}" >"$log" 2>&1; then
     printf '%5d s  %s\n' $((SECONDS - began)) "$1"
   else
-    printf 'FAILED %s\n%s\n  To repeat it: %s\n' "$1" "$(tail -n 60 "$log")" "${*:2}"
+    printf 'FAILED %s\n%s\n  To repeat it: %s\n' "$1" "$(tail -n 60 "$log")" "$(printf '%q ' "${@:2}")"
     return 1
   fi
 }

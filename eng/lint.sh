@@ -31,7 +31,7 @@ failed=()
 # check NAME COUNT COMMAND...: runs a linter if it has files. Without any, most of them would take the whole folder.
 check() { [ "$2" = 0 ] || "${@:3}" || failed+=("$1"); }
 tools=eng/lint/node_modules/.bin
-# It takes as long as all others together, so it runs beside them.
+# dotnet format takes as long as all other linters together, so it runs beside them.
 [ ${#csharp[@]} = 0 ] || eng/dotnet.sh format whitespace --folder "${verify[@]}" --include "${csharp[@]}" &
 format=$!
 check ShellCheck ${#shell[@]} shellcheck --external-sources "${shell[@]}"

@@ -17,7 +17,7 @@ internal sealed partial class GuideShell : IDisposable
 {
     private static readonly int[] DefaultPorts = [9092, 8080, 50051, 19092, 4317];
 
-    /// <summary>Other pages may use streamctl and a server in this process, except in the long tier.</summary>
+    /// <summary>These pages always use the real programs. In the long tier, all pages do.</summary>
     private static readonly string[] PagesOfRealPrograms = ["README.md", "docs/operate/tls.md", "docs/use/http-api.md"];
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(8);
@@ -92,7 +92,7 @@ internal sealed partial class GuideShell : IDisposable
         File.CreateSymbolicLink(Path.Combine(Checkout, "node_modules"), Path.Combine(ClientProcess.Folder, "node_modules"));
     }
 
-    // It has the settings of checkout/run.sh.
+    // The server has the settings of checkout/run.sh.
     private Task<EmbeddedServer> StartEmbeddedAsync() => TestSite.Busy
         .With($"KafkaPort={_ports[0]}", $"HttpPort={_ports[1]}", $"GrpcPort={_ports[2]}", "Lifecycle:RetentionInterval=100ms")
         .StartEmbeddedAsync();

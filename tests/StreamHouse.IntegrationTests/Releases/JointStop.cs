@@ -10,6 +10,8 @@ internal sealed class JointStop(int nodes) : ILoggerFactory, ILogger
 {
     private int _stopped;
 
+    public bool HasHeldAll => Volatile.Read(ref _stopped) == nodes;
+
     public ILogger CreateLogger(string categoryName) => this;
 
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();

@@ -65,6 +65,7 @@ public sealed class ReleaseDataTests(S3Gateway gateway)
                 (await DataReader.IncrementCounterAsync(server)).ShouldBe(520 + start);
             }
             (await server.StopAsync()).ShouldBe(0);
+            stop.HasHeldAll.ShouldBeTrue();
         }
     }
 }

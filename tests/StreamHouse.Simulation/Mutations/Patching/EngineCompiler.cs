@@ -99,7 +99,7 @@ internal static class EngineCompiler
                 WorkingDirectory = work.FullName,
                 RedirectStandardOutput = true,
 
-                // If it starts the server: collect seldom and on one thread, and do not optimize the compiler's own code again.
+                // If no server runs, this call starts one. That one collects seldom and on one thread, and does not optimize its own code again.
                 Environment =
                 {
                     ["DOTNET_gcServer"] = "0", ["DOTNET_GCgen0size"] = "0x10000000", ["DOTNET_TieredPGO"] = "0",
