@@ -19,6 +19,10 @@ case ${1:-} in
   --quick | --full | --full-only | --long) tier=${1#--}; shift ;;
   -h | --help) echo "$usage"; exit 0 ;;
 esac
+case ${1:-} in
+  --quick | --full | --full-only | --long) refuse "Give only one tier." ;;
+  */*) set -- "$(basename -- "$1")" "${@:2}" ;;
+esac
 [ $# = 0 ] || [ -f "tests/$1/$1.csproj" ] || refuse "'$1' is no tier and no suite."
 command -v dotnet >/dev/null || { echo "test.sh: dotnet is missing. Install the .NET 10 SDK." >&2; exit 1; }
 
