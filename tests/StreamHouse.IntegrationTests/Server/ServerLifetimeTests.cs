@@ -19,7 +19,7 @@ public sealed partial class ServerLifetimeTests
     [Fact]
     public async Task Start_on_an_empty_folder_serves_health_and_names_its_ports_in_a_file_until_it_stops()
     {
-        await using ServerProcess server = await Patient.StartProcessAsync();
+        await using ServerProcess server = await TestSite.Quiet.StartProcessAsync();
 
         using GrpcChannel channel = GrpcChannel.ForAddress(server.Grpc);
         HealthCheckResponse health = await new Health.HealthClient(channel).CheckAsync(new HealthCheckRequest(), cancellationToken: TestContext.Current.CancellationToken);
