@@ -26,6 +26,9 @@ namespace StreamHouse.Broker;
 /// </summary>
 public sealed class LocalBroker : IBroker, IAsyncDisposable
 {
+    // When a whole cluster stops, its last node has no majority that could close the session. The session then expires.
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(3);
+
     private readonly IRole _role;
     private readonly CoreParts _core;
     private bool _isStopping;
@@ -254,9 +257,11 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
     // A session that stays open blocks no one: the next start takes its leases by force, or waits until it expires.
     private async Task CloseSessionAsync(CancellationToken ct)
     {
+        using CancellationTokenSource timeout = new(CloseTimeout, _core.Ports.Clock);
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, ct);
         try
         {
-            await _core.Ports.Metadata.CloseSessionAsync(_core.Leadership.Incarnation, ct);
+            await _core.Ports.Metadata.CloseSessionAsync(_core.Leadership.Incarnation, limit.Token);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {

@@ -1,21 +1,17 @@
 using System.Text.Json.Nodes;
-using Microsoft.Extensions.Logging;
 using StreamHouse.Hosting;
 using StreamHouse.ReleaseGuard.Running;
 
 namespace StreamHouse.IntegrationTests.Releases;
 
 /// <summary>Today's server inside the test process. A failed stop throws.</summary>
-internal sealed class EmbeddedHost(string folder, IEnumerable<string> settings, ILoggerFactory? logs = null) : IServerHost
+internal sealed class EmbeddedHost(string folder, IEnumerable<string> settings) : IServerHost
 {
     private StreamHouseServer? _server;
 
     public async Task<JsonNode> AwaitEndpointsAsync()
     {
-        StreamHouseServerOptions options = new()
-        {
-            LoggerFactory = logs, Settings = { ["DataDir"] = folder, ["GrpcPort"] = "0", ["HttpPort"] = "0", ["KafkaPort"] = "0" },
-        };
+        StreamHouseServerOptions options = new() { Settings = { ["DataDir"] = folder, ["GrpcPort"] = "0", ["HttpPort"] = "0", ["KafkaPort"] = "0" } };
         foreach (string[] setting in settings.Select(setting => setting.Split('=', 2)))
         {
             options.Settings[setting[0]] = setting[1];

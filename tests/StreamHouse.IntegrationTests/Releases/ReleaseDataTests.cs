@@ -53,10 +53,8 @@ public sealed class ReleaseDataTests(S3Gateway gateway)
         // The second start opens what the first has migrated and written.
         for (int start = 1; start <= 2; start++)
         {
-            using JointStop stop = new(nodes: storage is ClusterStorage ? 3 : 1);
-            Programs programs = Versions.Today with { Embed = (path, settings) => new EmbeddedHost(path, settings, stop) };
             await using RunningServer server = await storage.StartAsync(
-                programs, baseline.Features, folder.Path, [.. DataReader.Settings, .. DataReader.RegionSettings(baseline.Features)]);
+                Versions.Today, baseline.Features, folder.Path, [.. DataReader.Settings, .. DataReader.RegionSettings(baseline.Features)]);
             baseline.FindBreaks(contents, await DataReader.ReadAsync(server))
                 .ShouldBeKept($"tests/releases/{release}/{contents}.txt at start {start}");
             await DataReader.AppendEverywhereAsync(server);
@@ -65,7 +63,6 @@ public sealed class ReleaseDataTests(S3Gateway gateway)
                 (await DataReader.IncrementCounterAsync(server)).ShouldBe(520 + start);
             }
             (await server.StopAsync()).ShouldBe(0);
-            stop.HasHeldAll.ShouldBeTrue();
         }
     }
 }

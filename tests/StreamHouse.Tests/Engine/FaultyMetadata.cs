@@ -21,6 +21,9 @@ internal class FaultyMetadata : DispatchProxy
     /// <summary>Name of a method. Its next call takes effect, but the answer is lost.</summary>
     public string? LosesReplyOf { get; set; }
 
+    /// <summary>Name of a method that returns a flag. Its calls last until they are cancelled.</summary>
+    public string? HangsIn { get; set; }
+
     /// <summary>Called with the name of each called method. May throw.</summary>
     public Action<string>? OnCall { get; set; }
 
@@ -80,6 +83,10 @@ internal class FaultyMetadata : DispatchProxy
         if (Unavailable)
         {
             throw new MetadataUnavailableException("unavailable, says the test");
+        }
+        if (targetMethod.Name == HangsIn)
+        {
+            return new TaskCompletionSource<bool>().Task.WaitAsync((CancellationToken)args![^1]!);
         }
         if (targetMethod.Name == nameof(IManifestStore.CommitAsync))
         {

@@ -53,6 +53,15 @@ public sealed class ReplacedSessionTests : IAsyncLifetime
     }
 
     [Fact]
+    public void Stop_leaves_a_session_that_nobody_can_close() => SharedRig.Run(async rig =>
+    {
+        rig.Metadata.HangsIn = nameof(ISessionStore.CloseSessionAsync);
+        Task stop = rig.Broker.StopAsync(Ct);
+
+        (await rig.AdvanceUntilAsync(() => stop.IsCompletedSuccessfully)).TotalSeconds.ShouldBeInRange(3, 4);
+    });
+
+    [Fact]
     public void Topic_created_while_the_session_is_replaced_does_not_stay_open() => SharedRig.Run(async rig =>
     {
         Guid before = rig.Broker.Server.Incarnation;
