@@ -5,88 +5,52 @@ using StreamHouse.Tests.Objects;
 namespace StreamHouse.Tests.Clusters;
 
 [Collection(nameof(SharedNodes))]
-[Full]
-public sealed class RaftTopicTests(SharedNodes nodes) : TopicStoreContract
-{
-    protected override SharedNodes RaftNodes => nodes;
-}
+[OnStore(StoreKind.Raft)]
+public sealed class RaftTopicTests : TopicStoreContract;
 
 [Collection(nameof(SharedNodes))]
-[Full]
-public sealed class RaftSessionTests(SharedNodes nodes) : SessionStoreContract
-{
-    protected override SharedNodes RaftNodes => nodes;
-}
+[OnStore(StoreKind.Raft)]
+public sealed class RaftSessionTests : SessionStoreContract;
 
 [Collection(nameof(SharedNodes))]
-[Full]
-public sealed class RaftLeaseTests(SharedNodes nodes) : LeaseStoreContract
-{
-    protected override SharedNodes RaftNodes => nodes;
-}
+[OnStore(StoreKind.Raft)]
+public sealed class RaftLeaseTests : LeaseStoreContract;
 
 [Collection(nameof(SharedNodes))]
-[Full]
-public sealed class RaftManifestTests(SharedNodes nodes) : ManifestStoreContract
-{
-    protected override SharedNodes RaftNodes => nodes;
-}
+[OnStore(StoreKind.Raft)]
+public sealed class RaftManifestTests : ManifestStoreContract;
 
 [Collection(nameof(SharedNodes))]
-[Full]
-public sealed class RaftGroupTests(SharedNodes nodes) : GroupStoreContract
-{
-    protected override SharedNodes RaftNodes => nodes;
-}
+[OnStore(StoreKind.Raft)]
+public sealed class RaftGroupTests : GroupStoreContract;
 
 [Collection(nameof(SharedNodes))]
-[Full]
-public sealed class RaftObjectLedgerTests(SharedNodes nodes) : ObjectLedgerContract
-{
-    protected override SharedNodes RaftNodes => nodes;
-}
+[OnStore(StoreKind.Raft)]
+public sealed class RaftObjectLedgerTests : ObjectLedgerContract;
 
 [Collection(nameof(SharedNodes))]
-[Full]
-public sealed class RaftUsageTests(SharedNodes nodes) : UsageStoreContract
-{
-    protected override SharedNodes RaftNodes => nodes;
-}
+[OnStore(StoreKind.Raft)]
+public sealed class RaftUsageTests : UsageStoreContract;
 
 [Collection(nameof(SharedNodes))]
-[Full]
-public sealed class RaftSettingTests(SharedNodes nodes) : SettingStoreContract
-{
-    protected override SharedNodes RaftNodes => nodes;
-}
+[OnStore(StoreKind.Raft)]
+public sealed class RaftSettingTests : SettingStoreContract;
 
 [Collection(nameof(SharedNodes))]
-[Full]
-public sealed class RaftMergeTests(SharedNodes nodes) : MergeStoreContract
-{
-    protected override SharedNodes RaftNodes => nodes;
-}
+[OnStore(StoreKind.Raft)]
+public sealed class RaftMergeTests : MergeStoreContract;
 
 [Collection(nameof(SharedNodes))]
-[Full]
-public sealed class RaftTransactionTests(SharedNodes nodes) : TransactionStoreContract
-{
-    protected override SharedNodes RaftNodes => nodes;
-}
+[OnStore(StoreKind.Raft)]
+public sealed class RaftTransactionTests : TransactionStoreContract;
 
 [Collection(nameof(SharedNodes))]
-[Full]
-public sealed class RaftCompactionTests(SharedNodes nodes) : CompactionStoreContract
-{
-    protected override SharedNodes RaftNodes => nodes;
-}
+[OnStore(StoreKind.Raft)]
+public sealed class RaftCompactionTests : CompactionStoreContract;
 
 [Collection(nameof(SharedNodes))]
-[Full]
-public sealed class RaftSharedObjectTests(SharedNodes nodes) : SharedObjectContract
-{
-    protected override SharedNodes RaftNodes => nodes;
-}
+[OnStore(StoreKind.Raft)]
+public sealed class RaftSharedObjectTests : SharedObjectContract;
 
 [Collection(nameof(SharedNodes))]
 [Full]
@@ -103,29 +67,21 @@ public sealed class RemoteObjectTests(SharedNodes nodes) : ObjectStoreContract
 }
 
 [Collection(nameof(SharedNodes))]
-[Full]
-public sealed class RaftReplicaTests(SharedNodes nodes) : ReplicaStoreContract
-{
-    protected override SharedNodes RaftNodes => nodes;
-}
+[OnStore(StoreKind.Raft)]
+public sealed class RaftReplicaTests : ReplicaStoreContract;
 
 [Collection(nameof(SharedNodes))]
-[Full]
-public sealed class RaftHoldTests(SharedNodes nodes) : HoldStoreContract
-{
-    protected override SharedNodes RaftNodes => nodes;
-}
+[OnStore(StoreKind.Raft)]
+public sealed class RaftHoldTests : HoldStoreContract;
 
 [Collection(nameof(SharedNodes))]
-[Full]
-public sealed class RaftMirrorTests(SharedNodes nodes) : MirrorStoreContract
-{
-    protected override SharedNodes RaftNodes => nodes;
-}
+[OnStore(StoreKind.Raft)]
+public sealed class RaftMirrorTests : MirrorStoreContract;
 
 [Collection(nameof(SharedNodes))]
-[Full]
-public sealed class RaftSplitTests(SharedNodes nodes) : SplitStoreContract
-{
-    protected override SharedNodes RaftNodes => nodes;
-}
+[OnStore(StoreKind.Raft)]
+public sealed class RaftSplitTests : SplitStoreContract;
+
+[Collection(nameof(SharedNodes))]
+[OnStore(StoreKind.Raft)]
+public sealed class RaftBalanceTests : BalanceStoreContract;

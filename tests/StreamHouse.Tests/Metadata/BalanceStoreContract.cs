@@ -146,13 +146,7 @@ public abstract class BalanceStoreContract : MetadataStoreContract
     }
 }
 
-public sealed class SqliteMemoryBalanceTests : BalanceStoreContract
-{
-    protected override async Task<IMetadataStore> OpenAsync() => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
-}
+public sealed class SqliteMemoryBalanceTests : BalanceStoreContract;
 
-[Full]
-public sealed class PostgresBalanceTests : BalanceStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
-}
+[OnStore(StoreKind.Postgres)]
+public sealed class PostgresBalanceTests : BalanceStoreContract;

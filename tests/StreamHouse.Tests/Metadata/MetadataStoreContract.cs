@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
@@ -8,45 +9,45 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Metadata;
 
+internal enum StoreKind { File, Postgres, Raft }
+
+/// <summary>Chooses the store of a contract's tests. Without it, they use SQLite in memory. Only SQLite belongs to the quick tier.</summary>
+[AttributeUsage(AttributeTargets.Class)]
+internal sealed class OnStoreAttribute(StoreKind kind) : Attribute, Xunit.v3.ITraitAttribute
+{
+    public StoreKind Kind => kind;
+
+    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => kind == StoreKind.File ? [] : new FullAttribute().GetTraits();
+}
+
 /// <summary>Shared helpers of the tests that every metadata store must pass. Each port has its own contract class.</summary>
 public abstract class MetadataStoreContract : IAsyncLifetime
 {
     private IMetadataStore? _store;
     private TemporaryMetadataFile? _file;
+    private SharedNodes? _nodes;
 
     protected ManualTimeProvider Clock { get; } = new();
 
     protected IMetadataStore Store => _store!;
 
-    /// <summary>The cluster whose store the tests borrow. Null if each test opens its own.</summary>
-    protected virtual SharedNodes? RaftNodes => null;
-
     /// <summary>Runs SQL on the store's tables.</summary>
-    private protected ISqlExecutor Sql => RaftNodes?.Sql ?? ((SqlMetadataStore)Store).Executor;
+    private protected ISqlExecutor Sql => _nodes?.Sql ?? ((SqlMetadataStore)Store).Executor;
 
-    public async ValueTask InitializeAsync() => _store = await OpenAsync();
+    public async ValueTask InitializeAsync() => _store = GetType().GetCustomAttribute<OnStoreAttribute>()?.Kind switch
+    {
+        StoreKind.File => await SqlMetadataStore.OpenSqliteAsync((_file = new()).Options, Clock, Ct),
+        StoreKind.Postgres => await PostgresStores.OpenAsync(Clock, Ct),
+        StoreKind.Raft => await (_nodes = (await TestContext.Current.GetFixture<SharedNodes>())!).ResetAsync(Clock),
+        _ => await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct),
+    };
 
     public virtual async ValueTask DisposeAsync()
     {
-        await CloseAsync();
+        await (_nodes?.Nodes.AwaitEqualTablesAsync() ?? ((IAsyncDisposable)Store).DisposeAsync().AsTask());
         _file?.Dispose();
         GC.SuppressFinalize(this);
     }
-
-    /// <summary>Opens a new, empty store that uses <see cref="Clock"/>. The default is SQLite in memory.</summary>
-    protected virtual async Task<IMetadataStore> OpenAsync() =>
-        RaftNodes is { } nodes ? await nodes.ResetAsync(Clock) : await SqlMetadataStore.OpenInMemoryAsync(Clock, Ct);
-
-    /// <summary>Opens SQLite on a file that is deleted after the test.</summary>
-    protected async Task<IMetadataStore> OpenFileAsync()
-    {
-        _file ??= new();
-        return await SqlMetadataStore.OpenSqliteAsync(_file.Options, Clock, Ct);
-    }
-
-    /// <summary>Ends the use of the store after a test.</summary>
-    private Task CloseAsync() =>
-        RaftNodes is { } nodes ? nodes.Nodes.AwaitEqualTablesAsync() : ((IAsyncDisposable)Store).DisposeAsync().AsTask();
 
     protected static Guid Id(int number)
     {

@@ -7,77 +7,41 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Metadata;
 
-[Full]
-public sealed class PostgresTopicTests : TopicStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
-}
+[OnStore(StoreKind.Postgres)]
+public sealed class PostgresTopicTests : TopicStoreContract;
 
-[Full]
-public sealed class PostgresSessionTests : SessionStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
-}
+[OnStore(StoreKind.Postgres)]
+public sealed class PostgresSessionTests : SessionStoreContract;
 
-[Full]
-public sealed class PostgresUsageTests : UsageStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
-}
+[OnStore(StoreKind.Postgres)]
+public sealed class PostgresUsageTests : UsageStoreContract;
 
-[Full]
-public sealed class PostgresSettingTests : SettingStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
-}
+[OnStore(StoreKind.Postgres)]
+public sealed class PostgresSettingTests : SettingStoreContract;
 
-[Full]
-public sealed class PostgresLeaseTests : LeaseStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
-}
+[OnStore(StoreKind.Postgres)]
+public sealed class PostgresLeaseTests : LeaseStoreContract;
 
-[Full]
-public sealed class PostgresCompactionTests : CompactionStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
-}
+[OnStore(StoreKind.Postgres)]
+public sealed class PostgresCompactionTests : CompactionStoreContract;
 
-[Full]
-public sealed class PostgresMergeTests : MergeStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
-}
+[OnStore(StoreKind.Postgres)]
+public sealed class PostgresMergeTests : MergeStoreContract;
 
-[Full]
-public sealed class PostgresSharedObjectTests : SharedObjectContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
-}
+[OnStore(StoreKind.Postgres)]
+public sealed class PostgresSharedObjectTests : SharedObjectContract;
 
-[Full]
-public sealed class PostgresTransactionTests : TransactionStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
-}
+[OnStore(StoreKind.Postgres)]
+public sealed class PostgresTransactionTests : TransactionStoreContract;
 
-[Full]
-public sealed class PostgresManifestTests : ManifestStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
-}
+[OnStore(StoreKind.Postgres)]
+public sealed class PostgresManifestTests : ManifestStoreContract;
 
-[Full]
-public sealed class PostgresGroupTests : GroupStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
-}
+[OnStore(StoreKind.Postgres)]
+public sealed class PostgresGroupTests : GroupStoreContract;
 
-[Full]
-public sealed class PostgresObjectLedgerTests : ObjectLedgerContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
-}
+[OnStore(StoreKind.Postgres)]
+public sealed class PostgresObjectLedgerTests : ObjectLedgerContract;
 
 internal static class PostgresStores
 {
@@ -106,26 +70,14 @@ internal static class PostgresStores
     }
 }
 
-[Full]
-public sealed class PostgresReplicaTests : ReplicaStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
-}
+[OnStore(StoreKind.Postgres)]
+public sealed class PostgresReplicaTests : ReplicaStoreContract;
 
-[Full]
-public sealed class PostgresHoldTests : HoldStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
-}
+[OnStore(StoreKind.Postgres)]
+public sealed class PostgresHoldTests : HoldStoreContract;
 
-[Full]
-public sealed class PostgresMirrorTests : MirrorStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
-}
+[OnStore(StoreKind.Postgres)]
+public sealed class PostgresMirrorTests : MirrorStoreContract;
 
-[Full]
-public sealed class PostgresSplitTests : SplitStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => PostgresStores.OpenAsync(Clock, Ct);
-}
+[OnStore(StoreKind.Postgres)]
+public sealed class PostgresSplitTests : SplitStoreContract;

@@ -4,6 +4,7 @@ using StreamHouse.Contracts.Transactions;
 namespace StreamHouse.Tests.Metadata;
 
 /// <summary>Only a store on a file remembers the rows of transactions.</summary>
+[OnStore(StoreKind.File)]
 public sealed class SqliteFileTransactionTests : TransactionStoreContract
 {
     [Fact]
@@ -25,8 +26,6 @@ public sealed class SqliteFileTransactionTests : TransactionStoreContract
 
         (await Store.FindTransactionAsync("", "x", Ct)).ShouldBeNull();
     }
-
-    protected override Task<IMetadataStore> OpenAsync() => OpenFileAsync();
 
     private async Task RememberAsync(TransactionState state)
     {

@@ -1,12 +1,9 @@
-using StreamHouse.Broker.Metadata;
 using StreamHouse.Storage.Metadata.Sqlite;
 
 namespace StreamHouse.Tests.Metadata;
 
-public sealed class SqliteFileTopicStoreTests : TopicStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => OpenFileAsync();
-}
+[OnStore(StoreKind.File)]
+public sealed class SqliteFileTopicStoreTests : TopicStoreContract;
 
 public sealed class SqliteMemoryTopicStoreTests : TopicStoreContract;
 
@@ -22,38 +19,28 @@ internal sealed class TemporaryMetadataFile : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 }
 
-public sealed class SqliteFileSessionTests : SessionStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => OpenFileAsync();
-}
+[OnStore(StoreKind.File)]
+public sealed class SqliteFileSessionTests : SessionStoreContract;
 
 public sealed class SqliteMemorySessionTests : SessionStoreContract;
 
-public sealed class SqliteFileLeaseTests : LeaseStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => OpenFileAsync();
-}
+[OnStore(StoreKind.File)]
+public sealed class SqliteFileLeaseTests : LeaseStoreContract;
 
 public sealed class SqliteMemoryLeaseTests : LeaseStoreContract;
 
-public sealed class SqliteFileManifestTests : ManifestStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => OpenFileAsync();
-}
+[OnStore(StoreKind.File)]
+public sealed class SqliteFileManifestTests : ManifestStoreContract;
 
 public sealed class SqliteMemoryManifestTests : ManifestStoreContract;
 
-public sealed class SqliteFileGroupOffsetTests : GroupStoreContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => OpenFileAsync();
-}
+[OnStore(StoreKind.File)]
+public sealed class SqliteFileGroupOffsetTests : GroupStoreContract;
 
 public sealed class SqliteMemoryGroupOffsetTests : GroupStoreContract;
 
-public sealed class SqliteFileObjectLedgerTests : ObjectLedgerContract
-{
-    protected override Task<IMetadataStore> OpenAsync() => OpenFileAsync();
-}
+[OnStore(StoreKind.File)]
+public sealed class SqliteFileObjectLedgerTests : ObjectLedgerContract;
 
 public sealed class SqliteMemoryObjectLedgerTests : ObjectLedgerContract;
 
