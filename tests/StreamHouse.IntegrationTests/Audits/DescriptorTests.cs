@@ -19,6 +19,7 @@ public sealed class DescriptorTests
     [InlineData("kafka")]
     [InlineData("grpc")]
     [InlineData("http")]
+    [Long("It keeps both cores busy for long.")]
     public async Task Server_with_few_descriptors_survives_a_flood_of_connections_and_goes_on_writing(string port)
     {
         await using ServerProcess server = await TestSite.Busy

@@ -59,6 +59,7 @@ public sealed class FullDiskTests
     }
 
     [Fact]
+    [Long("It restarts a process and waits for its clients. CI tests this feature with fewer starts.")]
     public async Task Topics_can_be_deleted_and_the_server_restarted_on_a_full_disk()
     {
         await OnSmallDiskAsync(async folder =>

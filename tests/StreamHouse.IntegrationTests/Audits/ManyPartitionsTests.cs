@@ -14,6 +14,7 @@ public sealed class ManyPartitionsTests(ITestOutputHelper output)
     private const int Partitions = 10_000;
 
     [Fact]
+    [Long("It keeps both cores busy for long.")]
     public async Task Ten_thousand_partitions_take_little_memory_and_few_objects()
     {
         using TempFolder folder = new();

@@ -38,6 +38,7 @@ public sealed class MemoryTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Long("It keeps both cores busy for long.")]
     public async Task Deleted_topics_and_closed_connections_leave_no_partition_tail_or_descriptor()
     {
         await using ServerProcess server = await TestSite.Quiet.With("LocalUploads:FlushInterval=200ms").StartProcessAsync();

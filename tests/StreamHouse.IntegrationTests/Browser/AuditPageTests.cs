@@ -54,6 +54,7 @@ public sealed class AuditPageTests(ConsoleFixture fixture) : BrowserTest(fixture
     }
 
     [Fact]
+    [Long("CI opens this page in another test.")]
     public async Task Open_page_follows_the_rights_and_the_password_of_its_user()
     {
         await Fixture.AddUserAsync("auditor", (AccessOperation.Read, AccessResource.Topic, "__audit"));

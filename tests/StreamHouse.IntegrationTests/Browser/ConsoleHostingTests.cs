@@ -16,6 +16,7 @@ public sealed class ConsoleHostingTests(ConsoleFixture fixture) : BrowserTest(fi
         ["WebSocket", "Connection disconnected", "/_console/probe", "Failed to start the", "not in the 'Connected' State", "Invocation canceled"];
 
     [Fact]
+    [Long("CI opens this page in another test.")]
     public async Task Console_starts_with_the_first_browser_limits_names_and_tabs_and_survives_a_broken_connection()
     {
         using TempFolder folder = new();

@@ -11,6 +11,7 @@ namespace StreamHouse.IntegrationTests.Browser;
 public sealed class ElasticityPagesTests(ConsoleFixture fixture) : BrowserTest(fixture)
 {
     [Fact]
+    [Long("CI opens this page in another test.")]
     public async Task Heat_map_shows_a_skewed_load_and_the_balancer_explains_its_moves()
     {
         await using SkewedCluster cluster = new();

@@ -116,6 +116,7 @@ public sealed class EverydayPagesTests(ConsoleFixture fixture) : BrowserTest(fix
     }
 
     [Fact]
+    [Long("CI opens this page in another test.")]
     public async Task Produce_stores_a_long_value_whole_or_refuses_it()
     {
         await Client.Admin.CreateTopicAsync(new NewTopic("daily.long") { Partitions = 7 });
@@ -139,6 +140,7 @@ public sealed class EverydayPagesTests(ConsoleFixture fixture) : BrowserTest(fix
     }
 
     [Fact]
+    [Long("CI opens this page in another test.")]
     public async Task Download_is_imported_again_and_dead_letters_go_back_to_their_topic()
     {
         await FillAsync("daily.dead", new RecordHeader(DeadLetterHeaders.Topic, "daily.copy"u8.ToArray()));

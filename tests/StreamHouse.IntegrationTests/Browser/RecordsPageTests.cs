@@ -105,6 +105,7 @@ public sealed class RecordsPageTests(ConsoleFixture fixture) : BrowserTest(fixtu
     }
 
     [Fact]
+    [Long("CI opens this page in another test.")]
     public async Task Schema_and_masks_apply_to_a_reader_who_cannot_change_them()
     {
         const string Topic = "records.users";
@@ -139,6 +140,7 @@ public sealed class RecordsPageTests(ConsoleFixture fixture) : BrowserTest(fixtu
 
     /// <summary>Each value is an array of a million nulls, so the whole search would take minutes.</summary>
     [Fact]
+    [Long("CI opens this page in another test.")]
     public async Task Endless_search_shows_its_progress_and_can_be_stopped_and_continued()
     {
         await CreateAsync("records.slow", 1, 0, Payment);

@@ -20,6 +20,7 @@ public sealed class SchemaPagesTests(ConsoleFixture fixture) : BrowserTest(fixtu
     private const string Script = "<img src=x onerror=alert(1)>";
 
     [Fact]
+    [Long("CI opens this page in another test.")]
     public async Task Subject_with_an_odd_name_is_registered_checked_compared_configured_and_deleted()
     {
         const string Subject = $"../größe %2F+#?&{Script}";
@@ -229,6 +230,7 @@ public sealed class SchemaPagesTests(ConsoleFixture fixture) : BrowserTest(fixtu
     }
 
     [Fact]
+    [Long("CI opens this page in another test.")]
     public async Task Server_without_a_registry_says_so_and_still_takes_records()
     {
         ServerBuilder features = new ServerBuilder().AddCore().AddKafka().AddGrpc().AddHttp().AddPeers().AddConsole()

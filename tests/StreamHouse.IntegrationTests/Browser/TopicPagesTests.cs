@@ -56,6 +56,7 @@ public sealed class TopicPagesTests(ConsoleFixture fixture) : BrowserTest(fixtur
     }
 
     [Fact]
+    [Long("CI opens this page in another test.")]
     public async Task List_has_rates_and_sizes_and_is_searched_and_sorted()
     {
         await Client.Admin.CreateTopicAsync(new NewTopic("shop.carts") { Partitions = 12 });

@@ -46,6 +46,7 @@ public sealed class StreamctlProcessTests
     }
 
     [Fact]
+    [Long("It restarts a process and waits for its clients. CI tests this feature with fewer starts.")]
     public async Task Following_member_outlasts_a_commit_that_fails()
     {
         await using ServerProcess server = await TestSite.Quiet.StartProcessAsync();

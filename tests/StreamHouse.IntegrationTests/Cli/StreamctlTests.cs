@@ -174,6 +174,7 @@ public sealed class StreamctlTests : IAsyncLifetime
     }
 
     [Fact]
+    [Long("It starts processes for a rare setting or fault.")]
     public async Task A_slow_server_gets_the_whole_timeout()
     {
         await using ServerProcess slow = await TestSite.Quiet.StartProcessAsync();

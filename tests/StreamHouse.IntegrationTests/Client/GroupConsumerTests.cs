@@ -97,6 +97,7 @@ public sealed class GroupConsumerTests
     }
 
     [Fact]
+    [Long("It restarts a process and waits for its clients. CI tests this feature with fewer starts.")]
     public async Task Killed_server_finds_its_group_again_and_nothing_is_left_out()
     {
         using TempFolder folder = new();

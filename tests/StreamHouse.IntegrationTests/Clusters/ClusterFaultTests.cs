@@ -9,6 +9,7 @@ namespace StreamHouse.IntegrationTests.Clusters;
 public sealed class ClusterFaultTests(ITestOutputHelper output)
 {
     [Fact]
+    [Long("It kills processes under load. CI has the simulation and a shorter crash audit.")]
     public async Task Idempotent_and_transactional_producers_lose_nothing()
     {
         await KafkaTools.RequireAsync();

@@ -58,6 +58,7 @@ public sealed partial class KubernetesTests(S3Gateway gateway)
     }
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task The_pods_pass_their_probes_serve_clients_and_report_the_metric_of_the_autoscalers()
     {
         await using Site site = await Site.CreateAsync(gateway);

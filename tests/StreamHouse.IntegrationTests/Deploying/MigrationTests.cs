@@ -282,6 +282,7 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
     }
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task A_server_with_its_own_database_and_bucket_moves_too()
     {
         await using MigrationRig before = new(await Site.CreateAsync(gateway));

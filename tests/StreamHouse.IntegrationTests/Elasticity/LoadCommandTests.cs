@@ -13,6 +13,7 @@ public sealed class LoadCommandTests(ITestOutputHelper output) : IAsyncLifetime
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task Skewed_load_is_found_planned_for_and_evened_out()
     {
         int[] busy = _cluster.Busy;

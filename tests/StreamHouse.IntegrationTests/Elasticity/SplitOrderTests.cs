@@ -24,6 +24,7 @@ public sealed class SplitOrderTests(ITestOutputHelper output)
     [Theory]
     [InlineData(RecordDurability.Quorum)]
     [InlineData(RecordDurability.Object)]
+    [Long("It kills processes under load. CI has the simulation and a shorter crash audit.")]
     public async Task Three_nodes_keep_the_order_of_crc32_keys(RecordDurability durability)
     {
         await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);

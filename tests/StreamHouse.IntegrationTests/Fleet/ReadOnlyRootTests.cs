@@ -12,6 +12,7 @@ namespace StreamHouse.IntegrationTests.Fleet;
 public sealed class ReadOnlyRootTests(S3Server s3) : IClassFixture<S3Server>
 {
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task A_server_of_a_fleet_needs_no_disk()
     {
         using TempFolder folder = new();

@@ -20,6 +20,7 @@ public sealed class SharedAddressTests(S3Server s3) : FolderTest, IClassFixture<
     private readonly ConcurrentQueue<string> _errors = [];
 
     [Fact]
+    [Long("It kills processes under load. CI has the simulation and a shorter crash audit.")]
     public async Task Clients_that_know_only_the_load_balancer_produce_and_share_a_topic_over_the_death_of_a_server()
     {
         using Balancer balancer = new();

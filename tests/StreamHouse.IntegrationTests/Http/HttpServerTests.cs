@@ -44,6 +44,7 @@ public sealed class HttpServerTests
     }
 
     [Fact]
+    [Long("It restarts a process and waits for its clients. CI tests this feature with fewer starts.")]
     public async Task Records_are_found_by_offset_and_time_before_and_after_a_kill_and_group_offsets_survive_it()
     {
         using TempFolder folder = new();
@@ -94,6 +95,7 @@ public sealed class HttpServerTests
     }
 
     [Fact]
+    [Long("It restarts a process and waits for its clients. CI tests this feature with fewer starts.")]
     public async Task Reader_of_events_resumes_where_it_was_when_the_server_was_killed()
     {
         using TempFolder folder = new();

@@ -33,6 +33,7 @@ public sealed class ConsumerProtocolTests(S3Server s3) : IClassFixture<S3Server>
     }
 
     [Fact]
+    [Long("It restarts a process and waits for its clients. CI tests this feature with fewer starts.")]
     public async Task Members_share_topics_through_restarts_and_tools_see_them()
     {
         await KafkaTools.RequireAsync();

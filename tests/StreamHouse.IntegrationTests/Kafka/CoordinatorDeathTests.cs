@@ -13,6 +13,7 @@ namespace StreamHouse.IntegrationTests.Kafka;
 /// Members of consumer groups commit manually while their coordinator is killed. They notice nothing: no commit fails, no partition changes its owner,
 /// and no record arrives twice. This holds for librdkafka. Members that use kafkajs join again when a server is away.
 /// </summary>
+[Long("It restarts a process and waits for its clients. CI tests this feature with fewer starts.")]
 public sealed class CoordinatorDeathTests(S3Server s3) : IClassFixture<S3Server>
 {
     private const string Topic = "load";
@@ -37,7 +38,6 @@ public sealed class CoordinatorDeathTests(S3Server s3) : IClassFixture<S3Server>
     }
 
     [Fact]
-    [Long("It starts a fleet of its own.")]
     public async Task Another_server_of_the_cluster_continues_with_the_members()
     {
         await KafkaTools.RequireAsync();

@@ -4,6 +4,7 @@ namespace StreamHouse.IntegrationTests.Kafka;
 public sealed class DayInTheLifeTests
 {
     [Fact]
+    [Long("It restarts a process and waits for its clients. CI tests this feature with fewer starts.")]
     public async Task Every_client_gets_through_the_day_with_all_its_records()
     {
         await KafkaTools.RequireAsync();

@@ -15,6 +15,7 @@ public sealed class GroupOffsetTests
     private readonly GroupLedger _group = new();
 
     [Fact]
+    [Long("It restarts a process and waits for its clients. CI tests this feature with fewer starts.")]
     public async Task Killed_server_protects_a_group_whose_members_are_still_running()
     {
         await KafkaTools.RequireAsync();

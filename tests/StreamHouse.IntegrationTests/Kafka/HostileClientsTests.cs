@@ -61,6 +61,7 @@ public sealed class HostileClientsTests(ITestOutputHelper output)
     };
 
     [Fact]
+    [Long("It keeps both cores busy for long.")]
     public async Task Honest_clients_go_on_undisturbed_and_memory_stays_bounded()
     {
         await KafkaTools.RequireAsync();

@@ -11,6 +11,7 @@ namespace StreamHouse.IntegrationTests.Kafka;
 public sealed class KafkaCrashAuditTests(S3Server s3, ITestOutputHelper output) : IClassFixture<S3Server>
 {
     [Fact]
+    [Long("It kills processes under load. CI has the simulation and a shorter crash audit.")]
     public async Task Killed_server_keeps_all_that_Kafka_clients_were_told()
     {
         await KafkaTools.RequireAsync();

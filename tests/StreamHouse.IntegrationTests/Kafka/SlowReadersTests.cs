@@ -26,6 +26,7 @@ public sealed class SlowReadersTests(ITestOutputHelper output)
     private static readonly TimeSpan TransferTimeout = TimeSpan.FromSeconds(2);
 
     [Fact]
+    [Long("It keeps both cores busy for long.")]
     public async Task Memory_stays_bounded_and_others_are_served()
     {
         await using ServerProcess server = await TestSite.Quiet

@@ -190,6 +190,7 @@ public sealed class MirrorSourceTests
     }
 
     [Fact]
+    [Long("It kills processes under load. CI has the simulation and a shorter crash audit.")]
     public async Task A_quorum_mirror_follows_a_source_of_three_servers_while_both_lose_one()
     {
         using ClusterSite east = TestSite.WithoutRetention.CreateClusterSite(3), west = TestSite.WithoutRetention.CreateClusterSite(3);

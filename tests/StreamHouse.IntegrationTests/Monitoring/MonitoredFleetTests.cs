@@ -19,6 +19,7 @@ public sealed class MonitoredFleetTests(S3Server s3) : IClassFixture<S3Server>
     private static readonly string[] Settings = ["Metrics:LagInterval=500ms", "Cost:ReportInterval=500ms", "Cost:Currency=EUR"];
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task Dashboards_have_data_alerts_fire_and_cost_outlives_the_agents()
     {
         await using TestFleet fleet = await TestSite.Busy.With(Settings).StartFleetAsync(s3, nodes: 2, apiServers: 1, zones: ["a", "a", "b"]);

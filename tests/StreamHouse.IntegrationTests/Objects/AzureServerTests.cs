@@ -17,10 +17,10 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.IntegrationTests.Objects;
 
 /// <summary>The real programs with their objects in a container of Azurite.</summary>
+[Long("It starts many processes. CI tests the store itself.")]
 public sealed class AzureServerTests(Azurite azurite, ITestOutputHelper output) : FolderTest
 {
     [Fact]
-    [Long("It starts many processes, and a shorter crash audit runs in CI.")]
     public async Task A_killed_server_keeps_everything_acknowledged()
     {
         AzureStoreOptions container = await azurite.CreateContainerAsync();
@@ -38,7 +38,6 @@ public sealed class AzureServerTests(Azurite azurite, ITestOutputHelper output) 
     }
 
     [Fact]
-    [Long("It starts a fleet of its own.")]
     public async Task A_server_moves_into_a_fleet_on_Azure()
     {
         string data = Path.Combine(Folder, "data");

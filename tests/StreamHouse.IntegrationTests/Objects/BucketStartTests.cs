@@ -36,6 +36,7 @@ public sealed class BucketStartTests : IDisposable
     [InlineData("AssumeRoleWithWebIdentity")]
     [InlineData("AssumeRole")]
     [InlineData("SSO")]
+    [Long("It starts processes for a rare setting or fault.")]
     public async Task Requests_are_signed_with_the_issued_credentials(string kind)
     {
         Use(kind);
@@ -52,6 +53,7 @@ public sealed class BucketStartTests : IDisposable
     }
 
     [Fact]
+    [Long("It starts processes for a rare setting or fault.")]
     public async Task The_start_waits_while_STS_is_down_and_ends_when_it_refuses()
     {
         Use("AssumeRoleWithWebIdentity");

@@ -4,6 +4,7 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.IntegrationTests.Packaging;
 
 /// <summary>Installs the packages and archives as docs/use/install.md says.</summary>
+[Long("It packs and installs every package.")]
 public sealed class InstallTests
 {
     private static readonly string Script = Path.Combine(GuidePages.Root, "eng", "try-install.sh");
@@ -16,7 +17,6 @@ public sealed class InstallTests
     }
 
     [Fact]
-    [Long("It builds for six systems.")]
     public Task Packages_and_archives_of_a_clone_work_with_an_empty_cache()
     {
         return TryAsync("--long");

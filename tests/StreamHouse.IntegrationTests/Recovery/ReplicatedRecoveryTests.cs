@@ -36,6 +36,7 @@ public sealed class ReplicatedRecoveryTests(Azurite azurite)
     }
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task Fleet_keeps_its_replicas_in_a_rebuild_and_founds_new_ones_after_a_restore_from_azure()
     {
         using S3Mock bucket = new(), empty = new();

@@ -58,6 +58,7 @@ public sealed class RegistryRecoveryTests(S3Gateway gateway)
     }
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task Migration_to_a_fleet_carries_the_schemas_and_cannot_be_undone_after_a_new_one()
     {
         await using EmbeddedServer single = await TestSite.Busy.StartEmbeddedAsync();

@@ -80,6 +80,7 @@ public sealed class RegistryServersTests(S3Gateway gateway)
     }
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task Fleet_stores_a_batch_with_a_new_id_in_its_place_although_its_producer_never_retries()
     {
         await using S3Server s3 = new(gateway);
@@ -130,6 +131,7 @@ public sealed class RegistryServersTests(S3Gateway gateway)
     }
 
     [Fact]
+    [Long("It restarts a process and waits for its clients. CI tests this feature with fewer starts.")]
     public async Task Registration_in_a_cluster_survives_a_kill_of_all_nodes_right_after_the_response_and_the_loss_of_the_one_that_answered()
     {
         await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);

@@ -53,6 +53,7 @@ public sealed class OtlpExportTests
     }
 
     [Fact]
+    [Long("It starts processes for a rare setting or fault.")]
     public async Task Collectors_that_refuse_or_hang_harm_neither_requests_nor_the_stop()
     {
         using TcpListener hanging = new(IPAddress.Loopback, 0);
@@ -81,6 +82,7 @@ public sealed class OtlpExportTests
     }
 
     [Fact]
+    [Long("It starts processes for a rare setting or fault.")]
     public async Task Server_without_a_collector_loads_no_library_and_adds_no_header()
     {
         // Not the published server: it is a single file, so the system cannot tell which libraries it has loaded.

@@ -23,7 +23,7 @@ public sealed class ExactlyOnceTests(S3Server s3) : IClassFixture<S3Server>
     private static readonly int Rounds = Tier.IsLong ? 100 : 3;
 
     [Fact]
-    [Long("The same workers run against a fleet in the full tier.")]
+    [Long("It kills processes under load. CI has the simulation and a shorter crash audit.")]
     public async Task Each_input_is_copied_once_while_a_unified_server_and_the_workers_are_killed()
     {
         await KafkaTools.RequireAsync();
@@ -50,6 +50,7 @@ public sealed class ExactlyOnceTests(S3Server s3) : IClassFixture<S3Server>
 
     /// <summary>The agents coordinate the groups and transactions. The sample talks to them directly, the other clients to the API server.</summary>
     [Fact]
+    [Long("It kills processes under load. CI has the simulation and a shorter crash audit.")]
     public async Task Each_input_is_copied_once_while_the_servers_of_a_fleet_and_the_workers_are_killed()
     {
         await KafkaTools.RequireAsync();

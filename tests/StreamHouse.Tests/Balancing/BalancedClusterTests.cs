@@ -11,6 +11,7 @@ public sealed class BalancedClusterTests
     [Theory]
     [InlineData(RecordDurability.Object, BalanceStepKind.MovePartition)]
     [InlineData(RecordDurability.Quorum, BalanceStepKind.MoveLeader)]
+    [Long("The simulation has the same incident.")]
     public async Task Each_node_ends_with_one_of_three_busy_partitions_and_no_record_is_lost(RecordDurability durability, BalanceStepKind kind)
     {
         await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);

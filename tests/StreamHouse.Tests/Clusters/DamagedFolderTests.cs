@@ -50,6 +50,7 @@ public sealed class DamagedFolderTests
     }
 
     [Fact]
+    [Long("It starts its cluster several times, and shorter tests of that run in CI.")]
     public async Task A_recovered_node_is_the_only_voter_until_the_others_return_and_they_follow_its_second_recovery()
     {
         await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
@@ -86,6 +87,7 @@ public sealed class DamagedFolderTests
     }
 
     [Fact]
+    [Long("The simulation has the same incident.")]
     public async Task A_flipped_bit_in_an_object_is_read_from_another_copy_and_mended()
     {
         await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);

@@ -32,6 +32,7 @@ public sealed class InterruptionTests
     }
 
     [Fact]
+    [Long("It starts its cluster several times, and shorter tests of that run in CI.")]
     public async Task The_next_start_completes_a_growth_with_all_records()
     {
         await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);
@@ -64,6 +65,7 @@ public sealed class InterruptionTests
     }
 
     [Fact]
+    [Long("It starts its cluster several times, and shorter tests of that run in CI.")]
     public async Task A_repeated_recovery_keeps_the_changes_that_only_the_log_has()
     {
         await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 1);

@@ -32,6 +32,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
+    [Long("It starts its cluster several times, and shorter tests of that run in CI.")]
     public async Task Two_empty_nodes_take_the_places_of_the_lost_voters()
     {
         await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
@@ -71,6 +72,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
+    [Long("It starts its cluster several times, and shorter tests of that run in CI.")]
     public async Task A_recovery_without_node_json_is_refused_by_a_cluster_that_was_recovered_before()
     {
         await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
@@ -117,6 +119,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
+    [Long("It starts its cluster several times, and shorter tests of that run in CI.")]
     public async Task The_report_ranks_a_voter_from_before_an_earlier_recovery_lower()
     {
         await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
@@ -141,6 +144,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
+    [Long("It starts its cluster several times, and shorter tests of that run in CI.")]
     public async Task A_running_voter_with_a_longer_log_is_preferred_and_one_that_has_answered_is_not_called_silent()
     {
         await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);

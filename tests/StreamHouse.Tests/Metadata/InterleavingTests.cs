@@ -101,6 +101,7 @@ public sealed class InterleavingTests
     ];
 
     [Fact]
+    [Long("It keeps both cores busy for long.")]
     public async Task Two_writers_leave_what_one_after_the_other_would()
     {
         ConcurrentQueue<(Writer, Writer)> pairs = new(Writers.SelectMany((a, i) => Writers.Skip(i).Where(b => IsCompared(a, b)).Select(b => (a, b)))

@@ -103,6 +103,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
     }
 
     [Fact]
+    [Long("It starts processes for a rare setting or fault.")]
     public async Task A_failover_behind_one_address_is_trusted_only_with_synchronous_replication()
     {
         using SwitchProxy proxy = new(_primary);
@@ -118,6 +119,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
     }
 
     [Fact]
+    [Long("It starts processes for a rare setting or fault.")]
     public async Task A_failover_behind_a_pooler_is_noticed_although_the_connection_stays()
     {
         using SwitchProxy proxy = new(_primary);
@@ -162,6 +164,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
     }
 
     [Fact]
+    [Long("It starts processes for a rare setting or fault.")]
     public async Task An_upgraded_server_is_no_former_primary()
     {
         await PromoteAsync();

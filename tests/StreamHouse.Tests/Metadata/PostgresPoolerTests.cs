@@ -19,6 +19,7 @@ public sealed class PostgresPoolerTests
     [Theory]
     [InlineData("pool_mode=transaction", "default_pool_size=2", 100)]
     [InlineData("pool_mode=session", "default_pool_size=30", 3)]
+    [Long("It keeps both cores busy for long.")]
     public async Task Servers_commit_through_PgBouncer(string mode, string size, int count)
     {
         DatabaseUrl database = DatabaseUrl.Parse(await PostgresServer.CreateDatabaseAsync());

@@ -17,6 +17,7 @@ public sealed class SqliteScaleTests : IDisposable
     public void Dispose() => _file.Dispose();
 
     [Fact]
+    [Long("It keeps both cores busy for long.")]
     public async Task Ten_thousand_partitions_are_created_taken_committed_and_pruned()
     {
         CancellationToken ct = TestContext.Current.CancellationToken;

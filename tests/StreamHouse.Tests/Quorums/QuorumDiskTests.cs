@@ -29,6 +29,7 @@ public sealed class QuorumDiskTests
     }
 
     [Fact]
+    [Long("The simulation has the same incident.")]
     public async Task Followers_with_full_disks_do_not_block_the_other_partitions_of_their_leader()
     {
         Assert.SkipWhen(new DriveInfo(Path.GetTempPath()).AvailableFreeSpace >= 1L << 38, "No setting makes a disk of this size count as full.");

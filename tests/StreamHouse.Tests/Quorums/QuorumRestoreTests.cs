@@ -6,7 +6,7 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.Tests.Quorums;
 
 /// <summary>A fleet's database is restored to an older copy, and the agents keep their folders. See docs/operate/backup.md.</summary>
-[Full]
+[Long("It starts its cluster several times, and shorter tests of that run in CI.")]
 public sealed class QuorumRestoreTests
 {
     private static readonly TopicPartition Partition = new(TestCluster.Topic, 0);
@@ -14,7 +14,6 @@ public sealed class QuorumRestoreTests
     [Theory]
     [InlineData("a,b,d")]
     [InlineData("d,e,c")]
-    [Long("It starts its cluster several times, and shorter tests of that run in CI.")]
     public async Task A_copy_from_before_a_move_gets_the_later_records_and_its_own_replicas_back(string agents)
     {
         using S3Mock bucket = new();
@@ -46,7 +45,6 @@ public sealed class QuorumRestoreTests
     }
 
     [Fact]
-    [Long("It starts its cluster several times, and shorter tests of that run in CI.")]
     public async Task A_copy_from_before_a_recovery_gets_the_records_of_the_later_group()
     {
         using S3Mock bucket = new();

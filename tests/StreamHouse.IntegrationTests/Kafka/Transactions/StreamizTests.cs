@@ -16,6 +16,7 @@ public sealed class StreamizTests
     private static readonly string[] Words = ["ant", "bee", "cat", "dog", "eel"];
 
     [Fact]
+    [Long("It restarts a process and waits for its clients. CI tests this feature with fewer starts.")]
     public async Task Counts_and_windows_continue_after_a_restart_without_the_state_folder()
     {
         await using KafkaServer server = await KafkaServer.StartAsync(isRecorded: false);
